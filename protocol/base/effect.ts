@@ -29,6 +29,7 @@ export interface LinkTarget {
   host: HostId;
   /** Ed25519, raw */
   publicKey: Uint8Array;
+  /** empty: the host cannot be dialled, so this one waits for its dial */
   address: string;
   port: number;
 }

@@ -1,6 +1,6 @@
 /** Writes revocations, and drops the rows that they make void (rules T8, T9). */
 
-import type { HostId } from '../base/identity.ts';
+import type { Address, HostId } from '../base/identity.ts';
 import type { State } from '../base/state.ts';
 import { happened } from '../membership/verdict/happened.ts';
 import { isTooOld } from '../membership/verdict/level.ts';
@@ -21,6 +21,7 @@ import {
   noteChanged,
   presentHosts,
 } from '../membership/verdict/view.ts';
+import { dialAddressOf, wayTo } from '../membership/verdict/way.ts';
 import { noteChange, queueRemove } from '../rows/records/changed.ts';
 import { endsWithEpoch, isOperators } from '../rows/records/index.ts';
 import type { Entry } from '../rows/records/kind.ts';
@@ -45,6 +46,13 @@ export function inOrderOfTrust(rows: Row[]): Row[] {
   return rows.toSorted((a, b) => rank(a) - rank(b));
 }
 
+/** Returns where to look for a removed host. One behind NAT loses its tunnel, and hears of its removal when it dials. */
+function soughtAt(state: State, host: HostId): Address | undefined {
+  const way = wayTo(state, host);
+  if (hostState(state, host) === 'left' || way === 'tunnel') return undefined;
+  return way === 'public' ? dialAddressOf(state, host) : listedAddress(state, host);
+}
+
 /** Revokes a key. The rows of that key and the hosts that it has admitted stay, as far as this host knows them now. */
 export function revoke(state: State, host: HostId): void {
   const rows = entriesOfOrigin(state.table, host)
@@ -57,7 +65,7 @@ export function revoke(state: State, host: HostId): void {
     ...new Map(admitted.map(({ hash }) => [hash.join(), hash])).values(),
     ...rows.flatMap((row) => [rowHash(state, row), rowKeyHash(state, row)]),
   ];
-  const at = hostState(state, host) === 'left' ? undefined : listedAddress(state, host);
+  const at = soughtAt(state, host);
   const block = ownerBody(state.table, 'lease', host, 'block')?.block;
   const pieces = Math.max(1, Math.ceil(hashes.length / HASHES_IN_PIECE));
   for (let piece = 0; piece < pieces; piece++) {

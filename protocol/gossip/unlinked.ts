@@ -8,7 +8,8 @@ import { sameValue } from '../base/wire/same.ts';
 import { connect } from '../membership/verdict/probe.ts';
 import { publishHost } from '../membership/verdict/self.ts';
 import { isHeard } from '../membership/verdict/verdict.ts';
-import { addressOf, hostBody, liveHosts } from '../membership/verdict/view.ts';
+import { hostBody, liveHosts } from '../membership/verdict/view.ts';
+import { dialAddressOf } from '../membership/verdict/way.ts';
 import { MAX_BAD_PATHS } from '../rows/records/host.ts';
 import { isWorker } from '../rows/records/member.ts';
 import { startRepair } from './repair.ts';
@@ -61,7 +62,7 @@ function probe(state: State, host: HostId, outage: Outage): void {
   outage.probedAt = state.now;
   // The first question may have been lost with a connection that a newer one has replaced.
   startRepair(state, host);
-  const at = addressOf(state, host);
+  const at = dialAddressOf(state, host);
   if (at) connect(state, at, PROBE_MS, { about: 'link', host });
 }
 

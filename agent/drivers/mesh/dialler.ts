@@ -177,6 +177,7 @@ async function openLink(dialler: Dialler, host: HostId): Promise<Link> {
     return link;
   } catch (error) {
     dialler.quietUntil.set(host, performance.now() + ON_DEMAND_PAUSE_MS);
+    if (target.address === '') throw new Error('it is behind NAT, and has not connected to this host');
     const where = `${target.address}:${target.port}`;
     const why = textOf(error);
     // Callers put the host's name in front of this text.
@@ -192,6 +193,7 @@ async function dialAndWait({ table, connect, late }: Dialler, target: LinkTarget
   const lateDials = table.lives(target.address) ? (late.get(target.host) ?? 0) : 0;
   const signal = AbortSignal.timeout(doubled(FIRST_MS, MAX_MS, lateDials));
   const waiting = waitForLink(table, target.host, signal);
+  if (target.address === '') return waiting;
   const dialled = connect(target, signal)
     .then((connection) => hostBehind(table, connection))
     .then(() => waiting);

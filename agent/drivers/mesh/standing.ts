@@ -3,7 +3,8 @@
 import type { ReadState, State } from '../../../protocol/base/state.ts';
 import { removedTargets } from '../../../protocol/gossip/removed.ts';
 import { isRevoked, restsOnRevoked } from '../../../protocol/membership/verdict/revoked.ts';
-import { addressOf, hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
+import { hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
+import { dialAddressOf } from '../../../protocol/membership/verdict/way.ts';
 import { removedHosts } from '../../../protocol/rows/records/merge.ts';
 import type { Certificate } from '../../../protocol/rows/trust/certificate.ts';
 import { keyId } from '../../../protocol/rows/trust/crypto.ts';
@@ -26,11 +27,12 @@ export const keepVisitingRemoved = (mesh: Mesh, read: ReadState): (() => void) =
     for (const target of read(removedTargets)) mesh.visit(target);
   });
 
-/** True if the heartbeats of a member with this address arrive, here or at its observers. */
+/** True if the heartbeats of a member with this address, or behind this router, arrive, here or at its observers. */
 export const livesAt = (state: State, address: string): boolean =>
   knownHosts(state).some(
     (host) =>
       host !== state.self &&
-      addressOf(state, host)?.address === address &&
+      (dialAddressOf(state, host)?.address === address ||
+        state.membership.peers.get(host)?.heardFrom?.address === address) &&
       ['alive', 'suspect', 'stalled'].includes(hostState(state, host)),
   );

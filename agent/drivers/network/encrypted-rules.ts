@@ -1,6 +1,8 @@
-/** The firewall's rules for an encrypted network: only the tunnel's packets pass WireGuard, and no packet of a container leaves beside it (rule X3). */
+/** The firewall's rules for an encrypted network: only the tunnel's packets and calls between sites pass WireGuard, and no packet of a container leaves beside it (rule X3). */
+import { isIPv4 } from 'node:net';
 import { addressIn } from '../../../protocol/base/addresses/range.ts';
 import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import { isEverywhere } from '../../base/system/address.ts';
 import { DEVICES, quoted, TUNNEL, TUNNEL_PORT, WIREGUARD } from '../../base/system/link-names.ts';
 import { BLOCK, setOf } from './nft-text.ts';
 
@@ -27,12 +29,15 @@ export function encryptedOf(plan: NetworkPlan, links: readonly string[]): string
   const changed = peers.flatMap(({ address, encryption }) =>
     encryption?.takesPlain === false ? address : [],
   );
+  const agents = agentsOf(plan);
   const outside = `oifname != { ${quoted(['lo', ...DEVICES, ...links])} }`;
   return `${setOf('ends', endsOf(peers))}
   ${setOf('encrypted', changed)}
+  ${agents}
   chain decrypted {
     type filter hook prerouting priority -302; policy accept;
     iifname "${WIREGUARD}" ip daddr ${own} udp dport ${TUNNEL_PORT} udp checksum set 0 accept
+    ${agents && `iifname "${WIREGUARD}" ip saddr @agents ip daddr ${own} meta l4proto tcp accept`}
     iifname "${WIREGUARD}" drop
     udp dport ${TUNNEL_PORT} ip saddr @ends drop
     udp dport ${TUNNEL_PORT} ip saddr @encrypted drop
@@ -51,4 +56,25 @@ export function encryptedOf(plan: NetworkPlan, links: readonly string[]): string
     ${outside} ip saddr ${BLOCK} == @blocks drop
     ${outside} ip daddr ${BLOCK} == @blocks drop
   }`;
+}
+
+/**
+ * Lets hosts of other sites connect to this host's agent inside WireGuard, and to nothing else (rule X8). An agent that listens
+ * on one address gets these connections too, since a refusal would mean that it is down.
+ */
+function agentsOf({ peers, listen }: NetworkPlan): string {
+  const ends = endsOf(peers.filter(({ way }) => way !== undefined));
+  if (ends.length === 0 || !listen) return '';
+  const arriving = `iifname "${WIREGUARD}"`;
+  const toListener = `chain agent_address {
+    type nat hook prerouting priority -120; policy accept;
+    ${arriving} tcp dport ${listen.port} dnat to ${listen.address}
+  }`;
+  return `${setOf('agents', ends)}
+  chain agent_port {
+    type filter hook prerouting priority -160; policy accept;
+    ${arriving} meta l4proto tcp ct direction reply accept
+    ${arriving} tcp dport != ${listen.port} drop
+  }
+  ${isIPv4(listen.address) && !isEverywhere(listen.address) ? toListener : ''}`;
 }

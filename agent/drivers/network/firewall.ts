@@ -30,7 +30,7 @@ export const NO_RULES = emptied('ip', TABLE) + emptied('bridge', TABLE);
 export const rulesOf = (plan: NetworkPlan, links = directLinks(plan), mac = ''): string => `
 ${NO_RULES}
 table ip ${TABLE} {
-  ${setOf('hosts', [...plan.peers.map(({ address }) => address), ...endsOf(plan.peers)])}
+  ${setOf('hosts', [...plan.peers.flatMap(({ address, way }) => (way ? [] : address)), ...endsOf(plan.peers)])}
   ${setOf(
     'resolvers',
     plan.peers.map(({ block }) => addressIn(block, 1)),

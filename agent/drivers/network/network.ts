@@ -104,11 +104,12 @@ interface Parts {
   routed: NetworkPeer[];
 }
 
-function partsOf(whole: NetworkPlan, { taken }: Underlay): Parts {
+function partsOf(whole: NetworkPlan, { taken, listen }: Underlay): Parts {
   const elsewhere = routedElsewhere(whole, taken);
   const isElsewhere = ({ block }: NetworkPeer): boolean => elsewhere.includes(block);
   const withPorts = {
     ...whole,
+    listen,
     leased: whole.leased.filter((block) => !elsewhere.includes(block)),
     peers: whole.peers.filter((peer) => !isElsewhere(peer)),
   };

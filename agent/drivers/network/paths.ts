@@ -10,12 +10,13 @@ import type { NetworkPeer } from '../../../protocol/network/overlay/plan.ts';
 import { probeTcp } from '../mesh/probe.ts';
 import { sendFullPacket } from './full-packet.ts';
 
-const ANSWER_MS = 2_000;
+/** The time for an answer, and the pauses after a success and while the path is lost. */
+const WITHIN_SITE = { answerMs: 2_000, reachedMs: 60_000, lostMs: 5_000 };
+/** A line between sites may be full, and it breaks and heals more often. */
+const BETWEEN_SITES = { answerMs: 5_000, reachedMs: 15_000, lostMs: 1_000 };
 /** A new host is still programming its own end. */
 const FIRST_MS = 1_000;
 const AGAIN_MS = 1_000;
-const REACHED_MS = 60_000;
-const LOST_MS = 5_000;
 /** Failures before a host counts as lost: one packet may be lost, or the host may be about to fail. */
 const MISSES = 2;
 /** Further failures, each while the host's agent has its port open, before a cause is named. That host may just have booted. */
@@ -55,9 +56,10 @@ export function watchPaths(changed: (peer: NetworkPeer, news: PathNews) => void)
 
   const watch = async (key: string, peer: NetworkPeer, signal: AbortSignal): Promise<void> => {
     const pause = (ms: number) => sleep(ms, undefined, { signal, ref: false });
+    const { answerMs, reachedMs, lostMs } = peer.way ? BETWEEN_SITES : WITHIN_SITE;
     await pause(FIRST_MS);
     for (let misses = 0, blamed = 0, largeMisses = 0; ; ) {
-      const outcome = await sendFullPacket({ ...peer, address: addressIn(peer.block, 1) }, ANSWER_MS);
+      const outcome = await sendFullPacket({ ...peer, address: addressIn(peer.block, 1) }, answerMs);
       if (signal.aborted) return;
       misses = outcome === 'silent' ? misses + 1 : 0;
       largeMisses = outcome === 'narrow' ? largeMisses + 1 : 0;
@@ -68,11 +70,11 @@ export function watchPaths(changed: (peer: NetworkPeer, news: PathNews) => void)
       }
       if (misses === 0 && lost.delete(key)) changed(peer, 'reached');
       if (misses === MISSES) lose(key, peer, 'silent');
-      const isUp = misses > MISSES && (await probeTcp(peer.address, peer.port, ANSWER_MS)) === 'open';
+      const isUp = misses > MISSES && (await probeTcp(peer.address, peer.port, answerMs)) === 'open';
       blamed = isUp ? blamed + 1 : 0;
       if (blamed === MISSES_TO_BLAME && !signal.aborted) changed(peer, 'blocked');
       const isSure = misses >= MISSES || largeMisses >= MISSES_OF_LARGE;
-      await pause(outcome === 'reached' ? REACHED_MS : isSure ? LOST_MS : AGAIN_MS);
+      await pause(outcome === 'reached' ? reachedMs : isSure ? lostMs : AGAIN_MS);
     }
   };
 

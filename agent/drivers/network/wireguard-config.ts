@@ -7,6 +7,8 @@ import { publicKeyOf } from '../../base/keys/node-crypto.ts';
 
 /** Keeps the way through a NAT router open. It also makes a new peer begin the handshake at once. */
 const KEEPALIVE_S = 25;
+/** Other sites learn a router's new address only from the next packet that comes through it (rule X6). */
+const BEHIND_NAT_KEEPALIVE_S = 2;
 
 /** Both halves in base64. */
 export interface Keys {
@@ -24,25 +26,46 @@ export function keysOf(seed: Uint8Array): Keys {
 export interface KeyedPeer {
   block: Block;
   key: string;
-  address: string;
+  /** null: the peer is behind NAT, and WireGuard learns its address from its packets (rule X6) */
+  address: string | null;
+  keepaliveS: number;
+  isWaiting: boolean;
   /** the only address that the peer may send from: its end of the tunnel */
   end: string;
 }
 
-export const keyedPeers = ({ peers }: NetworkPlan): KeyedPeer[] =>
-  peers.flatMap(({ block, address, encryption }) =>
-    encryption?.key ? { block, address, key: encryption.key, end: `${addressIn(block, 0)}/32` } : [],
+export const keyedPeers = ({ peers, isBehindNat }: NetworkPlan): KeyedPeer[] =>
+  peers.flatMap(({ block, address, way, isWaiting = false, encryption }) => {
+    if (!encryption?.key) return [];
+    return {
+      block,
+      key: encryption.key,
+      address: way === 'tunnel' ? null : address,
+      keepaliveS: isBehindNat && way === 'public' ? BEHIND_NAT_KEEPALIVE_S : KEEPALIVE_S,
+      isWaiting,
+      end: `${addressIn(block, 0)}/32`,
+    };
+  });
+
+/**
+ * Lists the peers that the device must forget before it gets them again: one that has begun to wait has no session with
+ * this host (rule X7), and one that turns out to be behind NAT is not at the address that was written for it.
+ */
+export function outdatedPeers(before: readonly KeyedPeer[], peers: readonly KeyedPeer[]): KeyedPeer[] {
+  const earlier = new Map(before.map((peer) => [peer.key, peer]));
+  return peers.filter(({ key, address, isWaiting }) =>
+    address === null ? Boolean(earlier.get(key)?.address) : isWaiting && !earlier.get(key)?.isWaiting,
   );
+}
+
+function sectionOf({ key, address, end, keepaliveS }: KeyedPeer): string {
+  const peer = `[Peer]\nPublicKey = ${key}\nAllowedIPs = ${end}\n`;
+  if (address === null) return peer;
+  return `${peer}Endpoint = ${address}:${WIREGUARD_PORT}\nPersistentKeepalive = ${keepaliveS}\n`;
+}
 
 export function configOf({ secret }: Keys, peers: readonly KeyedPeer[]): string {
-  const sections = peers.map(
-    ({ key, address, end }) => `[Peer]
-PublicKey = ${key}
-AllowedIPs = ${end}
-Endpoint = ${address}:${WIREGUARD_PORT}
-PersistentKeepalive = ${KEEPALIVE_S}
-`,
-  );
+  const sections = peers.map(sectionOf);
   return [`[Interface]\nPrivateKey = ${secret}\nListenPort = ${WIREGUARD_PORT}\n`, ...sections].join('');
 }
 

@@ -12,7 +12,14 @@ import { run } from '../../base/system/tools.ts';
 import { usesWireGuard } from './encrypted-rules.ts';
 import { batch } from './links.ts';
 import type { Underlay } from './underlay.ts';
-import { configOf, heldIn, type KeyedPeer, type Keys, keyedPeers } from './wireguard-config.ts';
+import {
+  configOf,
+  heldIn,
+  type KeyedPeer,
+  type Keys,
+  keyedPeers,
+  outdatedPeers,
+} from './wireguard-config.ts';
 import {
   driverFinder,
   type Found,
@@ -33,11 +40,18 @@ export interface WireGuard {
   program(plan: NetworkPlan, isTouched: boolean): Promise<void>;
   /** Configures a trial device, unless that has worked before. Resolves with what this host lacks, or null. */
   tryOut(): Promise<string | null>;
-  news(): Pick<HostNetwork, 'wireGuard' | 'wireGuardFault' | 'greeted'>;
+  news(): Pick<HostNetwork, 'wireGuard' | 'wireGuardFault' | 'greeted' | 'awaits'>;
   /** one line if this host cannot encrypt although it should */
   faults(): string[];
   close(): void;
 }
+
+/** The peers that the device was last given, and the blocks of those that have made a handshake. */
+interface Peers {
+  peers: KeyedPeer[];
+  greeted: Block[];
+}
+const NO_PEERS: Peers = { peers: [], greeted: [] };
 
 /** `look`: asks for another call of `program`. */
 export function openWireGuard(
@@ -50,7 +64,7 @@ export function openWireGuard(
   let found: Found | undefined;
   /** what the device was last brought to; '': unknown */
   let programmed = '';
-  let greeted: Block[] = [];
+  let held = NO_PEERS;
   let trouble = '';
   let looksLeft = 0;
   let timer: NodeJS.Timeout | undefined;
@@ -69,18 +83,18 @@ export function openWireGuard(
     programmed = '';
     if (!hasDevice()) await makeDevice(driver);
     if (isNew || isTouched) await route(plan.block, underlay.mtu() - WIREGUARD_BYTES, peers);
-    greeted = await configure(options, peers, isNew);
+    held = { peers, greeted: await configure(options, held.peers, peers, isNew) };
     programmed = wanted;
     if (isNew) {
       unwatch();
       if (driver === 'wireguard-go') unwatch = watchProcess(() => lookIn(RESTART_MS));
       looksLeft = HANDSHAKE.looks;
     }
-    if (greeted.length < peers.length && looksLeft-- > 0) lookIn(HANDSHAKE.everyMs);
+    if (held.greeted.length < peers.length && looksLeft-- > 0) lookIn(HANDSHAKE.everyMs);
   };
   const takeDown = async (): Promise<void> => {
     unwatch();
-    [programmed, greeted] = ['', []];
+    [programmed, held] = ['', NO_PEERS];
     await removeDevice();
   };
   return {
@@ -99,7 +113,7 @@ export function openWireGuard(
     tryOut: () => findDriver(true).then((now) => ('lack' in now ? lackHere(now) : null)),
     news: () => ({
       ...(found && newsOf(found, options.keys)),
-      ...(greeted.length > 0 && { greeted }),
+      ...handshakesOf(held),
     }),
     faults: () => (trouble === '' ? [] : [trouble]),
     close: () => {
@@ -116,17 +130,31 @@ function newsOf(found: Found, { key }: Keys): Pick<HostNetwork, 'wireGuard' | 'w
   return found.isMissing ? {} : { wireGuardFault: found.lack };
 }
 
+function handshakesOf({ peers, greeted }: Peers): Pick<HostNetwork, 'greeted' | 'awaits'> {
+  const awaits = peers.flatMap(({ block, address }) =>
+    address === null && !greeted.includes(block) ? block : [],
+  );
+  return { ...(greeted.length > 0 && { greeted }), ...(awaits.length > 0 && { awaits }) };
+}
+
 const causeOf = (error: unknown): string =>
   /already in use/i.test(textOf(error))
     ? `another program is using UDP ${WIREGUARD_PORT}: move it to another port (\`ss -ulpn\` shows which program)`
     : textOf(error);
 
 /** Writes the configuration if it is new or the device holds another one. Returns the peers that have made a handshake. */
-async function configure(options: WireGuardOptions, peers: KeyedPeer[], isNew: boolean): Promise<Block[]> {
+async function configure(
+  options: WireGuardOptions,
+  before: KeyedPeer[],
+  peers: KeyedPeer[],
+  isNew: boolean,
+): Promise<Block[]> {
   const { keys } = options;
   const read = async () => heldIn(await run('wg', ['show', WIREGUARD, 'dump']), keys, peers);
   const held = isNew ? null : await read();
   if (held?.isRight) return held.greeted;
+  for (const { key } of outdatedPeers(before, peers))
+    await run('wg', ['set', WIREGUARD, 'peer', key, 'remove']);
   await configureDevice(WIREGUARD, configOf(keys, peers), options);
   return (await read()).greeted;
 }

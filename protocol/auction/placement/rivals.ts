@@ -3,8 +3,9 @@
 import type { ProbeOutcome } from '../../base/input.ts';
 import { splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { connect } from '../../membership/verdict/probe.ts';
-import { addressOf } from '../../membership/verdict/view.ts';
+import { connect, OTHER_SITE_MS } from '../../membership/verdict/probe.ts';
+import { isAtOtherSite } from '../../membership/verdict/sites.ts';
+import { dialAddressOf } from '../../membership/verdict/way.ts';
 import { isFlat } from '../../model/leases.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 import type { Entry } from '../../rows/records/kind.ts';
@@ -18,13 +19,18 @@ type Port = ClaimBody['ports'][number];
 export function probeRival(state: State, rival: Entry<ClaimBody>, claim: string, port: Port): void {
   const { origin: host } = rival.row;
   const { address } = rival.body;
-  const at = addressOf(state, host);
+  const at = dialAddressOf(state, host);
   const asked = [...state.membership.probes.values()].some(
     (probe) => probe.about === 'rival' && probe.claim === claim,
   );
   if (!at || asked) return;
   const { confirmMs } = state.config.tunables;
   const target = { about: 'rival', host, claim } as const;
+  if (isAtOtherSite(state, host)) {
+    // Published ports are not open between sites, so the agent answers for a container outside the overlay network.
+    const to = isFlat(state, host, address) ? { address, port: port.target } : at;
+    return connect(state, to, OTHER_SITE_MS, target);
+  }
   connect(state, { address: at.address, port: port.published }, confirmMs, target);
   if (isFlat(state, host, address)) connect(state, { address, port: port.target }, confirmMs, target);
 }

@@ -132,8 +132,10 @@ function watch(
   link.silentNextAt = now + REPEAT_MS;
   // Go back to the address in the feed. The last datagram may have come from another machine with the peer's
   // key.
-  link.address = link.peer.address;
-  link.port = link.peer.port;
+  if (link.peer.address !== '') {
+    link.address = link.peer.address;
+    link.port = link.peer.port;
+  }
   effects.push({ kind: 'report', report: 'silent', host: link.peer.host, forMs });
 }
 

@@ -28,6 +28,7 @@ export interface HeartbeatFeed {
 /** A known member. All are listed, so that a returning one is accepted at once, from any address. */
 export interface HeartbeatPeer {
   host: HostId;
+  /** empty: datagrams go only to where the host's own came from (rule V33) */
   address: string;
   port: number;
   /** raw X25519 public key from the certificate */

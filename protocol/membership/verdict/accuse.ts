@@ -13,7 +13,8 @@ import { isRemovedHost } from '../../rows/records/merge.ts';
 import { ownerBody } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
 import { neighboursOf, observersIn } from './observers.ts';
-import { connect } from './probe.ts';
+import { connect, OTHER_SITE_MS } from './probe.ts';
+import { isAtOtherSite } from './sites.ts';
 import type { HostProbe, PeerState } from './state.ts';
 import {
   alertsAbout,
@@ -23,7 +24,8 @@ import {
   isStartWindowOver,
   reportsStalled,
 } from './verdict.ts';
-import { addressOf, hostBody, hostName, hostState, nearPeerOf, nearPeers, peerOf, viewOf } from './view.ts';
+import { hostBody, hostName, hostState, nearPeerOf, nearPeers, peerOf, viewOf } from './view.ts';
+import { dialAddressOf } from './way.ts';
 
 const SECOND_REFUSAL_MS = 300;
 const FIRST_PAUSE_MS = 1_000;
@@ -159,13 +161,20 @@ export const ping = (state: State, host: HostId): void =>
   emit(state, { kind: 'send', to: host, message: { type: 'ping', token: Math.floor(state.now) } });
 
 function sendHostProbe(state: State, host: HostId, hostProbe: HostProbe): void {
-  const at = addressOf(state, host);
-  if (!at) return;
+  const at = dialAddressOf(state, host);
+  // A host behind NAT that has no tunnel is judged by its silence alone.
+  if (!at) return hostBody(state, host) && onHostProbed(state, host, 'unreachable');
   hostProbe.probing = true;
-  const { confirmMs } = state.config.tunables;
+  connect(state, at, probeTimeoutMs(state, host, hostProbe), { about: 'host', host });
+}
+
+function probeTimeoutMs(state: State, host: HostId, { isAnswered }: HostProbe): Millis {
+  const { confirmMs, loneVerdictMs } = state.config.tunables;
   // The kernel retransmits a lost SYN after one second. Allow time for that if the host answered before.
-  const timeoutMs = hostProbe.isAnswered ? 1.5 * confirmMs : confirmMs;
-  connect(state, at, timeoutMs, { about: 'host', host });
+  if (!isAtOtherSite(state, host)) return isAnswered ? 1.5 * confirmMs : confirmMs;
+  if (isAnswered) return OTHER_SITE_MS;
+  // Nobody may accuse the host earlier, so the connect can take all that time (rule V34).
+  return Math.max(confirmMs, loneVerdictMs - peerOf(state, host).silentMs) + confirmMs / 2;
 }
 
 /**
@@ -219,9 +228,9 @@ function conclude(state: State, host: HostId, peer: PeerState, outcome: ProbeOut
     writeAlert(state, host, unreachableIfFailed(state, host, 'agent-down'));
   } else if (stillHeard) {
     peer.hostProbe = null;
-  } else if (isIsolated(state) && peer.silentMs < loneVerdictMs) {
-    // More hosts have fallen silent meanwhile, so this host may be cut off. Probe again when
-    // an isolated host may accuse.
+  } else if ((isIsolated(state) || isAtOtherSite(state, host)) && peer.silentMs < loneVerdictMs) {
+    // This host may be cut off, or the line to the other site may be full. Probe again when
+    // this host may accuse (rules V1, V34).
     if (peer.hostProbe)
       peer.hostProbe.nextProbeAt = state.now + Math.max(0, loneVerdictMs - confirmMs - peer.silentMs);
   } else {

@@ -26,6 +26,7 @@ import {
   noteChanged,
   viewOf,
 } from './view.ts';
+import { dialAddressOf } from './way.ts';
 
 /**
  * Pause between announcements while no host is missing. Hosts announce even then, to test that multicast
@@ -86,7 +87,7 @@ function isMissing(state: State, host: HostId): boolean {
 const wasAdmitted = ({ identity }: State): boolean => decodeChain(identity.chain).length > 1;
 
 const linkedAddresses = (state: State): Address[] =>
-  [state.self, ...state.gossip.peers.keys()].flatMap((host) => addressOf(state, host) ?? []);
+  [state.self, ...state.gossip.peers.keys()].flatMap((host) => dialAddressOf(state, host) ?? []);
 
 const DOMAIN = 'shoal here 1';
 const MAX_CHAIN_BYTES = 16 * 1024;

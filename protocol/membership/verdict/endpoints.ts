@@ -17,7 +17,8 @@ import type { Entry } from '../../rows/records/kind.ts';
 import { claimsOfOrigin, entriesOf, ownerBody } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
 import { isObserver } from './accuse.ts';
-import { connect } from './probe.ts';
+import { connect, OTHER_SITE_MS } from './probe.ts';
+import { isAtOtherSite } from './sites.ts';
 import type { EndpointProbe } from './state.ts';
 import { alertsAbout, votersOn } from './verdict.ts';
 import { addressOf, hostBody, hostState, peerOf, viewOf } from './view.ts';
@@ -68,6 +69,15 @@ function endpointAt({ network }: State, body: ClaimBody, host: Address): Address
     : { address: host.address, port };
 }
 
+/** Published ports are not open between sites, so a container there is tried only at its own address. */
+function endpointAtOtherSite({ network }: State, body: ClaimBody): Address | undefined {
+  if (!isTriedByAddress(network, body)) return undefined;
+  const port = tcpPort(body);
+  if (port === undefined) return { address: body.address, port: ANY_PORT };
+  const open = body.ports.find((one) => one.protocol === 'tcp' && [one.published, one.entry].includes(port));
+  return open && { address: body.address, port: open.target };
+}
+
 /**
  * Connects to every published TCP port of the unattended hosts that this host observes, once a second. A host without
  * its engine probes itself too, since the last host of a mesh has no observers.
@@ -87,12 +97,13 @@ export function probeEndpoints(state: State): void {
 
 function probeEndpointsOf(state: State, host: HostId): void {
   const at = addressOf(state, host);
+  const isFar = isAtOtherSite(state, host);
   for (const entry of claimsOfHost(state, host)) {
-    const endpoint = at && endpointAt(state, entry.body, at);
+    const endpoint = isFar ? endpointAtOtherSite(state, entry.body) : at && endpointAt(state, entry.body, at);
     if (entry.body.run < RUN.started || !endpoint) continue;
     const { endpointProbeMs } = state.config.tunables;
     const target = { about: 'endpoint', host, claim: claimName(entry) } as const;
-    connect(state, endpoint, endpointProbeMs, target);
+    connect(state, endpoint, isFar ? OTHER_SITE_MS : endpointProbeMs, target);
   }
 }
 

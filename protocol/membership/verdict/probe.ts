@@ -7,6 +7,9 @@ import type { Millis } from '../../base/time.ts';
 export type ProbeTarget =
   { about: 'host' | 'link'; host: HostId } | { about: 'endpoint' | 'rival'; host: HostId; claim: string };
 
+/** Time for a connect to another site, which allows for a long queue and for two lost packets (rule V34). */
+export const OTHER_SITE_MS = 4_000;
+
 export function connect(state: State, to: Address, timeoutMs: Millis, target: ProbeTarget): void {
   const probe = state.membership.nextProbe++;
   state.membership.probes.set(probe, target);

@@ -15,12 +15,15 @@ import { isObserver } from './accuse.ts';
 import { neighboursOf } from './observers.ts';
 import type { View } from './state.ts';
 import { alertsAbout } from './verdict.ts';
-import { addressOf, changedSince, hostState, isKnownHost, viewOf } from './view.ts';
+import { changedSince, hostState, isKnownHost, viewOf } from './view.ts';
+import { dialAddressOf, wayBetween, wayTo } from './way.ts';
 
 /** Number of failed hosts that are also tried by TCP, in case UDP to them is blocked. */
 const FAILED_LINKS = 4;
 /** Up to this number of members, all of them send feelers to every failed host (rule V20). */
 const ALL_FEEL_UP_TO = 16;
+/** Stands for the address of a host that must begin the exchange itself, since it is behind NAT. */
+const NOWHERE = { address: '', port: 0 };
 
 export function publishLinks(state: State): void {
   const view = viewOf(state);
@@ -59,7 +62,7 @@ function deriveLinks(state: State, view: View): void {
   const felt = view.notAlive.filter(
     (host) => hostState(state, host) === 'failed' && isToFeel(state, view, host),
   );
-  const changed = changedSince(view, published.view);
+  const changed = changedWays(state, view, published.view);
   const known = revised(TARGETS, published.known, changed, (host) => linkTarget(state, host));
   const linked = new Set([...observed, ...observers, ...felt.slice(0, FAILED_LINKS)]);
   const ring = revised(TARGETS, published.ring, [...published.active, ...linked], (host) =>
@@ -73,6 +76,13 @@ function deriveLinks(state: State, view: View): void {
   );
   if (peers !== published.peers) published.feed = null;
   Object.assign(published, { view, hostChanges: state.table.hostChanges, ring, known, peers, active });
+}
+
+/** The way to every host depends on this host's own site and public address. */
+function changedWays({ self }: State, view: View, earlier: View): readonly HostId[] {
+  const changed = changedSince(view, earlier);
+  const hasSites = view.sites.size > 0 || earlier.sites.size > 0;
+  return hasSites && changed.includes(self) ? [...changed, ...view.known] : changed;
 }
 
 /**
@@ -90,8 +100,8 @@ function isToFeel(state: State, { members }: View, host: HostId): boolean {
 function linkTarget(state: State, host: HostId): LinkTarget | undefined {
   if (host === state.self || hostState(state, host) === 'left' || !isKnownHost(state, host)) return undefined;
   const member = state.gossip.members.get(host);
-  const at = addressOf(state, host);
-  return member && at && { host, publicKey: member.publicKey, ...at };
+  const at = dialAddressOf(state, host) ?? NOWHERE;
+  return member && { host, publicKey: member.publicKey, ...at };
 }
 
 function publishFeed(state: State): void {
@@ -129,6 +139,9 @@ function heartbeatPeer(state: State, host: HostId, roles: Roles): HeartbeatPeer 
   const at = linkTarget(state, host);
   const dh = state.gossip.members.get(host)?.dh;
   if (!at || !dh) return undefined;
-  const [beat, watch] = [roles.observers.includes(host), roles.observed.includes(host)];
-  return { host, address: at.address, port: at.port, dh, beat, watch, feel: roles.felt.has(host) };
+  const watch = roles.observed.includes(host);
+  // A router lets in only the heartbeats of hosts that this one sends to (rule V33).
+  const beat = roles.observers.includes(host) || (watch && wayBetween(state, host, state.self) === 'tunnel');
+  const { address, port } = wayTo(state, host) === 'tunnel' ? NOWHERE : at;
+  return { host, address, port, dh, beat, watch, feel: roles.felt.has(host) };
 }

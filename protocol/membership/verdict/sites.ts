@@ -12,3 +12,5 @@ export const hasSites = (state: State): boolean => viewOf(state).sites.size > 0;
 
 export const isSameSite = (state: State, one: HostId, other: HostId): boolean =>
   siteOf(state, one) === siteOf(state, other);
+
+export const isAtOtherSite = (state: State, host: HostId): boolean => !isSameSite(state, state.self, host);

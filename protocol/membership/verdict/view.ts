@@ -234,9 +234,15 @@ function removedName({ table }: State, host: HostId): string | undefined {
   return name === 'removed' ? undefined : name;
 }
 
-/** Returns the address at which the host was last heard, or else the one in its record. */
+/**
+ * Returns the address at which the host was last heard, or else the one in its record. A host of another site may be heard
+ * at its router, so only its record counts. To connect to a host, use `dialAddressOf`.
+ */
 export function addressOf(state: State, host: HostId): { address: string; port: number } | undefined {
-  return state.membership.peers.get(host)?.heardFrom ?? recordedAddress(state, host);
+  const heardFrom = state.membership.peers.get(host)?.heardFrom;
+  if (!heardFrom) return recordedAddress(state, host);
+  const { sites } = viewOf(state);
+  return sites.get(host) === sites.get(state.self) ? heardFrom : recordedAddress(state, host);
 }
 
 /**

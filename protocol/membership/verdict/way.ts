@@ -1,12 +1,13 @@
-/** Decides how one host reaches another. */
+/** Decides how one host reaches another (rule V32). */
 
-import { parseIpv4 } from '../../base/addresses/subnet.ts';
+import { addressIn } from '../../base/addresses/range.ts';
 import { PUBLIC_ADDRESS_LABEL } from '../../base/formats/labels.ts';
 import { addressesIn, isPublic } from '../../base/formats/public-address.ts';
-import type { HostId } from '../../base/identity.ts';
+import type { Address, HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
+import { ownerBody } from '../../rows/records/table.ts';
 import { isSameSite } from './sites.ts';
-import { hostBody, labelsOf } from './view.ts';
+import { addressOf, hostBody, labelsOf } from './view.ts';
 
 /**
  * `local`: at the host's own address, within a site. `public`: at its public address. `tunnel`: inside WireGuard,
@@ -31,5 +32,23 @@ export function outerAddressOf(state: State, host: HostId): string | undefined {
   // The label may name a load balancer, so an address of the host itself comes first.
   if (isPublic(advertised)) return advertised;
   const labelled = addressesIn(labelsOf(state, host)[PUBLIC_ADDRESS_LABEL] ?? '');
-  return labelled?.find((address) => parseIpv4(address) !== undefined);
+  return labelled?.find(isPublic);
+}
+
+/**
+ * Returns where this host connects to the agent of another. Undefined: the host is unknown, or behind NAT and has no tunnel yet.
+ * Without a way it is the host's own address, since the hosts of one network get their labels one after the other.
+ */
+export function dialAddressOf(state: State, host: HostId): Address | undefined {
+  const own = addressOf(state, host);
+  const way = wayTo(state, host);
+  if (!own || way === 'local' || way === 'none') return own;
+  const address = way === 'public' ? outerAddressOf(state, host) : endOf(state, host);
+  return address === undefined ? undefined : { address, port: own.port };
+}
+
+/** Returns the host's address inside WireGuard (rule X1). */
+function endOf({ table }: State, host: HostId): string | undefined {
+  const lease = ownerBody(table, 'lease', host, 'block');
+  return lease?.settled ? addressIn(lease.block, 0) : undefined;
 }

@@ -45,3 +45,10 @@ export function encryptionWith(state: State, own: LeaseBody, theirs: LeaseBody):
     takesPlain: allowsPlain(own, theirs) || (encrypts(theirs) && allowsPlain(theirs, own)),
   };
 }
+
+/** Between sites there is no changeover, and the setting does not count (rule X5). */
+export const encryptionBetweenSites = (theirs: LeaseBody): Encryption => ({
+  key: theirs.wireGuard?.key ?? null,
+  sends: true,
+  takesPlain: false,
+});

@@ -20,7 +20,7 @@ import { sameValue } from '../../base/wire/same.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
 import { addressOf, hostBody, knownHosts, liveHosts } from '../../membership/verdict/view.ts';
 import { leasesOf } from '../../model/leases.ts';
-import { MAX_OBSTACLE_CHARACTERS } from '../../rows/records/lease.ts';
+import { MAX_AWAITED, MAX_OBSTACLE_CHARACTERS } from '../../rows/records/lease.ts';
 import { entriesOf, idsOf } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
 import { encryptionFields } from './plain-with.ts';
@@ -72,6 +72,7 @@ function keepPath(state: State, own: Lease, config: NetworkConfig): void {
   const isSame =
     sameValue(own.wireGuard, wireGuard) &&
     sameValue(own.plainWith, plainWith) &&
+    sameValue(own.awaits, awaitedBlocks(state)) &&
     own.obstacle === ownObstacle(state);
   if (own.path !== path || own.mtu !== mtu || !isSame) writeLease(state, { ...own, path, mtu });
 }
@@ -98,8 +99,15 @@ function claimBlock(state: State, config: NetworkConfig): void {
 function writeLease(state: State, { host, ...body }: Lease): void {
   const leases = leasesOf(state);
   const fields = encryptionFields(state, leases, leases.of.get(host));
-  writeRow(state, 'lease', host, 'block', { ...body, ...fields, obstacle: ownObstacle(state) });
+  writeRow(state, 'lease', host, 'block', {
+    ...body,
+    ...fields,
+    obstacle: ownObstacle(state),
+    awaits: awaitedBlocks(state),
+  });
 }
+
+const awaitedBlocks = ({ network }: State): Block[] | undefined => network.up?.awaits?.slice(0, MAX_AWAITED);
 
 /** Returns why this host cannot encrypt, unless it only lacks the programs. */
 function ownObstacle({ network: { up, failure } }: State): string | undefined {

@@ -2,16 +2,17 @@
 
 import { type Block, blockWith, rangeText } from '../../base/addresses/range.ts';
 import { ipv4Bytes, parseIpv4 } from '../../base/addresses/subnet.ts';
-import type { HostId } from '../../base/identity.ts';
+import type { Address, HostId } from '../../base/identity.ts';
 import { hash32 } from '../../base/random.ts';
 import { emit, type State } from '../../base/state.ts';
-import { addressOf, hostBody, hostState, knownHosts, viewOf } from '../../membership/verdict/view.ts';
+import { hostBody, hostState, knownHosts, viewOf } from '../../membership/verdict/view.ts';
+import { dialAddressOf, outerAddressOf, type Way, wayTo } from '../../membership/verdict/way.ts';
 import { blockOf, isFlat, leasedBlocks, leasesOf } from '../../model/leases.ts';
 import type { LeaseBody } from '../../rows/records/lease.ts';
 import { noteOwners } from './address-owners.ts';
 import { type LocalBackend, localBackends } from './backends.ts';
 import { type Circle, drawCircles, type Placed, placeService, type Resident } from './circles.ts';
-import { type Encryption, encryptionWith } from './encryption.ts';
+import { type Encryption, encryptionBetweenSites, encryptionWith } from './encryption.ts';
 import { type Entry, entriesHere } from './entries.ts';
 import { placeGuest } from './guests.ts';
 import { withoutSpare } from './spare-resolver.ts';
@@ -26,8 +27,12 @@ export interface NetworkPlan {
   /** hardware address of this host's end of the tunnels */
   mac: string;
   peers: NetworkPeer[];
+  /** where this host's agent listens; the driver adds it */
+  listen?: Address;
   /** present while this host has encryption turned on */
   isEncrypted?: true;
+  /** present if hosts of other sites reach this one only through tunnels that it keeps open */
+  isBehindNat?: true;
   circles: Circle[];
   /** this host's own containers */
   residents: Resident[];
@@ -50,7 +55,11 @@ export interface NetworkPlan {
 export interface NetworkPeer {
   block: Block;
   mac: string;
-  /** address of the host and port of its agent */
+  /** absent within a site */
+  way?: Exclude<Way, 'local'>;
+  /** present while the host waits for a handshake that only this one can begin (rule X7) */
+  isWaiting?: true;
+  /** where the host's agent is dialled; by the way `tunnel` that is inside WireGuard */
   address: string;
   port: number;
   /** changes when the host reboots */
@@ -64,6 +73,8 @@ export interface NetworkPeer {
 
 /** Bytes that WireGuard adds to a packet over IPv4 (rule X4). */
 export const WIREGUARD_BYTES = 60;
+/** The internet carries no larger packets, whatever the networks of two sites do. */
+const MAX_MTU_BETWEEN_SITES = 1_500;
 
 /** Sends a new plan if anything has changed. `touched`: services whose tasks may have moved. */
 export function publishNetwork(state: State, touched: Iterable<string>): void {
@@ -133,6 +144,7 @@ function networkPlan(state: State): NetworkPlan | null {
   );
   const leased = leasedBlocks(state);
   const ports = portsPlan(state, [block, ...peers.map((peer) => peer.block)]);
+  const isBehindNat = peers.some(({ way }) => way === 'public') && !outerAddressOf(state, state.self);
   const readers = [...placed.values()].filter((one) => one.readsMetrics);
   return {
     range: rangeText(range),
@@ -141,6 +153,7 @@ function networkPlan(state: State): NetworkPlan | null {
     mac: macOf(state.self),
     peers,
     ...(own.plainWith && { isEncrypted: true }),
+    ...(isBehindNat && { isBehindNat }),
     ...drawn,
     leaving: [...leaving.keys()].filter((one) => drawn.circles.some(({ members }) => members.includes(one))),
     patient: withoutSpare(state, drawn.residents, peers),
@@ -179,17 +192,23 @@ function portsPlan(
 function peerPlan(state: State, host: HostId, own: LeaseBody): NetworkPeer[] {
   const block = blockOf(state, host);
   const theirs = leasesOf(state).of.get(host);
-  const at = addressOf(state, host);
+  const at = dialAddressOf(state, host);
   const address = parseIpv4(at?.address ?? '');
   if (block === undefined || !theirs || !at || address === undefined) return [];
   if (['failed', 'left'].includes(hostState(state, host))) return [];
-  const encryption = encryptionWith(state, own, theirs);
+  const way = wayTo(state, host);
+  const encryption = way === 'local' ? encryptionWith(state, own, theirs) : encryptionBetweenSites(theirs);
   // Plain routes would pass WireGuard by (rule X3). They count until the peer has stopped using them too.
   const path = own.path === theirs.path && encryption?.takesPlain !== false ? own.path : 'vxlan';
   const mtu = Math.min(own.mtu, theirs.mtu) - (encryption?.sends ? WIREGUARD_BYTES : 0);
   const place = { block, mac: macOf(host), address: ipv4Bytes(address).join('.'), port: at.port };
   const boot = hash32(hostBody(state, host)?.boot ?? '');
-  return [{ ...place, boot, path, mtu, ...(encryption && { encryption }) }];
+  const peer: NetworkPeer = { ...place, boot, path, mtu, ...(encryption && { encryption }) };
+  if (way === 'local') return [peer];
+  peer.way = way;
+  peer.mtu = Math.min(mtu, MAX_MTU_BETWEEN_SITES - WIREGUARD_BYTES);
+  if (theirs.awaits?.includes(own.block)) peer.isWaiting = true;
+  return [peer];
 }
 
 /**

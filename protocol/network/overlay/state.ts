@@ -42,6 +42,8 @@ export interface HostNetwork {
   wireGuardFault?: string;
   /** blocks of the hosts with which WireGuard has made a handshake */
   greeted?: Block[];
+  /** blocks of the hosts behind NAT that have made none yet */
+  awaits?: Block[];
   /** blocks of the hosts to which the kernel sends only through WireGuard */
   encryptedTo?: Block[];
 }

@@ -54,6 +54,7 @@ export type WireGuardEnd = ReturnType<typeof wireGuard>;
 
 /** Most hosts that a lease lists as plain. The others are sent encrypted packets without waiting for a handshake. */
 export const MAX_PLAIN = 1_000;
+export const MAX_AWAITED = 1_000;
 export const MAX_OBSTACLE_CHARACTERS = 500;
 
 const parse = object({
@@ -80,9 +81,11 @@ const parse = object({
   obstacle: optional(text(MAX_OBSTACLE_CHARACTERS)),
   /** blocks of the hosts that this one may still send plain packets to; absent: all, since encryption is off (rule X2) */
   plainWith: optional(list(block, MAX_PLAIN)),
+  /** blocks of the hosts behind NAT whose handshake this host's WireGuard waits for (rule X7) */
+  awaits: optional(list(block, MAX_AWAITED)),
 });
 type Parsed = ReturnType<typeof parse>;
-type Optional = 'guests' | 'wireGuard' | 'obstacle' | 'plainWith';
+type Optional = 'guests' | 'wireGuard' | 'obstacle' | 'plainWith' | 'awaits';
 export type LeaseBody = Omit<Parsed, Optional> & Partial<Pick<Parsed, Optional>>;
 
 export const lease: RecordKind<LeaseBody> = {

@@ -1,14 +1,24 @@
 /** Paths between live hosts that carry only small packets. The hosts at their ends report them in their records (rules V29, V31). */
 
-import type { HostId } from '../../base/identity.ts';
+import type { Address, HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { addressOf, hostBody, hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
+import { outerAddressOf, wayBetween } from '../../membership/verdict/way.ts';
 import { blockOf } from '../../model/leases.ts';
 import { type Check, shoal } from './finding.ts';
 
 const namesOf = (state: State, reports: { by: HostId }[]): string =>
   fewOf(reports.map(({ by }) => hostName(state, by)).sort());
+
+/** Returns the port that must be open for a link. A host behind NAT dials the other one. */
+function neededPort(state: State, from: HostId, to: HostId): Address | undefined {
+  const way = wayBetween(state, from, to);
+  const host = way === 'tunnel' ? from : to;
+  const own = addressOf(state, host);
+  if (!own || way === 'local') return own;
+  return { address: outerAddressOf(state, host) ?? own.address, port: own.port };
+}
 
 export function noLink(state: State): Check<HostId> {
   const all = liveHosts(state).flatMap(
@@ -16,7 +26,7 @@ export function noLink(state: State): Check<HostId> {
   );
   return (_, host) => {
     const reports = all.filter((report) => report.host === host);
-    const at = reports.length > 0 && hostState(state, host) === 'alive' && addressOf(state, host);
+    const at = reports[0] && hostState(state, host) === 'alive' && neededPort(state, reports[0].by, host);
     if (!at) return null;
     const isApart = reports.every((report) => report.isApart);
     return {

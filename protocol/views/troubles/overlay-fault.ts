@@ -1,8 +1,14 @@
 /** A host has no overlay network, or this host does not reach another host over it. No host publishes its blocked paths. */
 
 import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { WIREGUARD_PORT } from '../../base/words/encryption.ts';
+import { isAtOtherSite } from '../../membership/verdict/sites.ts';
 import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts';
+import { outerAddressOf } from '../../membership/verdict/way.ts';
 import { blockOf } from '../../model/leases.ts';
+import { unableText } from '../../network/overlay/changeover.ts';
+import { wireGuardOf } from '../../network/overlay/encryption.ts';
 import { type Check, shoal } from './finding.ts';
 
 export const overlayFault: Check<HostId> = (state, host) => {
@@ -17,9 +23,26 @@ export const overlayFault: Check<HostId> = (state, host) => {
   const cause = host === self ? network.failure : hostBody(state, host)?.noOverlay;
   if (cause) return { ...about, text: `${hostName(state, host)} has no overlay network`, cause };
   if (!network.up?.lost.includes(blockOf(state, host) ?? -1)) return null;
+  if (isAtOtherSite(state, host))
+    return {
+      ...about,
+      text: `the tunnel between ${hostName(state, self)} and ${hostName(state, host)} is down`,
+      cause: tunnelCause(state, [self, host]),
+      done: 'their containers cannot reach each other, and nothing is sent unencrypted',
+    };
   return {
     ...about,
     text: `${hostName(state, self)} cannot reach the containers of ${hostName(state, host)}`,
     cause: 'a firewall blocks the overlay network, or another route leads to its addresses',
   };
 };
+
+function tunnelCause(state: State, pair: readonly HostId[]): string {
+  const unable = pair.filter((host) => !wireGuardOf(state, host));
+  const addresses = pair.flatMap((host) => outerAddressOf(state, host) ?? []);
+  if (addresses.length === 0) return 'they are at different sites, and neither has a public address';
+  return (
+    unableText(state, unable) ??
+    `a firewall probably blocks UDP port ${WIREGUARD_PORT} of ${addresses.join(' or ')}`
+  );
+}
