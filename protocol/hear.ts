@@ -52,7 +52,9 @@ export function hear(state: State, input: Heard): void {
     case 'announced':
       return hearAnnouncement(state, input.said, input.address);
     case 'address':
-      return takeAddress(state, input.address);
+      return takeFacts(state, { address: input.address });
+    case 'reach':
+      return takeFacts(state, input.facts);
     case 'probed':
       return onProbed(state, input.probe, input.outcome);
     case 'network':
@@ -83,8 +85,8 @@ function takeLocal(state: State, news: Partial<State['local']>): void {
 }
 
 /** A read-only host writes its record when its core starts again. */
-function takeAddress(state: State, address: string): void {
-  state.facts.address = address;
+function takeFacts(state: State, news: Partial<State['facts']>): void {
+  Object.assign(state.facts, news);
   if (state.commands.readOnly === null) publishHost(state);
 }
 

@@ -12,6 +12,8 @@ import { readBootId } from '../base/system/boot.ts';
 import { BUILD, VERSION } from '../base/system/version.ts';
 import { resolverOfContainers } from '../drivers/dns/local.ts';
 import type { Dns } from '../drivers/dns/server.ts';
+import { keptPublicAddress } from '../features/joining/advertised.ts';
+import { ownLabels } from '../features/joining/site.ts';
 import type { Held } from '../loop/store.ts';
 
 export function restoredOf(settings: Settings, identity: Identity, crypto: HostCrypto, held: Held): Restored {
@@ -26,7 +28,8 @@ export function restoredOf(settings: Settings, identity: Identity, crypto: HostC
       name: settings.name,
       address: settings.advertise,
       port: settings.listen.port,
-      labels: settings.labels,
+      publicAddress: keptPublicAddress(settings.dataDir),
+      labels: ownLabels(settings),
       boot: readBootId(settings.runDir),
       version: BUILD === undefined ? VERSION : `${VERSION}+${BUILD}`,
       nonce: nonceAt(Date.now(), randomInt(2 ** 32 - 1)),

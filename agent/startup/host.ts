@@ -4,10 +4,10 @@ import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Membership } from '../../protocol/base/contract/api.ts';
 import { failure } from '../../protocol/base/failures/errors.ts';
-import type { State } from '../../protocol/base/state.ts';
 import { noteOf } from '../../protocol/control/invites/uses.ts';
+import { isBehindNat } from '../../protocol/membership/verdict/behind-nat.ts';
 import { meshLevel } from '../../protocol/membership/verdict/level.ts';
-import { addressOf, hostState, knownHosts } from '../../protocol/membership/verdict/view.ts';
+import { hostState, knownHosts } from '../../protocol/membership/verdict/view.ts';
 import { rotationOf } from '../../protocol/views/swarm/rotation.ts';
 import { ApiError } from '../base/api-error.ts';
 import { hasIdentity, type Identity, identityPath, loadIdentity, readKeyFiles } from '../base/keys/keys.ts';
@@ -23,18 +23,17 @@ import { socketPaths } from '../drivers/engine/docker/mesh-socket/paths.ts';
 import { takeLeftoversAway } from '../drivers/network/open.ts';
 import { forgetHistory } from '../features/history/open.ts';
 import { resetAddress } from '../features/joining/advertised.ts';
-import { beginEncrypted } from '../features/joining/encryption.ts';
+import { beginEncrypted, tunnelNotes } from '../features/joining/encryption.ts';
 import { getIn, withdraw } from '../features/joining/get-in.ts';
+import { memberAddresses } from '../features/joining/invited.ts';
 import { forgetAdmissions } from '../features/joining/let-in.ts';
+import { resetSite } from '../features/joining/site.ts';
 import { forgetEvents } from '../loop/events.ts';
 import { stopOwnContainers } from '../loop/retire.ts';
 import type { EntryOptions, Host } from '../serve/requests/host.ts';
 import { startMember } from './member.ts';
 import type { Member } from './parts.ts';
 
-const OTHERS_IN_INVITE = 3;
-/** An invite with more than 32 addresses is refused. */
-const OWN_IN_INVITE = 16;
 const INVITE_MS = 24 * 60 * 60_000;
 const BUSY = 'this host is joining or leaving a mesh: try again in a few seconds';
 /** Time for the leave record to reach the neighbours before the links close. */
@@ -116,12 +115,13 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
   async function enter(
     identity: Identity,
     addresses: string[],
-    { publicAddress, force = false, encrypt, range }: EntryOptions,
-  ): Promise<Pick<Membership, 'address' | 'notes'>> {
+    { publicAddress, force = false, encrypt = false, range, site }: EntryOptions,
+  ): Promise<Pick<Membership, 'address' | 'notes' | 'isBehindNat'>> {
     let started: Member | undefined;
     let notes: string[] = [];
     try {
       resetAddress(settings.dataDir, publicAddress);
+      resetSite(settings.dataDir, site);
       started = await startMember(
         { ...settings, networkRange: range ?? settings.networkRange },
         identity,
@@ -130,7 +130,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
       );
       notice = null;
       if (addresses.length > 0) notes = await getIn(started, addresses, settings.dataDir, force);
-      if (encrypt) await beginEncrypted(started);
+      else await beginEncrypted(started, encrypt);
       started.work();
     } catch (error) {
       if (started) await withdraw(started);
@@ -144,7 +144,12 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
     }
     member = started;
     await firstLook(started, addresses.length > 0);
-    return { address: started.address.now(), notes };
+    notes.push(...(await tunnelNotes(started)));
+    return {
+      address: started.address.now(),
+      notes,
+      isBehindNat: started.loop.read(isBehindNat) || undefined,
+    };
   }
 
   async function end(leaving: Member, keep: boolean): Promise<void> {
@@ -246,13 +251,6 @@ function refusing<T>(run: () => T): T {
   }
 }
 
-/** Lists addresses for an invite: this host's own, then those of a few other hosts. The joining host dials them all. */
-function memberAddresses(state: State, addresses: string[]): string[] {
-  const own = addresses.slice(0, OWN_IN_INVITE).map((address) => ({ address, port: state.facts.port }));
-  const others = [...state.gossip.peers.keys()].flatMap((host) => addressOf(state, host) ?? []);
-  return [...own, ...others.slice(0, OTHERS_IN_INVITE)].map(({ address, port }) => `${address}:${port}`);
-}
-
 const FIRST_LOOK_MS = 3_000;
 
 /**
@@ -308,4 +306,5 @@ function forget(dataDir: string): void {
   forgetHistory(dataDir);
   forgetAdmissions(dataDir);
   resetAddress(dataDir);
+  resetSite(dataDir);
 }

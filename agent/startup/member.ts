@@ -36,6 +36,7 @@ import { measurer } from '../features/history/measure.ts';
 import { openHistory } from '../features/history/open.ts';
 import { fetchImage } from '../features/images/fetch.ts';
 import { openAdvertised } from '../features/joining/advertised.ts';
+import { followCallBacks } from '../features/joining/call-back.ts';
 import { openAdmitter } from '../features/joining/let-in.ts';
 import { openAccount } from '../features/users/account.ts';
 import { auditUsers } from '../features/users/audit.ts';
@@ -73,7 +74,7 @@ export async function startMember(
     turned: () => undefined,
     fetchImage: null,
   };
-  const address = openAdvertised(settings, log, (now) => inbox.post({ kind: 'address', address: now }));
+  const address = openAdvertised(settings, log, (news) => inbox.post(news));
   const parts: Parts = {
     settings: {
       ...settings,
@@ -237,7 +238,7 @@ function memberOf(
     operations: openOperations(log),
     work: () => {
       parts.isWorking = true;
-      stops.push(runEngine(engine, loop, dns, network), address.follow(loop));
+      stops.push(runEngine(engine, loop, dns, network), address.follow(loop), followCallBacks(member));
       resumeData(member);
     },
     close: async () => {

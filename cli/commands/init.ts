@@ -2,6 +2,7 @@
 
 import { DEFAULT_TIMEOUT_MS } from '../../protocol/base/wait/waiting.ts';
 import { publicAddressOption } from '../arguments/public-address.ts';
+import { siteOption } from '../arguments/site.ts';
 import { awaitAgent } from '../client/await-agent.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
@@ -15,13 +16,14 @@ export const examples: CommandModule['examples'] = [
 
 interface Options {
   publicAddress?: string;
+  site?: string;
   encrypt?: boolean;
 }
 
-async function init(context: Context, { publicAddress, encrypt }: Options): Promise<number> {
+async function init(context: Context, { publicAddress, encrypt, site }: Options): Promise<number> {
   await awaitAgent(context);
-  const envelope = await context.call('POST /init', { body: { publicAddress, encrypt } });
-  const later = encrypt ? await awaitChangeover(context, DEFAULT_TIMEOUT_MS) : null;
+  const envelope = await context.call('POST /init', { body: { publicAddress, encrypt, site } });
+  const later = encrypt || site ? await awaitChangeover(context, DEFAULT_TIMEOUT_MS) : null;
   const info = later?.data;
   const network = info?.traffic === 'encrypted' ? ', whose network is encrypted' : '';
   const { freshness } = later ?? envelope;
@@ -39,6 +41,7 @@ async function init(context: Context, { publicAddress, encrypt }: Options): Prom
 export const define: CommandModule['define'] = (command, act) => {
   command
     .addOption(publicAddressOption())
+    .addOption(siteOption())
     .option('--encrypt', 'encrypt the traffic between containers of different hosts with WireGuard')
     .action((options: Options) => act((context) => init(context, options)));
 };

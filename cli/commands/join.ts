@@ -1,6 +1,8 @@
 /** `shoal join INVITE`: makes this host a member of a mesh. */
+
 import { text } from 'node:stream/consumers';
 import { publicAddressOption } from '../arguments/public-address.ts';
+import { siteOption } from '../arguments/site.ts';
 import { awaitAgent } from '../client/await-agent.ts';
 import { type Context, show } from '../context.ts';
 import { UsageError } from '../failure.ts';
@@ -8,17 +10,19 @@ import { oneLine } from '../output/output.ts';
 import type { CommandModule } from './command.ts';
 
 /** longer than usual: the agent waits up to three minutes for a busy member */
-const DEADLINE_MS = 220_000;
+const DEADLINE_MS = 250_000;
 /** The agent has given up by this time, unless a member is busy. */
 const LONG_MS = 20_000;
 
 interface Options {
   publicAddress?: string;
+  site?: string;
   force?: boolean;
 }
 
 export const examples: CommandModule['examples'] = [
   ['shoal join shoal1:...', 'join with the invite that `shoal invite` printed'],
+  ['shoal join shoal1:... --site home', 'join from behind a home router'],
   ['shoal join - < invite.txt', 'read the invite from standard input, to keep it out of the process list'],
 ];
 
@@ -29,8 +33,12 @@ const readInvite = async ({ io: { stdin } }: Context, given: string): Promise<st
   return invite;
 };
 
-const join = async (context: Context, given: string, { publicAddress, force }: Options): Promise<void> => {
-  const body = { invite: await readInvite(context, given), publicAddress, force };
+const join = async (
+  context: Context,
+  given: string,
+  { publicAddress, force, site }: Options,
+): Promise<void> => {
+  const body = { invite: await readInvite(context, given), publicAddress, force, site };
   await awaitAgent(context);
   if (context.io.stderr.isTTY) context.tell('joining ...');
   const late = setTimeout(
@@ -46,6 +54,8 @@ const join = async (context: Context, given: string, { publicAddress, force }: O
     ({ mesh, host, address }) =>
       `${host} has joined the mesh ${mesh}${address ? ` with the address ${address}` : ''}`,
   );
+  if (site && !context.json)
+    context.tell(`${envelope.data.host} is at the site ${site}, and encryption is on`);
   for (const note of envelope.data.notes ?? []) context.tell(`warning: ${oneLine(note)}`);
 };
 
@@ -56,6 +66,7 @@ export const define: CommandModule['define'] = (command, act) => {
       'the invite that `shoal invite` printed on a host of the mesh, or - for standard input',
     )
     .addOption(publicAddressOption())
+    .addOption(siteOption())
     .option(
       '--force',
       'join even if a running host of the mesh cannot be reached, or UDP heartbeats do not get through',

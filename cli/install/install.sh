@@ -6,11 +6,12 @@
 # Each package gets its own folder. The old one is deleted only after the new agent has answered; otherwise it runs again.
 set -eu
 
-USAGE='usage: install.sh PACKAGE.tgz [--init | --join INVITE] [--start] [-- FLAGS OF THE AGENT]
+USAGE='usage: install.sh PACKAGE.tgz [--init | --join INVITE] [--site NAME] [--start] [-- FLAGS OF THE AGENT]
        install.sh --installed [--start] [-- FLAGS OF THE AGENT]
        install.sh --uninstall [--keep]
   --init       make this host the first of a new mesh
   --join       join the mesh of this invite
+  --site       with --init or --join: where this host is, such as home
   --start      on a host without systemd: start the agent in the background
   --installed  keep the installed program: only start its agent, or give it other flags
   --uninstall  leave the mesh and delete all of shoal; --keep leaves the containers running'
@@ -317,11 +318,11 @@ keep_only() {
 enter_mesh() {
   if [ -z "$init$invite" ]; then return; fi
   if is_member; then
-    say 'this host is already a member of a mesh'
+    say "this host is already a member of a mesh${site:+, so --site changes nothing}"
   elif [ -n "$init" ]; then
-    "$LINK" init
+    "$LINK" init ${site:+--site "$site"}
   else
-    "$LINK" join "$invite"
+    "$LINK" join "$invite" ${site:+--site "$site"}
   fi
 }
 
@@ -467,13 +468,18 @@ uninstall() {
 }
 
 main() {
-  package= init= invite= start= flags= flags_given= remove= keep= installed=
+  package= init= invite= site= start= flags= flags_given= remove= keep= installed=
   while [ $# -gt 0 ]; do
     case $1 in
       --init) init=1 ;;
       --join)
         [ $# -gt 1 ] || fail '--join needs the line that `shoal invite` printed on a member'
         invite=$2
+        shift
+        ;;
+      --site)
+        case ${2:-} in '' | -*) fail '--site needs a name, such as home' ;; esac
+        site=$2
         shift
         ;;
       --start) start=1 ;;
@@ -506,6 +512,7 @@ main() {
     shift
   done
   [ -z "$init" ] || [ -z "$invite" ] || fail 'give --init or --join, not both'
+  [ -z "$site" ] || [ -n "$init$invite" ] || fail '--site needs --init or --join'
   [ "$(id -u)" = 0 ] || fail 'run this as root'
   if [ -n "$remove" ]; then
     uninstall

@@ -31,6 +31,7 @@ import type { HostId } from './identity.ts';
 import type { DataDisk, DiskSpace } from './load.ts';
 import type { Message } from './message.ts';
 import type { Slot } from './slot.ts';
+import type { HostFacts } from './state.ts';
 import type { Millis } from './time.ts';
 
 export type RequestId = number;
@@ -204,6 +205,8 @@ export type Event =
   | { kind: 'announced'; said: Uint8Array; address: string }
   /** other hosts reach this host at another address from now on */
   | { kind: 'address'; address: string }
+  /** news of how this host is reached from the internet */
+  | { kind: 'reach'; facts: Pick<HostFacts, 'publicAddress' | 'noCallBack'> }
   | { kind: 'probed'; probe: number; outcome: ProbeOutcome }
   | { kind: 'engine'; event: EngineEvent }
   /** `up`: the network to which containers can be attached; `failure`: why there is none */

@@ -33,6 +33,10 @@ export interface HostFacts {
   name: string;
   address: string;
   port: number;
+  /** the address of a NAT router that forwards to this host */
+  publicAddress?: string | undefined;
+  /** true while no member across the internet can connect to this host (rule V35) */
+  noCallBack?: boolean | undefined;
   labels: Record<string, string>;
   /** changes with every boot of the machine (rule C4) */
   boot: string;

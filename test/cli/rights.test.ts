@@ -235,6 +235,7 @@ describe('a worker', () => {
   it('may make the calls that workers of earlier versions make, read past usage, and send standbys', async () => {
     const open = [
       'activity',
+      'callBack',
       'ended',
       'events',
       'history',

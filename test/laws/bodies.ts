@@ -167,6 +167,8 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       engineLabels: fc.option(fc.dictionary(word, word, { maxKeys: 1 }), { nil: undefined }),
       lacks: fc.option(fc.array(fc.constant<Requirement>('path:/x'), { maxLength: 2 }), { nil: undefined }),
       ipv6: fc.option(fc.boolean(), { nil: undefined }),
+      publicAddress: fc.option(fc.ipV4(), { nil: undefined }),
+      noCallBack: fc.option(fc.boolean(), { nil: undefined }),
       setBack: fc.option(fc.record({ upTo: few, isAgreed: fc.boolean() }), { nil: undefined }),
       noOverlay: fc.constant(undefined),
       fullDisk: fc.constant(undefined),

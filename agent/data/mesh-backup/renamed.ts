@@ -1,7 +1,7 @@
 /** Fits a backup to new hosts. By `--host OLD=NEW`, a new host takes the place of a lost one with another name. Pure. */
 
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { PUBLIC_ADDRESS_LABEL, SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { Present } from './change.ts';
 import type { StoredBackup } from './request.ts';
@@ -64,11 +64,11 @@ function readPair(all: readonly StoredBackup[], pair: string, present: readonly 
   return [old, fresh];
 }
 
-/** A public address and a drain describe a machine, which another mesh does not have (rule D38). */
+/** A public address, a site and a drain describe a machine, which another mesh does not have (rule D38). */
 export function forMesh(stored: StoredBackup, mesh: string): StoredBackup {
   if (stored.mesh === mesh) return stored;
   const hosts = stored.hosts.flatMap((host) => {
-    const { [PUBLIC_ADDRESS_LABEL]: _, ...labels } = host.labels;
+    const { [PUBLIC_ADDRESS_LABEL]: _address, [SITE_LABEL]: _site, ...labels } = host.labels;
     return host.isPaused || Object.keys(labels).length > 0 ? { ...host, labels, availability: null } : [];
   });
   return { ...stored, hosts };

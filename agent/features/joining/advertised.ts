@@ -2,10 +2,12 @@
  * The address in this host's record. Without `--advertise` it is the one from which this host reaches the other hosts.
  * An address beside the default route is kept in the data folder, since a VPN may come up after the agent (rule V22).
  */
+
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { State } from '../../../protocol/base/state.ts';
+import { hasSites, isSameSite } from '../../../protocol/membership/verdict/sites.ts';
 import { addressOf, hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import type { Settings } from '../../base/settings.ts';
@@ -60,6 +62,12 @@ export const resetAddress = (dataDir: string, publicAddress?: string): void =>
 
 export const isAddressKept = (dataDir: string): boolean => readKept(dataDir).address !== undefined;
 
+/** The router of a virtual machine may have a private address, which is of no use to other sites. */
+export function keptPublicAddress(dataDir: string): string | undefined {
+  const { publicAddress = '' } = readKept(dataDir);
+  return isPublicAddress(publicAddress) ? publicAddress : undefined;
+}
+
 export interface Advertised {
   now(): string;
   /** the address that selects the network for multicast; that of a VPN stays selected while the VPN is down */
@@ -68,6 +76,8 @@ export interface Advertised {
   all(): string[];
   /** takes the address from which `peer` is reached, unless the settings fix the address */
   turnTo(peer: string): Promise<void>;
+  /** gives up the address of a router that turned out to forward nothing */
+  forgetPublic(): void;
   /** follows the routes to the members, until the returned function is called */
   follow(loop: Pick<Loop, 'read'>): () => void;
 }
@@ -75,21 +85,21 @@ export interface Advertised {
 interface Own {
   readonly settings: Settings;
   readonly log: Log;
-  readonly moved: (address: string) => void;
+  readonly post: Loop['post'];
   /** true: the settings name the address */
   readonly isFixed: boolean;
   address: string;
   kept: Kept;
 }
 
-export function openAdvertised(settings: Settings, log: Log, moved: (address: string) => void): Advertised {
+export function openAdvertised(settings: Settings, log: Log, post: Loop['post']): Advertised {
   const { advertise, listen, isAddressGiven, dataDir } = settings;
   const isFixed = isAddressGiven || !isEverywhere(listen.address);
   const kept = readKept(dataDir);
   const own: Own = {
     settings,
     log,
-    moved,
+    post,
     isFixed,
     kept,
     address: isFixed ? advertise : (kept.address ?? advertise),
@@ -116,6 +126,7 @@ export function openAdvertised(settings: Settings, log: Log, moved: (address: st
       const address = isFixed ? undefined : await addressFor(own, peer);
       if (address !== undefined) take(own, address);
     },
+    forgetPublic: () => forgetPublic(own),
     follow: (loop) => follow(own, loop),
   };
 }
@@ -138,6 +149,15 @@ function take(own: Own, address: string): void {
   move(own, address);
 }
 
+function forgetPublic(own: Own): void {
+  const { publicAddress, ...rest } = own.kept;
+  if (publicAddress === undefined) return;
+  const isInUse = !own.isFixed && own.address === publicAddress;
+  keep(own, isInUse ? {} : rest);
+  if (isInUse) move(own, ownAddress(own.settings.listen.address));
+  own.post({ kind: 'reach', facts: { publicAddress: undefined } });
+}
+
 function keep(own: Own, kept: Kept): void {
   own.kept = kept;
   const { dataDir } = own.settings;
@@ -152,7 +172,7 @@ function move(own: Own, address: string): void {
   if (address === own.address) return;
   own.log('info', `other hosts now reach this host at ${address}`, { before: own.address });
   own.address = address;
-  own.moved(address);
+  own.post({ kind: 'address', address });
 }
 
 /** Takes the new address of the kept device, as after a new DHCP lease. A device without an address is waited for. */
@@ -162,12 +182,17 @@ function followDevice(own: Own): void {
   if (next) take(own, next.address);
 }
 
-/** Lists the addresses of some members. A connection proves an address, so it wins over the record. */
-const peersOf = (state: State): string[] =>
-  knownHosts(state)
-    .filter((host) => host !== state.self && hostState(state, host) !== 'left')
+/**
+ * Lists the addresses of some members, those of this site if it has any. A connection proves an address, so it wins
+ * over the record.
+ */
+function peersOf(state: State): string[] {
+  const all = knownHosts(state).filter((host) => host !== state.self && hostState(state, host) !== 'left');
+  const local = hasSites(state) ? all.filter((host) => isSameSite(state, state.self, host)) : all;
+  return (local.length > 0 ? local : all)
     .slice(0, ASKED)
     .map((host) => state.gossip.peers.get(host)?.address || (addressOf(state, host)?.address ?? ''));
+}
 
 async function review(own: Own, peers: string[]): Promise<void> {
   if (own.isFixed) return deviceOf(own.address) === undefined ? undefined : take(own, own.address);

@@ -20,8 +20,8 @@ const AT_ONCE = 64;
 const RECONNECT_AFTER = 3;
 const MAX_NAMED = 5;
 
-/** `silent`: the member's agent answers by TCP, but heartbeats do not pass. */
-type Finding = 'reached' | 'closed' | 'silent' | 'busy';
+/** `silent`: the member's agent answers by TCP, but heartbeats do not pass. `absent`: it is behind NAT, and has not connected. */
+type Finding = 'reached' | 'absent' | 'closed' | 'silent' | 'busy';
 
 interface Trial {
   finding: Finding;
@@ -73,7 +73,7 @@ async function run(member: Joining, one: Unproven, trial: Trial): Promise<void> 
   // Heartbeats usually arrive in this time, and make the try needless.
   if (one.needsHeartbeats) await sleep(RETRY_MS);
   const finding = await examine(member, one);
-  if (finding === 'closed' || finding === 'silent') trial.patience.fail();
+  if (finding === 'closed' || finding === 'absent' || finding === 'silent') trial.patience.fail();
   else trial.patience.renew();
   trial.finding = finding;
   // The member may lack this host's rows, and only heartbeats or a new connection start a repair.
@@ -83,9 +83,10 @@ async function run(member: Joining, one: Unproven, trial: Trial): Promise<void> 
 }
 
 async function examine(
-  { mesh }: Joining,
-  { host, address, port, needsHeartbeats }: Unproven,
+  { mesh, loop }: Joining,
+  { host, address, port, needsHeartbeats, isBehindNat }: Unproven,
 ): Promise<Finding> {
+  if (isBehindNat) return loop.read(({ gossip }) => gossip.peers.has(host)) ? 'silent' : 'absent';
   const startedAt = performance.now();
   // The member's main loop must answer before a stream opens.
   const call = needsHeartbeats
@@ -110,9 +111,12 @@ function verdictOf(member: Joining, open: Unproven[], trials: ReadonlyMap<HostId
         ),
       );
     const [closed, silent, busy] = [named('closed'), named('silent'), named('busy')];
+    const absent = named('absent');
     return [
+      absent &&
+        `no connection came from ${absent} behind NAT: open TCP and UDP ${port} of this host to all addresses`,
       closed &&
-        `this host cannot reach ${closed}: all hosts must reach each other, so open the port, put the hosts on one network or VPN, or start agents behind NAT with --advertise PUBLIC_ADDRESS`,
+        `this host cannot reach ${closed}: all hosts of a site must reach each other, so open the port, put the hosts on one network or VPN, start agents behind NAT with --advertise PUBLIC_ADDRESS, or add --site NAME if this host is elsewhere`,
       silent &&
         `UDP heartbeats do not get through between this host at ${own}:${port} and ${silent}, although TCP works: allow UDP to these ports in both directions, or start the agent with --advertise ADDRESS if its address is wrong`,
       busy && `no answer came from ${busy}, whose agent is too busy or hung`,
@@ -131,6 +135,8 @@ function verdictOf(member: Joining, open: Unproven[], trials: ReadonlyMap<HostId
 }
 
 function namesOf(members: Unproven[]): string {
-  const names = members.map(({ name, address, port }) => `${name} at ${address}:${port}`);
+  const names = members.map(({ name, address, port, isBehindNat }) =>
+    isBehindNat ? name : `${name} at ${address}:${port}`,
+  );
   return fewOf(names, MAX_NAMED);
 }

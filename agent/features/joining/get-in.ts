@@ -1,11 +1,15 @@
 /** Takes a host with a new identity into its mesh, and out again if that fails. */
 
 import { ownLimit, surplusText } from '../../../protocol/control/invites/list.ts';
+import { callBackAdvice, secondSiteText } from '../../../protocol/membership/verdict/behind-nat.ts';
+import { refuseUntilUpgraded } from '../../../protocol/membership/verdict/level.ts';
+import { siteOf } from '../../../protocol/membership/verdict/sites.ts';
 import { type Identity, saveIdentity } from '../../base/keys/keys.ts';
-import { delay, settledWithin } from '../../base/waiting.ts';
+import { delay, settledWithin, until } from '../../base/waiting.ts';
 import { type Core, commandAt } from '../../loop/core.ts';
+import { type CalledBack, isCalledBack } from './call-back.ts';
 import { checkMembers } from './check.ts';
-import { cutOffText, type Encrypting } from './encryption.ts';
+import { cutOffText, type Encrypting, encryptForSite } from './encryption.ts';
 import { type Joining, meetMembers } from './meet.ts';
 import { JOIN_MS } from './patience.ts';
 
@@ -15,10 +19,15 @@ const WITHDRAW_MS = 5_000;
 const FAREWELL_MS = 500;
 /** Time for the certificates of hosts that join through other members at the same moment to arrive. */
 const RIVALS_MS = 1_000;
+/** Timeout for the members' rows, which tell their sites. */
+const ROWS_MS = 5_000;
+const LOOK_MS = 20;
+const CALL_BACK_TRIES = 3;
+const CALL_BACK_PAUSE_MS = 300;
 
 /** Returns lines on members that were not reached. Throws one line if this host cannot work in the mesh. */
 export async function getIn(
-  member: Joining & Encrypting & { identity: Identity },
+  member: Joining & Encrypting & CalledBack & { identity: Identity },
   addresses: string[],
   dataDir: string,
   force: boolean,
@@ -27,14 +36,51 @@ export async function getIn(
   await meetMembers(member, addresses, deadline);
   // The members know this host now. If its agent ends during the check, it must come back as the same host.
   saveIdentity(dataDir, member.identity);
+  await until(() => member.loop.read(({ gossip }) => gossip.synced), { everyMs: LOOK_MS, forMs: ROWS_MS });
+  checkSite(member);
+  const natNotes = await findNat(member);
   const { fault: unreached, notes } = await checkMembers(member, deadline);
+  // More rows may have come, and this host may have given up its public address.
+  checkSite(member, natNotes);
   const fault = [unreached, await cutOffText(member)].filter(Boolean).join('; ') || null;
   if (member.loop.read(ownLimit) !== undefined) await delay(RIVALS_MS);
   const surplus = member.loop.read(surplusText);
   if (surplus !== null) throw new Error(surplus);
-  if (fault === null) return notes;
-  if (force) return [fault, ...notes];
-  throw new Error(`${fault}; \`shoal join --force\` joins anyway`);
+  if (fault !== null && !force) throw new Error(`${fault}; \`shoal join --force\` joins anyway`);
+  await encryptForSite(member);
+  return [...(fault === null ? [] : [fault]), ...notes, ...natNotes];
+}
+
+/** Throws one line if the mesh cannot have a host at this site (rules T13, T14). */
+function checkSite({ loop }: Core, findings: string[] = []): void {
+  const tooOld = loop.read((state) =>
+    siteOf(state, state.self) ? refuseUntilUpgraded(state, '--site') : null,
+  );
+  const fault = tooOld?.message ?? loop.read(secondSiteText);
+  if (fault !== null) throw new Error([...findings, fault].join('; '));
+}
+
+/** Returns a line if no member can connect to this host, although they have to. */
+async function findNat(member: CalledBack): Promise<string[]> {
+  const { loop, address } = member;
+  let isReached: boolean | undefined;
+  // A member can answer once it has this host's record.
+  for (let tries = 0; isReached === undefined && tries < CALL_BACK_TRIES; tries++) {
+    await delay(tries * CALL_BACK_PAUSE_MS);
+    isReached = await isCalledBack(member);
+  }
+  if (isReached !== false) return [];
+  const { publicAddress, port } = loop.read(({ facts }) => facts);
+  if (publicAddress && loop.read((state) => siteOf(state, state.self))) {
+    address.forgetPublic();
+    await until(() => loop.read(({ facts }) => !facts.publicAddress), { everyMs: LOOK_MS, forMs: ROWS_MS });
+    return [
+      `no host can connect to ${publicAddress}:${port}, so that does not count as this host's public address`,
+    ];
+  }
+  loop.post({ kind: 'reach', facts: { noCallBack: true } });
+  const advice = loop.read((state) => callBackAdvice(state, state.self));
+  return [`other hosts cannot connect to this host, so it works only in part: ${advice}`];
 }
 
 /** Tells the members that know this host that it has left. Otherwise they would list it as failed for ever. */

@@ -58,6 +58,7 @@ import { serveImages } from '../../features/images/call-images.ts';
 import { platformsCall } from '../../features/images/call-platforms.ts';
 import type { Images } from '../../features/images/open.ts';
 import { prepareImage } from '../../features/images/prepare.ts';
+import { callBackCall } from '../../features/joining/call-back.ts';
 import { keepEventsCall } from '../../features/users/audit.ts';
 import { type Admitting, usersCall } from '../../features/users/hosts.ts';
 import type { EventRing } from '../../loop/events.ts';
@@ -123,6 +124,9 @@ const moveCall: Call = forAdmins('move the volumes of other hosts', (context, re
 export const CALLS: Record<string, Call> = {
   activity: forReaders(onceStarted(activityCall.serve)),
   oldTasks: forReaders(onceStarted(oldTasksCall.serve)),
+  callBack: forReaders((context, request, stream, _caller, from) =>
+    callBackCall.serve({ loop: started(context).loop, from }, request, stream),
+  ),
   ended: forReaders(({ endedOf }, request, stream) => serveEnded(endedOf, request, stream)),
   events: forReaders(({ events }, request, stream) => serveEvents(events, request, stream)),
   history: forReaders((context, request, stream) => serveHistory(started(context).history, request, stream)),

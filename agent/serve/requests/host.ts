@@ -13,6 +13,7 @@ export interface EntryOptions {
   force?: boolean | undefined;
   /** true: the new mesh encrypts its overlay network */
   encrypt?: boolean | undefined;
+  site?: string | undefined;
   range?: Range | undefined;
 }
 

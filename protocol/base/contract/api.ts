@@ -105,10 +105,13 @@ export interface Routes
     RunRoutes {
   /** Returns the agent's version, host and mesh. Answers also before the host has joined a mesh. */
   'GET /ping': { out: Ping };
-  /** Makes this host the first of a new mesh. `publicAddress` is that of a NAT router which forwards to this host. With `encrypt` the overlay network is encrypted, or no mesh is made. */
-  'POST /init': { body: { publicAddress?: string; encrypt?: boolean }; out: Membership };
-  /** Joins the mesh of an invite, which takes up to three minutes. `force` joins although live members are not reached. */
-  'POST /join': { body: { invite: string; publicAddress?: string; force?: boolean }; out: Membership };
+  /** Makes this host the first of a new mesh. `publicAddress` is that of a NAT router which forwards to this host. With `encrypt` or `site` the overlay network is encrypted, or no mesh is made. */
+  'POST /init': { body: { publicAddress?: string; encrypt?: boolean; site?: string }; out: Membership };
+  /** Joins the mesh of an invite, which takes up to three minutes. `force` joins although live members are not reached. `site` turns encryption on. */
+  'POST /join': {
+    body: { invite: string; publicAddress?: string; force?: boolean; site?: string };
+    out: Membership;
+  };
   /** Takes this host out of its mesh. `keep` lets its containers run on; `force` lets the last host leave. */
   'POST /leave': { body: { keep?: boolean; force?: boolean }; out: { left: true; notes?: string[] } };
   /** Returns the state of the mesh, without the files of volumes. `keys` adds this host's private keys, secrets and logins. */
@@ -362,6 +365,8 @@ export interface Membership {
   address?: string;
   /** one line for each kind of members that `join` has not reached */
   notes?: string[];
+  /** true if the members across the internet cannot connect to this host directly */
+  isBehindNat?: boolean | undefined;
 }
 
 /**

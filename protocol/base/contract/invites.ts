@@ -16,9 +16,14 @@ export interface InviteInfo {
 }
 
 export interface InviteRoutes {
-  /** Makes an invite for another host. `notes` names members of older versions, which do not enforce its limits. */
+  /** Makes an invite for another host. `notes` names members of older versions, which do not enforce its limits. With `dial`, an agent without a public address connects to the new host, which must join within three minutes. */
   'POST /invite': {
-    body: { role?: 'operator' | 'worker'; expiresMs?: number; uses?: number };
+    body: {
+      role?: 'operator' | 'worker';
+      expiresMs?: number;
+      uses?: number;
+      dial?: { address: string; port: number };
+    };
     out: { invite: string; notes?: string[] };
   };
   /** Lists the invites that have neither expired nor been removed. One of an older version shows once it has admitted a host. */

@@ -7,6 +7,8 @@ export const WIREGUARD_PORT = 7949;
 
 export const ENCRYPT_COMMAND = 'shoal network encrypt on';
 
+export const SITES_ENCRYPT = 'a mesh with sites needs encryption';
+
 /** Says in one line why `traffic` is `mixed`, and what to do. */
 export function mixedText({ isOn, hosts, pairs, openPairs, obstacle }: EncryptionInfo): string {
   const cutOff = hosts.filter(({ traffic }) => traffic === 'cut-off').map(({ host }) => host);

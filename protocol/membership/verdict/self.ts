@@ -79,6 +79,8 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     starts: state.membership.twin.starts,
     meets: state.facts.meets,
     level: state.facts.level,
+    publicAddress: state.facts.publicAddress,
+    noCallBack: state.facts.noCallBack,
     lacks: lacksOf(state),
     shut: state.network.up?.blocked?.slice(0, 50).map((line) => line.slice(0, 300)),
     noOverlay: state.network.failure?.slice(0, 300),

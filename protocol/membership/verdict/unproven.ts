@@ -1,9 +1,11 @@
 /** Lists the members of which a joining host does not know yet that it can work with them. */
+
 import type { Address, HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { neighboursOf } from './observers.ts';
 import { alertsAbout } from './verdict.ts';
 import { addressOf, hostBody, hostName, hostState, knownHosts } from './view.ts';
+import { wayTo } from './way.ts';
 
 export interface Unproven extends Address {
   host: HostId;
@@ -12,6 +14,8 @@ export interface Unproven extends Address {
   standing: 'live' | 'starting' | 'down';
   /** false: the member sends no heartbeats to this host, so an open port is proof enough */
   needsHeartbeats: boolean;
+  /** true: the member must connect to this host */
+  isBehindNat: boolean;
 }
 
 export function unprovenMembers(state: State): Unproven[] {
@@ -32,7 +36,10 @@ export function unprovenMembers(state: State): Unproven[] {
         ? 'starting'
         : 'live';
     const needsHeartbeats = standing === 'live' && observed.includes(host);
-    return [{ host, name: hostName(state, host), ...at, standing, needsHeartbeats }];
+    // A host behind NAT has no port to try until this host's network has started.
+    const isBehindNat = wayTo(state, host) === 'tunnel';
+    if (isBehindNat && !needsHeartbeats) return [];
+    return [{ host, name: hostName(state, host), ...at, standing, needsHeartbeats, isBehindNat }];
   });
 }
 

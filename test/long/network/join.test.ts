@@ -185,8 +185,9 @@ describe.skipIf(!available().ok)('join', () => {
       internet.putBehindNat(c, false),
     ]);
     await Promise.all([hub, b, c].map((host) => start(host)));
-    await form(hub, b);
+    await form(hub);
     const invite = await inviteOf(hub);
+    expect(await on(b, 'join', invite)).toMatchObject({ code: 0, err: expect.stringContaining('--site') });
     const unreached = expect.stringMatching(`\\b${b.name}\\b`);
     expect(await on(c, 'join', invite)).toMatchObject({ code: 1, err: unreached });
     expect(await on(c, 'join', invite, '--force')).toMatchObject({ code: 0, err: unreached });

@@ -171,6 +171,8 @@ function host(): Bodies['host'] {
     failingDomains: undefined,
     pathReports: undefined,
     ipv6: undefined,
+    publicAddress: undefined,
+    noCallBack: undefined,
     setBack: undefined,
   };
 }

@@ -1,7 +1,9 @@
 /** Endpoints that make, list and remove invites. */
+
 import { z } from 'zod';
 import { listInvites } from '../../../../protocol/control/invites/list.ts';
 import { noteOf } from '../../../../protocol/control/invites/uses.ts';
+import { outerAddressOf } from '../../../../protocol/membership/verdict/way.ts';
 import type { InviteNote } from '../../../../protocol/model/objects/types/invite.ts';
 import { MAX_USES } from '../../../../protocol/rows/trust/certificate.ts';
 import { parseInvite } from '../../../../protocol/rows/trust/invite.ts';
@@ -9,9 +11,10 @@ import { ApiError } from '../../../base/api-error.ts';
 import type { Identity } from '../../../base/keys/keys.ts';
 import { createVerifier, sha256 } from '../../../base/keys/node-crypto.ts';
 import { readBody } from '../../../features/inputs/body.ts';
+import { dialInvited, type Inviting } from '../../../features/joining/invited.ts';
 import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
 
-type Parts = { identity: Pick<Identity, 'mesh'> };
+type Parts = Inviting & { identity: Pick<Identity, 'mesh'> };
 
 /** A thousand years: longer times would not fit into a certificate. */
 const MAX_MS = 1_000 * 365 * 86_400_000;
@@ -22,6 +25,7 @@ const inviteBody = z.strictObject({
   role: z.enum(['operator', 'worker']).optional(),
   expiresMs: z.number().int().positive().max(MAX_MS).optional(),
   uses: z.number().int().positive().max(MAX_USES).optional(),
+  dial: z.strictObject({ address: z.ipv4(), port: z.number().int().min(1).max(65_535) }).optional(),
 });
 const removeBody = z.strictObject({ invites: z.array(z.string().min(1)).min(1).max(500) });
 
@@ -38,9 +42,11 @@ function named(request: Request<Parts>, given: string): string | InviteNote {
 
 export const invites = {
   'POST /invite': async (request) => {
-    memberOf(request);
-    const { text, note } = request.host.invite(readBody(inviteBody, request.body ?? {}));
+    const member = memberOf(request);
+    const { dial, ...limits } = readBody(inviteBody, request.body ?? {});
+    const { text, note } = request.host.invite(limits);
     const { data } = await command<{ notes?: string[] }>(request, { command: 'recordInvite', invite: note });
+    if (dial && !read(request, (state) => outerAddressOf(state, state.self))) dialInvited(member, dial);
     return { data: { invite: text, ...data } };
   },
   'GET /invites': async (request) => ({ data: read(request, listInvites) }),

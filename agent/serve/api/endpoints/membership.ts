@@ -1,9 +1,14 @@
 /** Endpoints for making, joining and leaving a mesh. */
+
 import { z } from 'zod';
+import { SITE_NAME, SITE_NAME_TEXT } from '../../../../protocol/base/formats/site-name.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { command, type Handlers } from '../../requests/handler.ts';
 
-const entryBody = z.strictObject({ publicAddress: z.ipv4().optional() });
+const entryBody = z.strictObject({
+  publicAddress: z.ipv4().optional(),
+  site: z.string().regex(SITE_NAME, `expected ${SITE_NAME_TEXT}`).optional(),
+});
 const initBody = entryBody.extend({ encrypt: z.boolean().optional() });
 const joinBody = entryBody.extend({ invite: z.string(), force: z.boolean().optional() });
 const leaveBody = z.strictObject({ keep: z.boolean().optional(), force: z.boolean().optional() });

@@ -2,13 +2,17 @@
 
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
+import { SITE_LABEL } from '../../../base/formats/labels.ts';
 import type { State } from '../../../base/state.ts';
 import { fewOf } from '../../../base/text/few-of.ts';
+import { SITES_ENCRYPT } from '../../../base/words/encryption.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
+import { hasSites, siteOf } from '../../../membership/verdict/sites.ts';
 import { isStarting } from '../../../membership/verdict/unproven.ts';
+import { presentHosts } from '../../../membership/verdict/view.ts';
 import { put } from '../../../model/objects/store.ts';
 import { encryption } from '../../../model/objects/types/encryption.ts';
-import { changeoverOf, obstacleOf } from '../../../network/overlay/changeover.ts';
+import { changeoverOf, namesOf, obstacleOf, unableText } from '../../../network/overlay/changeover.ts';
 import { isEncrypted } from '../../../network/overlay/encrypted.ts';
 import { networksNeedingEncryption } from '../../../network/overlay/needs-encryption.ts';
 
@@ -25,14 +29,22 @@ export function setEncryption(state: State, name: string, value: unknown): Failu
 }
 
 function refuseOn(state: State): Failure | null {
-  // `shoal init --encrypt` gives the command before the network starts, and has looked for WireGuard itself.
-  if (changeoverOf(state).members.length === 1 && state.config.network && isStarting(state, state.self))
-    return null;
-  const obstacle = obstacleOf(state);
+  // `init` and `join` give the command before this host's network starts, and have looked for WireGuard themselves.
+  const { members, unable } = changeoverOf(state);
+  const isEntering =
+    state.config.network && isStarting(state, state.self) && (members.length === 1 || hasSites(state));
+  const others = unable.filter((host) => host !== state.self);
+  const obstacle = isEntering ? unableText(state, others) : obstacleOf(state);
   return obstacle === null ? null : failure('NOT_ALLOWED', obstacle);
 }
 
 function refuseOff(state: State): Failure | null {
+  const sited = presentHosts(state).filter((host) => siteOf(state, host) !== '');
+  if (sited.length > 0)
+    return failure(
+      'BUSY',
+      `${SITES_ENCRYPT}: it cannot be turned off while the label ${SITE_LABEL} is set on ${namesOf(state, sited)}`,
+    );
   const networks = networksNeedingEncryption(state);
   if (networks.length === 0) return null;
   return failure(

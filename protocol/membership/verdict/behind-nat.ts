@@ -1,0 +1,52 @@
+/** Finds the hosts without a public address. They must all be at one site, since no host relays for others (rule T14). */
+
+import { PUBLIC_ADDRESS_LABEL, SITE_LABEL } from '../../base/formats/labels.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { shellWord } from '../../base/text/shell-word.ts';
+import { hasSites, isSameSite, siteOf } from './sites.ts';
+import { hostBody, hostWord, labelsOf, presentHosts, sortedNames } from './view.ts';
+import { outerAddressOf, wayBetween } from './way.ts';
+
+export const ONE_SITE_TEXT = 'only one site can be behind NAT';
+
+export const hostsBehindNat = (state: State): HostId[] =>
+  presentHosts(state).filter((host) => outerAddressOf(state, host) === undefined);
+
+/** True if this host is known to take no connections from the internet, although other hosts are there. */
+export const isBehindNat = (state: State): boolean =>
+  state.facts.noCallBack === true ||
+  presentHosts(state).some((host) => wayBetween(state, host, state.self) === 'tunnel');
+
+/** Returns the hosts of other sites with which this one can open no connection in either direction. */
+export function hostsOutOfReach(state: State, host: HostId): HostId[] {
+  if (!hasSites(state) || outerAddressOf(state, host) !== undefined) return [];
+  return hostsBehindNat(state).filter((other) => !isSameSite(state, host, other));
+}
+
+/** Returns the site to suggest for a host behind NAT, quoted for a shell. */
+export function siteBehindNat(state: State): string {
+  const sites = hostsBehindNat(state).map((host) => siteOf(state, host));
+  return shellWord(sites.find((site) => site !== '') ?? 'home');
+}
+
+/** Returns why this host cannot join at its site, or null. */
+export function secondSiteText(state: State): string | null {
+  const others = hostsOutOfReach(state, state.self);
+  if (others[0] === undefined) return null;
+  const site = siteOf(state, others[0]);
+  const names = fewOf(sortedNames(state, others));
+  const fix = site === '' ? 'omit --site' : `use --site ${shellWord(site)}`;
+  return `neither this host nor ${names} has a public address, and ${ONE_SITE_TEXT}: ${fix} if they are on one network, or give one side public addresses`;
+}
+
+/** Says what to do about a host that no member can connect to (rule V35). */
+export function callBackAdvice(state: State, host: HostId): string {
+  const ports = `open TCP and UDP ${hostBody(state, host)?.port} to it`;
+  if (siteOf(state, host) !== '') return `${ports}, or give hosts on different networks different sites`;
+  const site = siteBehindNat(state);
+  const removal = labelsOf(state, host)[PUBLIC_ADDRESS_LABEL] ? ` --rm ${PUBLIC_ADDRESS_LABEL}` : '';
+  const command = `shoal host label ${hostWord(state, host)} ${SITE_LABEL}=${site}${removal}`;
+  return `it is behind NAT or a firewall, and has joined without --site. Run \`${command}\`, or ${ports}`;
+}
