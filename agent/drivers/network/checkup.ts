@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { addressIn } from '../../../protocol/base/addresses/range.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { addressOf } from '../../../protocol/membership/verdict/view.ts';
+import { dialAddressOf } from '../../../protocol/membership/verdict/way.ts';
 import { blockOf } from '../../../protocol/model/leases.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { probeTcp } from '../mesh/probe.ts';
@@ -33,7 +33,7 @@ export interface Target {
 
 /** Returns where this host itself knows the other one to be. Null: it does not know it. */
 export function targetOf(state: State, host: HostId, echoPort: number | null): Target | null {
-  const at = addressOf(state, host);
+  const at = dialAddressOf(state, host);
   const block = blockOf(state, host);
   if (!at) return null;
   const echo =

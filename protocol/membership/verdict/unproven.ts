@@ -4,8 +4,8 @@ import type { Address, HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { neighboursOf } from './observers.ts';
 import { alertsAbout } from './verdict.ts';
-import { addressOf, hostBody, hostName, hostState, knownHosts } from './view.ts';
-import { wayTo } from './way.ts';
+import { hostBody, hostName, hostState, knownHosts } from './view.ts';
+import { dialAddressOf, wayTo } from './way.ts';
 
 export interface Unproven extends Address {
   host: HostId;
@@ -25,7 +25,7 @@ export function unprovenMembers(state: State): Unproven[] {
     (host) => !isStarting(state, host) && hostState(state, host) !== 'left',
   );
   return knownHosts(state).flatMap((host) => {
-    const at = addressOf(state, host);
+    const at = dialAddressOf(state, host);
     if (host === state.self || !at || hostState(state, host) === 'left') return [];
     const { clockOriginMs = null, rttMs = null } = state.membership.peers.get(host) ?? {};
     // A round trip shows that this host's own heartbeats arrive too.
