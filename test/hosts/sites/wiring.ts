@@ -103,7 +103,8 @@ async function laySlowLine(bedName: string, { delayMs, megabits }: Line): Promis
   if (!ready.ok) throw new Error(ready.why);
   const bytesPerSecond = Math.round((megabits * 1e6) / 8);
   const buffer = Math.round((bytesPerSecond * (delayMs + QUEUE_MS)) / 1000);
-  const filter = `wirefilter -d ${delayMs} -b ${bytesPerSecond} -c ${buffer}`;
+  // Without -N both directions share one queue.
+  const filter = `wirefilter -N -d ${delayMs} -b ${bytesPerSecond} -c ${buffer}`;
   const wire = `dpipe vde_plug tap://line = ${filter} = vde_plug tap://wan`;
   // A real line does not slow down when the hosts are busy.
   await shIn(bedName, 'internet', `nice -n -15 ${wire} >/dev/null 2>&1 </dev/null &`);
