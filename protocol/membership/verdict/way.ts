@@ -28,11 +28,10 @@ export const wayTo = (state: State, host: HostId): Way => wayBetween(state, stat
  * since whoever answers there must still prove its key.
  */
 export function outerAddressOf(state: State, host: HostId): string | undefined {
-  const advertised = hostBody(state, host)?.address ?? '';
-  // The label may name a load balancer, so an address of the host itself comes first.
-  if (isPublic(advertised)) return advertised;
-  const labelled = addressesIn(labelsOf(state, host)[PUBLIC_ADDRESS_LABEL] ?? '');
-  return labelled?.find(isPublic);
+  const { address = '', publicAddress = '' } = hostBody(state, host) ?? {};
+  const labelled = addressesIn(labelsOf(state, host)[PUBLIC_ADDRESS_LABEL] ?? '') ?? [];
+  // The label may name a load balancer, so an address of the host itself comes first. It can be corrected, unlike the flag of the join.
+  return [address, ...labelled, publicAddress].find(isPublic);
 }
 
 /**
