@@ -1,12 +1,13 @@
 /** `shoal host ls|ps|add|upgrade|volumes|inspect|drain|pause|activate|label|remove`: commands for single hosts. */
 
 import { type Command, Option } from 'commander';
+import { siteOption } from '../arguments/site.ts';
 import { type Context, show } from '../context.ts';
 import { bandwidthOption } from '../copy/moving.ts';
 import { tellResults } from '../deploy/results.ts';
 import { UsageError } from '../failure.ts';
 import { tree } from '../output/output.ts';
-import type { AddOptions } from '../provision/add.ts';
+import type { AddOptions } from '../provision/addition.ts';
 import type { UpgradeOptions } from '../provision/upgrade.ts';
 import type { VolumesOptions } from '../provision/volumes.ts';
 import { type DrainOptions, drain } from '../wait/drain.ts';
@@ -113,6 +114,7 @@ const defineAdd = (command: Command, act: Act): void => {
       "install Docker and anything else that is missing, with the system's package manager",
     )
     .option('--name <name>', 'name of the host (default: its hostname)')
+    .addOption(siteOption())
     .option('--label <key=value>', 'label of the host (repeatable)', collect)
     .option('--advertise <address>', 'address at which the other hosts reach the new host')
     .addOption(

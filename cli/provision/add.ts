@@ -1,72 +1,31 @@
 /** `shoal host add`: brings a machine from SSH and sudo to a member of the mesh. Each step is left out if it is done already. */
 
 import type { HostInfo, Ping } from '../../protocol/base/contract/api.ts';
+import { SITE_LABEL } from '../../protocol/base/formats/labels.ts';
 import { isOlder } from '../../protocol/base/formats/releases.ts';
-import { WIREGUARD_PORT } from '../../protocol/base/words/encryption.ts';
+import { SITES_ENCRYPT, WIREGUARD_PORT } from '../../protocol/base/words/encryption.ts';
 import { type Context, sayJson } from '../context.ts';
 import { readContexts, rememberHost } from '../contexts/store.ts';
-import { badRequest, CommandError, EXIT } from '../failure.ts';
+import { badRequest, CommandError, EXIT, UsageError } from '../failure.ts';
 import type { Package, Processor } from '../install/archive.ts';
 import { count, oneLine } from '../output/output.ts';
 import { OWN, versionText } from '../process/own-version.ts';
+import type { Addition, AddOptions } from './addition.ts';
 import { confirmWorker } from './confirm.ts';
 import { encryptionAt, publicAddressOf } from './encrypt.ts';
-import { dataOf, type Facts, readFacts, runWithAgent } from './facts.ts';
-import {
-  addressesOf,
-  type FlagOptions,
-  flagValue,
-  isSet,
-  mergeFlags,
-  natAddress,
-  readFlags,
-} from './flags.ts';
+import { createMesh, joinMesh, outerAddress, tellFirewall } from './enter.ts';
+import { dataOf, readFacts, runWithAgent } from './facts.ts';
+import { flagValue, mergeFlags, readFlags } from './flags.ts';
 import { damagedVersion, install, restart } from './install.ts';
-import { type Job, type JobOptions, readTarget, urlOf, withJob } from './job.ts';
-import { isMeshNamed, type Mesh, memberFinder, type Reached, reach, readMesh } from './members.ts';
-import { checkMix } from './mix.ts';
-import { checkChains, checkMachine, checkNeighbours, firewallAdvice, lackOf, supplyLack } from './needs.ts';
+import { type Job, readTarget, urlOf, withJob } from './job.ts';
+import { isMeshNamed, type Mesh, memberFinder, reach, readMesh } from './members.ts';
+import { checkForSites, checkMix } from './mix.ts';
+import { checkChains, checkMachine, checkNeighbours, lackOf, supplyLack } from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
 import { doctorOn, tryPaths } from './paths.ts';
-import { labelPublicAddress } from './public-address.ts';
 import { quote, reasonOf } from './shell.ts';
+import { moveToSite, prepareMembers } from './site.ts';
 import { placeVolumes, planVolumes, readRoom } from './volumes.ts';
-
-export interface AddOptions extends JobOptions, FlagOptions {
-  installPackages?: boolean;
-  newMesh?: boolean;
-  /** undefined: a new mesh encrypts if the host has a public address */
-  encrypt?: boolean;
-  role?: 'operator' | 'worker';
-  volumes?: string;
-  yes?: boolean;
-}
-
-/** The host that is being added. */
-interface Addition extends Reached {
-  job: Job;
-  context: Context;
-  options: AddOptions;
-  /** flags of the command line for the agent */
-  given: string[];
-  /** why the host needs WireGuard, as the end of a sentence; absent: it does not */
-  encrypts?: string | undefined;
-  /** `--volumes` makes or grows a file system */
-  needsXfs?: boolean;
-  /** the steps that were needed */
-  changes: (
-    | 'packages'
-    | 'volumes'
-    | 'installed'
-    | 'started'
-    | 'created'
-    | 'joined'
-    | 'group'
-    | 'confirmed'
-  )[];
-}
-
-const INVITE_MS = 15 * 60_000;
 
 async function supply(host: Addition): Promise<void> {
   const { context, shell, options } = host;
@@ -130,15 +89,10 @@ function flagsFor({ facts, given }: Addition): readonly string[] | null {
   return flags === facts.flags ? null : flags;
 }
 
-/** A host behind NAT cannot know its public address. Returns the one that ssh has used. */
-async function outerAddress({ context, shell, facts }: Addition): Promise<string | undefined> {
-  if (!shell.address || isSet('--advertise', facts.flags, facts)) return undefined;
-  return natAddress(await addressesOf(shell.address, context.io.env), facts);
-}
-
 /** Returns why the host must encrypt. The flags decide only for a new mesh, so one that contradicts the mesh is refused. */
 async function whyEncrypt(host: Addition, mesh: Mesh | null): Promise<string | undefined> {
   const { context, facts, options, given, shell } = host;
+  if (options.site) return 'for --site';
   if (mesh || facts.agent?.mesh) {
     const info = mesh ? (await context.call('GET /networks/encryption', {})).data : await encryptionAt(shell);
     const isOn = info?.isOn ?? false;
@@ -151,13 +105,6 @@ async function whyEncrypt(host: Addition, mesh: Mesh | null): Promise<string | u
   if (options.encrypt !== undefined) return options.encrypt ? 'for --encrypt' : undefined;
   const address = publicAddressOf(facts, mergeFlags(facts.flags, given), await outerAddress(host));
   return address && `for the public address ${address}, unless you give --no-encrypt`;
-}
-
-async function natOption(host: Addition): Promise<string> {
-  const { context, shell } = host;
-  const outer = await outerAddress(host);
-  if (outer) context.tell(`${shell.name} is behind NAT: hosts outside its network will use ${outer}`);
-  return outer ? ` --public-address ${outer}` : '';
 }
 
 async function startAgent(host: Addition, flags: readonly string[] | null): Promise<void> {
@@ -215,37 +162,6 @@ async function* membersWith(job: Job, processor: Processor, mesh: Mesh | null, u
   }
 }
 
-async function enter(host: Addition, mesh: Mesh | null): Promise<void> {
-  const { context, shell, options } = host;
-  const body = { role: options.role, expiresMs: INVITE_MS, uses: 1 };
-  const invite = mesh && (await context.call('POST /invite', { body })).data.invite;
-  const init = host.encrypts === undefined ? 'init' : 'init --encrypt';
-  const command = `shoal ${invite ? 'join -' : init} --json${await natOption(host)}`;
-  if (invite) context.tell(`${shell.name}: joining`);
-  shell.doing(invite ? 'joining' : 'creating the mesh');
-  const ran = await runWithAgent(shell, command, invite ?? '');
-  if (ran.code !== 0) {
-    tellFirewall(context, host.facts, mesh?.hosts ?? []);
-    const why = reasonOf(ran).includes('--encrypt') ? ` (encryption is needed ${host.encrypts})` : '';
-    throw badRequest(
-      `${shell.name} is installed, but ${mesh ? 'cannot join' : 'cannot create a mesh'}: ${reasonOf(ran)}${why}`,
-    );
-  }
-  for (const note of dataOf<{ notes?: string[] }>(ran.out)?.notes ?? [])
-    context.tell(`note: ${oneLine(note)}`);
-  host.changes.push(mesh ? 'joined' : 'created');
-  host.facts = await readFacts(shell);
-}
-
-function tellFirewall(context: Context, facts: Facts, hosts: readonly HostInfo[]): void {
-  const others = hosts.filter(({ id }) => id !== facts.agent?.id).map(({ address }) => address);
-  const advice = others.length > 0 && firewallAdvice(facts, others);
-  if (advice)
-    context.tell(
-      `note: ${facts.firewall} is active on that host. Run \`${advice}\` there, and allow this host in the firewalls of the others`,
-    );
-}
-
 /** Lets the user open the agent's socket, since later commands cannot give sudo a password. False: that is not possible. */
 async function admitUser({ context, shell, changes }: Addition): Promise<boolean> {
   if (!shell.needsPassword) return true;
@@ -276,7 +192,8 @@ function tellNotes(host: Addition, agent: Ping, others: readonly HostInfo[]): vo
     );
   if (!facts.hasSystemd && facts.isInstalled && changes.length > 0)
     context.tell(`warning: ${agent.host} has no systemd, so its agent will not start after a reboot`);
-  if (changes.includes('created') && host.encrypts !== undefined)
+  const wasPlain = options.site !== undefined && others.some(({ encryption }) => encryption === undefined);
+  if (wasPlain || (changes.includes('created') && host.encrypts !== undefined))
     context.tell(`note: encryption is on: firewalls between the hosts must let UDP ${WIREGUARD_PORT} pass`);
   if (others.some((other) => versionText(other) !== versionText(agent)))
     context.tell(
@@ -290,7 +207,7 @@ async function report(
   mesh: Mesh | null,
   remembered: string | null,
 ): Promise<number> {
-  const { context, shell, facts, changes } = host;
+  const { context, shell, changes } = host;
   shell.doing('checking the network');
   const all = mesh?.hosts ?? dataOf<HostInfo[]>((await runWithAgent(shell, 'shoal hosts --json')).out) ?? [];
   const present = all.filter(({ id, state }) => id !== agent.id && state !== 'left');
@@ -316,7 +233,10 @@ async function report(
     const joined = changes.includes('joined') ? 'has joined' : 'is a member of';
     const is = changes.includes('created') ? 'is the first host of' : joined;
     const unchanged = changes.length === 0 ? '; nothing was changed' : '';
-    context.say(`${agent.host} ${is} the mesh ${agent.mesh}, with shoal ${versionText(agent)}${unchanged}`);
+    const at = host.options.site ? ` at the site ${host.options.site}` : '';
+    context.say(
+      `${agent.host} ${is} the mesh ${agent.mesh}${at}, with shoal ${versionText(agent)}${unchanged}`,
+    );
     for (const fault of faults) context.say(context.style.bad(fault));
     if (faults.length === 0 && others.length > 0)
       context.say(`the connections to and from ${count(others.length, 'other host')} are ok`);
@@ -325,7 +245,7 @@ async function report(
     context.tell(`warning: the connections to ${name} were not checked, since its state is ${state}`);
   tellNotes(host, agent, others);
   if (faults.length === 0) return EXIT.done;
-  tellFirewall(context, facts, others);
+  tellFirewall(host, others);
   context.tell(
     `shoal: ${agent.host} is a member, but its network does not work: fix that, and run this again`,
   );
@@ -349,6 +269,8 @@ export function addHost(
 ): Promise<number> {
   const address = readTarget(target);
   const given = readFlags(options, more);
+  const { site } = options;
+  if (site && options.encrypt === false) throw new UsageError(`${SITES_ENCRYPT}: omit --no-encrypt`);
   const room = options.volumes === undefined ? null : readRoom(options.volumes);
   return withJob(context, options, async (job) => {
     let mesh: Mesh | null = null;
@@ -362,6 +284,7 @@ export function addHost(
       throw badRequest('the first host of a mesh is an operator: omit --role');
     checkName(host, mesh);
     if (mesh && !host.facts.agent?.mesh) checkRelease(host, mesh, packages);
+    if (site) checkForSites(mesh?.hosts ?? [], [{ name: address.name, version: packages.version }]);
     // These options change the host before shoal is installed, so a missing package must show first.
     if (!host.facts.agent && (options.installPackages || room !== null))
       await packages.get(checkMachine(address.name, host.facts), address.name);
@@ -373,20 +296,21 @@ export function addHost(
       host.encrypts = await whyEncrypt(host, mesh);
       await supply(host);
     }
+    if (site && mesh) await prepareMembers(job, mesh, options);
     if (room !== null) {
       const { plan, text } = await placeVolumes(context, host, room, options.yes);
       context.tell(`${address.name}: ${text}`);
       if (plan === 'move') host.changes.push('volumes');
     }
     await setUpAgent(host, packages);
-    if (!host.facts.agent?.mesh) await enter(host, mesh);
+    if (!host.facts.agent?.mesh) await (mesh ? joinMesh(host, mesh) : createMesh(host));
+    else if (site && (await moveToSite(host, mesh, site))) host.changes.push('site');
     const { agent } = host.facts;
     if (!agent?.mesh) throw badRequest(`the agent of ${address.name} does not answer: run this again`);
+    const told = site ? [...given, '--label', `${SITE_LABEL}=${site}`] : given;
     const hasJoined = host.changes.includes('joined');
-    if (mesh && options.role === 'worker' && (await confirmWorker(context, agent, given, hasJoined)))
+    if (mesh && options.role === 'worker' && (await confirmWorker(context, agent, told, hasJoined)))
       host.changes.push('confirmed');
-    if (hasJoined || host.changes.includes('created'))
-      await labelPublicAddress(host, await outerAddress(host), !mesh);
     // A worker takes no changes, so later commands must not go there.
     const isWay = options.role !== 'worker' && (await admitUser(host));
     return report(host, agent, mesh, isWay ? remember(context, agent.mesh, urlOf(address)) : null);

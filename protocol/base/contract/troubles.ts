@@ -15,6 +15,7 @@ export type TroubleKind =
   | 'unencrypted'
   | 'proxy-fault'
   | 'overlay-fault'
+  | 'behind-nat'
   | 'no-link'
   | 'large-packets'
   | 'tasks-missing'

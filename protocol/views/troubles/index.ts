@@ -19,6 +19,7 @@ import { type ServiceReport, serviceReport } from '../queries/services.ts';
 import { consoleAccess, domainAccess, serviceAccess } from './access.ts';
 import { backupTrouble } from './backups.ts';
 import { largePackets, noLink } from './bad-paths.ts';
+import { noCallBack, secondSite } from './behind-nat.ts';
 import { certificate } from './certificate.ts';
 import { crashing, slowCrashes } from './crashing.ts';
 import { dataDiskFull, diskFull } from './disk-full.ts';
@@ -77,6 +78,7 @@ const OF_HOSTS = {
   version: [hostTooOld],
   proxy: [proxyFault],
   overlay: [overlayFault],
+  site: [noCallBack, secondSite],
 };
 const OF_SERVICES = {
   access: [serviceAccess],

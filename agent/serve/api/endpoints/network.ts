@@ -12,6 +12,7 @@ import { discoveryText } from '../../../../protocol/membership/verdict/discovery
 import { tooOldNotes } from '../../../../protocol/membership/verdict/level.ts';
 import { unheardText } from '../../../../protocol/membership/verdict/unheard.ts';
 import { hostName, hostState, knownHosts } from '../../../../protocol/membership/verdict/view.ts';
+import { wayBetween } from '../../../../protocol/membership/verdict/way.ts';
 import { leasesOf } from '../../../../protocol/model/leases.ts';
 import { oldProxyText } from '../../../../protocol/network/domains/old-proxy.ts';
 import { changeoverOf, hostEncryption, unableText } from '../../../../protocol/network/overlay/changeover.ts';
@@ -19,6 +20,7 @@ import { networksNeedingEncryption } from '../../../../protocol/network/overlay/
 import { unencryptedText } from '../../../../protocol/network/overlay/unencrypted.ts';
 import { unmetText } from '../../../../protocol/views/queries/encryption.ts';
 import { exposureLines } from '../../../../protocol/views/queries/exposed.ts';
+import { noCallBack, secondSite } from '../../../../protocol/views/troubles/behind-nat.ts';
 import { textOf } from '../../../base/system/error-text.ts';
 import { TUNNEL_PORT } from '../../../base/system/link-names.ts';
 import type { Asking } from '../../../between/calls/ask-hosts.ts';
@@ -116,6 +118,7 @@ function infoOf(state: State, parts: Part[]): NetworkInfo {
           ...faults,
           ...(lease && holder !== lease ? [conflict] : []),
           ...encryptionFaults(state, host),
+          ...natFaults(state, host),
         ],
       };
     }),
@@ -145,6 +148,11 @@ function encryptionFaults(state: State, host: HostId): string[] {
     return [`its containers are cut off from the encrypted network, since ${unableText(state, [host])}`];
   const unmet = host === state.self ? unmetText(state, networksNeedingEncryption(state)) : null;
   return unmet === null ? [] : [unmet];
+}
+
+function natFaults(state: State, host: HostId): string[] {
+  const found = noCallBack(state, host) ?? secondSite(state, host);
+  return found ? [`${found.text}: ${found.cause}`] : [];
 }
 
 function slowHostsText(state: State): string | null {
@@ -177,13 +185,15 @@ function pairOf(state: State, from: HostId, reached: Reached): Pair {
   const { underlayMicros, overlay } = reached;
   const [to, isReached] = [hostName(state, reached.host), underlayMicros !== null];
   const encryption = encryptionOf(state, from, reached);
+  // The agent of a host behind NAT is reached through WireGuard too.
+  const isWireGuardTried = isReached || wayBetween(state, from, reached.host) === 'tunnel';
   return {
     from: hostName(state, from),
     to,
     underlayMs: underlayMicros === null ? null : underlayMicros / 1000,
     overlayMs: overlay && 'micros' in overlay ? overlay.micros / 1000 : null,
     ...(encryption && { encryption }),
-    fault: (isReached && encryptionFault(state, to, encryption)) || faultOf(to, isReached, overlay),
+    fault: (isWireGuardTried && encryptionFault(state, to, encryption)) || faultOf(to, isReached, overlay),
   };
 }
 

@@ -19,6 +19,7 @@ import { rowSizeFault, writeAt } from '../../../rows/records/write.ts';
 import { hostInfo } from '../../../views/queries/hosts.ts';
 import { type NodeSpec, nodeVersion, roleOf } from '../../../views/swarm/nodes.ts';
 import { type Labels, STALE } from '../../../views/swarm/objects.ts';
+import { type LabelChanges, prepareSite } from './site-labels.ts';
 
 function onHost(state: State, name: string, write: (host: string) => void): unknown | Failure {
   const host = findHost(state, name);
@@ -41,11 +42,13 @@ export function labelHost(
 ): unknown | Failure {
   const changes = labelChanges(state, set, remove);
   if (isFailure(changes)) return changes;
-  const labelled = onHost(state, host, (id) => {
-    writeLabels(state, id, changes);
-    if (changes.length > 0) happened(state, { kind: 'host.labelled', host: id, by: state.self });
-  });
-  return isFailure(labelled) ? labelled : { ...Object(labelled), notes: misplacedNotes(state) };
+  const id = findHost(state, host);
+  if (isFailure(id)) return id;
+  const notes = prepareSite(state, id, changes);
+  if (isFailure(notes)) return notes;
+  writeLabels(state, id, changes);
+  if (changes.length > 0) happened(state, { kind: 'host.labelled', host: id, by: state.self });
+  return { ...hostInfo(state, id), notes: [...notes, ...misplacedNotes(state)] };
 }
 
 /** Says which tasks will move, and which stay on a host that their constraints rule out (rule C47). */
@@ -56,9 +59,6 @@ const misplacedNotes = (state: State): string[] =>
       const [task, host] = [taskName(state, row.id), `${hostName(state, row.origin)}, a host ${unmet}`];
       return stays === null ? `${task} will move from ${host}` : `${task} stays on ${host}: ${stays}`;
     });
-
-/** Values by group; undefined removes a label. */
-type LabelChanges = [group: string, value: string | undefined][];
 
 function labelChanges(state: State, set: Labels, remove: string[]): LabelChanges | Failure {
   const changes = [...Object.entries(set), ...remove.map((key): [string, undefined] => [key, undefined])];
@@ -85,6 +85,8 @@ function writeLabels(state: State, id: string, changes: LabelChanges): void {
 function replaceLabels(state: State, id: string, wanted: Labels): string[] | Failure {
   const changes = beginLabelEdit(state, labelsOf(state, id), wanted);
   if (isFailure(changes)) return changes;
+  const prepared = prepareSite(state, id, changes);
+  if (isFailure(prepared)) return prepared;
   writeLabels(state, id, changes);
   return changes.map(([group]) => group);
 }

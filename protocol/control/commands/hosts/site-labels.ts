@@ -1,0 +1,71 @@
+/** Checks the labels that decide how a host is reached: its site and its public address (rules T13, T14). */
+
+import type { Failure } from '../../../base/contract/errors.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import { PUBLIC_ADDRESS_LABEL, SITE_LABEL } from '../../../base/formats/labels.ts';
+import { addressesIn, isPublic } from '../../../base/formats/public-address.ts';
+import { SITE_NAME, SITE_NAME_TEXT } from '../../../base/formats/site-name.ts';
+import type { HostId } from '../../../base/identity.ts';
+import type { State } from '../../../base/state.ts';
+import { SITES_ENCRYPT, WIREGUARD_PORT } from '../../../base/words/encryption.ts';
+import { hostsBehindNat, ONE_SITE_TEXT } from '../../../membership/verdict/behind-nat.ts';
+import { refuseUntilUpgraded } from '../../../membership/verdict/level.ts';
+import { siteOf } from '../../../membership/verdict/sites.ts';
+import { hostBody, hostName, labelsOf, presentHosts } from '../../../membership/verdict/view.ts';
+import { outerAddressOf, wayBetween } from '../../../membership/verdict/way.ts';
+import { OVERLAY } from '../../../model/objects/types/encryption.ts';
+import { namesOf } from '../../../network/overlay/changeover.ts';
+import { isEncrypted } from '../../../network/overlay/encrypted.ts';
+import { labelGroup } from '../../../rows/records/label.ts';
+import { setEncryption } from '../objects/encryption.ts';
+
+/** Values by group; undefined removes a label. */
+export type LabelChanges = [group: string, value: string | undefined][];
+
+/** Refuses the changes, or turns encryption on if they need it. Returns notes for the operator. */
+export function prepareSite(state: State, host: HostId, changes: LabelChanges): string[] | Failure {
+  const changeOf = (key: string) => changes.findLast(([group]) => group === labelGroup(key));
+  const [newSite, newAddress] = [changeOf(SITE_LABEL), changeOf(PUBLIC_ADDRESS_LABEL)];
+  if (!newSite && !newAddress) return [];
+  const site = newSite ? (newSite[1] ?? '') : siteOf(state, host);
+  const address = newAddress ? newAddress[1] : labelsOf(state, host)[PUBLIC_ADDRESS_LABEL];
+  const isGiven = newSite !== undefined && site !== '';
+  if (isGiven && !SITE_NAME.test(site))
+    return failure('BAD_REQUEST', `label ${SITE_LABEL}: write ${SITE_NAME_TEXT}`);
+  const tooOld = isGiven ? refuseUntilUpgraded(state, 'a site') : null;
+  if (tooOld) return tooOld;
+
+  const apart = isPublicWith(state, host, address)
+    ? []
+    : hostsBehindNat(state).filter((other) => other !== host && siteOf(state, other) !== site);
+  const strangers = apart.filter((other) => siteOf(state, other) !== siteOf(state, host));
+  const name = hostName(state, host);
+  if (strangers.length > 0)
+    return failure(
+      'NOT_ALLOWED',
+      `neither ${name} nor ${namesOf(state, strangers)} would have a public address, and ${ONE_SITE_TEXT}: give them the same site if they are on one network, or give one side public addresses`,
+    );
+  const notes = lostTunnelNotes(state, host, site);
+  if (apart.length > 0) notes.push(`${ONE_SITE_TEXT}: make the same change for ${namesOf(state, apart)}`);
+  if (!isGiven || isEncrypted(state)) return notes;
+  const refusal = setEncryption(state, OVERLAY, { isOn: true });
+  if (refusal) return failure(refusal.code, `${SITES_ENCRYPT}, but ${refusal.message}`);
+  return [...notes, `encryption is now on: open UDP ${WIREGUARD_PORT} on the hosts with public addresses`];
+}
+
+function isPublicWith(state: State, host: HostId, label = ''): boolean {
+  const { address = '', publicAddress = '' } = hostBody(state, host) ?? {};
+  return [address, publicAddress, ...(addressesIn(label) ?? [])].some(isPublic);
+}
+
+/** Hosts may have moved to one network, so this is no reason to refuse. */
+function lostTunnelNotes(state: State, host: HostId, site: string): string[] {
+  const isBehindNat = outerAddressOf(state, host) === undefined;
+  const hasTunnel = (other: HostId) =>
+    (isBehindNat ? wayBetween(state, other, host) : wayBetween(state, host, other)) === 'tunnel';
+  const joined = presentHosts(state).filter((other) => siteOf(state, other) === site && hasTunnel(other));
+  if (joined.length === 0) return [];
+  return [
+    `${hostName(state, host)} is now at the site of ${namesOf(state, joined)}, which works only if no NAT is between them: check with \`shoal doctor --network\``,
+  ];
+}

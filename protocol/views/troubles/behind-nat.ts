@@ -1,0 +1,42 @@
+/** A host is behind NAT, and its site does not make up for that (rules V35, T14). */
+import { SITE_LABEL } from '../../base/formats/labels.ts';
+import type { HostId } from '../../base/identity.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { shellWord } from '../../base/text/shell-word.ts';
+import {
+  callBackAdvice,
+  hostsOutOfReach,
+  ONE_SITE_TEXT,
+  siteBehindNat,
+} from '../../membership/verdict/behind-nat.ts';
+import { siteOf } from '../../membership/verdict/sites.ts';
+import { hostBody, hostName, hostState, hostWord, sortedNames } from '../../membership/verdict/view.ts';
+import { type Check, shoal } from './finding.ts';
+
+export const noCallBack: Check<HostId> = (state, host) => {
+  if (!hostBody(state, host)?.noCallBack || hostState(state, host) !== 'alive') return null;
+  return {
+    kind: 'behind-nat',
+    severity: 'critical',
+    text: `other hosts cannot connect to ${hostName(state, host)}`,
+    cause: callBackAdvice(state, host),
+    done: null,
+    command: shoal('doctor', '--network'),
+  };
+};
+
+/** Of two such sites only one is reported, so that the advice for all hosts leads to the same site. */
+export const secondSite: Check<HostId> = (state, host) => {
+  const others = hostsOutOfReach(state, host);
+  if (others.length === 0) return null;
+  const site = siteBehindNat(state);
+  if (site === shellWord(siteOf(state, host))) return null;
+  return {
+    kind: 'behind-nat',
+    severity: 'warning',
+    text: `${hostName(state, host)} is at another site than ${fewOf(sortedNames(state, others))}, and neither side has a public address`,
+    cause: `${ONE_SITE_TEXT}: if they are on one network, run \`shoal host label ${hostWord(state, host)} ${SITE_LABEL}=${site}\``,
+    done: null,
+    command: shoal('hosts'),
+  };
+};
