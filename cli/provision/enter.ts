@@ -13,7 +13,7 @@ import type { Mesh } from './members.ts';
 import { firewallAdvice } from './needs.ts';
 import { labelPublicAddress } from './public-address.ts';
 import { quote, reasonOf } from './shell.ts';
-import { agentPort, hasPublicHost, hasSites, isForwarded } from './site.ts';
+import { agentPort, hasSites, isForwarded } from './site.ts';
 
 const INVITE_MS = 15 * 60_000;
 
@@ -69,10 +69,6 @@ export async function joinMesh(host: Addition, { hosts }: Mesh): Promise<void> {
   const ran = await runWithAgent(shell, `shoal join - ${flags}`, invite);
   if (ran.code !== 0) {
     tellFirewall(host, hosts);
-    if (address && !dial && !hasPublicHost(hosts))
-      context.tell(
-        'note: if the other hosts are behind NAT, give this one a site of its own: add --site cloud',
-      );
     throw badRequest(`${shell.name} is installed, but cannot join: ${reasonOf(ran)}`);
   }
   const { notes = [], isBehindNat } = dataOf<Membership>(ran.out) ?? {};

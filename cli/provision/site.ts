@@ -1,8 +1,7 @@
 /** The steps of `shoal host add` in a mesh with sites. */
 import { connect } from 'node:net';
 import type { HostInfo } from '../../protocol/base/contract/api.ts';
-import { PUBLIC_ADDRESS_LABEL, SITE_LABEL } from '../../protocol/base/formats/labels.ts';
-import { isPublic } from '../../protocol/base/formats/public-address.ts';
+import { SITE_LABEL } from '../../protocol/base/formats/labels.ts';
 import { SITES_ENCRYPT } from '../../protocol/base/words/encryption.ts';
 import type { Context } from '../context.ts';
 import { badRequest, CommandError } from '../failure.ts';
@@ -19,9 +18,6 @@ const CONNECT_MS = 3_000;
 
 export const hasSites = (hosts: readonly HostInfo[]): boolean =>
   hosts.some(({ labels }) => labels[SITE_LABEL]);
-
-export const hasPublicHost = (hosts: readonly HostInfo[]): boolean =>
-  hosts.some(({ address, labels }) => isPublic(address) || labels[PUBLIC_ADDRESS_LABEL]);
 
 export const agentPort = ({ flags }: Facts): number =>
   Number(/:(\d+)$/.exec(flagValue('--listen', flags) ?? '')?.[1] ?? DEFAULT_PORT);

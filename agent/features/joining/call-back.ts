@@ -80,7 +80,8 @@ export function followCallBacks(member: CalledBack): () => void {
     site = present;
     // The new site is the operator's answer to the problem, so the public address is only that of the router.
     if (wasUnreached && before === '' && present !== '') address.forgetPublic();
-    const situation = JSON.stringify([site, address.now(), loop.read(callersOf).length > 0]);
+    const outer = loop.read((state) => outerAddressOf(state, state.self));
+    const situation = JSON.stringify([site, outer, address.now(), loop.read(callersOf).length > 0]);
     if (isAsking || (situation === seen && performance.now() < againAt)) return;
     seen = situation;
     isAsking = true;

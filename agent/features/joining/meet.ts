@@ -4,6 +4,7 @@ import type { Address, HostId } from '../../../protocol/base/identity.ts';
 import { INVITE_REFUSED } from '../../../protocol/control/invites/judge.ts';
 import { isStarting } from '../../../protocol/membership/verdict/unproven.ts';
 import { knownHosts } from '../../../protocol/membership/verdict/view.ts';
+import { outerAddressOf } from '../../../protocol/membership/verdict/way.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { until } from '../../base/waiting.ts';
 import type { Mesh } from '../../drivers/mesh/mesh.ts';
@@ -11,7 +12,7 @@ import { probeTcp } from '../../drivers/mesh/probe.ts';
 import type { Core } from '../../loop/core.ts';
 import type { Advertised } from './advertised.ts';
 import { CONNECT_MS, createPatience, FAULT_MS, isSlow, JOIN_MS } from './patience.ts';
-import { sourceFor } from './route.ts';
+import { isPublicAddress, sourceFor } from './route.ts';
 
 export interface Joining extends Core {
   mesh: Mesh;
@@ -70,7 +71,7 @@ export async function meetMembers(member: Joining, addresses: string[], deadline
     if (patience.isOver() || performance.now() > deadline) {
       const seconds = (patience.isOver() ? FAULT_MS : JOIN_MS) / 1000;
       throw new Error(
-        `no host of the mesh answered within ${seconds} s: ${doors.map(({ fault }) => fault).join('; ')}`,
+        `no host of the mesh answered within ${seconds} s: ${doors.map(({ fault }) => fault).join('; ')}${natHint(member, doors)}`,
       );
     }
     if (!isLinked(member, doors)) {
@@ -84,6 +85,12 @@ export async function meetMembers(member: Joining, addresses: string[], deadline
     const forMs = isBusy ? Math.random() * BUSY_PAUSE_MS : RETRY_MS;
     await until(() => hasMet() || patience.isOver(), { everyMs: LOOK_MS, forMs });
   }
+}
+
+function natHint({ loop }: Joining, doors: Door[]): string {
+  const isPublic = loop.read((state) => outerAddressOf(state, state.self)) !== undefined;
+  if (!isPublic || doors.some(({ address }) => isPublicAddress(address))) return '';
+  return '; a mesh behind NAT has to connect to this host, which it does for `shoal host add USER@HOST --site NAME`';
 }
 
 /** Dials the open addresses in the order of the invite, so that no race decides which network the mesh uses. */

@@ -44,9 +44,12 @@ export function secondSiteText(state: State): string | null {
 /** Says what to do about a host that no member can connect to (rule V35). */
 export function callBackAdvice(state: State, host: HostId): string {
   const ports = `open TCP and UDP ${hostBody(state, host)?.port} to it`;
-  if (siteOf(state, host) !== '') return `${ports}, or give hosts on different networks different sites`;
-  const site = siteBehindNat(state);
+  const command = `shoal host label ${hostWord(state, host)}`;
   const removal = labelsOf(state, host)[PUBLIC_ADDRESS_LABEL] ? ` --rm ${PUBLIC_ADDRESS_LABEL}` : '';
-  const command = `shoal host label ${hostWord(state, host)} ${SITE_LABEL}=${site}${removal}`;
-  return `it is behind NAT or a firewall, and has joined without --site. Run \`${command}\`, or ${ports}`;
+  if (siteOf(state, host) === '') {
+    const site = `${SITE_LABEL}=${siteBehindNat(state)}`;
+    return `it is behind NAT or a firewall, and has joined without --site. Run \`${command} ${site}${removal}\`, or ${ports}`;
+  }
+  if (removal) return `its public address lets no connections in. Run \`${command}${removal}\`, or ${ports}`;
+  return `${ports}, or give hosts on different networks different sites`;
 }
