@@ -4,6 +4,7 @@ import type { Range } from '../../protocol/base/addresses/range.ts';
 import { type Config, defaultConfig, type Tunables } from '../../protocol/base/config.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { CommandResult } from '../../protocol/base/effect.ts';
+import { SITE_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import type { State } from '../../protocol/base/state.ts';
@@ -61,6 +62,8 @@ export interface MeshOptions {
   tooOld?: string[];
   /** names of hosts that joined as workers */
   workers?: string[];
+  /** names of hosts behind the router, which have the site `home` unless `labels` is given; all hosts then have WireGuard */
+  home?: string[];
   shell?: Host['shell'];
 }
 
@@ -90,11 +93,12 @@ export function addHost(mesh: Mesh, inviter?: Host, chain?: Uint8Array): Host {
   const { options } = mesh;
   const index = mesh.hosts.length + 1;
   const { image, labels, memoryBytes, range, older = [], tooOld = [], workers = [] } = options;
+  const isAtHome = options.home?.includes(`h${index}`);
   const flat = range && ({ path: 'vxlan', range, taken: [], mtu: 1_500 } as const);
   const config: Config = { ...defaultConfig(options.tunables), network: flat || null };
   const host = createHost(mesh.world, createWire(mesh.net), {
     name: `h${index}`,
-    address: `10.0.0.${index}`,
+    address: options.home && !isAtHome ? `203.0.113.${index}` : `10.0.0.${index}`,
     isOlder: older.includes(`h${index}`),
     isTooOld: tooOld.includes(`h${index}`),
     inviters: inviter ? [inviter.name, ...inviter.inviters] : [],
@@ -103,9 +107,12 @@ export function addHost(mesh: Mesh, inviter?: Host, chain?: Uint8Array): Host {
     shell: options.shell,
     ...(chain && { chain }),
     ...(image && { image }),
+    ...(isAtHome && { labels: { [SITE_LABEL]: 'home' } }),
     ...(labels && { labels: labels(index) }),
     ...(memoryBytes && { memoryBytes }),
   });
+  if (isAtHome) mesh.net.paths.home.add(host.id);
+  if (options.home) host.net.wireGuard = 'works';
   host.onQuit = (keepsContainers) => {
     // The real agent removes its containers at this point too (agent/loop/retire.ts).
     if (!keepsContainers) for (const { name } of running(host.engine)) takeAway(host.engine, name);

@@ -3,6 +3,7 @@
  * succeed, others on demand. Messages of one stream arrive in order, and each neighbour passes a flood on
  * once. While a path is cut, messages wait; they arrive if it is repaired in time.
  */
+
 import type { LinkTarget } from '../../protocol/base/effect.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { Message } from '../../protocol/base/message.ts';
@@ -11,8 +12,9 @@ import type { Millis } from '../../protocol/base/time.ts';
 import type { Agent, Host } from '../machine/host.ts';
 import { enter } from '../machine/process.ts';
 import { after } from '../world/world.ts';
-import { count, hostAt, type Network, receive, typeOf } from './fabric.ts';
+import { count, type Network, receive, typeOf } from './fabric.ts';
 import { blockBetween, carries, connects, sendReliably } from './paths.ts';
+import { dialledHost, seenAs } from './sites.ts';
 
 /** One end of a connection, at one agent. */
 export interface End {
@@ -114,7 +116,7 @@ export function dial(
   const { agent } = host;
   if (!agent) return;
   const finish = (ms: Millis, act: () => void): void => after(net.world, ms, () => enter(agent.process, act));
-  const peer = hostAt(net, target.address);
+  const peer = dialledHost(net, host, target.address);
   if (!peer?.hasPower || !connects(net.paths, host.id, peer.id)) return finish(DIAL_MS, () => done(false));
   const ms = HANDSHAKES * sendReliably(net.paths, host.id, peer.id);
   finish(ms, () => {
@@ -147,7 +149,8 @@ function connect(net: Network, a: Side, b: Side): void {
     links?.ends.set(side.other.host.id, side);
     // The newer connection replaces the older one, as in the agent's own table.
     if (old) abandon(net, old);
-    const { id, address, port } = side.other.host;
+    const { id, port } = side.other.host;
+    const address = seenAs(net, side.other.host, side.host);
     side.agent.loop.post({ kind: 'peerUp', host: id, address, ...(side === two.other && { port }) });
   }
 }

@@ -1,4 +1,5 @@
 /** Keeps which host is at which address, and counts the messages between hosts. */
+
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { Message } from '../../protocol/base/message.ts';
 import type { Random } from '../../protocol/base/random.ts';
@@ -6,10 +7,12 @@ import type { Agent, Host } from '../machine/host.ts';
 import type { World } from '../world/world.ts';
 import type { End, Links } from './connections.ts';
 import type { Paths } from './paths.ts';
+import type { Router } from './sites.ts';
 
 export interface Network {
   readonly world: World;
   readonly paths: Paths;
+  readonly router: Router;
   readonly announcements: Random;
   readonly hosts: Map<HostId, Host>;
   readonly links: Map<Agent, Links>;

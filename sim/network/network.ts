@@ -11,8 +11,9 @@ import type { Host, Wire } from '../machine/host.ts';
 import { enter } from '../machine/process.ts';
 import { after, streamOf, type World } from '../world/world.ts';
 import { broadcast, closeAll, createLinks, dial, send, setRing, tend } from './connections.ts';
-import { count, hostAt, type Network } from './fabric.ts';
-import { connects, createPaths, isOpenBothWays, sendDatagram, sendReliably } from './paths.ts';
+import { count, type Network } from './fabric.ts';
+import { connects, createPaths, crossesLine, isOpenBothWays, sendDatagram, sendReliably } from './paths.ts';
+import { containerAcross, createRouter, dialledHost, routeDatagram } from './sites.ts';
 
 export type { Network };
 
@@ -20,6 +21,7 @@ export function createNetwork(world: World): Network {
   const net: Network = {
     world,
     paths: createPaths(streamOf(world, 'network')),
+    router: createRouter(),
     announcements: streamOf(world, 'announcements'),
     hosts: new Map(),
     links: new Map(),
@@ -68,25 +70,25 @@ function freezeMessage(message: Message): Message {
 
 function datagram(net: Network, from: Host, address: string, port: number, bytes: Uint8Array): void {
   count(net, 'datagram', bytes);
-  const source = { address: from.address, port: from.port };
-  const to = hostAt(net, address);
-  if (!to) return;
+  const route = routeDatagram(net, from, { address, port });
+  if (!route) return;
+  const { to, source, target } = route;
   for (const ms of sendDatagram(net.paths, from.id, to.id)) {
     after(net.world, ms, () => {
-      if (!to.agent || to.port !== port || to.address !== address) return;
+      if (!to.agent || to.port !== target.port || to.address !== target.address) return;
       enter(to.agent.process, () => stepMachine(to, { kind: 'datagram', bytes, ...source }));
     });
   }
 }
 
-/** Sends a multicast. All simulated hosts are on one network, and each gets it or not, like any datagram. */
+/** Sends a multicast. The hosts of a site are on one network, and each gets it or not, like any datagram. */
 function announce(net: Network, from: Host, said: Uint8Array): void {
   count(net, 'announcement', said);
   const { address } = from;
   // Announcements have random numbers of their own, so the rest of a run does not depend on them.
   const paths = { ...net.paths, random: net.announcements };
   for (const to of net.hosts.values()) {
-    if (to === from) continue;
+    if (to === from || crossesLine(paths, from.id, to.id)) continue;
     for (const ms of sendDatagram(paths, from.id, to.id))
       after(net.world, ms, () => {
         const { agent } = to;
@@ -108,14 +110,16 @@ function probe(
   done: (outcome: ProbeOutcome) => void,
 ): void {
   count(net, 'probe', 'probe');
-  const to = hostAt(net, address) ?? hostOfPortless(net, address, port);
+  if (address === net.router.address) return after(net.world, 2 * net.paths.lineMs, () => done('refused'));
+  const across = containerAcross(net, from, { address, port });
+  const to = across?.host ?? dialledHost(net, from, address) ?? hostOfPortless(net, address, port);
   const ms = to ? sendReliably(net.paths, from.id, to.id) + sendReliably(net.paths, to.id, from.id) : 0;
   const passes = port === to?.port ? connects : isOpenBothWays;
   if (!to?.hasPower || ms > timeoutMs || !passes(net.paths, from.id, to.id)) {
     after(net.world, timeoutMs, () => done('timeout'));
     return;
   }
-  after(net.world, ms, () => done(accepts(to, port) ? 'open' : 'refused'));
+  after(net.world, ms, () => done(accepts(to, across?.published ?? port) ? 'open' : 'refused'));
 }
 
 /** Finds the host of a running container that is tried at its own address, where nothing listens (rule V21). */

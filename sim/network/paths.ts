@@ -20,6 +20,9 @@ export interface Paths {
   clogs: Map<string, Millis>;
   /** `FROM>TO` for links with their own share of loss */
   lossy: Map<string, number>;
+  /** the hosts behind the router, and the delay that its line adds in each direction */
+  home: Set<HostId>;
+  lineMs: Millis;
   random: Random;
 }
 
@@ -33,6 +36,8 @@ export const createPaths = (random: Random): Paths => ({
   blocked: new Map(),
   clogs: new Map(),
   lossy: new Map(),
+  home: new Set(),
+  lineMs: 40,
   random,
 });
 
@@ -73,9 +78,17 @@ export function mend(paths: Paths): void {
 
 const OVERTAKEN_MS = 1_500;
 
-function delay({ delayMs, jitterMs, random, clogs }: Paths, way: string): Millis {
-  const clogged = clogs.size === 0 ? 0 : (clogs.get(way) ?? 0);
-  return delayMs - jitterMs * Math.log(1 - nextFraction(random)) + clogged;
+export const crossesLine = ({ home }: Paths, a: HostId, b: HostId): boolean => home.has(a) !== home.has(b);
+
+function delay(paths: Paths, from: HostId, to: HostId): Millis {
+  const { delayMs, jitterMs, random, clogs, lineMs } = paths;
+  const clogged = clogs.size === 0 ? 0 : (clogs.get(`${from}>${to}`) ?? 0);
+  return (
+    delayMs -
+    jitterMs * Math.log(1 - nextFraction(random)) +
+    clogged +
+    (crossesLine(paths, from, to) ? lineMs : 0)
+  );
 }
 
 /** Looks nothing up while no link has its own loss, since that is the usual case. */
@@ -87,9 +100,9 @@ export function sendDatagram(paths: Paths, from: HostId, to: HostId): Millis[] {
   const way = `${from}>${to}`;
   const { random, duplicates, reordered } = paths;
   const lost = nextFraction(random) < lossOn(paths, way);
-  const ms = delay(paths, way) + (chance(random, reordered) ? OVERTAKEN_MS * nextFraction(random) : 0);
+  const ms = delay(paths, from, to) + (chance(random, reordered) ? OVERTAKEN_MS * nextFraction(random) : 0);
   if (lost || (paths.cuts.size > 0 && paths.cuts.has(way))) return [];
-  return chance(random, duplicates) ? [ms, delay(paths, way)] : [ms];
+  return chance(random, duplicates) ? [ms, delay(paths, from, to)] : [ms];
 }
 
 /** True for this share of calls. Without a share it draws no random number, so that other draws stay the same. */
@@ -103,7 +116,7 @@ const RETRANSMIT_MS = 200;
 export function sendReliably(paths: Paths, from: HostId, to: HostId): Millis {
   const way = `${from}>${to}`;
   const loss = lossOn(paths, way);
-  let ms = delay(paths, way);
+  let ms = delay(paths, from, to);
   for (let pause = RETRANSMIT_MS; nextFraction(paths.random) < loss; pause *= 2) ms += pause;
   return ms;
 }
