@@ -1,6 +1,7 @@
+import { hasSites } from '../../protocol/membership/verdict/sites.ts';
 import type { ZoneService } from '../../protocol/network/dns/zone-view.ts';
 import type { Host } from '../machine/host.ts';
-import { alive } from '../mesh/mesh.ts';
+import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
 export const sameZone: Check = {
@@ -17,6 +18,9 @@ export const sameZone: Check = {
   },
 };
 
+/** These fields depend on where a host looks from (rules N25, N26). */
+const BY_SITE = ['isFar', 'overlayOnly', 'hostAddress', 'address'];
+
 const byId = ([a]: [string, ZoneService], [b]: [string, ZoneService]): number => (a < b ? -1 : 1);
 
 /**
@@ -26,5 +30,6 @@ const byId = ([a]: [string, ZoneService], [b]: [string, ZoneService]): number =>
 function zoneText(host: Host): string {
   const zone = host.agent?.process.zone;
   const whole = [[...(zone?.services ?? [])].sort(byId), zone?.hosts];
-  return JSON.stringify(whole, (key, value) => (key === 'clients' ? undefined : value));
+  const ignored = ['clients', ...(hasSites(stateOf(host)) ? BY_SITE : [])];
+  return JSON.stringify(whole, (key, value) => (ignored.includes(key) ? undefined : value));
 }

@@ -2,6 +2,7 @@
  * Keeps TCP clients from waiting for tasks that are gone. A connect without an answer is led to another task (rule L10), and an open
  * connection to a host that has failed or rebooted is ended (rule L11).
  */
+import { containersBehind } from '../../../protocol/network/overlay/translations.ts';
 import { type Block, blockWith } from '../../../protocol/base/addresses/range.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import { textOf } from '../../base/system/error-text.ts';
@@ -53,7 +54,8 @@ function followTasks(fail: (error: unknown) => void): (plan: NetworkPlan) => voi
     deleteFlows(UNANSWERED, isStale).catch(fail);
   };
   return ({ translations = [], entries = [], backends = [] }) => {
-    const now = new Set([...translations, ...entries, ...backends].flatMap(({ to }) => to));
+    const ofPorts = [...entries, ...backends].flatMap(({ to }) => to);
+    const now = new Set([...translations.flatMap(containersBehind), ...ofPorts]);
     const left = [...before].filter((task) => !now.has(task));
     before = now;
     if (left.length > 0 && gone.size === 0) setTimeout(forget, ANSWER_MS).unref();

@@ -9,7 +9,7 @@ import { addressIn, type Block, blockText } from '../../../protocol/base/address
 import { SERVICE_RANGE, serviceAddressIn } from '../../../protocol/base/addresses/service-block.ts';
 import { hash32 } from '../../../protocol/base/random.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
-import type { Translation } from '../../../protocol/network/overlay/translations.ts';
+import { containersBehind, type Translation } from '../../../protocol/network/overlay/translations.ts';
 import { ADDRESSES_TABLE, BRIDGES, quoted } from '../../base/system/link-names.ts';
 import { elementsOf, emptied } from './nft-text.ts';
 
@@ -84,10 +84,10 @@ function anyTask({ statement, argumentFor }: Step, { block, to, isSharded }: Tra
 /** True if the only difference is more tasks behind addresses that led somewhere already. */
 export const onlyAddsTasks = (before: readonly Translation[], now: readonly Translation[]): boolean =>
   before.length === now.length &&
-  before.every(({ block, to, isSharded }, at) => {
+  before.every((one, at) => {
+    const { block, to, isSharded } = one;
     const later = now[at];
-    const isGrown = to.length > 0 && !isSharded && to.every((task) => later?.to.includes(task));
-    return (
-      later?.block === block && later.isSharded === isSharded && (isGrown || sameValue(before[at], later))
-    );
+    const kept = new Set(later && containersBehind(later));
+    const isGrown = to.length > 0 && !isSharded && containersBehind(one).every((task) => kept.has(task));
+    return later?.block === block && later.isSharded === isSharded && (isGrown || sameValue(one, later));
   });

@@ -17,7 +17,7 @@ import { entriesOf } from '../../rows/records/table.ts';
 import type { Leases } from '../overlay/state.ts';
 import type { Translation } from '../overlay/translations.ts';
 import { plainAddress } from './entries.ts';
-import { slotTasks, takingTasks } from './leads.ts';
+import { atThisSite, slotTasks, takingTasks } from './leads.ts';
 import type { ZoneAddresses, ZoneService, ZoneSlot } from './zone-view.ts';
 
 /** `hosts`: those with a task that names lead to. A global service wants no task on a host whose agent is down, but keeps the one there. */
@@ -89,7 +89,7 @@ export function translationOf(service: ZoneService): Translation | null {
       const task = own.get(slot);
       return task ? [[number, plainAddress(task.containerAddress)]] : [];
     }),
-    to: taking.map(({ containerAddress }) => plainAddress(containerAddress)),
+    to: atThisSite(taking).map(({ containerAddress }) => plainAddress(containerAddress)),
     isSharded,
   };
 }

@@ -28,7 +28,7 @@ function endpointOf(zone: Zone, task: ZoneTask, from: Standpoint): Endpoint {
 }
 
 const isKeptInside = (task: ZoneTask, from: Standpoint): boolean =>
-  task.overlayOnly !== undefined && from !== FROM.outside;
+  task.overlayOnly !== undefined && (from !== FROM.outside || task.hostAddress === '');
 
 /** Hosts with the same value of this label are near each other, as in one room or site. */
 const ZONE_LABEL = 'zone';

@@ -1,8 +1,10 @@
 /** Derives where the ports on every host and the domains lead: to the same tasks that DNS answers with. */
 
+import { addressIn } from '../../base/addresses/range.ts';
 import { ipv4Bytes, parseIpv4 } from '../../base/addresses/subnet.ts';
 import { slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { blockOf } from '../../model/leases.ts';
 import { list } from '../../model/objects/store.ts';
 import { access } from '../../model/objects/types/access.ts';
 import { isOnHostNetwork, isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
@@ -11,6 +13,7 @@ import { isPrivate } from '../domains/access/names.ts';
 import { optionsOf, routedPorts, routesOf } from '../domains/routes.ts';
 import type { Backend } from '../overlay/backends.ts';
 import type { Entry } from '../overlay/entries.ts';
+import { atThisSite } from './leads.ts';
 import type { ZoneService, ZoneTask } from './zone-view.ts';
 
 /** Suspect tasks, those that this host cannot reach, and those that do not listen yet, are left out while others remain (rules V4, C32). */
@@ -26,8 +29,7 @@ export const plainAddress = (address = ''): string => ipv4Bytes(parseIpv4(addres
 export function entriesIn({ spec }: Service, zone: ZoneService): Entry[] {
   const ports = sharedPortsOf(spec);
   if (ports.length === 0) return [];
-  const to = servingTasks(zone)
-    .filter(({ flat }) => flat)
+  const to = atThisSite(servingTasks(zone).filter(({ flat }) => flat))
     .map(({ containerAddress }) => plainAddress(containerAddress))
     .sort();
   return ports.flatMap(({ Protocol = 'tcp', TargetPort: target, PublishedPort: port = 0 }) =>
@@ -49,7 +51,7 @@ export function backendsIn(
   return [...new Set([...routedPorts(spec), ...asked, ...more])].map((port) => {
     const tasks = servingTasks(zone);
     const endpointOf = (task: ZoneTask): string[] => {
-      if (isOnHostNetwork(spec)) return endpoint(task.hostAddress, port);
+      if (isOnHostNetwork(spec)) return endpoint(hostEnd(state, task), port);
       const isReached = (isHostFlat && task.flat) || task.host === state.self;
       if (isReached && task.containerAddress) return endpoint(task.containerAddress, port);
       if (task.overlayOnly) return [];
@@ -67,13 +69,20 @@ export function backendsIn(
     return {
       port,
       isFlat,
-      to: tasks.flatMap(endpointOf).sort(),
+      to: atThisSite(tasks).flatMap(endpointOf).sort(),
       ...(isSticky && {
         slots: Object.fromEntries([...slots.map(slotIndex), ...tasks.map(({ slot }) => slot)].map(bySlot)),
       }),
       ...(isPrivate(state, spec) && { isLocked: true }),
     };
   });
+}
+
+/** A host of another site is reached at its address on the overlay network, since only that way is encrypted (rule E25). */
+function hostEnd(state: State, { host, hostAddress, isFar }: ZoneTask): string {
+  if (!isFar) return hostAddress;
+  const block = blockOf(state, host);
+  return block === undefined ? '' : addressIn(block, 1);
 }
 
 const endpoint = (address: string, port: number): string[] =>

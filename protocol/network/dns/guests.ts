@@ -1,8 +1,9 @@
 /** Gives plain containers on attachable networks their names, and lists the names that they may ask for (rule A4). */
 
 import type { State } from '../../base/state.ts';
-import { hostName, listedAddress } from '../../membership/verdict/view.ts';
+import { hostName } from '../../membership/verdict/view.ts';
 import { type Guest, guestsOf } from '../overlay/guests.ts';
+import { namedAddress } from './host-address.ts';
 import { ownedNames } from './owners.ts';
 import type { ZoneService } from './zone-view.ts';
 
@@ -15,7 +16,7 @@ export function zoneGuest(state: State, id: string): ZoneService | null {
   const place = {
     host,
     hostName: hostName(state, host),
-    hostAddress: listedAddress(state, host)?.address ?? '',
+    hostAddress: namedAddress(state, host),
   };
   return {
     id,

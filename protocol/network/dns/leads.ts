@@ -13,6 +13,12 @@ export function takingTasks({ tasks, starting = [] }: ZoneService): ZoneTask[] {
   return sure.length > 0 ? sure : reached.length > 0 ? reached : starting.filter(isReached);
 }
 
+/** Leaves out the tasks of other sites, as long as one of this site serves (rules N26, E25). */
+export function atThisSite(tasks: ZoneTask[]): ZoneTask[] {
+  const near = tasks.filter(({ isFar }) => !isFar);
+  return near.some(({ suspect, isNotListening }) => !suspect && !isNotListening) ? near : tasks;
+}
+
 /** One address of a service, and the tasks behind it. */
 export interface Lead {
   address: string;
@@ -33,16 +39,17 @@ export function givenLeads(service: ZoneService): Lead[] {
   if (!service.addresses || service.addresses.gives === 'containers') return [];
   const { block, gives, slots, isSharded } = service.addresses;
   const taking = takingTasks(service);
-  if (gives === 'service') return [{ address: serviceAddressIn(block), slot: null, tasks: taking }];
+  const near = atThisSite(taking);
+  if (gives === 'service') return [{ address: serviceAddressIn(block), slot: null, tasks: near }];
   const own = slotTasks(service, taking);
   const leadAt = ({ slot, number }: ZoneSlot): Lead => {
     const task = own.get(slot);
-    return { address: addressIn(block, number), slot, tasks: task ? [task] : isSharded ? [] : taking };
+    return { address: addressIn(block, number), slot, tasks: task ? [task] : isSharded ? [] : near };
   };
   // A replica that is still to start is in the answer, since a client may ask only once.
   const usable = slots.filter(({ slot, isAway }) => {
     const task = own.get(slot);
-    return task ? taking.includes(task) : !isAway;
+    return task ? (isSharded ? taking : near).includes(task) : !isAway;
   });
   return (usable.length > 0 ? usable : slots).map(leadAt);
 }
@@ -51,8 +58,9 @@ export function givenLeads(service: ZoneService): Lead[] {
 export function leadOf(service: ZoneService, address: string): Lead {
   const { block = 0, slots = [], isSharded = false } = service.addresses ?? {};
   const taking = takingTasks(service);
-  if (address === serviceAddressIn(block)) return { address, slot: null, tasks: taking };
+  const near = atThisSite(taking);
+  if (address === serviceAddressIn(block)) return { address, slot: null, tasks: near };
   const slot = slots.find(({ number }) => addressIn(block, number) === address)?.slot ?? null;
   const task = slot === null ? undefined : slotTasks(service, taking).get(slot);
-  return { address, slot, tasks: task ? [task] : isSharded ? [] : taking };
+  return { address, slot, tasks: task ? [task] : isSharded ? [] : near };
 }

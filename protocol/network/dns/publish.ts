@@ -11,6 +11,7 @@ import { type ListKind, revised } from '../../base/sorted-list.ts';
 import { emit, type State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { claimsOfHost, isUnattended } from '../../membership/verdict/endpoints.ts';
+import { isSameSite } from '../../membership/verdict/sites.ts';
 import {
   changedSince,
   hostName,
@@ -18,7 +19,6 @@ import {
   isEverybodyHeard,
   isKnownHost,
   labelsOf,
-  listedAddress,
   viewOf,
 } from '../../membership/verdict/view.ts';
 import { blockOf, isFlat, leasedBlocks, leasesOf } from '../../model/leases.ts';
@@ -39,6 +39,7 @@ import { noteTranslation } from '../overlay/translations.ts';
 import { addressesOf, translationOf } from './addresses.ts';
 import { backendsIn, entriesIn } from './entries.ts';
 import { zoneGuest } from './guests.ts';
+import { namedAddress } from './host-address.ts';
 import type { SlotTask } from './state.ts';
 import type { ZoneDelta, ZoneHost, ZonePort, ZoneService, ZoneTask } from './zone-view.ts';
 
@@ -110,6 +111,8 @@ function changedHosts(state: State): readonly ZoneHost[] | null {
   if (view === zone.view) return null;
   // The listed address of a host whose agent is down also depends on what was last heard of it.
   const changed = [...changedSince(view, zone.view), ...view.withoutVote];
+  // All addresses depend on this host's own site.
+  if (zone.view && view.sites !== zone.view.sites) changed.push(...view.known);
   const hosts = revised(HOSTS, zone.hosts, changed, (host) =>
     isKnownHost(state, host) ? zoneHost(state, host) : undefined,
   );
@@ -219,14 +222,15 @@ function zoneTask(state: State, service: Service, claim: ClaimEntry): ZoneTask {
     slot: isGlobal(service.spec) ? hostName(state, host) : slotIndex(claim.row.id),
     host,
     hostName: hostName(state, host),
-    hostAddress: listedAddress(state, host)?.address ?? '',
+    hostAddress: namedAddress(state, host),
     ports: zonePorts(service, claim),
     suspect:
       hostState(state, host) === 'suspect' || isLastResort(state, claim) || isOutOfService(state, claim),
     ...(claim.body.isNotListening && { isNotListening: true }),
+    ...(!isSameSite(state, state.self, host) && { isFar: true }),
   };
   const { address } = claim.body;
-  if (host !== state.self && isEncrypted(state) && !hasOtherNetwork(service.spec))
+  if (task.isFar || (host !== state.self && isEncrypted(state) && !hasOtherNetwork(service.spec)))
     task.overlayOnly = isFlat(state, host, address) && hasOwnPorts(state, service) ? 'ingress' : 'direct';
   if (!address) return task;
   if (isFlat(state, host, address)) {
@@ -266,7 +270,7 @@ function zonePorts(service: Service, claim: ClaimEntry): ZonePort[] {
 const zoneHost = (state: State, host: string): ZoneHost => ({
   id: host,
   name: hostName(state, host),
-  address: listedAddress(state, host)?.address ?? '',
+  address: namedAddress(state, host),
   alive: host === state.self || !['failed', 'left', 'unknown'].includes(hostState(state, host)),
   labels: labelsOf(state, host),
   ...agentOf(state, host),

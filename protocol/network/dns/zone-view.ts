@@ -8,7 +8,10 @@ export interface ZoneTask {
   slot: string;
   host: HostId;
   hostName: string;
+  /** empty for a host of another site that has no public address (rule N25) */
   hostAddress: string;
+  /** it runs at another site (rule N26) */
+  isFar?: true;
   /** the container's own address; only for clients on the same host (rule N2), unless it is `flat` */
   containerAddress?: string;
   /** the address belongs to the overlay network and means the same container everywhere on it */

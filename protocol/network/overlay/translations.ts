@@ -18,6 +18,12 @@ export interface Translation {
   isSharded: boolean;
 }
 
+/** Lists the containers behind all addresses of a service. One at another site may be behind its replica's address alone. */
+export const containersBehind = ({ to, slots }: Translation): string[] => [
+  ...to,
+  ...slots.map(([, container]) => container),
+];
+
 /** Null: the service is gone, or has no addresses. */
 export function noteTranslation({ network }: State, id: string, translation: Translation | null): void {
   if (sameValue(network.translations.get(id) ?? null, translation)) return;

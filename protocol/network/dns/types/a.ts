@@ -1,11 +1,13 @@
 /** A: IPv4 addresses of services, single tasks and hosts. */
 
 import { ipv4Bytes, parseIpv4 } from '../../../base/addresses/subnet.ts';
-import { RELATION, type Relation } from '../client.ts';
+import { RELATION, type Relation, type Standpoint } from '../client.ts';
 import { answeredLeads, distanceTo, pickServing } from '../endpoint.ts';
+import { atThisSite } from '../leads.ts';
 import { type ServiceSubject, tasksOf } from '../owners.ts';
 import { DISTANCE, type Distance, type ZoneRecord } from '../record.ts';
 import type { Zone } from '../zone.ts';
+import type { ZoneTask } from '../zone-view.ts';
 import type { RecordType } from './record-type.ts';
 
 /** Returns the address's bytes, or nothing if the text is not an IPv4 address. */
@@ -28,6 +30,22 @@ function lastingRecords(zone: Zone, subject: ServiceSubject, relation: Relation)
   });
 }
 
+/** The members of a cluster must find each other, and a client all shards, so these get the tasks of all sites (rule N26). */
+function taskRecords(
+  zone: Zone,
+  subject: ServiceSubject,
+  from: Standpoint,
+  relation: Relation,
+): ZoneRecord[] {
+  const recordsOf = (tasks: readonly ZoneTask[]): ZoneRecord[] =>
+    pickServing(zone, tasks, from, (at) => addressRecords(at.address, at.distance));
+  const all = tasksOf(subject, relation);
+  const isOfService = subject.kind === 'service' && !subject.isOfTasks;
+  const wantsAll = !isOfService || relation === RELATION.member || subject.entry.service.addresses?.isSharded;
+  const near = wantsAll ? [] : recordsOf(atThisSite([...all]));
+  return near.length > 0 ? near : recordsOf(all);
+}
+
 export const a: RecordType = {
   code: 1,
   name: 'A',
@@ -35,10 +53,7 @@ export const a: RecordType = {
     switch (subject.kind) {
       case 'service':
       case 'slot':
-        return (
-          lastingRecords(zone, subject, relation) ??
-          pickServing(zone, tasksOf(subject, relation), from, (at) => addressRecords(at.address, at.distance))
-        );
+        return lastingRecords(zone, subject, relation) ?? taskRecords(zone, subject, from, relation);
       case 'agent':
         return subject.hosts
           .filter((host) => host.alive)
