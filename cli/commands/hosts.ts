@@ -1,7 +1,9 @@
 /** `shoal hosts`: lists hosts with the columns that show trouble at a glance. `shoal host inspect` has the rest. */
+
 import type { HostInfo } from '../../protocol/base/contract/api.ts';
 import { bytes } from '../../protocol/base/text/bytes.ts';
 import { SHUTDOWN_WORDS } from '../../protocol/base/words/shutdown.ts';
+import { reachedText } from '../../protocol/base/words/sites.ts';
 import { type Context, show } from '../context.ts';
 import { mille, span } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
@@ -88,8 +90,10 @@ export const define: CommandModule['define'] = (command, act) => {
       const envelope = await context.call('GET /hosts', {});
       show(context, envelope, (known) => {
         const hosts = known.filter(({ state }) => all || state !== 'left');
-        const rows = hosts.map((host) => row(host, hosts, context));
-        return table(HEAD, rows, context.style);
+        const hasSites = hosts.some(({ site }) => site !== undefined);
+        const siteCells = (host: HostInfo): Cell[] => (hasSites ? [host.site ?? '', reachedText(host)] : []);
+        const rows = hosts.map((host) => [...row(host, hosts, context), ...siteCells(host)]);
+        return table(hasSites ? [...HEAD, 'site', 'reached'] : HEAD, rows, context.style);
       });
     }),
   );

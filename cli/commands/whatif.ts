@@ -7,6 +7,7 @@ import type { CommandModule } from './command.ts';
 export const examples: CommandModule['examples'] = [
   ['shoal whatif', 'simulate the loss of each host; the exit code is 1 if a task could not be placed'],
   ['shoal whatif --lose h2', 'show where the tasks of h2 would run, and what would be unavailable'],
+  ['shoal whatif --lose site:home', 'simulate losing all hosts of a site'],
   ['shoal whatif --drain h1 --lose h2,h3', 'simulate losing two hosts while another one is drained'],
 ];
 
@@ -21,7 +22,7 @@ function addHosts(text: string, earlier: string[] = []): string[] {
 
 export const define: CommandModule['define'] = (command, act) => {
   command
-    .option('--lose <hosts...>', 'hosts that fail, by name or id (repeatable)', addHosts)
+    .option('--lose <hosts...>', 'hosts that fail, by name, id or site:NAME (repeatable)', addHosts)
     .option('--drain <hosts...>', 'hosts that are drained, without moving their data (repeatable)', addHosts)
     .action(({ lose = [], drain = [] }: { lose?: string[]; drain?: string[] }) =>
       act(async (context) => {

@@ -28,6 +28,7 @@ export interface ProjectDraft {
   secrets?: Map<string, FileDraft>;
   backup?: BackupDraft | undefined;
   drill?: DrillDraft | undefined;
+  site?: string | undefined;
   /** the secrets that backups use, and that no service needs to mount */
   backupSecrets?: FileUseDraft[];
 }

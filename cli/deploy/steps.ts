@@ -1,5 +1,6 @@
 /** The steps of a deploy, from reading the compose files to the end of the wait. `shoal deploy` and `shoal compose` share them. */
 
+import { STACK_SITE_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { PartialDeploy } from '../../protocol/base/contract/partial-deploy.ts';
 import type { PullChoice, ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { BACKUP_LABEL } from '../../protocol/base/formats/labels.ts';
@@ -74,7 +75,8 @@ function partOf({ named, alsoInFile }: Loaded, { prune, renew, rerun }: DeployOp
   return part;
 }
 
-function newFeatureIn({ named, alsoInFile, renew }: PartialDeploy): string | undefined {
+function newFeatureIn({ named, alsoInFile, renew }: PartialDeploy, { services }: Loaded): string | undefined {
+  if (services.some(({ Labels }) => Labels?.[STACK_SITE_LABEL])) return 'x-shoal.site';
   if (named) return 'deploying only some services of a file';
   if (alsoInFile) return '--remove-orphans';
   return renew ? '--force-recreate' : undefined;
@@ -85,7 +87,7 @@ export async function prepareRequest(context: Context, loaded: Loaded, options: 
   const { stack, services: written, files, binds, externalNetworks, sharedVolumes } = loaded;
   const { prune, pull, expires } = options;
   const part = partOf(loaded, options);
-  const version = await refuseOldAgent(context, newFeatureIn(part));
+  const version = await refuseOldAgent(context, newFeatureIn(part, loaded));
   // An agent of 0.4 refuses these keys, and --replace-compose may pass the request on to one.
   const isCurrent = !isOlder(version, RELEASE) && !options.replaceCompose;
   if (isCurrent && sharedVolumes.length > 0) part.sharedVolumes = sharedVolumes;

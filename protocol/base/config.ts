@@ -114,6 +114,8 @@ export const DEFAULTS = {
    * update may come late
    */
   rebalanceForMs: 600_000,
+  /** a host that has failed is back for this long before replicas return to its site, since power and lines often fail again */
+  siteReturnMs: 300_000,
   /** a task that moves is healthy on its new host for this long before the old container ends; Docker watches updates as long */
   movedTaskMs: 5_000,
   /**

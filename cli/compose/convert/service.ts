@@ -28,6 +28,7 @@ import {
   OTHER_WRITERS_LABEL,
   PULL_POLICY_LABEL,
   REBALANCE_LABEL,
+  STACK_SITE_LABEL,
   UNHEALTHY_LABEL,
   UPDATE_LABEL,
   WATCH_REQUESTS_LABEL,
@@ -284,6 +285,7 @@ export const convertService = (
       ? []
       : [[REBALANCE_LABEL, String(draft.rebalance)] as [string, string]]),
     ...(draft.unhealthy ? [[UNHEALTHY_LABEL, draft.unhealthy] as [string, string]] : []),
+    ...(project.site ? [[STACK_SITE_LABEL, project.site] as [string, string]] : []),
     ...(draft.autoUpdate ? [[UPDATE_LABEL, draft.autoUpdate] as [string, string]] : []),
     ...(port === undefined ? [] : [[DEFAULT_PORT_LABEL, String(port)] as [string, string]]),
     ...listensLabel(draft),

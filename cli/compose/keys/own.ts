@@ -152,6 +152,7 @@ const isMeantAsSchedule = (name: string): boolean =>
   name === 'cron' || nearest(name, ['schedule']) !== undefined;
 const NO_SCHEDULE = 'unknown key; did you mean schedule?';
 const NO_ACCESS = `the service would not be protected by an access rule here: put the label ${ACCESS_LABEL} under deploy.labels`;
+const NO_SITE = 'site applies to a whole stack: move it under the top-level x-shoal';
 const NO_BACKUP =
   'backup cannot be set on a service: move it under x-shoal of a volume, or under the top-level x-shoal';
 
@@ -165,6 +166,7 @@ export const SERVICE_OWN: Key<ServiceDraft> = honoured((value, draft, scope) => 
     if (setting) setting.read(entry.value, draft, inner);
     else if (isMeantAsSchedule(name)) problem(scope.report, entry.keyAt, inner.key, NO_SCHEDULE);
     else if (name === 'backup') problem(scope.report, entry.keyAt, inner.key, NO_BACKUP);
+    else if (name === 'site') problem(scope.report, entry.keyAt, inner.key, NO_SITE);
     else if (nearest(name, ['access'])) problem(scope.report, entry.keyAt, inner.key, NO_ACCESS);
     else note(scope.report, entry.keyAt, inner.key, UNKNOWN);
   }

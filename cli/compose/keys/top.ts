@@ -6,7 +6,7 @@ import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, isMap, isNull, readParsed, type Scope, withDefinition } from '../read/values.ts';
 import { note, problem } from '../report.ts';
-import { readBackup } from './backup.ts';
+import { readBackup, readSome } from './backup.ts';
 import { readDrill } from './drill.ts';
 import { topFiles } from './files.ts';
 import { field, honoured, type Keys, needless, readKeys, refused } from './key.ts';
@@ -52,6 +52,7 @@ const readServices = (value: Value, draft: ProjectDraft, scope: Scope): void => 
 const OWN_KEYS: Keys<ProjectDraft> = {
   backup: field('backup', readBackup),
   drill: field('drill', readDrill),
+  site: field('site', readSome('the name of a site, such as home')),
 };
 
 export const TOP_KEYS: Keys<ProjectDraft> = {
@@ -79,7 +80,7 @@ export const TOP_KEYS: Keys<ProjectDraft> = {
         scope.report,
         value.at,
         scope.key,
-        'no effect here: the only settings of a stack are backup and drill',
+        'no effect here: the only settings of a stack are backup, drill and site',
       );
   }),
 };

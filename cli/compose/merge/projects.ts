@@ -163,4 +163,5 @@ export const mergeProjects = (base: ProjectDraft, over: ProjectDraft): ProjectDr
   secrets: mergeInto(base.secrets ?? new Map(), over.secrets, (_, later) => later),
   backup: over.backup ?? base.backup,
   drill: over.drill ?? base.drill,
+  site: over.site ?? base.site,
 });

@@ -97,7 +97,7 @@ export function mergedFile(
   for (const [name, { options }] of project.volumes ?? [])
     if (options?.has('device'))
       volumes.set(name, changed(volumes.get(name), { driver_opts: textsOf(options) }));
-  const own = [...pairsOf(top.get('x-shoal'))].filter(([key]) => key === 'backup' || key === 'drill');
+  const own = [...pairsOf(top.get('x-shoal'))].filter(([key]) => ['backup', 'drill', 'site'].includes(key));
   const serviceNamed = (name: string, draft: ServiceDraft): Value =>
     serviceOf(services.get(name), draft, builtImage(stack, name), builtIds.get(`${stack}_${name}`));
   return yamlOf(

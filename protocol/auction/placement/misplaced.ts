@@ -1,5 +1,6 @@
 /** Finds replicas whose host does not meet their constraints, and says whether they move (rule C47). */
 
+import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
@@ -36,11 +37,17 @@ export function misplacedTasks(state: State, service: Service): MisplacedTask[] 
   });
 }
 
-function whyStays(state: State, service: Service, { row, body }: ClaimEntry): string | null {
+/** Returns why a running task cannot move by itself, or null. */
+export function whyTied(state: State, service: Service, slot: Slot): string | null {
   const endsForGood = service.spec.TaskTemplate.RestartPolicy?.Condition === 'none';
   if (isJob(service.spec) || isOneOff(service) || endsForGood) return 'it is a job';
-  if (hasVolumes(service) || unnamedFor(state, row.id).length > 0) return 'its data is there';
-  if (state.groups.has(row.id)) return 'it must run on the same host as a task of another service';
+  if (hasVolumes(service) || unnamedFor(state, slot).length > 0) return 'its data is there';
+  return state.groups.has(slot) ? 'it must run on the same host as a task of another service' : null;
+}
+
+function whyStays(state: State, service: Service, { row, body }: ClaimEntry): string | null {
+  const tied = whyTied(state, service, row.id);
+  if (tied !== null) return tied;
   if (body.placed === undefined) return 'its host did not meet the constraints before the upgrade either';
   const item = itemOf(service, row.id);
   const isTaken = candidatesOf(state).some(

@@ -8,16 +8,19 @@
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotIndex, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { atSite } from '../../base/words/sites.ts';
 import { slotsWith } from '../../model/services/groups.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { candidatesOf, itemOf, reserve } from './candidates.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';
 import { mustMakeRoom } from './constraints/room.ts';
+import { isAtSite } from './constraints/site.ts';
 import { kinOf, withKin } from './kin.ts';
 import { hasReservations, packingOf, scoreOf, shownParts } from './score.ts';
 import { byRank, createField, hashOfSlot, shortlist } from './shortlist.ts';
 import { othersOn, spreadFactors } from './spread.ts';
+import { preferredSite, siteOfSlot } from './stack-site.ts';
 import { hostOfOthers } from './together.ts';
 
 /** The winner's claim keeps the parts of this many scores. */
@@ -42,13 +45,14 @@ export interface Nomination {
   loads: Record<string, [cpuMille: number, tasks: number]>;
 }
 
-/** `isBrief`: rankings, refusals and loads need to be complete only for slots that this host may bid for. */
+/** `isBrief`: rankings, refusals and loads need to be complete only for slots that this host may bid for. `site`: null ranks the hosts of all sites. */
 export function nominate(
   state: State,
   service: Service,
   slots: Slot[],
   factor: (slot: Slot) => number,
   isBrief = false,
+  site = preferredSite(state, service),
 ): Nomination[] {
   const candidates = candidatesOf(state);
   reserveExpected(state, candidates, new Set(slots));
@@ -59,7 +63,7 @@ export function nominate(
   return slots.map((slot) => {
     // A slot of a global service belongs to one host.
     const possible = isGlobal(service.spec) ? (byHost.get(slotIndex(slot)) ?? []) : candidates;
-    const item = withKin(itemAmong(state, possible, service, slot), kin, possible);
+    const item = withKin(itemAmong(state, possible, service, slot, site), kin, possible);
     const bidders = Math.max(allBidUpTo, rankBidders * factor(slot), hashBidders * factor(slot));
     const few = field && shortlist(field, item, bidders);
     const isOfOthers = few?.every(({ host }) => host !== state.self);
@@ -74,15 +78,23 @@ export function nominateAmong(
   service: Service,
   slot: Slot,
 ): Nomination {
-  const item = withKin(itemAmong(state, candidates, service, slot), kinOf(state, service), candidates);
+  const site = preferredSite(state, service);
+  const item = withKin(itemAmong(state, candidates, service, slot, site), kinOf(state, service), candidates);
   // One slot shares its scores with no other, so the slots of the hosts need not be listed.
   const field = createField(candidates, new Set([slot]));
   return nominateSlot(state, shortlist(field, item, 1) ?? candidates, item, 1);
 }
 
-function itemAmong(state: State, candidates: readonly Candidate[], service: Service, slot: Slot): Item {
+function itemAmong(
+  state: State,
+  candidates: readonly Candidate[],
+  service: Service,
+  slot: Slot,
+  site: string | null,
+): Item {
   const item = withFollowers(state, itemOf(service, slot));
   if (hasReservations(item)) item.packing = packingOf(candidates);
+  if (site !== null) item.site = siteOfSlot(state, service, slot, site);
   return item;
 }
 
@@ -139,7 +151,7 @@ function nominateSlot(state: State, candidates: Candidate[], item: Item, factor:
 /**
  * Returns the hosts that can take a task, and why each other host cannot. A host where the service is in a
  * crash loop is left out as long as any other host can take the task (rule C17). So is one that would have to
- * stop the old task for room (rule C58).
+ * stop the old task for room (rule C58), and one at another site than the stack (rule C61).
  */
 export function takersOf(
   candidates: Candidate[],
@@ -161,7 +173,11 @@ export function takersOf(
     const reason = quarantine.get(item.service);
     if (reason !== undefined) refused.push({ host, filter: 'quarantine', reason });
   }
-  return { takers, refused };
+  if (!item.site || !takers.some((one) => isAtSite(one, item))) return { takers, refused };
+  const reason = `its stack runs ${atSite(item.site.name)}`;
+  for (const one of takers)
+    if (!isAtSite(one, item)) refused.push({ host: one.host, filter: 'site', reason });
+  return { takers: takers.filter((one) => isAtSite(one, item)), refused };
 }
 
 /** Returns true if this host is among the hosts that may bid: the best ones, and some chosen by hash (rule C7). */

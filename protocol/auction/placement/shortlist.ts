@@ -51,7 +51,7 @@ export const createField = (
  */
 export function shortlist(field: Field, item: Item, count: number): Candidate[] | null {
   const { candidates, hosts } = field;
-  if (candidates.length <= 2 * count || item.spreadOver.length > 0) return null;
+  if (candidates.length <= 2 * count || item.spreadOver.length > 0 || item.site) return null;
   const scores = scoresOf(field, item);
   const hashOf = hashOfSlot(item);
   const best: Ranked[] = [];

@@ -1,10 +1,11 @@
-/** Chooses the hosts that keep the standbys of a set of volumes (rule F2). */
+/** Chooses the hosts that keep the standbys of a set of volumes (rules F2, F11). */
 
 import type { StandbySettings } from '../../base/contract/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
 import { isRebooting } from '../../membership/verdict/shutdown.ts';
+import { hasSites, isSameSite } from '../../membership/verdict/sites.ts';
 import { hostName, hostState, isDrained, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { standbysOf } from '../../model/volumes/standbys.ts';
@@ -64,7 +65,10 @@ export function chooseKeepers(
   const canDecide = (host: HostId): boolean => !isAuto || isOperator(state, host);
   const others = othersThan(state, owner);
   const staying = before.filter((host) => others.includes(host) && isFit(host));
-  if (staying.length === copies && staying.every((host) => isReady(host) && canDecide(host))) return staying;
+  const isApart = (host: HostId): boolean => !isSameSite(state, owner, host);
+  const hasRoom = (host: HostId): boolean => whyNoRoom(state, host, set.users) === null;
+  const areGood = staying.length === copies && staying.every((host) => isReady(host) && canDecide(host));
+  if (areGood && (!hasSites(state) || staying.some(isApart))) return staying;
   const able = others.filter((host) => staying.includes(host) || (isReady(host) && isFit(host)));
   if (able.length <= copies) return able;
   const [first = ''] = set.volumes;
@@ -72,9 +76,10 @@ export function chooseKeepers(
   const wishes = [
     isReady,
     canDecide,
+    (host: HostId) => isApart(host) && hasRoom(host),
     (host: HostId) => before.includes(host),
     (host: HostId) => holders.includes(host),
-    (host: HostId) => whyNoRoom(state, host, set.users) === null,
+    hasRoom,
   ];
   // Each wish outweighs all later ones, and the hash spreads the sets over equal hosts.
   const weigh = (host: HostId): number =>

@@ -21,6 +21,13 @@ export interface HostInfo {
   /** only during an orderly shutdown, and for as long as the host is expected back */
   shutdown?: 'reboot' | 'power-off';
   self: boolean;
+  /** absent for a host without a site */
+  site?: string;
+  /**
+   * Only in a mesh with sites: how the answering host reaches this other host. local: at its own address; public: at its public address;
+   * tunnel: through the WireGuard tunnel that it keeps open; none: neither host has a public address
+   */
+  way?: 'local' | 'public' | 'tunnel' | 'none';
   heardMsAgo: number | null;
   labels: Record<string, string>;
   /** only of a worker: the attributes, such as `node.hostname`, that count for secrets besides the labels of `shoal host label` */

@@ -3,7 +3,7 @@
 export interface WhatIfRoutes {
   /**
    * Answers what would happen if the hosts in `lose` failed and those in `drain` were drained, all at once. Changes nothing. Without
-   * hosts, the answer has one case for the loss of each host that has not failed.
+   * hosts, the answer has one case for the loss of each host that has not failed. `site:NAME` stands for all hosts of a site.
    */
   'POST /whatif': { body: { lose?: string[]; drain?: string[] }; out: WhatIf };
 }

@@ -47,6 +47,8 @@ export const SELINUX_LABEL = 'shoal.selinux';
 export const METRICS_LABEL = 'shoal.metrics';
 /** `x-shoal: {rebalance: ...}`: `true` or `false` */
 export const REBALANCE_LABEL = 'shoal.rebalance'; // rule C43
+/** `x-shoal: {site: ...}` of the file: the site at which the service prefers to run */
+export const STACK_SITE_LABEL = 'shoal.site'; // rule C61
 /** `x-shoal: {unhealthy: ...}`: `restart` or `keep` */
 export const UNHEALTHY_LABEL = 'shoal.unhealthy'; // rule C53
 /** `x-shoal: {watch_requests: ...}`: `true` or `false` */

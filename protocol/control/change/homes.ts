@@ -5,9 +5,10 @@
 
 import { bareCandidate, dataElsewhere, itemOf } from '../../auction/placement/candidates.ts';
 import { expression } from '../../auction/placement/constraints/expression.ts';
-import { type Nomination, nominate } from '../../auction/placement/nominate.ts';
+import { nominate } from '../../auction/placement/nominate.ts';
 import { isOneOff } from '../../auction/placement/one-off.ts';
 import { specifiedSlots, viewSlot } from '../../auction/placement/slots.ts';
+import { isBoundTo, preferredSite } from '../../auction/placement/stack-site.ts';
 import { learnService } from '../../auction/placement/standings.ts';
 import { hostOfOthers } from '../../auction/placement/together.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
@@ -15,6 +16,7 @@ import { isFolder } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { hasSites, siteOf } from '../../membership/verdict/sites.ts';
 import { groupSlots, leaderOf } from '../../model/services/groups.ts';
 import { isGlobal, readService, type Service } from '../../model/services/read.ts';
 import { followedFoldersOf } from '../../model/services/read-folders.ts';
@@ -60,7 +62,10 @@ export function chooseHomes(state: State, found: VolumeFindings['found'] = {}): 
     const isShared = decideSharing(state, source, sharersOf(state, source));
     if (heldSharing(state, source) !== isShared) writeSharing(state, source, isShared);
   }
-  for (const service of services)
+  // Data that exists already decides at which site the rest of its stack begins (rule C62).
+  const isFound = (service: Service): boolean =>
+    hasSites(state) && !isReader(service) && sourcesOf(service.spec).some((name) => found[name]?.length);
+  for (const service of new Set([...services.filter(isFound), ...services]))
     for (const slot of specifiedSlots(state, service)) chooseHome(state, service, slot, found);
 }
 
@@ -137,7 +142,7 @@ function chooseHome(state: State, service: Service, slot: Slot, found: VolumeFin
   state.openSlots.set(slot, { since: state.now, expected: host });
 }
 
-/** Returns the best host for the leader of the slot's group, since co-located tasks follow their leader. */
+/** Returns the best host for the leader of the slot's group, since co-located tasks follow their leader. A task with a bind mount goes to a host that has the folder. */
 function suitingHost(
   state: State,
   slot: Slot,
@@ -146,32 +151,28 @@ function suitingHost(
 ): HostId | null {
   const leader = leaderOf(state, slot);
   const service = state.services.get(slotService(leader));
-  const [nomination] = service ? nominate(state, service, [leader], () => 1) : [];
+  const [nomination] = service ? nominate(state, service, [leader], () => 1, false, null) : [];
   if (!service || !nomination) return null;
   const sets = service.stack === null || volumes.some(isFolder) ? [] : protectedSets(state, service.stack);
+  const folders = volumes.filter(isFolder);
   const ranked = nomination.ranking.map(({ host }) => host);
-  return hostWithMates(state, slot, ranked, sets, found) ?? hostFor(state, nomination, volumes, found);
+  const hasFolder = (host: HostId): boolean => folders.some((name) => found[name]?.includes(host));
+  const suiting =
+    folders.length === 0 ? ranked : preferring(ranked, (host) => suitsReaders(state, host, folders));
+  const able = preferring(suiting, hasFolder);
+  const site = preferredSite(state, service);
+  const isAtSite = (host: HostId): boolean => siteOf(state, host) === site;
+  const isBound = site !== null && isBoundTo(state, service, leader, site);
+  if (isBound && !ranked.some(isAtSite) && !able.some(hasFolder)) return null;
+  // The files that the operator's compose file names are on this host.
+  if (able.includes(state.self) && hasFolder(state.self)) return state.self;
+  const best = preferring(able, isAtSite);
+  if (folders.length > 0 && best.includes(state.self)) return state.self;
+  return hostWithMates(state, slot, best, sets, found) ?? best[0] ?? null;
 }
 
-/**
- * A task with a bind mount goes to a host that has the folder. This host is preferred, since the files that
- * the operator's compose file names are here.
- */
-function hostFor(
-  state: State,
-  { ranking, expected }: Nomination,
-  volumes: string[],
-  found: VolumeFindings['found'],
-): HostId | null {
-  const folders = volumes.filter(isFolder);
-  if (folders.length === 0) return expected;
-  const ranked = ranking.map(({ host }) => host);
-  const suiting = ranked.filter((host) => suitsReaders(state, host, folders));
-  const able = suiting.length > 0 ? suiting : ranked;
-  const holders = able.filter((host) => folders.some((name) => found[name]?.includes(host)));
-  const best = holders.length > 0 ? holders : able;
-  return best.includes(state.self) ? state.self : (best[0] ?? null);
-}
+const preferring = (hosts: HostId[], isBetter: (host: HostId) => boolean): HostId[] =>
+  hosts.some(isBetter) ? hosts.filter(isBetter) : hosts;
 
 /** True if the constraints and the data of all readers of these folders, and of their other writers, allow this host. */
 function suitsReaders(state: State, host: HostId, folders: readonly string[]): boolean {

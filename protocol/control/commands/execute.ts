@@ -32,6 +32,7 @@ import { addDataNotes, formerNameNotes } from './deploy/empty-start.ts';
 import { volumeRecorder } from './deploy/expiry.ts';
 import { recordHandovers } from './deploy/handovers.ts';
 import { completeResults } from './deploy/renewal.ts';
+import { addSiteNotes } from './deploy/site-notes.ts';
 import { addStandbyNotes } from './deploy/standbys.ts';
 import { editHost, labelHost, setAvailability } from './hosts/host-settings.ts';
 import { leave } from './hosts/leave.ts';
@@ -115,6 +116,7 @@ function write(state: State, command: Decision): unknown | Failure {
   chooseHomes(state, findings?.found);
   addDataNotes(state, command, result, former);
   addStandbyNotes(state, command, result);
+  addSiteNotes(state, command, result);
   for (const record of recorders) record(result);
   return result;
 }

@@ -40,6 +40,7 @@ const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
     ...[
       label.REBALANCE_LABEL,
       label.SCHEDULE_LABEL,
+      label.STACK_SITE_LABEL,
       label.STOPPED_LABEL,
       label.TIMEOUT_LABEL,
       label.TIMEZONE_LABEL,

@@ -1,18 +1,18 @@
 /** Answers what the loss or the drain of hosts would do. Each case is a trial on a copy of the state, and is compared with today. */
 
 import { desiredSlots } from '../../auction/placement/slots.ts';
+import { hostsAt, siteNames } from '../../auction/placement/stack-site.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { Dark, WhatIf, WhatIfCase, WhatIfTask } from '../../base/contract/whatif.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { hasProxy } from '../../membership/verdict/proxies.ts';
 import { hostName, hostState, isDrained, knownHosts, liveHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
-import { findHost, isFailure } from '../../model/services/find.ts';
+import { findHost, isFailure, notFound } from '../../model/services/find.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
 import { whyNoRun } from '../../views/queries/job-room.ts';
-import { darkIn } from './dark.ts';
+import { darkIn, takesVisitors } from './dark.ts';
 import type { ImageCopies } from './images.ts';
 import { otherOrders } from './orders.ts';
 import { pausedFates } from './paused.ts';
@@ -50,14 +50,29 @@ export function questionsOf(
       .filter((host) => !['failed', 'left'].includes(hostState(state, host)))
       .sort((a, b) => byName(hostName(state, a), hostName(state, b)))
       .map((host) => ({ lose: [host], drain: [] }));
-  const found = [...lose, ...drain].map((name) => findHost(state, name));
+  const found = [...lose, ...drain].map((name) => findHosts(state, name));
   const unknown = found.find(isFailure);
   if (unknown) return unknown;
-  const idsIn = (from: number, to?: number): HostId[] => [...new Set(found.slice(from, to) as HostId[])];
+  const idsIn = (from: number, to?: number): HostId[] => [
+    ...new Set(found.slice(from, to).flat() as HostId[]),
+  ];
   const question = { lose: idsIn(0, lose.length), drain: idsIn(lose.length) };
   const twice = question.lose.find((host) => question.drain.includes(host));
   if (twice === undefined) return [question];
   return failure('BAD_REQUEST', `${hostName(state, twice)} cannot be both lost and drained: choose one`);
+}
+
+/** Finds one host, or with `site:NAME` all hosts of a site. */
+function findHosts(state: State, name: string): HostId[] | Failure {
+  const site = /^site:(.+)/.exec(name)?.[1];
+  if (site === undefined) {
+    const host = findHost(state, name);
+    if (!isFailure(host)) return [host];
+    const isSite = host.code === 'NOT_FOUND' && siteNames(state).includes(name);
+    return isSite ? failure('NOT_FOUND', `no such host: ${name}; did you mean site:${name}?`) : host;
+  }
+  const hosts = hostsAt(state, site).sort((a, b) => byName(hostName(state, a), hostName(state, b)));
+  return hosts.length > 0 ? hosts : notFound('site', site, siteNames(state).filter(Boolean));
 }
 
 /** Reads `state` only during this call. The steps work on a copy. */
@@ -160,7 +175,8 @@ const doubtsIn = (state: State): string[] =>
 function hostNotes({ snapshot, domains }: Mesh, { lose, drain }: Question, trial: State): string[] {
   const name = (host: HostId): string => hostName(snapshot, host);
   const isGone = (host: HostId): boolean => ['failed', 'left'].includes(hostState(snapshot, host));
-  const proxies = domains.length > 0 ? lose.filter((host) => !isGone(host) && hasProxy(snapshot, host)) : [];
+  const proxies =
+    domains.length > 0 ? lose.filter((host) => !isGone(host) && takesVisitors(snapshot, host)) : [];
   const hasOperator = (state: State): boolean => liveHosts(state).some((host) => isOperator(state, host));
   const isUnmanaged = liveHosts(trial).length > 0 && hasOperator(snapshot) && !hasOperator(trial);
   return [

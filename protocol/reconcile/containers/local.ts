@@ -131,6 +131,8 @@ export interface LocalState {
   /** whether this host has reached a rival, which it must before it gives way (rule C10) */
   reached: Map<string, boolean>;
   rebalancing: Rebalancing;
+  /** when each host was last seen as failed, in a mesh with sites (rule C63) */
+  downAt: Map<HostId, Millis>;
   /** by scheduled job: its latest tick and its wanted slots at the last look */
   schedules: Map<string, { tick: Millis; wanted: string }>;
 }
@@ -167,5 +169,6 @@ export const createLocal = (): LocalState => ({
   resumedAt: null,
   reached: new Map(),
   schedules: new Map(),
+  downAt: new Map(),
   rebalancing: { arrivals: createArrivals(), offers: new Map(), offerAt: 0, lookedAt: null },
 });

@@ -8,6 +8,7 @@ import { updateClaim, writeClaim } from '../../auction/claims/write.ts';
 import { bidBody, canBid, createWork, release } from '../../auction/placement/auction.ts';
 import { gainOf, hostsAfter } from '../../auction/placement/balance.ts';
 import { itemOf, ownCandidate } from '../../auction/placement/candidates.ts';
+import type { Candidate } from '../../auction/placement/constraints/filter.ts';
 import { firstRefusal } from '../../auction/placement/constraints/index.ts';
 import { kinOf } from '../../auction/placement/kin.ts';
 import { offerIn, successorOf } from '../../auction/placement/moves.ts';
@@ -16,11 +17,13 @@ import { nominate } from '../../auction/placement/nominate.ts';
 import { isReached } from '../../auction/placement/release.ts';
 import { meetsRequirements } from '../../auction/placement/requirements.ts';
 import { viewSlot } from '../../auction/placement/slots.ts';
+import { preferredSite } from '../../auction/placement/stack-site.ts';
 import type { HostId } from '../../base/identity.ts';
 import { claimId, slotService } from '../../base/slot.ts';
 import { isListed } from '../../base/sorted-list.ts';
 import type { State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
+import { siteOf } from '../../membership/verdict/sites.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import { promisedAddress } from '../../network/overlay/address.ts';
@@ -123,7 +126,7 @@ function accept(state: State, holder: ClaimEntry): void {
   const accepted = offersOf(state).filter((one) => successorOf(state, one));
   if (
     gainOf(
-      hostsAfter(state, accepted),
+      hostsFor(state, service, hostsAfter(state, accepted)),
       { ...itemOf(service, slot), kin: kinOf(state, service) },
       from,
       state.self,
@@ -147,6 +150,12 @@ function accept(state: State, holder: ClaimEntry): void {
   });
   state.local.work.set(id, work);
   pull(state, service, work);
+}
+
+/** A service that prefers a site is evened out only within each site (rule C63). */
+function hostsFor(state: State, service: Service, hosts: Candidate[]): Candidate[] {
+  if (preferredSite(state, service) === null) return hosts;
+  return hosts.filter(({ site }) => site === siteOf(state, state.self));
 }
 
 function offerTasks(state: State): void {
@@ -183,9 +192,10 @@ function offerTasks(state: State): void {
       const [claim] = claims;
       if (!claim) return [];
       const item = { ...itemOf(service, claim.row.id), kin: kinOf(state, service) };
+      const among = hostsFor(state, service, hosts);
       return emptiest
         .filter(({ host }) => !hasFailed(host, service))
-        .map(({ host: to }) => ({ service, claims, claim, to, gain: gainOf(hosts, item, state.self, to) }));
+        .map(({ host: to }) => ({ service, claims, claim, to, gain: gainOf(among, item, state.self, to) }));
     });
     const [best] = moves.filter(({ gain }) => gain > 0).sort((a, b) => b.gain - a.gain);
     if (!best) break;

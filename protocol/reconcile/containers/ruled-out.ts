@@ -1,4 +1,5 @@
-/** Offers own replicas to other hosts, one at a time, once a changed label rules this host out (rule C47). */
+/** Offers own replicas to other hosts, one at a time, once a changed label rules this host out, or their stack is at another site (rules C47, C63). */
+
 import { updateClaim } from '../../auction/claims/write.ts';
 import { canBid } from '../../auction/placement/auction.ts';
 import { bareCandidate } from '../../auction/placement/candidates.ts';
@@ -9,13 +10,20 @@ import type { State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { isSteady } from './movable.ts';
+import { noteOutages, returnsToSite } from './site-return.ts';
 
 /** Called once a second. */
 export function leaveRuledOut(state: State): void {
+  noteOutages(state);
   if (!canBid(state)) return;
   for (const claim of claimsOfHost(state, state.self)) {
     const service = claim.body.run >= RUN.started ? state.services.get(slotService(claim.row.id)) : undefined;
-    if (!service || constraintsOf(service).length === 0) continue;
+    if (!service) continue;
+    if (returnsToSite(state, service, claim)) {
+      if (claim.body.placed !== 'leaves') updateClaim(state, claim, { placed: 'leaves' });
+      continue;
+    }
+    if (constraintsOf(service).length === 0 && claim.body.placed !== 'leaves') continue;
     // The claims of an older agent lack this mark, and get it only where their host suits.
     if (unmetConstraint(bareCandidate(state, state.self), constraintsOf(service)) === null) {
       if (claim.body.placed !== 'fits') updateClaim(state, claim, { placed: 'fits' });

@@ -14,6 +14,7 @@ import { claimsOfHost, isEngineGone } from '../../membership/verdict/endpoints.t
 import { levelOf } from '../../membership/verdict/level.ts';
 import { observersIn } from '../../membership/verdict/observers.ts';
 import { expectedShutdown } from '../../membership/verdict/shutdown.ts';
+import { hasSites, siteOf } from '../../membership/verdict/sites.ts';
 import { twinText } from '../../membership/verdict/twin.ts';
 import { alertsAbout } from '../../membership/verdict/verdict.ts';
 import {
@@ -27,6 +28,7 @@ import {
   loadOf,
   presentHosts,
 } from '../../membership/verdict/view.ts';
+import { wayTo } from '../../membership/verdict/way.ts';
 import { hostEncryption } from '../../network/overlay/changeover.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import type { HostBody } from '../../rows/records/host.ts';
@@ -41,6 +43,7 @@ export function hostInfo(state: State, host: HostId): HostInfo {
   const self = host === state.self;
   const encryption = hostEncryption(state, host);
   const shutdown = expectedShutdown(state, host);
+  const site = siteOf(state, host);
   return {
     id: host,
     name: hostName(state, host),
@@ -50,6 +53,8 @@ export function hostInfo(state: State, host: HostId): HostInfo {
     availability: availabilityOf(state, host),
     ...(shutdown && { shutdown: shutdown.isPowerOff ? 'power-off' : 'reboot' }),
     self,
+    ...(site !== '' && { site }),
+    ...(hasSites(state) && !self && { way: wayTo(state, host) }),
     heardMsAgo: self ? 0 : heardMsAgo(state, host),
     labels: labelsOf(state, host),
     ...(isWorker(state.table, host) && {

@@ -116,6 +116,8 @@ export function whyNowhere(state: State, service: Service, nomination: Nominatio
   const others = nomination.refused.filter(({ filter }) => !AFTER_FAILURES.includes(filter));
   if (others.length === 0) return null;
   if (others.every(({ filter }) => filter === 'together')) return others[0]?.reason ?? null;
+  if (others.every(({ filter }) => filter === 'site'))
+    return `waiting for a host at site ${nomination.item.site?.name} to create its data: to create it elsewhere, deploy without x-shoal.site`;
   return awaitedHost(state, service, nomination.slot, others) ?? refusalText(state, nomination, others);
 }
 

@@ -5,10 +5,13 @@ import { expression } from '../../auction/placement/constraints/expression.ts';
 import { requirements } from '../../auction/placement/constraints/requirements.ts';
 import type { Nomination } from '../../auction/placement/nominate.ts';
 import { desiredSlots, viewSlot } from '../../auction/placement/slots.ts';
+import { preferredSite } from '../../auction/placement/stack-site.ts';
+import { straysOf, takersAt } from '../../auction/placement/strays.ts';
 import { taskName } from '../../auction/placement/task-name.ts';
 import type { TaskInfo, TaskState, WhyInfo } from '../../base/contract/api.ts';
 import { type Slot, slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { atSite } from '../../base/words/sites.ts';
 import { hostName, loadOf } from '../../membership/verdict/view.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import type { ClaimReasons } from '../../rows/records/claim.ts';
@@ -53,7 +56,10 @@ function whySlot(
     task: taskName(state, slot),
     holder: task?.host ?? (winner ? hostName(state, winner.row.origin) : null),
     state: task?.state ?? 'pending',
-    message: (tried ? triedText(tried) : task?.message) ?? movedText(state, reasons),
+    message:
+      (tried ? triedText(tried) : task?.message) ??
+      strayText(state, service, slot) ??
+      movedText(state, reasons),
     bids: bidsOf(state, winner, reasons, view.current),
     refused: refusalsOf(reasons, now).map((r) => ({
       ...r,
@@ -78,6 +84,19 @@ function refusalsOf(kept: ClaimReasons | undefined, now: Nomination | undefined)
     ...kept.refused.filter((one) => !isOver(one)),
     ...present.filter(({ host, filter }) => filter === requirements.name && !named.has(host)),
   ];
+}
+
+/** Says whether a task at another site than its stack will move there. */
+function strayText(state: State, service: Service, slot: Slot): string | null {
+  const site = preferredSite(state, service);
+  if (site === null) return null;
+  const [stray] = straysOf(state, service, site, [slot]);
+  if (!stray) return null;
+  const belongs = `its stack belongs ${atSite(site)}`;
+  if (stray.stays !== null) return `${belongs}, but it stays on its host: ${stray.stays}`;
+  return takersAt(state, service, slot, site).length > 0
+    ? `${belongs}, and it moves there once a host there has stayed up for a while`
+    : `${belongs}, but no host there can run it now`;
 }
 
 const movedText = (state: State, kept: ClaimReasons | undefined): string | null =>

@@ -21,6 +21,7 @@ import { unfencedVolumes, volumesWithoutFailover } from './failover.ts';
 import { keyExpires } from './key-expires.ts';
 import { openPaths } from './open-paths.ts';
 import { scatteredData } from './scattered-data.ts';
+import { splitStack } from './split-stack.ts';
 
 interface Kind {
   /** Lists what has this risk, among these services and the mesh. */
@@ -83,6 +84,7 @@ export const RISKS: Record<string, Kind> = {
     fix: ([path = '']) => `shoal access set RULE --domain '${path.split('/')[0]}'`,
   },
   'scattered-data': scatteredData,
+  'split-stack': splitStack,
   'no-failover': {
     subjects: volumesWithoutFailover,
     text: (volumes) =>

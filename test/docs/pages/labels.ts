@@ -55,6 +55,7 @@ export const labels = (): Blocks => [
     backup: 'A map: the whole stack gets [backups on a schedule](../guides/backups.md).',
     drill:
       'A map: the checks and the schedule of [drills](../guides/clones-and-drills.md#run-drills-on-a-schedule).',
+    site: 'The [site](../guides/sites.md) at which the stack runs, unless its data is elsewhere or no host there can run it.',
   }),
   '## x-shoal of a volume',
   rows('setting', 'meaning', {

@@ -129,3 +129,24 @@ test.skipIf(why)('the search finds one of 100 hosts', async () => {
   await page.keyboard.press('Enter');
   await page.getByRole('heading', { level: 1, name: 'h77' }).waitFor();
 });
+
+test.skipIf(why)('groups the hosts by site, and says how each is reached', async () => {
+  const atHome = { site: 'home', way: 'tunnel', rttMs: 24, encryption: { traffic: 'encrypted' } } as const;
+  mesh = meshOf(
+    [
+      hostOf('h1', atHome),
+      hostOf('h2', { self: true }),
+      hostOf('h3', atHome),
+      hostOf('h4', { way: 'local' }),
+    ],
+    [taskOf('shop_web.1', 'h1'), taskOf('shop_db.1', 'h3'), taskOf('blog_web.1', 'h2')],
+  );
+  send({ type: 'state', line: { snapshot: mesh, freshness: freshnessOf(mesh) } });
+  const home = page.getByRole('region', { name: 'Site home' });
+  await expect
+    .poll(() => home.getByRole('heading').allTextContents(), { timeout: 30_000 })
+    .toEqual(['h1', 'h3']);
+  expect(await home.textContent()).toContain('reached by tunnel, 24 ms');
+  await home.getByRole('link', { name: 'h1', exact: true }).click();
+  await page.getByText('by tunnel', { exact: true }).waitFor();
+});

@@ -9,6 +9,8 @@ import type { Described } from '../../../model/services/constraints/parse.ts';
 export interface Candidate extends Described {
   /** requirements of services that the host lacks, according to its host record */
   lacks: readonly Requirement[];
+  /** empty for a host without a site */
+  site: string;
   /** by an operator, or for a shutdown */
   drained: boolean;
   isShuttingDown?: boolean;
@@ -79,6 +81,8 @@ export interface Item {
   followers?: readonly Item[];
   /** the host on which the followers run now */
   near?: HostId | null;
+  /** the site whose hosts come first; if it is binding, no other host may take the task (rules C61, C62) */
+  site?: { name: string; isBinding: boolean } | undefined;
   /** constraint expressions as written, `node.labels.disk==ssd` */
   constraints: readonly string[];
   /** requirements for the host: files, devices, runtimes, platform */

@@ -16,12 +16,14 @@ import { ports } from './ports.ts';
 import { replicas } from './replicas.ts';
 import { requirements } from './requirements.ts';
 import { room } from './room.ts';
+import { site } from './site.ts';
 import { followers, leader } from './together.ts';
 
 const FILTERS: Filter[] = [
   ownHost,
   data,
   leader,
+  site,
   expression,
   requirements,
   cores,

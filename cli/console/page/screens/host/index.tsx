@@ -4,6 +4,7 @@ import './host.css';
 import type { HostInfo, TaskInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { Keyed, MeshState } from '../../../../../protocol/base/contract/state.ts';
 import { bytes } from '../../../../../protocol/base/text/bytes.ts';
+import { reachedText } from '../../../../../protocol/base/words/sites.ts';
 import { UsageCharts } from '../../charts/index.tsx';
 import { mesh } from '../../connection/index.ts';
 import {
@@ -132,6 +133,8 @@ const HostFacts = ({ host }: { host: HostInfo }) => (
   <Facts
     facts={[
       ['Address', host.address && `${host.address}:${host.port}`],
+      ['Site', host.site],
+      ['Reached', reachedText({ ...host, rttMs: null })],
       ['Engine', host.engine],
       ['Overlay network', encryptionText(host)],
       ['shoal', [host.version, host.build && `(${host.build})`].join(' ').trim()],

@@ -1,5 +1,7 @@
 /** The list of all hosts. */
+
 import type { HostInfo } from '../../../../../protocol/base/contract/api.ts';
+import { reachedText } from '../../../../../protocol/base/words/sites.ts';
 import { byName, type Column, count, HostStatus, links, Page, Section, Table } from '../../parts/index.ts';
 import { LastHeard, LoadBars } from './load.tsx';
 
@@ -20,12 +22,18 @@ const COLUMNS: Column<HostInfo>[] = [
   { title: 'shoal', cell: ({ version }) => version, isMinor: true },
 ];
 
+const SITE_COLUMNS: Column<HostInfo>[] = [
+  { title: 'Site', cell: ({ site }) => site ?? '–' },
+  { title: 'Reached', cell: (host) => reachedText(host) || '–', isMinor: true },
+];
+
 export function Hosts({ hosts }: { hosts: HostInfo[] }) {
   const present = hosts.filter(({ state }) => state !== 'left').sort(byName);
+  const columns = present.some(({ site }) => site) ? [...COLUMNS, ...SITE_COLUMNS] : COLUMNS;
   return (
     <Page title="Hosts">
       <Section title={count(present.length, 'host')}>
-        <Table label="Hosts" rows={present} keyOf={({ id }) => id} columns={COLUMNS} />
+        <Table label="Hosts" rows={present} keyOf={({ id }) => id} columns={columns} />
       </Section>
     </Page>
   );

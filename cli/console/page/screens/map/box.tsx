@@ -1,5 +1,7 @@
 /** The box of a host on the map. */
+
 import { useState } from 'preact/hooks';
+import { reachedText } from '../../../../../protocol/base/words/sites.ts';
 import { link, powerOn, pullPlug } from '../../connection/index.ts';
 import { Button, count, go, HostStatus, Icon, links, messageOf, Notice, State } from '../../parts/index.ts';
 import { LastHeard, LoadBars } from '../host/load.tsx';
@@ -36,6 +38,7 @@ export function HostBox({ box, isDense }: { box: Box; isDense: boolean }) {
         <span>
           {host.address}
           {host.encryption?.traffic === 'encrypted' && ' · encrypted'}
+          {reachedText(host) && ` · reached ${reachedText(host)}`}
         </span>
         {!isLost && (
           <Button

@@ -8,6 +8,7 @@ import { keyOf, useFlights } from './flight.ts';
 import { Headline } from './headline.tsx';
 import { boxesOf } from './layout.ts';
 import { Risks } from './risks.tsx';
+import { Site } from './site.tsx';
 import { Stacks } from './stacks.tsx';
 import { losses } from './watch.ts';
 
@@ -27,6 +28,8 @@ export function Screen({ query }: ScreenProps) {
     [state.services],
   );
   const isDense = state.tasks.length > MAX_NAMED;
+  const hasSites = state.hosts.some(({ site }) => site !== undefined);
+  const sites = [...Map.groupBy(boxes, ({ host }) => host && (host.site ?? ''))];
   useFlights(grid, boxes);
   useEffect(() => {
     document.title = 'Map · shoal';
@@ -36,9 +39,16 @@ export function Screen({ query }: ScreenProps) {
       <h1 class="unseen">Map</h1>
       <Headline mesh={state} />
       <section ref={grid} class={isDense ? 'boxes is-dense' : 'boxes'} aria-label="Hosts">
-        {boxes.map((box) => (
-          <HostBox key={keyOf(box)} box={box} isDense={isDense} />
-        ))}
+        {sites.map(([site, own]) => {
+          const shown = own.map((box) => <HostBox key={keyOf(box)} box={box} isDense={isDense} />);
+          return hasSites && site !== null ? (
+            <Site key={site} name={site} boxes={own}>
+              {shown}
+            </Site>
+          ) : (
+            shown
+          );
+        })}
       </section>
       {stacks}
       <Risks />

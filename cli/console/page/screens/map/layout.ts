@@ -35,7 +35,9 @@ export function boxesOf({ hosts, services, tasks }: MeshState, losses: Loss[]): 
       .toSorted((a, b) => a.startAt - b.startAt)
       .flatMap((loss) => loss.had.map(({ name }) => [name, loss] as const)),
   );
-  const shown = hosts.filter(({ state }) => state !== 'left').sort(byName);
+  const shown = hosts
+    .filter(({ state }) => state !== 'left')
+    .sort((a, b) => (a.site ?? '').localeCompare(b.site ?? '') || byName(a, b));
   const tiles = new Map<string | null, Tile[]>([
     ...shown.map(({ id }): [string, Tile[]] => [id, []]),
     [null, []],

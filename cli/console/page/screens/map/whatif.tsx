@@ -41,12 +41,19 @@ export function WhatIfPanel({ host, onClose }: { host: string; onClose: () => vo
   const hosts = [host, ...more];
   const question = { [kind]: hosts };
   const others = (mesh.value?.hosts ?? [])
-    .filter(({ name, state }) => name !== host && state !== 'failed' && state !== 'left')
+    .filter(
+      ({ name, site, state }) =>
+        name !== host && `site:${site}` !== host && state !== 'failed' && state !== 'left',
+    )
     .map(({ name }) => name);
   const toggle = (name: string) =>
     setMore(more.includes(name) ? more.filter((one) => one !== name) : [...more, name]);
   return (
-    <Dialog title={`What if ${host} were ${kind === 'lose' ? 'lost' : 'drained'}?`} onClose={onClose} isWide>
+    <Dialog
+      title={`What if ${host.replace(/^site:/, 'site ')} were ${kind === 'lose' ? 'lost' : 'drained'}?`}
+      onClose={onClose}
+      isWide
+    >
       <div class="whatif-choices">
         <div class="row">
           <Button aria-pressed={kind === 'lose'} onClick={() => setKind('lose')}>

@@ -1,0 +1,118 @@
+/** Decides at which site the tasks of a service belong: with the data of their stack, or else where the stack says (rule C61). */
+
+import { SITE_LABEL, STACK_SITE_LABEL } from '../../base/formats/labels.ts';
+import type { HostId } from '../../base/identity.ts';
+import { type Slot, slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { hasSites, siteOf } from '../../membership/verdict/sites.ts';
+import { presentHosts } from '../../membership/verdict/view.ts';
+import { slotsWith } from '../../model/services/groups.ts';
+import { isGlobal, type Service } from '../../model/services/read.ts';
+import { homeOf, homesElsewhere, lastTakeover } from '../../model/volumes/home.ts';
+import { hasVolumes, volumesOf } from '../../model/volumes/of-slot.ts';
+import { databasesOf } from '../../model/volumes/unnamed.ts';
+import { bareCandidate, itemOf } from './candidates.ts';
+import { expression } from './constraints/expression.ts';
+import type { Item } from './constraints/filter.ts';
+import { requirements } from './constraints/requirements.ts';
+import { isOneOff } from './one-off.ts';
+import { viewSlot } from './slots.ts';
+
+export interface StackVolume {
+  volume: string;
+  host: HostId;
+  site: string;
+}
+
+export const hostsAt = (state: State, site: string): HostId[] =>
+  presentHosts(state).filter((host) => siteOf(state, host) === site);
+
+/** The hosts without a site come first, under the empty name. */
+export const siteNames = (state: State): string[] =>
+  [...new Set(presentHosts(state).map((host) => siteOf(state, host)))].sort();
+
+/** Returns the site of `x-shoal.site`, as long as it has a host. */
+export function namedSite(state: State, { spec }: Service): string | null {
+  const site = spec.Labels?.[STACK_SITE_LABEL];
+  return site && hostsAt(state, site).length > 0 ? site : null;
+}
+
+/** True for a service that is meant to run at all sites. */
+const isEverywhere = (service: Service): boolean =>
+  isGlobal(service.spec) || itemOf(service, '').spreadOver.includes(`node.labels.${SITE_LABEL}`);
+
+/** True if a host of the site, alive or not, meets the constraints and requirements of the service. */
+function suitsSite(state: State, service: Service, site: string): boolean {
+  const item = itemOf(service, '');
+  return hostsAt(state, site).some((host) => {
+    const candidate = bareCandidate(state, host);
+    return !expression.refuse(candidate, item) && !requirements.refuse(candidate, item);
+  });
+}
+
+function stackOf(state: State, service: Service): Service[] {
+  const { stack } = service;
+  const all = stack === null ? [service] : [...state.services.values()].filter((one) => one.stack === stack);
+  return all.filter((one) => !isEverywhere(one) && !isOneOff(one));
+}
+
+/** Lists the volumes that draw a service to their site. A service that cannot run at the named site draws no other away from it. */
+export function stackVolumesOf(state: State, service: Service): StackVolume[] {
+  const named = namedSite(state, service);
+  const present = presentHosts(state);
+  return stackOf(state, service).flatMap((member) => {
+    const homes = member.slots.flatMap((slot) => [
+      ...volumesOf(state, member, slot).map(({ name }) => ({ volume: name, host: homeOf(state, name) })),
+      ...databasesOf(state, slot),
+    ]);
+    if (homes.length > 0 && named !== null && !suitsSite(state, member, named)) return [];
+    return homes.flatMap(({ volume, host }) =>
+      host !== null && present.includes(host) ? { volume, host, site: siteOf(state, host) } : [],
+    );
+  });
+}
+
+/** Null: any site will do. */
+export function preferredSite(state: State, service: Service): string | null {
+  if (!hasSites(state) || isEverywhere(service)) return null;
+  const volumes = stackVolumesOf(state, service);
+  const named = namedSite(state, service);
+  const [latest] = volumes.toSorted(
+    (a, b) => lastTakeover(state, b.volume) - lastTakeover(state, a.volume) || (a.volume < b.volume ? -1 : 1),
+  );
+  if (!latest) return named ?? siteForNewData(state, stackOf(state, service));
+  // A failover leaves the volumes without a standby behind, and those matter less.
+  const hasFailedOver = lastTakeover(state, latest.volume) > 0;
+  return hasFailedOver || volumes.every(({ site }) => site === latest.site) ? latest.site : named;
+}
+
+/** Returns the first site that suits the whole stack, or at least its services with volumes (rule C62). */
+function siteForNewData(state: State, members: readonly Service[]): string | null {
+  const withData = members.filter((one) => hasVolumes(one) && one.slots.length > 0);
+  if (withData.length === 0) return null;
+  const siteFor = (services: readonly Service[]): string | undefined =>
+    siteNames(state).find((site) => services.every((one) => suitsSite(state, one, site)));
+  return siteFor(members) ?? siteFor(withData) ?? null;
+}
+
+/** True if the task would create volumes, and waits for the site that its stack names (rule C62). */
+export function isBoundTo(state: State, service: Service, slot: Slot, site: string): boolean {
+  const group = slotsWith(state, slot);
+  const users = group.flatMap((one) => state.services.get(slotService(one)) ?? []);
+  if (group[0] !== slot || !users.some(hasVolumes) || site !== namedSite(state, service)) return false;
+  if (homesElsewhere(state, service, slot, '').length > 0) return false;
+  const { maxReplicas } = itemOf(service, slot);
+  const isSurplus =
+    maxReplicas > 0 && service.slots.indexOf(slot) >= maxReplicas * hostsAt(state, site).length;
+  return !isSurplus && users.every((one) => suitsSite(state, one, site));
+}
+
+/** Returns the site for the auction of one slot. `name`: the preferred site of its service. */
+export function siteOfSlot(state: State, service: Service, slot: Slot, name: string): Item['site'] {
+  if (isBoundTo(state, service, slot, name)) return { name, isBinding: true };
+  // Only a host itself knows that it pauses after a failure, so the others must not wait for it for ever.
+  const openMs = state.now - (state.openSlots.get(slot)?.since ?? state.now);
+  const isOverdue = openMs > state.config.tunables.slowHostMs;
+  const isReturning = viewSlot(state, service, slot).leaving.some(({ body }) => body.placed === 'leaves');
+  return isOverdue && !isReturning ? undefined : { name, isBinding: false };
+}

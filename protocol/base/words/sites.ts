@@ -1,0 +1,13 @@
+/** Words about sites, for the command line and the console. */
+import type { HostInfo } from '../contract/hosts.ts';
+
+export const atSite = (site: string): string =>
+  site === '' ? 'on the hosts without a site' : `at site ${site}`;
+
+const WAYS = { local: 'locally', public: 'by public address', tunnel: 'by tunnel', none: 'not at all' };
+
+/** Says how the answering host reaches this one, such as `by tunnel, 24 ms`. It is empty in a mesh without sites. */
+export function reachedText({ way, state, rttMs }: HostInfo): string {
+  if (way === undefined || state === 'failed' || state === 'left') return '';
+  return state === 'alive' && rttMs !== null ? `${WAYS[way]}, ${Math.ceil(rttMs)} ms` : WAYS[way];
+}

@@ -1,0 +1,21 @@
+/** Finds an `x-shoal.site` that no host is at. A mistyped name would otherwise put the stack's data anywhere (rule C62). */
+
+import { siteNames } from '../../auction/placement/stack-site.ts';
+import { failure } from '../../base/failures/errors.ts';
+import { STACK_SITE_LABEL } from '../../base/formats/labels.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { shellWord } from '../../base/text/shell-word.ts';
+import type { Guard } from './change.ts';
+
+const MAX_NAMED = 5;
+
+export const knownSite: Guard = (state, { services }) => {
+  const named = new Set(services.flatMap(({ spec }) => spec.Labels?.[STACK_SITE_LABEL] ?? []));
+  return [...named].flatMap((site) => {
+    const sites = siteNames(state).filter((one) => one !== '');
+    if (sites.includes(site)) return [];
+    const fix = sites.length > 0 ? `use an existing site (${fewOf(sites, MAX_NAMED)})` : 'remove the setting';
+    const add = `shoal host add USER@HOST --site ${shellWord(site)}`;
+    return failure('BAD_SPEC', `x-shoal.site: no host is at site '${site}': ${fix}, or run \`${add}\``);
+  });
+};

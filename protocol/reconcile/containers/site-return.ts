@@ -1,0 +1,37 @@
+/** Decides when a replica of this host returns to the site of its stack (rule C63). */
+
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { preferredSite, stackVolumesOf } from '../../auction/placement/stack-site.ts';
+import { straysOf, takersAt } from '../../auction/placement/strays.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { hasSites, siteOf } from '../../membership/verdict/sites.ts';
+import { hostState, viewOf } from '../../membership/verdict/view.ts';
+import type { Service } from '../../model/services/read.ts';
+import { isSteady } from './movable.ts';
+
+/** Called once a second. A mere suspicion does not count, or no task would return over a line that loses packets. */
+export function noteOutages(state: State): void {
+  if (!hasSites(state)) return;
+  const { downAt } = state.local;
+  for (const [host, at] of downAt)
+    if (state.now - at > state.config.tunables.siteReturnMs) downAt.delete(host);
+  for (const host of viewOf(state).notAlive)
+    if (hostState(state, host) === 'failed') downAt.set(host, state.now);
+}
+
+/** True if this claim is to open its slot, or to keep it open. */
+export function returnsToSite(state: State, service: Service, claim: ClaimEntry): boolean {
+  const site = preferredSite(state, service);
+  if (site === null || site === siteOf(state, state.self)) return false;
+  const strays = straysOf(state, service, site);
+  if (strays.some((one) => one.claim === claim && one.isUnderWay)) return true;
+  if (strays.find(({ stays }) => stays === null)?.claim !== claim) return false;
+  if (claim.body.placed !== 'leaves' && !isSteady(state, service)) return false;
+  const { rebalanceAfterMs, siteReturnMs } = state.config.tunables;
+  // A stack depends on the site of its data anyway, so waiting would only keep it slow.
+  const hasData = stackVolumesOf(state, service).some((one) => one.site === site);
+  const since = state.now - (hasData ? rebalanceAfterMs : siteReturnMs);
+  const hasStayedUp = (host: HostId): boolean => (state.local.downAt.get(host) ?? since) <= since;
+  return takersAt(state, service, claim.row.id, site).some(hasStayedUp);
+}

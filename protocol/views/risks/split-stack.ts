@@ -1,0 +1,82 @@
+/** A part of a stack is at another site than the rest, or than the stack names, and will not return by itself (rule C63). */
+
+import { isOneOff } from '../../auction/placement/one-off.ts';
+import {
+  hostsAt,
+  namedSite,
+  preferredSite,
+  type StackVolume,
+  stackVolumesOf,
+} from '../../auction/placement/stack-site.ts';
+import { straysOf, takersAt } from '../../auction/placement/strays.ts';
+import { usersWith, whyNoRoom } from '../../auction/placement/volume-users.ts';
+import { isFolder } from '../../base/formats/folder.ts';
+import type { State } from '../../base/state.ts';
+import { hasSites } from '../../membership/verdict/sites.ts';
+import { hostWord, liveHosts } from '../../membership/verdict/view.ts';
+import { isOperator } from '../../model/objects/readers.ts';
+import { isJob, type Service } from '../../model/services/read.ts';
+
+/** Returns the commands that bring these volumes to a site, as far as they would work now. */
+export function movesTo(state: State, volumes: readonly StackVolume[], site: string): string[] {
+  const live = liveHosts(state);
+  const moved = new Set<string>();
+  const commands: string[] = [];
+  for (const { volume, host } of volumes) {
+    if (moved.has(volume) || !live.includes(host) || !isOperator(state, host)) continue;
+    const users = usersWith(state, volume);
+    const together = users.flatMap(({ names }) => names);
+    for (const name of together) moved.add(name);
+    if (!together.includes(volume) || together.some(isFolder)) continue;
+    const to = hostsAt(state, site).find((one) => live.includes(one) && !whyNoRoom(state, one, users));
+    if (to) commands.push(`shoal volume move ${volume} --to ${hostWord(state, to)}`);
+  }
+  return commands;
+}
+
+/** Returns the volumes that are not at the site where the stack belongs. */
+function dataApart(state: State, service: Service): { away: StackVolume[]; site: string } {
+  const volumes = stackVolumesOf(state, service);
+  const [first = ''] = volumes.map(({ site }) => site).sort();
+  const site = namedSite(state, service) ?? preferredSite(state, service) ?? first;
+  return { away: volumes.filter((one) => one.site !== site), site };
+}
+
+/** While the site is down, its tasks are meant to run elsewhere. */
+function hasLastingStray(state: State, service: Service): boolean {
+  const site = isJob(service.spec) ? null : preferredSite(state, service);
+  if (site === null || !hostsAt(state, site).some((host) => liveHosts(state).includes(host))) return false;
+  return straysOf(state, service, site).some(
+    ({ claim, stays, isUnderWay }) =>
+      !isUnderWay && (stays !== null || takersAt(state, service, claim.row.id, site).length === 0),
+  );
+}
+
+const subjectOf = ({ stack, name }: Service): string => stack ?? name;
+
+function subjects(state: State, services: readonly Service[]): string[] {
+  if (!hasSites(state)) return [];
+  return services
+    .filter((service) => dataApart(state, service).away.length > 0 || hasLastingStray(state, service))
+    .map(subjectOf);
+}
+
+function fix(stacks: string[], state: State): string {
+  const services = [...state.services.values()].filter(
+    (one) => stacks.includes(subjectOf(one)) && !isOneOff(one),
+  );
+  const moves = services.flatMap((service) => {
+    const { away, site } = dataApart(state, service);
+    return movesTo(state, away, site);
+  });
+  if (moves.length > 0) return [...new Set(moves)].join(' && ');
+  const stray = services.find((service) => hasLastingStray(state, service));
+  return stray ? `shoal why ${stray.name}` : 'shoal volume ls';
+}
+
+export const splitStack = {
+  subjects,
+  text: (stacks: string): string =>
+    `data or tasks of ${stacks} are away from the stack's site, and do not return by themselves`,
+  fix,
+};
