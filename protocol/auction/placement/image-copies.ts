@@ -3,11 +3,12 @@
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { responsibleFor } from '../../membership/verdict/responsible.ts';
+import { isSameSite } from '../../membership/verdict/sites.ts';
 import { isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import { isBuilt } from '../../model/services/options/built.ts';
 import { fetchImage } from './images.ts';
 
-/** The first two hosts in the order of an image keep a copy. */
+/** At each site, the first two hosts in the order of an image keep a copy. A whole site may lose power. */
 const TURNS = [0, 1];
 /** The engine may lose images, so each host checks its copies again after this time. */
 const LOOK_EVERY_MS: Millis = 60_000;
@@ -33,6 +34,8 @@ export function keepCopies(state: State): void {
 
 /** Returns true if this host keeps a spare copy of the image. All hosts compute the same answer. */
 export function keepsCopy(state: State, image: string): boolean {
-  const able = liveHosts(state).filter((host) => !isDrained(state, host));
+  const able = liveHosts(state).filter(
+    (host) => !isDrained(state, host) && isSameSite(state, state.self, host),
+  );
   return TURNS.some((turn) => responsibleFor(image, able, { turn }) === state.self);
 }

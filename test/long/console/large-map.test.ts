@@ -131,7 +131,7 @@ test.skipIf(why)('the search finds one of 100 hosts', async () => {
 });
 
 test.skipIf(why)('groups the hosts by site, and says how each is reached', async () => {
-  const atHome = { site: 'home', way: 'tunnel', rttMs: 24, encryption: { traffic: 'encrypted' } } as const;
+  const atHome = { site: 'home', way: 'tunnel', rttMs: 24 } as const;
   mesh = meshOf(
     [
       hostOf('h1', atHome),

@@ -1,5 +1,7 @@
 /** A stack runs at its site, and stays with its data (rules C61 to C63, F11). */
+
 import { describe, expect, it } from 'vitest';
+import { keepsCopy } from '../../../protocol/auction/placement/image-copies.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { REBALANCE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { bestHostFor } from '../../../protocol/control/commands/volumes/move.ts';
@@ -96,6 +98,11 @@ describe('a stack without data', () => {
       'h1 h2',
     ]);
     expect([starts(mesh), fixes(mesh)]).toEqual([7, ['shoal why shop_still']]);
+  });
+
+  it('has its built images on the rented side too', () => {
+    const rented = first(twoSites(1, 3));
+    expect([...'abcdefgh'].filter((image) => !keepsCopy(rented, image))).toEqual([]);
   });
 
   it('is refused with a site that no host has', () => {
