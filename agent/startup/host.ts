@@ -133,7 +133,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
       else await beginEncrypted(started, encrypt);
       started.work();
     } catch (error) {
-      if (started) await withdraw(started);
+      if (started) await withdraw(started, addresses);
       if (started) await takeNetworkAway(started, log);
       await started?.close();
       await takeNamesAway(settings);

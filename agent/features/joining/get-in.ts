@@ -10,7 +10,7 @@ import { type Core, commandAt } from '../../loop/core.ts';
 import { type CalledBack, isCalledBack } from './call-back.ts';
 import { checkMembers } from './check.ts';
 import { cutOffText, type Encrypting, encryptForSite } from './encryption.ts';
-import { type Joining, meetMembers } from './meet.ts';
+import { type Joining, meetAgain, meetMembers } from './meet.ts';
 import { JOIN_MS } from './patience.ts';
 
 /** Timeout for members to confirm that this host has left. */
@@ -84,7 +84,9 @@ async function findNat(member: CalledBack): Promise<string[]> {
 }
 
 /** Tells the members that know this host that it has left. Otherwise they would list it as failed for ever. */
-export async function withdraw({ loop }: Core): Promise<void> {
+export async function withdraw(member: Joining, addresses: string[]): Promise<void> {
+  const { loop } = member;
+  await meetAgain(member, addresses);
   if (loop.read((state) => state.gossip.peers.size === 0)) return;
   await settledWithin(commandAt({ loop }, { command: 'leave', force: true, withdrawn: true }), WITHDRAW_MS);
   await delay(FAREWELL_MS);

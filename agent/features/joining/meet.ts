@@ -87,6 +87,15 @@ export async function meetMembers(member: Joining, addresses: string[], deadline
   }
 }
 
+/** Connects once more if the links to the members are lost. Their records may name addresses that only their own site reaches. */
+export async function meetAgain(member: Joining, addresses: string[]): Promise<void> {
+  const hasLink = (): boolean => member.loop.read(({ gossip }) => gossip.peers.size > 0);
+  if (hasLink() || member.loop.read(knownHosts).length < 2) return;
+  for (const { address, port } of addresses.map(doorOf))
+    member.mesh.dial(address, port).catch(() => undefined);
+  await until(hasLink, { everyMs: LOOK_MS, forMs: 2 * CONNECT_MS });
+}
+
 function natHint({ loop }: Joining, doors: Door[]): string {
   const isPublic = loop.read((state) => outerAddressOf(state, state.self)) !== undefined;
   if (!isPublic || doors.some(({ address }) => isPublicAddress(address))) return '';
