@@ -250,6 +250,8 @@ const isAdmittedElsewhere = (state: State, service: Service, { row }: Claim): bo
 function wasReached(mesh: Mesh, state: State, { row, body }: Claim, reached: Set<string>): boolean {
   const port = body.ports.find(({ protocol, published }) => protocol === 'tcp' && published > 0)?.published;
   if (port === undefined || wasDoubled(mesh, state.self)) return true;
+  // A container at another site is tried at its own address.
+  if (body.ports.some(({ target }) => reached.has(`${state.self} ${body.address} ${target}`))) return true;
   const machines = [...mesh.hosts, ...mesh.twins.values()].filter(({ id }) => id === row.origin);
   const addresses = [addressOf(state, row.origin)?.address, ...machines.map(({ address }) => address)];
   return addresses.some((address) => reached.has(`${state.self} ${address} ${port}`));

@@ -12,6 +12,7 @@ npm run sim -- shrink SEED     finds the smallest recording that fails like this
   --hosts N        number of hosts, instead of the seed's own
   --minutes M      virtual minutes of faults, instead of the seed's own
   --flat           puts containers on the overlay network
+  --sites          also puts h2, h4 and h6 behind a router, 40 ms away
   --jobs N         seeds played at the same time (default: 2)
   --html FILE      also writes a page with timeline, hosts, links and slots over time
   --verbose        shows every message in full
@@ -48,6 +49,7 @@ const FLAGS = {
   hosts: { type: 'string' },
   minutes: { type: 'string' },
   flat: { type: 'boolean' },
+  sites: { type: 'boolean' },
   jobs: { type: 'string' },
   within: { type: 'string' },
   html: { type: 'string' },
@@ -69,6 +71,7 @@ export function parseRequest(args: readonly string[]): Request {
         chaosMs: Math.round(positive('--minutes', values.minutes) * 60_000),
       }),
       ...(values.flat && { isFlat: true }),
+      ...(values.sites && { isFlat: true, home: ['h2', 'h4', 'h6'] }),
     },
     html: values.html ?? null,
     verbose: values.verbose ?? false,
@@ -131,7 +134,7 @@ function refuseUnfit(values: Values, positionals: string[]): void {
     [!isMany, ['from', 'jobs'], 'goes with --seeds or --long'],
     [values.seeds === undefined, ['digests', 'within'], 'goes with --seeds'],
     [isMany, ['verbose', 'html'], 'goes with one seed, replay, shrink or --scenario'],
-    [isFile, ['hosts', 'minutes', 'flat'], 'is fixed by the scenario'],
+    [isFile, ['hosts', 'minutes', 'flat', 'sites'], 'is fixed by the scenario'],
   ];
   for (const [applies, names, why] of unfit) {
     const found = names.find((name) => applies && values[name] !== undefined);

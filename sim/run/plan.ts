@@ -28,6 +28,8 @@ export interface Plan {
   rest: string[];
   /** containers are on the overlay network, which has hardly more blocks than there are hosts */
   isFlat: boolean;
+  /** hosts behind a router; no seed chooses this by itself */
+  home?: string[];
 }
 
 /** The options of a caller. All the rest follows from the seed. */
@@ -52,6 +54,8 @@ const JOBS = Object.keys(ON_JOBS);
 /** Every fifth seed above this one has blocked links. Lower seeds replay unchanged. */
 const BLOCKED_ABOVE = 1_000;
 const BLOCKED = 'blocked-link';
+/** These faults hand out private addresses, which would put a second site behind NAT. */
+const READDRESSING = ['address', 'all-moved', 'twin'];
 const USUAL_FAULTS = Object.keys(FAULTS).filter((name) => name !== BLOCKED);
 
 /** Chooses a random share of the kinds of faults or operations. If each run had all kinds, they would mask one another. */
@@ -82,7 +86,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const standbys = createRandom(hash32(`standbys of ${seed}`));
   const ways = createRandom(hash32(`ways of ${seed}`));
   const versions = createRandom(hash32(`versions of ${seed}`));
-  const older = nextBelow(versions, 4) === 0 ? someOf(versions, names, 0.5) : [];
+  const older = nextBelow(versions, 4) === 0 && !options.home ? someOf(versions, names, 0.5) : [];
   const moves = nextBelow(versions, 3) === 0;
   const spread = Math.max(1, (options.chaosMs ?? 0) / MAX_MS);
   const rest = nextBelow(random, 3) === 0 ? someOf(random, names, nextFraction(random) * 0.8) : [];
@@ -96,7 +100,9 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     commandEveryMs: (1_000 + nextBelow(random, 8_000)) * spread,
     faultEveryMs: (2_000 + nextBelow(random, 15_000)) * spread,
     faults: [
-      ...possible(someOf(random, USUAL_FAULTS, 0.5), older, moves),
+      ...possible(someOf(random, USUAL_FAULTS, 0.5), older, moves).filter(
+        (fault) => !options.home || !READDRESSING.includes(fault),
+      ),
       ...(seed > BLOCKED_ABOVE && seed % 5 === 0 ? [BLOCKED] : []),
     ],
     older,

@@ -119,6 +119,7 @@ function run(
       image: imageModel,
       older: plan.older,
       ...(plan.isFlat && { range: FEW_BLOCKS }),
+      ...(plan.home && { home: plan.home }),
     });
     const session: Session = { plan, mesh, watcher: watch(mesh), events: [], timeline: [], isEnough };
     mesh.net.isCoded = plan.isCoded;
