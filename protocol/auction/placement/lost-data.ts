@@ -3,6 +3,7 @@
 import { isFolder } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
+import { siteOf } from '../../membership/verdict/sites.ts';
 import { hostName, liveHosts } from '../../membership/verdict/view.ts';
 import { homeOf, homesElsewhere } from '../../model/volumes/home.ts';
 import { isLostHome, lostOn } from '../../model/volumes/lost.ts';
@@ -11,6 +12,7 @@ import { idsOf } from '../../rows/records/table.ts';
 import { volumeOfId } from '../../rows/records/volume.ts';
 import { bareCandidate } from './candidates.ts';
 import { unmetConstraint } from './constraints/expression.ts';
+import { preferredSite } from './stack-site.ts';
 
 /** Lists the live hosts that take tasks, meet the constraints of the volume's services, and have the other data of its tasks. */
 export function hostsFor(state: State, volume: string): HostId[] {
@@ -39,9 +41,13 @@ export function hostForLost(
 ): HostId | null {
   const former = lostOn(state, volume);
   if (!former) return null;
-  const hosts = hostsFor(state, volume).filter(isAble);
-  const namesake = hosts.find((host) => hostName(state, host) === former);
+  const able = hostsFor(state, volume).filter(isAble);
+  const namesake = able.find((host) => hostName(state, host) === former);
   if (namesake) return namesake;
+  // The stack will follow this volume, so its own site comes first (rule C61).
+  const sites = usersOf(state, volume).map((service) => preferredSite(state, service));
+  const near = able.filter((host) => sites.includes(siteOf(state, host)));
+  const hosts = near.length > 0 ? near : able;
   if (isFolder(volume) && hosts.includes(state.self)) return state.self;
   const homes = idsOf(state.table, 'volume').map((id) => homeOf(state, volumeOfId(id)));
   const count = (host: HostId): number => homes.filter((home) => home === host).length;

@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { keepsCopy } from '../../../protocol/auction/placement/image-copies.ts';
+import { hostForLost } from '../../../protocol/auction/placement/lost-data.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { REBALANCE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { bestHostFor } from '../../../protocol/control/commands/volumes/move.ts';
@@ -206,6 +207,13 @@ describe('a stack with data', () => {
     deployShop(mesh, at('home', app('web', 4), stored('db')));
     const [owner, other] = hostsOf(mesh, 'db') === 'h2' ? [2, 3] : [3, 2];
     expect(bestHostFor(stateOf(hostOf(mesh, owner)), 'db')).toBe(hostOf(mesh, other).id);
+  });
+
+  it('gets a lost volume back at its own site', () => {
+    const mesh = twoSites(1, 1);
+    commandOk(mesh, hostOf(mesh, 1), { command: 'loseVolume', volume: 'db', hostName: 'former' });
+    deployShop(mesh, at('home', stored('cache'), stored('db')));
+    expect(hostForLost(first(mesh), 'db')).toBe(hostOf(mesh, 2).id);
   });
 
   it('has its standby at another site whenever a host is there', () => {
