@@ -1,0 +1,53 @@
+// What the kernel is told about hosts of other sites.
+import { describe, expect, it } from 'vitest';
+import { rulesOf } from '../../../agent/drivers/network/firewall.ts';
+import { configOf, keyedPeers, outdatedPeers } from '../../../agent/drivers/network/wireguard-config.ts';
+import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import { peer, planWith } from './plan.ts';
+
+const NEAR = peer({ path: 'vxlan', encryption: { key: 'KEY', sends: true, takesPlain: false } });
+const RENTED: NetworkPeer = { ...NEAR, way: 'public', address: '203.0.113.7' };
+const WAITING: NetworkPeer = { ...RENTED, isWaiting: true };
+const AT_HOME: NetworkPeer = { ...NEAR, way: 'tunnel', address: '10.208.2.0' };
+
+const configFor = (one: NetworkPeer, over: Partial<NetworkPlan> = {}): string =>
+  configOf({ secret: '', key: '' }, keyedPeers(planWith([one], over)));
+
+describe("WireGuard's configuration", () => {
+  it('has no endpoint for a host behind NAT (rule X6)', () => {
+    expect(configFor(AT_HOME)).toMatch(/PublicKey = KEY\nAllowedIPs = 10.208.2.0\/32\n$/);
+  });
+
+  it('has frequent keepalives only from behind NAT to another site (rule X6)', () => {
+    expect(configFor(RENTED, { isBehindNat: true })).toContain('203.0.113.7:7949\nPersistentKeepalive = 2\n');
+    expect(configFor(NEAR, { isBehindNat: true })).toContain('PersistentKeepalive = 25\n');
+    expect(configFor(RENTED)).toContain('PersistentKeepalive = 25\n');
+  });
+
+  it.each([
+    ['begins to wait', true, [RENTED], WAITING],
+    ['waits when the agent starts', true, [], WAITING],
+    ['turns out to be behind NAT', true, [NEAR], AT_HOME],
+    ['still waits', false, [WAITING], WAITING],
+    ['waits no more', false, [WAITING], RENTED],
+    ['is behind NAT when the agent starts', false, [], AT_HOME],
+    ['stays behind NAT', false, [AT_HOME], AT_HOME],
+  ])('ends the session of a peer that %s: %s (rule X7)', (_, isEnded, before, now) => {
+    const outdated = outdatedPeers(keyedPeers(planWith(before)), keyedPeers(planWith([now])));
+    expect(outdated).toHaveLength(isEnded ? 1 : 0);
+  });
+});
+
+describe('the firewall', () => {
+  const rulesFor = (one: NetworkPeer) =>
+    rulesOf(planWith([one], { listen: { address: '0.0.0.0', port: 7946 } }), []);
+
+  it('lets no TCP out of WireGuard in a mesh without sites (rule X8)', () => {
+    expect(rulesFor(NEAR)).not.toContain('@agents');
+    expect(rulesFor(RENTED)).toContain('@agents');
+  });
+
+  it('takes no plain packets of the tunnel from another site (rule X5)', () => {
+    expect(rulesFor(RENTED)).toMatch(/set hosts \{.* = \{ 10.208.2.0 \}/);
+  });
+});
