@@ -5,7 +5,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { METRICS_PORT } from '../../../protocol/base/contract/names.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
-import { ECHO_PORTS, PORT_MARKS, TUNNEL, TUNNEL_PORT } from './link-names.ts';
+import { ECHO_PORTS, PORT_MARKS, TUNNEL, TUNNEL_PORT, WIREGUARD } from './link-names.ts';
 import { run, type Tool } from './tools.ts';
 
 export interface Opening {
@@ -60,6 +60,9 @@ export const WIREGUARD_OPENING: Opening = {
   chain: 'INPUT',
   match: `-p udp -m udp --dport ${WIREGUARD_PORT}`,
 };
+
+/** Lets hosts of other sites reach the agent, also at a listening address outside the mesh's range (rule X8). */
+export const openingForSites = (agentPort: number): Opening => toPort('tcp', agentPort, `-i ${WIREGUARD}`);
 
 /** Lists the openings that let containers anywhere on this host ask it for names. */
 export const openingsOfNames = (address: string): Opening[] =>

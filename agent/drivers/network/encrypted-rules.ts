@@ -59,22 +59,16 @@ export function encryptedOf(plan: NetworkPlan, links: readonly string[]): string
 }
 
 /**
- * Lets hosts of other sites connect to this host's agent inside WireGuard, and to nothing else (rule X8). An agent that listens
+ * Lists the hosts of other sites, which may connect to this one inside WireGuard (rule X8). An agent that listens
  * on one address gets these connections too, since a refusal would mean that it is down.
  */
 function agentsOf({ peers, listen }: NetworkPlan): string {
   const ends = endsOf(peers.filter(({ way }) => way !== undefined));
   if (ends.length === 0 || !listen) return '';
-  const arriving = `iifname "${WIREGUARD}"`;
   const toListener = `chain agent_address {
     type nat hook prerouting priority -120; policy accept;
-    ${arriving} tcp dport ${listen.port} dnat to ${listen.address}
+    iifname "${WIREGUARD}" tcp dport ${listen.port} dnat to ${listen.address}
   }`;
   return `${setOf('agents', ends)}
-  chain agent_port {
-    type filter hook prerouting priority -160; policy accept;
-    ${arriving} meta l4proto tcp ct direction reply accept
-    ${arriving} tcp dport != ${listen.port} drop
-  }
   ${isIPv4(listen.address) && !isEverywhere(listen.address) ? toListener : ''}`;
 }

@@ -6,6 +6,7 @@ import {
   bringLegacyOpenings,
   bringOpenings,
   MARK,
+  openingForSites,
   openingsOf,
   WIREGUARD_OPENING,
 } from '../../base/system/firewall-openings.ts';
@@ -106,6 +107,7 @@ export function openKernel(
       const servesMetrics = plan.metricsReaders !== undefined;
       const openings = openingsOf(plan.range, underlay.listen.port, servesMetrics, directLinks(plan));
       if (usesWireGuard(plan)) openings.push(WIREGUARD_OPENING);
+      if (plan.peers.some(({ way }) => way)) openings.push(openingForSites(underlay.listen.port));
       if (isCleared || touched.rules) await bringOpenings(MARK, openings, isCleared);
       else await bringLegacyOpenings(MARK, openings);
       await forward();

@@ -2,9 +2,9 @@
  * Keeps TCP clients from waiting for tasks that are gone. A connect without an answer is led to another task (rule L10), and an open
  * connection to a host that has failed or rebooted is ended (rule L11).
  */
-import { containersBehind } from '../../../protocol/network/overlay/translations.ts';
 import { type Block, blockWith } from '../../../protocol/base/addresses/range.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import { containersBehind } from '../../../protocol/network/overlay/translations.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { deleteFlows, type Flow, listFlows, TCP_STATE } from './conntrack.ts';

@@ -9,5 +9,7 @@ const WAYS = { local: 'locally', public: 'by public address', tunnel: 'by tunnel
 /** Says how the answering host reaches this one, such as `by tunnel, 24 ms`. It is empty in a mesh without sites. */
 export function reachedText({ way, state, rttMs }: HostInfo): string {
   if (way === undefined || state === 'failed' || state === 'left') return '';
-  return state === 'alive' && rttMs !== null ? `${WAYS[way]}, ${Math.ceil(rttMs)} ms` : WAYS[way];
+  return state === 'alive' && way !== 'none' && rttMs !== null
+    ? `${WAYS[way]}, ${Math.ceil(rttMs)} ms`
+    : WAYS[way];
 }

@@ -6,6 +6,7 @@ import { emit, log, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import type { HeartbeatReport } from '../heartbeat/types.ts';
 import { onHeard, onSilent, PING_PAUSE_MS, ping } from './accuse.ts';
+import { isAtOtherSite } from './sites.ts';
 import type { PeerState } from './state.ts';
 import { hostBody, hostState, nearPeers, noteChanged, peerOf } from './view.ts';
 
@@ -57,6 +58,10 @@ function onHeardReport(state: State, report: Extract<HeartbeatReport, { report: 
   const isNews = record && report.incarnation >= record.incarnation;
   const moved = isNews && (record.address !== report.address || record.port !== report.port);
   noteAddress(state, report.host, moved ? { address: report.address, port: report.port } : null);
+  if (report.address === record?.address && report.address !== peer.provenAddress) {
+    peer.provenAddress = report.address;
+    if (isAtOtherSite(state, report.host)) noteChanged(state, report.host);
+  }
   peer.heardIncarnation = report.incarnation;
   peer.mainAgeMs = report.mainAgeMs;
   peer.clockOriginMs = state.wall + report.clockOffsetMs - state.now;

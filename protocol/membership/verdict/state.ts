@@ -27,6 +27,8 @@ export interface PeerState {
   ownStallMs: Millis;
   /** source of the last datagram, if it differs from the address in the host's record */
   heardFrom: { address: string; port: number } | null;
+  /** the address of its record, once a datagram has come from there */
+  provenAddress: string | null;
   /** how long heartbeats have been missing, by the heartbeat machine; 0 when heard */
   silentMs: Millis;
   mainAgeMs: Millis;
@@ -234,6 +236,7 @@ export const createPeer = (now: Millis): PeerState => ({
   heardAt: null,
   ownStallMs: 0,
   heardFrom: null,
+  provenAddress: null,
   silentMs: 0,
   mainAgeMs: 0,
   clockOriginMs: null,

@@ -7,7 +7,7 @@ import type { Address, HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { ownerBody } from '../../rows/records/table.ts';
 import { isSameSite } from './sites.ts';
-import { addressOf, hostBody, labelsOf } from './view.ts';
+import { addressOf, hostBody, knownHosts, labelsOf } from './view.ts';
 
 /**
  * `local`: at the host's own address, within a site. `public`: at its public address. `tunnel`: inside WireGuard,
@@ -35,16 +35,24 @@ export function outerAddressOf(state: State, host: HostId): string | undefined {
 }
 
 /**
- * Returns where this host connects to the agent of another. Undefined: the host is unknown, or behind NAT and has no tunnel yet.
- * Without a way it is the host's own address, since the hosts of one network get their labels one after the other.
+ * Returns where this host connects to the agent of another. Undefined: the host is unknown, has no tunnel yet, or no way leads to it.
  */
 export function dialAddressOf(state: State, host: HostId): Address | undefined {
   const own = addressOf(state, host);
   const way = wayTo(state, host);
-  if (!own || way === 'local' || way === 'none') return own;
+  if (!own || way === 'local') return own;
+  if (way === 'none') return isOnOwnNetwork(state, host, own) ? own : undefined;
   const address = way === 'public' ? outerAddressOf(state, host) : endOf(state, host);
   return address === undefined ? undefined : { address, port: own.port };
 }
+
+/**
+ * True if a private address of another site leads to its host. The hosts of one network get their labels one after the other,
+ * and a mesh without any public host has only such addresses.
+ */
+const isOnOwnNetwork = (state: State, host: HostId, { address }: Address): boolean =>
+  state.membership.peers.get(host)?.provenAddress === address ||
+  knownHosts(state).every((one) => outerAddressOf(state, one) === undefined);
 
 /** Returns the host's address inside WireGuard (rule X1). */
 function endOf({ table }: State, host: HostId): string | undefined {

@@ -2,6 +2,7 @@
 
 import type { State } from '../../base/state.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';
+import { isAtOtherSite } from '../../membership/verdict/sites.ts';
 import { hostBody, hostName, listedAddress, liveHosts } from '../../membership/verdict/view.ts';
 import { EVERY_HOST } from '../../model/services/needs.ts';
 import { certificateOf } from '../../network/domains/documents.ts';
@@ -24,7 +25,9 @@ export interface EntryTargets {
 }
 
 export function entryTargets(state: State): EntryTargets {
-  const live = [...new Set([state.self, ...liveHosts(state)])].sort();
+  // The address of a host at another site may belong to a stranger here (rule V32).
+  const near = liveHosts(state).filter((host) => !isAtOtherSite(state, host));
+  const live = [...new Set([state.self, ...near])].sort();
   const own = live.indexOf(state.self);
   const domains = domainsOf(state);
   const routes = hasProxy(state, state.self)

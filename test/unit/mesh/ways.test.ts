@@ -1,11 +1,14 @@
 /** How hosts of two sites reach and judge each other. */
+
 import { describe, expect, it } from 'vitest';
 import { addressIn, parseRange } from '../../../protocol/base/addresses/range.ts';
 import { SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { removedTargets } from '../../../protocol/gossip/removed.ts';
 import { neighboursOf } from '../../../protocol/membership/verdict/observers.ts';
 import { addressOf, hostState } from '../../../protocol/membership/verdict/view.ts';
-import { cutPower, type Host, killAgent } from '../../../sim/machine/host.ts';
+import { dialAddressOf } from '../../../protocol/membership/verdict/way.ts';
+import { entryTargets } from '../../../protocol/views/queries/entry.ts';
+import { cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import { commandOk, heal, type Mesh, runFor, split, stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './scenario.ts';
 
@@ -36,6 +39,7 @@ describe('a host behind NAT', () => {
     expect(dialledBy(rented)).toEqual([addressIn(nas.net.block!, 0)]);
     expect(addressOf(stateOf(rented), nas.id)?.address).toBe(stateOf(nas).facts.address);
     expect([rented.net.plan?.isBehindNat, nas.net.plan?.isBehindNat]).toEqual([undefined, true]);
+    expect(entryTargets(stateOf(rented)).hosts).toMatchObject([{ name: 'h1' }]);
     cutPower(nas);
     runFor(mesh, 10_000);
     commandOk(mesh, rented, { command: 'removeHost', host: 'h2', force: true });
@@ -103,4 +107,17 @@ it("changes the way to other hosts with this host's own site (rule V32)", () => 
     remove: [],
   });
   expect(dialledBy(rented)).not.toEqual([addressIn(nas.net.block!, 0)]);
+});
+
+it('dials a second site behind NAT only at an address from which it was heard (rule V32)', () => {
+  const mesh = readyMesh(3, { range, home: ['h2', 'h3'] });
+  const [nas, other] = [hostOf(mesh, 2), hostOf(mesh, 3)];
+  commandOk(mesh, nas, { command: 'setHostLabels', host: 'h3', set: { [SITE_LABEL]: 'barn' }, remove: [] });
+  expect(verdictsDuring(mesh, 10_000, nas, other)).toEqual(['alive']);
+  expect(dialAddressOf(stateOf(nas), other.id)?.address).toBe(stateOf(other).facts.address);
+  cutPower(other);
+  killAgent(nas);
+  startAgent(nas);
+  runFor(mesh, 1_000);
+  expect(dialAddressOf(stateOf(nas), other.id)).toBeUndefined();
 });
