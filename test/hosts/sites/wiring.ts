@@ -138,6 +138,8 @@ export async function dialIn(state: BedState): Promise<void> {
   const script = `ip route replace blackhole default metric 9; ip link set wan up; ip address flush dev wan
 ip address add ${address} peer ${provider} dev wan; ip route add default via ${provider}`;
   await shIn(state.name, 'router', script);
+  // The kernel keeps the translations of a deleted address that had a peer.
+  await shIn(state.name, 'router', 'conntrack --flush');
 }
 
 /** Sets the faults of the line, and the part of a partition that lies between the sites, as the state says. */
