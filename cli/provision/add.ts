@@ -245,7 +245,10 @@ async function report(
     context.tell(`warning: the connections to ${name} were not checked, since its state is ${state}`);
   tellNotes(host, agent, others);
   if (faults.length === 0) return EXIT.done;
-  tellFirewall(host, others);
+  tellFirewall(
+    host,
+    all.filter(({ state }) => state === 'alive'),
+  );
   context.tell(
     `shoal: ${agent.host} is a member, but its network does not work: fix that, and run this again`,
   );

@@ -88,9 +88,8 @@ export function tellFirewall(host: Addition, hosts: readonly HostInfo[]): void {
     context.tell(
       `note: hosts with public addresses must open TCP and UDP ${agentPort(facts)}, and UDP ${WIREGUARD_PORT}, to all addresses`,
     );
-  const near = hosts.filter(
-    ({ id, labels }) => id !== facts.agent?.id && labels[SITE_LABEL] === options.site,
-  );
+  const site = options.site ?? hosts.find(({ id }) => id === facts.agent?.id)?.labels[SITE_LABEL];
+  const near = hosts.filter(({ id, labels }) => id !== facts.agent?.id && labels[SITE_LABEL] === site);
   const advice =
     near.length > 0 &&
     firewallAdvice(

@@ -22,6 +22,13 @@ export const hasSites = (hosts: readonly HostInfo[]): boolean =>
 export const agentPort = ({ flags }: Facts): number =>
   Number(/:(\d+)$/.exec(flagValue('--listen', flags) ?? '')?.[1] ?? DEFAULT_PORT);
 
+/** Unlike a label, this waits for agents to find a WireGuard that was just installed. */
+async function turnEncryptionOn(context: Context): Promise<void> {
+  if ((await context.call('GET /networks/encryption', {})).data.isOn) return;
+  context.tell(`turning encryption on, since ${SITES_ENCRYPT}`);
+  await context.call('POST /networks/encryption', { body: { isOn: true } });
+}
+
 /** Gives the members WireGuard, since the new host's `join` turns encryption on. That `join` names those that still lack it. */
 export async function prepareMembers(
   job: Job,
@@ -47,7 +54,7 @@ export async function prepareMembers(
       );
   }
   // A worker cannot change the setting.
-  if (role === 'worker') await context.call('POST /networks/encryption', { body: { isOn: true } });
+  if (role === 'worker') await turnEncryptionOn(context);
 }
 
 /** Gives a member another site. `mesh` is null if only the host itself knows its mesh. Returns false if it is at that site already. */
@@ -67,8 +74,7 @@ export async function moveToSite(
     if (ran.code !== 0) throw badRequest(`${shell.name}: ${reasonOf(ran)}`);
     return true;
   }
-  // This route waits for agents to find a WireGuard that was just installed.
-  await context.call('POST /networks/encryption', { body: { isOn: true } });
+  await turnEncryptionOn(context);
   const body = { set: { [SITE_LABEL]: site } };
   const { data } = await context.call('POST /hosts/:host/labels', { params: { host }, body });
   for (const note of data.notes ?? []) context.tell(`note: ${oneLine(note)}`);

@@ -35,7 +35,7 @@ export interface HostFacts {
   port: number;
   /** the address of a NAT router that forwards to this host */
   publicAddress?: string | undefined;
-  /** true while no member across the internet can connect to this host (rule V35) */
+  /** true while no member that was asked can connect to this host (rule V35) */
   noCallBack?: boolean | undefined;
   labels: Record<string, string>;
   /** changes with every boot of the machine (rule C4) */

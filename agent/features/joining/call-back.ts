@@ -2,13 +2,14 @@
  * The call `callBack`: a member connects to the host that asks. A host behind NAT makes all its connections itself, so
  * nothing else shows that its router lets none in (rule V35).
  */
+import { PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { flag } from '../../../protocol/base/wire/shape.ts';
-import { siteOf } from '../../../protocol/membership/verdict/sites.ts';
-import { hostBody } from '../../../protocol/membership/verdict/view.ts';
-import { outerAddressOf, wayBetween } from '../../../protocol/membership/verdict/way.ts';
-import { reachable } from '../../base/system/address.ts';
+import { LEVEL, levelOf } from '../../../protocol/membership/verdict/level.ts';
+import { hasSites, siteOf } from '../../../protocol/membership/verdict/sites.ts';
+import { hostBody, isOnlyMember, operatorLabels } from '../../../protocol/membership/verdict/view.ts';
+import { dialAddressOf, outerAddressOf, wayBetween } from '../../../protocol/membership/verdict/way.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { type Asking, answersOf } from '../../between/calls/ask-hosts.ts';
 import { NOTHING, question } from '../../between/calls/question.ts';
@@ -24,6 +25,8 @@ const ANSWER_MS = 8_000;
 const LOOK_S = 5;
 /** A host that was not reached asks again after this time, since its router may forward the port by then. */
 const AGAIN_MS = 30_000;
+/** With sites, a host that was reached asks again too, since its router may have got another address. */
+const RECHECK_MS = 120_000;
 
 export type CalledBack = Asking & Core & { loop: Pick<Loop, 'post'>; address: Advertised };
 
@@ -32,63 +35,87 @@ export const callBackCall = question({
   wanted: NOTHING,
   answer: flag,
   key: 'isOpen',
-  // The request names no address, so a caller cannot have other machines probed.
   async here({ loop, from }: Core & { from: HostId }) {
-    const address = loop.read(
-      (state) => outerAddressOf(state, from) ?? state.gossip.peers.get(from)?.address,
-    );
+    const addresses = loop.read((state) => addressesToTry(state, from));
     const port = loop.read((state) => hostBody(state, from)?.port);
-    if (!address || !port) throw new Error('this host does not know the caller yet');
-    const isOpen = async () => (await probeTcp(address, port, CONNECT_MS)) === 'open';
+    if (!port) throw new Error('this host does not know the caller yet');
+    const isOpen = async (): Promise<boolean> => {
+      const outcomes = await Promise.all(addresses.map((address) => probeTcp(address, port, CONNECT_MS)));
+      return outcomes.includes('open');
+    };
     return (await isOpen()) || isOpen();
   },
 });
 
-/** Lists some members across the internet that must be able to connect to this host without a tunnel. */
-function callersOf(state: State): HostId[] {
-  const across = [...state.gossip.peers].filter(([, { address }]) => isPublicAddress(address ?? ''));
-  return across
-    .map(([host]) => host)
-    .filter((host) => ['local', 'public'].includes(wayBetween(state, host, state.self)))
-    .slice(0, MAX_ASKED);
+/** Returns the source of the caller's link, and where this host dials it anyway. A private address means nothing across the internet. */
+function addressesToTry(state: State, host: HostId): string[] {
+  const dialled = dialAddressOf(state, host)?.address;
+  if (dialled === undefined) return [];
+  const source = state.gossip.peers.get(host)?.address || dialled;
+  if (isPublicAddress(dialled) || source === dialled) return [dialled];
+  return isPublicAddress(source) ? [source] : [source, dialled];
 }
 
-const isOnInternet = (own: string): boolean =>
-  isPublicAddress(own) && reachable().some(({ address }) => address === own);
+const isAcrossInternet = ({ gossip }: State, host: HostId): boolean =>
+  isPublicAddress(gossip.peers.get(host)?.address ?? '');
 
-/** Undefined: no member has answered, as those of the previous release do not. */
+/** Lists some members that must be able to connect to this host without a tunnel: those across the internet, or else any one. */
+function callersOf(state: State): HostId[] {
+  const direct = [...state.gossip.peers.keys()].filter(
+    (host) =>
+      levelOf(state, host) >= LEVEL && ['local', 'public'].includes(wayBetween(state, host, state.self)),
+  );
+  const across = direct.filter((host) => isAcrossInternet(state, host));
+  return across.length > 0 ? across.slice(0, MAX_ASKED) : direct.slice(0, 1);
+}
+
+/** Undefined: no member has answered. */
 export async function isCalledBack(member: CalledBack): Promise<boolean | undefined> {
-  const callers = member.loop.read(callersOf);
-  if (callers.length === 0 || isOnInternet(member.address.now())) return true;
-  const asked = await callBackCall.ask({ ...member, from: member.identity.host }, callers, ANSWER_MS, {});
-  const answers = answersOf(asked);
+  const { loop, identity } = member;
+  const callers = loop.read(callersOf);
+  if (callers.length === 0)
+    return loop.read((state) => state.gossip.peers.size > 0 || isOnlyMember(state)) || undefined;
+  const answers = answersOf(
+    await callBackCall.ask({ ...member, from: identity.host }, callers, ANSWER_MS, {}),
+  );
   return answers.length === 0 ? undefined : answers.some(({ answer }) => answer);
 }
 
-const ownSite = (state: State): string => siteOf(state, state.self);
+/** Returns what the answer depends on. Null: there is no reason to ask, as in a mesh on one network. */
+function situationOf(state: State): string | null {
+  const { self, facts, gossip } = state;
+  const usesInternet = [...gossip.peers.keys()].some((host) => isAcrossInternet(state, host));
+  if (!usesInternet && !facts.noCallBack) return null;
+  return JSON.stringify([
+    siteOf(state, self),
+    outerAddressOf(state, self),
+    facts.address,
+    callersOf(state).length > 0,
+  ]);
+}
 
-/** Keeps this host's record true, until the returned function is called. A host that was reached asks again only after a change. */
+/** True once an operator has answered the problem by removing the host's public address. */
+const isAddressWithdrawn = (state: State): boolean =>
+  state.facts.noCallBack === true && operatorLabels(state, state.self)[PUBLIC_ADDRESS_LABEL] === null;
+
+/** Keeps this host's record true, until the returned function is called. */
 export function followCallBacks(member: CalledBack): () => void {
   const { loop, address } = member;
-  let site = loop.read(ownSite);
   let seen = '';
   let againAt = Infinity;
   let isAsking = false;
   const look = async (): Promise<void> => {
-    const wasUnreached = loop.read(({ facts }) => facts.noCallBack === true);
-    const [before, present] = [site, loop.read(ownSite)];
-    site = present;
-    // The new site is the operator's answer to the problem, so the public address is only that of the router.
-    if (wasUnreached && before === '' && present !== '') address.forgetPublic();
-    const outer = loop.read((state) => outerAddressOf(state, state.self));
-    const situation = JSON.stringify([site, outer, address.now(), loop.read(callersOf).length > 0]);
-    if (isAsking || (situation === seen && performance.now() < againAt)) return;
+    if (loop.read(isAddressWithdrawn)) address.forgetPublic();
+    const situation = loop.read(situationOf);
+    if (situation === null || isAsking || (situation === seen && performance.now() < againAt)) return;
     seen = situation;
     isAsking = true;
     const isReached = await isCalledBack(member);
     isAsking = false;
-    againAt = isReached ? Infinity : performance.now() + AGAIN_MS;
-    if (isReached === wasUnreached)
+    const restMs = loop.read(hasSites) ? RECHECK_MS : Infinity;
+    againAt = performance.now() + (isReached ? restMs : AGAIN_MS);
+    const wasReached = loop.read(({ facts }) => !facts.noCallBack);
+    if (isReached !== undefined && isReached !== wasReached)
       loop.post({ kind: 'reach', facts: { noCallBack: !isReached || undefined } });
   };
   return everySeconds(LOOK_S, () => void look());

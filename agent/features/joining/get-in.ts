@@ -37,11 +37,11 @@ export async function getIn(
   // The members know this host now. If its agent ends during the check, it must come back as the same host.
   saveIdentity(dataDir, member.identity);
   await until(() => member.loop.read(({ gossip }) => gossip.synced), { everyMs: LOOK_MS, forMs: ROWS_MS });
-  checkSite(member);
+  checkSite(member, force);
   const natNotes = await findNat(member);
   const { fault: unreached, notes } = await checkMembers(member, deadline);
   // More rows may have come, and this host may have given up its public address.
-  checkSite(member, natNotes);
+  checkSite(member, force, natNotes);
   const fault = [unreached, await cutOffText(member)].filter(Boolean).join('; ') || null;
   if (member.loop.read(ownLimit) !== undefined) await delay(RIVALS_MS);
   const surplus = member.loop.read(surplusText);
@@ -52,10 +52,10 @@ export async function getIn(
 }
 
 /** Throws one line if the mesh cannot have a host at this site (rules T13, T14). */
-function checkSite({ loop }: Core, findings: string[] = []): void {
-  const tooOld = loop.read((state) =>
-    siteOf(state, state.self) ? refuseUntilUpgraded(state, '--site') : null,
-  );
+function checkSite({ loop }: Core, force: boolean, findings: string[] = []): void {
+  const hasSite = loop.read((state) => siteOf(state, state.self)) !== '';
+  if (force && !hasSite) return;
+  const tooOld = hasSite ? loop.read((state) => refuseUntilUpgraded(state, '--site')) : null;
   const fault = tooOld?.message ?? loop.read(secondSiteText);
   if (fault !== null) throw new Error([...findings, fault].join('; '));
 }

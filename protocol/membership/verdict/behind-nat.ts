@@ -5,14 +5,21 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { shellWord } from '../../base/text/shell-word.ts';
+import { confirmedLabels } from './confirmed.ts';
 import { hasSites, isSameSite, siteOf } from './sites.ts';
 import { hostBody, hostWord, labelsOf, presentHosts, sortedNames } from './view.ts';
 import { outerAddressOf, wayBetween } from './way.ts';
 
 export const ONE_SITE_TEXT = 'only one site can be behind NAT';
 
+/** A site that a worker has given itself must not make the commands of others fail (rule S3). */
+export const hostsOfConfirmedSite = (state: State): HostId[] =>
+  presentHosts(state).filter(
+    (host) => siteOf(state, host) === (confirmedLabels(state, host)[SITE_LABEL] ?? ''),
+  );
+
 export const hostsBehindNat = (state: State): HostId[] =>
-  presentHosts(state).filter((host) => outerAddressOf(state, host) === undefined);
+  hostsOfConfirmedSite(state).filter((host) => outerAddressOf(state, host) === undefined);
 
 /** True if this host is known to take no connections from the internet, although other hosts are there. */
 export const isBehindNat = (state: State): boolean =>
@@ -38,14 +45,17 @@ export function secondSiteText(state: State): string | null {
   const site = siteOf(state, others[0]);
   const names = fewOf(sortedNames(state, others));
   const fix = site === '' ? 'omit --site' : `use --site ${shellWord(site)}`;
-  return `neither this host nor ${names} has a public address, and ${ONE_SITE_TEXT}: ${fix} if they are on one network, or give one side public addresses`;
+  return `neither this host nor ${names} has a public address, and ${ONE_SITE_TEXT}: ${fix} if they are on one network. A cloud host needs --public-address ADDRESS, or the label ${PUBLIC_ADDRESS_LABEL} once it has joined`;
 }
 
 /** Says what to do about a host that no member can connect to (rule V35). */
 export function callBackAdvice(state: State, host: HostId): string {
   const ports = `open TCP and UDP ${hostBody(state, host)?.port} to it`;
   const command = `shoal host label ${hostWord(state, host)}`;
-  const removal = labelsOf(state, host)[PUBLIC_ADDRESS_LABEL] ? ` --rm ${PUBLIC_ADDRESS_LABEL}` : '';
+  const hasPublicPeer = presentHosts(state).some((other) => other !== host && outerAddressOf(state, other));
+  const isAddressGiven = labelsOf(state, host)[PUBLIC_ADDRESS_LABEL] || hostBody(state, host)?.publicAddress;
+  if (!hasPublicPeer) return `${ports}, since --site helps only if another host has a public address`;
+  const removal = isAddressGiven ? ` --rm ${PUBLIC_ADDRESS_LABEL}` : '';
   if (siteOf(state, host) === '') {
     const site = `${SITE_LABEL}=${siteBehindNat(state)}`;
     return `it is behind NAT or a firewall, and has joined without --site. Run \`${command} ${site}${removal}\`, or ${ports}`;

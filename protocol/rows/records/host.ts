@@ -139,7 +139,7 @@ const parse = object({
   ipv6: optional(flag),
   /** the address of a NAT router that forwards to this host, from `--public-address` */
   publicAddress: optional(text(15)),
-  /** true while no member across the internet can connect to this host (rule V35) */
+  /** true while no member that was asked can connect to this host (rule V35) */
   noCallBack: optional(flag),
   /** `upTo`: the time of this host's stamps when its clock was set back; `isAgreed`: so were most operator hosts' (rule R18) */
   setBack: optional(object({ upTo: integer(), isAgreed: flag })),

@@ -33,7 +33,7 @@ const TROUBLES: Record<TroubleKind, string> = {
   'overlay-fault':
     'A host has no overlay network, or the answering host cannot reach the containers of another host over it. It tries each path once a minute.',
   'behind-nat':
-    'No host across the internet can connect to a host of its own site, or two sites have hosts without a public address.',
+    'Other hosts cannot connect to a host that they must reach without a tunnel, or two sites have hosts without a public address.',
   'no-link':
     'The heartbeats of a host arrive, but another host has had no working TCP connection to it for 15 seconds.',
   'large-packets':

@@ -86,3 +86,9 @@ it('installs no release without sites in a mesh that has them', () => {
   const hosts = [{ id: 'a', name: 'nas', version: '0.5.0', labels: { [SITE_LABEL]: 'home' } }];
   expect(() => checkMix(hosts, [{ name: 'vps', version: '0.4.0' }])).toThrow('use a newer package');
 });
+
+it('refuses no label for the site that a worker has given itself', () => {
+  const labels = (index: number): Record<string, string> => (index === 3 ? { [SITE_LABEL]: 'mine' } : {});
+  const mesh = meshOf(3, { home: ['h2', 'h3'], workers: ['h3'], labels });
+  expect(label(mesh, 'h2', 'home')).toMatch(/^ok/);
+});

@@ -43,7 +43,7 @@ export function prepareSite(state: State, host: HostId, changes: LabelChanges): 
   if (strangers.length > 0)
     return failure(
       'NOT_ALLOWED',
-      `neither ${name} nor ${namesOf(state, strangers)} would have a public address, and ${ONE_SITE_TEXT}: give them the same site if they are on one network, or give one side public addresses`,
+      `neither ${name} nor ${namesOf(state, strangers)} would have a public address, and ${ONE_SITE_TEXT}: give them the same site if they are on one network, or give cloud hosts the label ${PUBLIC_ADDRESS_LABEL}=ADDRESS`,
     );
   const notes = lostTunnelNotes(state, host, site);
   if (apart.length > 0) notes.push(`${ONE_SITE_TEXT}: make the same change for ${namesOf(state, apart)}`);

@@ -6,10 +6,10 @@ import { SITE_LABEL } from '../../../base/formats/labels.ts';
 import type { State } from '../../../base/state.ts';
 import { fewOf } from '../../../base/text/few-of.ts';
 import { SITES_ENCRYPT } from '../../../base/words/encryption.ts';
+import { hostsOfConfirmedSite } from '../../../membership/verdict/behind-nat.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
 import { hasSites, siteOf } from '../../../membership/verdict/sites.ts';
 import { isStarting } from '../../../membership/verdict/unproven.ts';
-import { presentHosts } from '../../../membership/verdict/view.ts';
 import { put } from '../../../model/objects/store.ts';
 import { encryption } from '../../../model/objects/types/encryption.ts';
 import { changeoverOf, namesOf, obstacleOf, unableText } from '../../../network/overlay/changeover.ts';
@@ -39,11 +39,11 @@ function refuseOn(state: State): Failure | null {
 }
 
 function refuseOff(state: State): Failure | null {
-  const sited = presentHosts(state).filter((host) => siteOf(state, host) !== '');
+  const sited = hostsOfConfirmedSite(state).filter((host) => siteOf(state, host) !== '');
   if (sited.length > 0)
     return failure(
       'BUSY',
-      `${SITES_ENCRYPT}: it cannot be turned off while the label ${SITE_LABEL} is set on ${namesOf(state, sited)}`,
+      `${SITES_ENCRYPT}: if all hosts are on one network, first run \`shoal host label HOST --rm ${SITE_LABEL}\` for ${namesOf(state, sited)}`,
     );
   const networks = networksNeedingEncryption(state);
   if (networks.length === 0) return null;
