@@ -1,12 +1,13 @@
 /** The keys at the top of a compose file. */
 
+import { SITE_NAME, SITE_NAME_TEXT } from '../../../protocol/base/formats/site-name.ts';
 import { isReserved } from '../../../protocol/base/formats/stack-name.ts';
 import { nearest } from '../../../protocol/base/text/nearest.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, isMap, isNull, readParsed, type Scope, withDefinition } from '../read/values.ts';
 import { note, problem } from '../report.ts';
-import { readBackup, readSome } from './backup.ts';
+import { readBackup } from './backup.ts';
 import { readDrill } from './drill.ts';
 import { topFiles } from './files.ts';
 import { field, honoured, type Keys, needless, readKeys, refused } from './key.ts';
@@ -52,7 +53,9 @@ const readServices = (value: Value, draft: ProjectDraft, scope: Scope): void => 
 const OWN_KEYS: Keys<ProjectDraft> = {
   backup: field('backup', readBackup),
   drill: field('drill', readDrill),
-  site: field('site', readSome('the name of a site, such as home')),
+  site: field('site', (value, scope) =>
+    readParsed(value, scope, SITE_NAME_TEXT, (text) => SITE_NAME.exec(text)?.[0]),
+  ),
 };
 
 export const TOP_KEYS: Keys<ProjectDraft> = {

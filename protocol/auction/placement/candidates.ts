@@ -10,7 +10,7 @@ import { type Slot, slotIndex, slotService, splitClaimId } from '../../base/slot
 import type { State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
-import { siteOf } from '../../membership/verdict/sites.ts';
+import { confirmedSiteOf } from '../../membership/verdict/sites.ts';
 import {
   availabilityOf,
   hostBody,
@@ -92,7 +92,7 @@ export function bareCandidate(state: State, host: HostId): Candidate {
   const usage = (host === state.self ? sentLoad(state) : null) ?? load;
   return {
     ...describeHost(state, host),
-    site: siteOf(state, host),
+    site: confirmedSiteOf(state, host),
     lacks: state.foundLacks?.get(host) ?? body?.lacks ?? [],
     drained: isDrained(state, host) || isShuttingDown(state, host),
     isShuttingDown: isShuttingDown(state, host),

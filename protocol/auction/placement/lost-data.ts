@@ -3,7 +3,7 @@
 import { isFolder } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { siteOf } from '../../membership/verdict/sites.ts';
+import { confirmedSiteOf } from '../../membership/verdict/sites.ts';
 import { hostName, liveHosts } from '../../membership/verdict/view.ts';
 import { homeOf, homesElsewhere } from '../../model/volumes/home.ts';
 import { isLostHome, lostOn } from '../../model/volumes/lost.ts';
@@ -46,7 +46,7 @@ export function hostForLost(
   if (namesake) return namesake;
   // The stack will follow this volume, so its own site comes first (rule C61).
   const sites = usersOf(state, volume).map((service) => preferredSite(state, service));
-  const near = able.filter((host) => sites.includes(siteOf(state, host)));
+  const near = able.filter((host) => sites.includes(confirmedSiteOf(state, host)));
   const hosts = near.length > 0 ? near : able;
   if (isFolder(volume) && hosts.includes(state.self)) return state.self;
   const homes = idsOf(state.table, 'volume').map((id) => homeOf(state, volumeOfId(id)));

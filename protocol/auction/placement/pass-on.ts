@@ -5,7 +5,7 @@
 
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { siteOf } from '../../membership/verdict/sites.ts';
+import { confirmedSiteOf } from '../../membership/verdict/sites.ts';
 import type { Service } from '../../model/services/read.ts';
 import { beginCommand } from '../../model/services/write.ts';
 import { holdersOf, homeOf, writeHome } from '../../model/volumes/home.ts';
@@ -47,7 +47,7 @@ export function passOnVolumes(
   const able = candidates.filter((candidate) => firstRefusal(candidate, item) === null);
   const isAble = able.some(({ host }) => host === state.self) || startsSoon(state, slot);
   if (isAble || volumes.some((name) => mayBeWritten(state, name))) return;
-  const near = able.filter(({ site }) => site === siteOf(state, state.self));
+  const near = able.filter(({ site }) => site === confirmedSiteOf(state, state.self));
   const [best] = (near.length > 0 ? near : able).toSorted((a, b) => scoreOf(b, item) - scoreOf(a, item));
   if (!best) return;
   beginCommand(state);

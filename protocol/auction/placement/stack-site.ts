@@ -4,9 +4,10 @@ import { SITE_LABEL, STACK_SITE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { hasSites, siteOf } from '../../membership/verdict/sites.ts';
+import { confirmedSiteOf, hasSites } from '../../membership/verdict/sites.ts';
 import { presentHosts } from '../../membership/verdict/view.ts';
-import { slotsWith } from '../../model/services/groups.ts';
+import { isOperator } from '../../model/objects/readers.ts';
+import { leaderOf, slotsWith } from '../../model/services/groups.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { homeOf, homesElsewhere, lastTakeover } from '../../model/volumes/home.ts';
 import { hasVolumes, volumesOf } from '../../model/volumes/of-slot.ts';
@@ -15,6 +16,7 @@ import { bareCandidate, itemOf } from './candidates.ts';
 import { expression } from './constraints/expression.ts';
 import type { Item } from './constraints/filter.ts';
 import { requirements } from './constraints/requirements.ts';
+import { kinOf } from './kin.ts';
 import { isOneOff } from './one-off.ts';
 import { viewSlot } from './slots.ts';
 
@@ -25,11 +27,15 @@ export interface StackVolume {
 }
 
 export const hostsAt = (state: State, site: string): HostId[] =>
-  presentHosts(state).filter((host) => siteOf(state, host) === site);
+  presentHosts(state).filter((host) => confirmedSiteOf(state, host) === site);
 
-/** The hosts without a site come first, under the empty name. */
-export const siteNames = (state: State): string[] =>
-  [...new Set(presentHosts(state).map((host) => siteOf(state, host)))].sort();
+/** Sites with an operator host come first, and among them the hosts without a site, under the empty name. */
+export function siteNames(state: State): string[] {
+  const hosts = presentHosts(state);
+  const operators = hosts.filter((host) => isOperator(state, host));
+  const namesOf = (some: HostId[]): string[] => some.map((host) => confirmedSiteOf(state, host)).sort();
+  return [...new Set([...namesOf(operators), ...namesOf(hosts)])];
+}
 
 /** Returns the site of `x-shoal.site`, as long as it has a host. */
 export function namedSite(state: State, { spec }: Service): string | null {
@@ -37,9 +43,23 @@ export function namedSite(state: State, { spec }: Service): string | null {
   return site && hostsAt(state, site).length > 0 ? site : null;
 }
 
+const MIN_CLUSTER = 3;
+
+/** True for the members of a database cluster that would have to share hosts, although their stack names no site (rule C46). */
+function isLargeCluster(state: State, service: Service): boolean {
+  if (!hasVolumes(service) || namedSite(state, service) !== null) return false;
+  const alike = (kinOf(state, service)?.alike ?? []).flatMap((id) => state.services.get(id) ?? []);
+  const members = [service, ...alike].flatMap((one) =>
+    one.slots.filter((slot) => hasVolumes(one) && leaderOf(state, slot) === slot),
+  );
+  return members.length >= MIN_CLUSTER && members.length > hostsAt(state, siteNames(state)[0] ?? '').length;
+}
+
 /** True for a service that is meant to run at all sites. */
-const isEverywhere = (service: Service): boolean =>
-  isGlobal(service.spec) || itemOf(service, '').spreadOver.includes(`node.labels.${SITE_LABEL}`);
+const isEverywhere = (state: State, service: Service): boolean =>
+  isGlobal(service.spec) ||
+  itemOf(service, '').spreadOver.includes(`node.labels.${SITE_LABEL}`) ||
+  isLargeCluster(state, service);
 
 /** True if a host of the site, alive or not, meets the constraints and requirements of the service. */
 function suitsSite(state: State, service: Service, site: string): boolean {
@@ -53,7 +73,7 @@ function suitsSite(state: State, service: Service, site: string): boolean {
 function stackOf(state: State, service: Service): Service[] {
   const { stack } = service;
   const all = stack === null ? [service] : [...state.services.values()].filter((one) => one.stack === stack);
-  return all.filter((one) => !isEverywhere(one) && !isOneOff(one));
+  return all.filter((one) => !isEverywhere(state, one) && !isOneOff(one));
 }
 
 /** Lists the volumes that draw a service to their site. A service that cannot run at the named site draws no other away from it. */
@@ -67,14 +87,14 @@ export function stackVolumesOf(state: State, service: Service): StackVolume[] {
     ]);
     if (homes.length > 0 && named !== null && !suitsSite(state, member, named)) return [];
     return homes.flatMap(({ volume, host }) =>
-      host !== null && present.includes(host) ? { volume, host, site: siteOf(state, host) } : [],
+      host !== null && present.includes(host) ? { volume, host, site: confirmedSiteOf(state, host) } : [],
     );
   });
 }
 
 /** Null: any site will do. */
 export function preferredSite(state: State, service: Service): string | null {
-  if (!hasSites(state) || isEverywhere(service)) return null;
+  if (!hasSites(state) || isEverywhere(state, service)) return null;
   const volumes = stackVolumesOf(state, service);
   const named = namedSite(state, service);
   const [latest] = volumes.toSorted(

@@ -4,7 +4,7 @@ import { REBALANCE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { siteOf } from '../../membership/verdict/sites.ts';
+import { confirmedSiteOf } from '../../membership/verdict/sites.ts';
 import type { Service } from '../../model/services/read.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { candidatesOf, itemOf } from './candidates.ts';
@@ -25,7 +25,7 @@ export function straysOf(state: State, service: Service, site: string, slots = s
   return slots.flatMap((slot) => {
     const { holder, leaving } = viewSlot(state, service, slot);
     const claim = leaving.find(({ body }) => body.placed === 'leaves') ?? holder;
-    if (!claim || claim.body.finished || siteOf(state, claim.row.origin) === site) return [];
+    if (!claim || claim.body.finished || confirmedSiteOf(state, claim.row.origin) === site) return [];
     const isUnderWay = holder !== undefined && holder !== claim;
     return { claim, isUnderWay, stays: whyTied(state, service, slot) ?? optOut };
   });

@@ -1,11 +1,12 @@
 /** Chooses the hosts that keep the standbys of a set of volumes (rules F2, F11). */
 
 import type { StandbySettings } from '../../base/contract/standby.ts';
+import { MAX_COPIES } from '../../base/formats/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
 import { isRebooting } from '../../membership/verdict/shutdown.ts';
-import { hasSites, isSameSite } from '../../membership/verdict/sites.ts';
+import { confirmedSiteOf, hasSites, isSameSite } from '../../membership/verdict/sites.ts';
 import { hostName, hostState, isDrained, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { standbysOf } from '../../model/volumes/standbys.ts';
@@ -65,7 +66,8 @@ export function chooseKeepers(
   const canDecide = (host: HostId): boolean => !isAuto || isOperator(state, host);
   const others = othersThan(state, owner);
   const staying = before.filter((host) => others.includes(host) && isFit(host));
-  const isApart = (host: HostId): boolean => !isSameSite(state, owner, host);
+  const isApart = (host: HostId): boolean =>
+    !isSameSite(state, owner, host) && confirmedSiteOf(state, owner) !== confirmedSiteOf(state, host);
   const hasRoom = (host: HostId): boolean => whyNoRoom(state, host, set.users) === null;
   const areGood = staying.length === copies && staying.every((host) => isReady(host) && canDecide(host));
   if (areGood && (!hasSites(state) || staying.some(isApart))) return staying;
@@ -73,11 +75,14 @@ export function chooseKeepers(
   if (able.length <= copies) return able;
   const [first = ''] = set.volumes;
   const holders = standbysOf(state, first).map(({ host }) => host);
+  const isGoodApart = (host: HostId): boolean => isApart(host) && (before.includes(host) || hasRoom(host));
   const wishes = [
     isReady,
     canDecide,
-    (host: HostId) => isApart(host) && hasRoom(host),
     (host: HostId) => before.includes(host),
+    (host: HostId) => hasSites(state) && hasCurrentCopy(state, set, host),
+    (host: HostId) => before.includes(host) && holders.includes(host),
+    isGoodApart,
     (host: HostId) => holders.includes(host),
     hasRoom,
   ];
@@ -85,11 +90,18 @@ export function chooseKeepers(
   const weigh = (host: HostId): number =>
     wishes.reduce((sum, wish) => 2 * sum + Number(wish(host)), 0) + hash32(`${first}^${host}`) / 2 ** 32;
   const ranked = able.map((host) => ({ host, weight: weigh(host) })).sort((a, b) => b.weight - a.weight);
-  return ranked
-    .slice(0, copies)
-    .map(({ host }) => host)
-    .sort();
+  const hosts = ranked.map(({ host }) => host);
+  const best = hosts.slice(0, copies);
+  const apart = hosts.find((host) => isGoodApart(host) && isReady(host) && canDecide(host));
+  if (apart === undefined || best.some(isApart)) return best.sort();
+  // The first sync to another site may take hours, so the present keepers go on until it is done.
+  return [...best.slice(0, MAX_COPIES - 1), apart].sort();
 }
+
+const hasCurrentCopy = (state: State, { volumes }: VolumeSet, host: HostId): boolean =>
+  volumes.every((volume) =>
+    standbysOf(state, volume).some((copy) => copy.host === host && copy.isCurrent && !copy.fault),
+  );
 
 /** Says why there are fewer keepers than copies. Null: there are enough. */
 export function whyTooFew(

@@ -4,7 +4,12 @@ import type { HostInfo } from '../contract/hosts.ts';
 export const atSite = (site: string): string =>
   site === '' ? 'on the hosts without a site' : `at site ${site}`;
 
-const WAYS = { local: 'locally', public: 'by public address', tunnel: 'by tunnel', none: 'not at all' };
+const WAYS = {
+  local: 'locally',
+  public: 'by public address',
+  tunnel: 'by tunnel',
+  none: 'by private address only',
+};
 
 /** Says how the answering host reaches this one, such as `by tunnel, 24 ms`. It is empty in a mesh without sites. */
 export function reachedText({ way, state, rttMs }: HostInfo): string {

@@ -16,7 +16,7 @@ import { isFolder } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { hasSites, siteOf } from '../../membership/verdict/sites.ts';
+import { confirmedSiteOf, hasSites } from '../../membership/verdict/sites.ts';
 import { groupSlots, leaderOf } from '../../model/services/groups.ts';
 import { isGlobal, readService, type Service } from '../../model/services/read.ts';
 import { followedFoldersOf } from '../../model/services/read-folders.ts';
@@ -161,7 +161,7 @@ function suitingHost(
     folders.length === 0 ? ranked : preferring(ranked, (host) => suitsReaders(state, host, folders));
   const able = preferring(suiting, hasFolder);
   const site = preferredSite(state, service);
-  const isAtSite = (host: HostId): boolean => siteOf(state, host) === site;
+  const isAtSite = (host: HostId): boolean => confirmedSiteOf(state, host) === site;
   const isBound = site !== null && isBoundTo(state, service, leader, site);
   if (isBound && !ranked.some(isAtSite) && !able.some(hasFolder)) return null;
   // The files that the operator's compose file names are on this host.

@@ -48,7 +48,7 @@ type Line = [Guard, ...OneForEach<typeof ORIGINS>];
  * The guards run in this order, and the first refusal is the answer. Choose REFUSE unless there is a reason against it:
  *
  * - A restore brings back services that have run, one after the other, so what they need may still be missing. It warns only of
- *   what it takes from another service.
+ *   what it takes from another service, and of a missing site.
  * - A rollback is wanted in an emergency. It is refused only if it could not run, would harm another service, or would expose data.
  *   It has a note of its own for another volume.
  * - `wayBack` only warns, because the update that it concerns may be the very repair.
@@ -80,7 +80,7 @@ export const GUARDS: readonly Line[] = [
   [reserved,          REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
   [agentChecks,       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [unhealthySetting,  REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [knownSite,         REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [knownSite,         REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [autoUpdates,       REFUSE, REFUSE, SKIP,   WARN,   REFUSE, REFUSE, WARN,    REFUSE, SKIP,     REFUSE],
   [folders,           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [backups,           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],

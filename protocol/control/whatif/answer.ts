@@ -1,13 +1,19 @@
 /** Answers what the loss or the drain of hosts would do. Each case is a trial on a copy of the state, and is compared with today. */
 
 import { desiredSlots } from '../../auction/placement/slots.ts';
-import { hostsAt, siteNames } from '../../auction/placement/stack-site.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { Dark, WhatIf, WhatIfCase, WhatIfTask } from '../../base/contract/whatif.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { hostName, hostState, isDrained, knownHosts, liveHosts } from '../../membership/verdict/view.ts';
+import {
+  hostName,
+  hostState,
+  isDrained,
+  knownHosts,
+  liveHosts,
+  viewOf,
+} from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { findHost, isFailure, notFound } from '../../model/services/find.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
@@ -64,15 +70,18 @@ export function questionsOf(
 
 /** Finds one host, or with `site:NAME` all hosts of a site. */
 function findHosts(state: State, name: string): HostId[] | Failure {
+  const { sites } = viewOf(state);
   const site = /^site:(.+)/.exec(name)?.[1];
   if (site === undefined) {
     const host = findHost(state, name);
     if (!isFailure(host)) return [host];
-    const isSite = host.code === 'NOT_FOUND' && siteNames(state).includes(name);
+    const isSite = host.code === 'NOT_FOUND' && [...sites.values()].includes(name);
     return isSite ? failure('NOT_FOUND', `no such host: ${name}; did you mean site:${name}?`) : host;
   }
-  const hosts = hostsAt(state, site).sort((a, b) => byName(hostName(state, a), hostName(state, b)));
-  return hosts.length > 0 ? hosts : notFound('site', site, siteNames(state).filter(Boolean));
+  const hosts = [...sites.keys()]
+    .filter((host) => sites.get(host) === site)
+    .sort((a, b) => byName(hostName(state, a), hostName(state, b)));
+  return hosts.length > 0 ? hosts : notFound('site', site, sites.values());
 }
 
 /** Reads `state` only during this call. The steps work on a copy. */

@@ -69,7 +69,9 @@ export function backendsIn(
     return {
       port,
       isFlat,
-      to: atThisSite(tasks).flatMap(endpointOf).sort(),
+      to: atThisSite(tasks.filter((task) => endpointOf(task).length > 0))
+        .flatMap(endpointOf)
+        .sort(),
       ...(isSticky && {
         slots: Object.fromEntries([...slots.map(slotIndex), ...tasks.map(({ slot }) => slot)].map(bySlot)),
       }),

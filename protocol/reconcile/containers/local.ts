@@ -131,7 +131,7 @@ export interface LocalState {
   /** whether this host has reached a rival, which it must before it gives way (rule C10) */
   reached: Map<string, boolean>;
   rebalancing: Rebalancing;
-  /** when each host was last seen as failed, in a mesh with sites (rule C63) */
+  /** when each host was last failed or out of reach, in a mesh with sites (rule C63) */
   downAt: Map<HostId, Millis>;
   /** by scheduled job: its latest tick and its wanted slots at the last look */
   schedules: Map<string, { tick: Millis; wanted: string }>;

@@ -23,7 +23,7 @@ import { claimId, slotService } from '../../base/slot.ts';
 import { isListed } from '../../base/sorted-list.ts';
 import type { State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
-import { siteOf } from '../../membership/verdict/sites.ts';
+import { confirmedSiteOf } from '../../membership/verdict/sites.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import { promisedAddress } from '../../network/overlay/address.ts';
@@ -155,7 +155,7 @@ function accept(state: State, holder: ClaimEntry): void {
 /** A service that prefers a site is evened out only within each site (rule C63). */
 function hostsFor(state: State, service: Service, hosts: Candidate[]): Candidate[] {
   if (preferredSite(state, service) === null) return hosts;
-  return hosts.filter(({ site }) => site === siteOf(state, state.self));
+  return hosts.filter(({ site }) => site === confirmedSiteOf(state, state.self));
 }
 
 function offerTasks(state: State): void {

@@ -5,6 +5,7 @@ import { canBid } from '../../auction/placement/auction.ts';
 import { bareCandidate } from '../../auction/placement/candidates.ts';
 import { unmetConstraint } from '../../auction/placement/constraints/expression.ts';
 import { constraintsOf, misplacedTasks } from '../../auction/placement/misplaced.ts';
+import { preferredSite } from '../../auction/placement/stack-site.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
@@ -16,10 +17,12 @@ import { noteOutages, returnsToSite } from './site-return.ts';
 export function leaveRuledOut(state: State): void {
   noteOutages(state);
   if (!canBid(state)) return;
+  const sites = new Map<string, string | null>();
   for (const claim of claimsOfHost(state, state.self)) {
     const service = claim.body.run >= RUN.started ? state.services.get(slotService(claim.row.id)) : undefined;
     if (!service) continue;
-    if (returnsToSite(state, service, claim)) {
+    if (!sites.has(service.id)) sites.set(service.id, preferredSite(state, service));
+    if (returnsToSite(state, service, claim, sites.get(service.id) ?? null)) {
       if (claim.body.placed !== 'leaves') updateClaim(state, claim, { placed: 'leaves' });
       continue;
     }

@@ -1,12 +1,13 @@
 /** Decides when a replica of this host returns to the site of its stack (rule C63). */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { preferredSite, stackVolumesOf } from '../../auction/placement/stack-site.ts';
+import { stackVolumesOf } from '../../auction/placement/stack-site.ts';
 import { straysOf, takersAt } from '../../auction/placement/strays.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { hasSites, siteOf } from '../../membership/verdict/sites.ts';
+import { confirmedSiteOf, hasSites } from '../../membership/verdict/sites.ts';
 import { hostState, viewOf } from '../../membership/verdict/view.ts';
+import { blockOf } from '../../model/leases.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isSteady } from './movable.ts';
 
@@ -18,12 +19,20 @@ export function noteOutages(state: State): void {
     if (state.now - at > state.config.tunables.siteReturnMs) downAt.delete(host);
   for (const host of viewOf(state).notAlive)
     if (hostState(state, host) === 'failed') downAt.set(host, state.now);
+  // Heartbeats pass beside the tunnel, so a live host's containers may still be out of reach.
+  const lost = state.network.up?.lost ?? [];
+  for (const host of lost.length > 0 ? viewOf(state).live : [])
+    if (lost.includes(blockOf(state, host) ?? -1)) downAt.set(host, state.now);
 }
 
 /** True if this claim is to open its slot, or to keep it open. */
-export function returnsToSite(state: State, service: Service, claim: ClaimEntry): boolean {
-  const site = preferredSite(state, service);
-  if (site === null || site === siteOf(state, state.self)) return false;
+export function returnsToSite(
+  state: State,
+  service: Service,
+  claim: ClaimEntry,
+  site: string | null,
+): boolean {
+  if (site === null || site === confirmedSiteOf(state, state.self)) return false;
   const strays = straysOf(state, service, site);
   if (strays.some((one) => one.claim === claim && one.isUnderWay)) return true;
   if (strays.find(({ stays }) => stays === null)?.claim !== claim) return false;

@@ -145,7 +145,7 @@ function taskInfo(state: State, service: Service, entry: ClaimEntry): TaskInfo {
   };
 }
 
-const LEAVES = 'is moving, since its host no longer suits its constraints or its site';
+const LEAVES = 'is moving, since its host no longer suits the service';
 
 const RUN_ENDS = { succeeded: 'finished', failed: 'failed', 'timed-out': 'failed', lost: 'lost' } as const;
 

@@ -11,7 +11,9 @@ import {
 import { straysOf, takersAt } from '../../auction/placement/strays.ts';
 import { usersWith, whyNoRoom } from '../../auction/placement/volume-users.ts';
 import { isFolder } from '../../base/formats/folder.ts';
+import { STACK_SITE_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
+import { shellWord } from '../../base/text/shell-word.ts';
 import { hasSites } from '../../membership/verdict/sites.ts';
 import { hostWord, liveHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
@@ -52,19 +54,24 @@ function hasLastingStray(state: State, service: Service): boolean {
   );
 }
 
+/** Returns the site that the service names, if no host is there, as after a restore on new hosts. */
+const missingSite = (state: State, service: Service): string | undefined =>
+  namedSite(state, service) === null ? service.spec.Labels?.[STACK_SITE_LABEL] : undefined;
+
 const subjectOf = ({ stack, name }: Service): string => stack ?? name;
 
 function subjects(state: State, services: readonly Service[]): string[] {
-  if (!hasSites(state)) return [];
-  return services
-    .filter((service) => dataApart(state, service).away.length > 0 || hasLastingStray(state, service))
-    .map(subjectOf);
+  const isSplit = (service: Service): boolean =>
+    hasSites(state) && (dataApart(state, service).away.length > 0 || hasLastingStray(state, service));
+  return services.filter((service) => missingSite(state, service) || isSplit(service)).map(subjectOf);
 }
 
 function fix(stacks: string[], state: State): string {
   const services = [...state.services.values()].filter(
     (one) => stacks.includes(subjectOf(one)) && !isOneOff(one),
   );
+  const [missing] = services.flatMap((service) => missingSite(state, service) ?? []);
+  if (missing) return `shoal host add USER@HOST --site ${shellWord(missing)}`;
   const moves = services.flatMap((service) => {
     const { away, site } = dataApart(state, service);
     return movesTo(state, away, site);

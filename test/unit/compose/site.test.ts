@@ -10,7 +10,7 @@ it('x-shoal.site labels the services and not their containers, and the last file
 
 it.each([
   [`${withKeys()}x-shoal: {site: [home]}`, 'x-shoal.site: expected'],
-  [`${withKeys()}x-shoal: {site: ""}`, 'the name of a site'],
+  [`${withKeys()}x-shoal: {site: Home}`, 'lowercase letters'],
   [`${withKeys()}x-shoal: {sites: home}`, 'did you mean site?'],
   [withKeys('x-shoal: {site: home}'), 'move it under the top-level x-shoal'],
 ])('refuses %j', (text, words) => {

@@ -4,10 +4,11 @@ import { describe, expect, it } from 'vitest';
 import { keepsCopy } from '../../../protocol/auction/placement/image-copies.ts';
 import { hostForLost } from '../../../protocol/auction/placement/lost-data.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { REBALANCE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { REBALANCE_LABEL, SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { bestHostFor } from '../../../protocol/control/commands/volumes/move.ts';
 import { serviceNamed } from '../../../protocol/model/services/find.ts';
 import { homeOf } from '../../../protocol/model/volumes/home.ts';
+import { planOf, standbysOf } from '../../../protocol/model/volumes/standbys.ts';
 import { whyService } from '../../../protocol/views/queries/why.ts';
 import { listRisks } from '../../../protocol/views/risks/index.ts';
 import { boot, cutPower } from '../../../sim/machine/host.ts';
@@ -101,6 +102,14 @@ describe('a stack without data', () => {
     expect([starts(mesh), fixes(mesh)]).toEqual([7, ['shoal why shop_still']]);
   });
 
+  it('does not move to a site whose containers are out of reach', () => {
+    const mesh = twoSites(1, 1);
+    deployShop(mesh, [app('web', 2)]);
+    hostOf(mesh, 1).net.lost.push(hostOf(mesh, 2).net.block!);
+    deployShop(mesh, at('home', app('web', 2)));
+    expect(hostsOf(mesh, 'web')).toBe('h1 h2');
+  });
+
   it('has its built images on the rented side too', () => {
     const rented = first(twoSites(1, 3));
     expect([...'abcdefgh'].filter((image) => !keepsCopy(rented, image))).toEqual([]);
@@ -131,6 +140,38 @@ describe('new data', () => {
     const mesh = twoSites(1, 1);
     deployShop(mesh, [app('web', 2), stored('cache'), db]);
     expect([hostsOf(mesh, 'web', 'cache', 'db'), starts(mesh), fixes(mesh)]).toEqual([hosts, 4, []]);
+  });
+
+  it('spreads the members of a cluster if its stack names no site', () => {
+    const mesh = twoSites(1, 2);
+    deployShop(mesh, [{ ...stored('db'), Mode: { Replicated: { Replicas: 3 } } }]);
+    expect([hostsOf(mesh, 'db'), fixes(mesh)]).toEqual(['h1 h2 h3', []]);
+  });
+
+  it("goes to a worker's site only once an operator has confirmed that site", () => {
+    const mesh = twoSites(1, 1, ['h2']);
+    expect(() => deployShop(mesh, at('home', stored('db')))).toThrow('shoal host label h2 shoal.site=home');
+    commandOk(mesh, hostOf(mesh, 1), {
+      command: 'setHostLabels',
+      host: 'h2',
+      set: { [SITE_LABEL]: 'home' },
+      remove: [],
+    });
+    deployShop(mesh, at('home', stored('db')));
+    expect(hostsOf(mesh, 'db')).toBe('h2');
+  });
+
+  it('is restored without its site, with a warning and a risk', () => {
+    const mesh = twoSites(1, 0);
+    const services = at('home', stored('db'));
+    const { result } = commandOk(mesh, hostOf(mesh, 1), {
+      command: 'deploy',
+      stack: null,
+      services,
+      exact: true,
+    });
+    expect(JSON.stringify(result)).toContain("no host is at site 'home'");
+    expect(fixes(mesh)).toEqual(['shoal host add USER@HOST --site home']);
   });
 
   it('waits for the named site, also beside a service with data that must run elsewhere', () => {
@@ -224,7 +265,12 @@ describe('a stack with data', () => {
     runFor(mesh, 80_000);
     expect(keepersOf(mesh)).toHaveLength(2);
     boot(hostOf(mesh, 1));
-    runFor(mesh, 40_000);
+    const owner = stateOf(hostOf(mesh, hostsOf(mesh, 'db') === 'h2' ? 2 : 3));
+    for (let ms = 0; ms < 30_000; ms += 100) {
+      runFor(mesh, 100);
+      const current = standbysOf(owner, 'db').flatMap(({ host, isCurrent }) => (isCurrent ? host : []));
+      expect(planOf(owner, 'db')?.keepers.some((host) => current.includes(host))).toBe(true);
+    }
     expect(keepersOf(mesh)).toEqual(['h1']);
   });
 });

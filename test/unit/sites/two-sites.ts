@@ -2,33 +2,23 @@
 
 import { parseRange } from '../../../protocol/base/addresses/range.ts';
 import type { Placement, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { SITE_LABEL, STACK_SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { STACK_SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { runningPlans } from '../../../sim/engine/writers.ts';
-import { killAgent, startAgent } from '../../../sim/machine/host.ts';
-import { createMesh, type Mesh, runFor } from '../../../sim/mesh/mesh.ts';
+import { type Mesh, runFor } from '../../../sim/mesh/mesh.ts';
 import { withStandbys } from '../../../sim/workload/standbys.ts';
 import { release } from '../mesh/releases.ts';
-import { atRest, hostOf } from '../mesh/scenario.ts';
+import { hostOf, readyMesh } from '../mesh/scenario.ts';
 
 export const RETURN_MS = 40_000;
 
 /** The rented hosts come first, and only they have public addresses. */
-export function twoSites(rented: number, atHome: number): Mesh {
-  const mesh = createMesh({
-    hosts: rented + atHome,
+export const twoSites = (rented: number, atHome: number, workers: string[] = []): Mesh =>
+  readyMesh(rented + atHome, {
     range: parseRange('10.208.0.0/12')!,
     tunables: { siteReturnMs: RETURN_MS, rebalanceAfterMs: 5_000 },
-    labels: (index): Record<string, string> => (index > rented ? { [SITE_LABEL]: 'home' } : {}),
+    home: Array.from({ length: atHome }, (_, index) => `h${rented + index + 1}`),
+    workers,
   });
-  for (const { net } of mesh.hosts) net.wireGuard = 'works';
-  for (const [index, host] of mesh.hosts.slice(0, rented).entries()) {
-    killAgent(host);
-    host.address = `203.0.113.${index + 1}`;
-    startAgent(host);
-  }
-  atRest(mesh, 10_000);
-  return mesh;
-}
 
 export const app = (name: string, replicas = 1): ServiceSpec => ({
   ...withStandbys(`shop_${name}`, [], null, { image: `${name}:1`, replicas }),

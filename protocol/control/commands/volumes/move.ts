@@ -11,7 +11,7 @@ import { isFolder } from '../../../base/formats/folder.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
-import { siteOf } from '../../../membership/verdict/sites.ts';
+import { confirmedSiteOf } from '../../../membership/verdict/sites.ts';
 import { hostName, hostState, liveHosts } from '../../../membership/verdict/view.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { homeOf, isCreated, isSuperseded, writeHome } from '../../../model/volumes/home.ts';
@@ -76,7 +76,7 @@ export function bestHostFor(state: State, volume: string): HostId | Failure {
   const score = (candidate: Candidate): number =>
     user ? scoreOf(candidate, itemOf(user.service, user.slot)) : 0;
   // The whole stack would follow its data to another site (rule C61).
-  const near = able.filter(({ site }) => site === siteOf(state, state.self));
+  const near = able.filter(({ site }) => site === confirmedSiteOf(state, state.self));
   const [best] = (near.length > 0 ? near : able).toSorted((a, b) => score(b) - score(a));
   if (best) return best.host;
   const others = liveHosts(state).filter((host) => host !== state.self);

@@ -7,9 +7,9 @@ export function Site({ name, boxes, children }: { name: string; boxes: Box[]; ch
   const title = name === '' ? 'Without a site' : `Site ${name}`;
   return (
     <section class="site" aria-label={title}>
-      <header>
+      <header class="site-head">
         <strong>{title}</strong>
-        <span class="muted">{count(boxes.length, 'host')}</span>
+        <span class="site-count muted">{count(boxes.length, 'host')}</span>
         {name !== '' && boxes.some(({ isLost }) => !isLost) && (
           <Button
             kind="quiet"
