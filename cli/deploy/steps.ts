@@ -1,9 +1,8 @@
 /** The steps of a deploy, from reading the compose files to the end of the wait. `shoal deploy` and `shoal compose` share them. */
 
-import { STACK_SITE_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { PartialDeploy } from '../../protocol/base/contract/partial-deploy.ts';
 import type { PullChoice, ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { BACKUP_LABEL } from '../../protocol/base/formats/labels.ts';
+import { BACKUP_LABEL, STACK_SITE_LABEL } from '../../protocol/base/formats/labels.ts';
 import { isOlder, RELEASE } from '../../protocol/base/formats/releases.ts';
 import { wantedOf } from '../../protocol/base/wait/standing.ts';
 import { watchTrials } from '../backup/trials.ts';
