@@ -1,6 +1,6 @@
 // A bed of real Docker hosts on one machine, with their power, cables, engines and agents, for tests and for trying
 // things out.
-import { mkdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { agentPidOf, findAgent, REPO, startAgent, stopAgent } from './agent.ts';
 import { loadApps } from './apps/images.ts';
 import type { App } from './apps/recipes.ts';
@@ -10,7 +10,7 @@ import { enginePidOf, findEngine, startEngine, stopEngine } from './engine.ts';
 import { imageArchive, loadImages } from './images.ts';
 import * as network from './network.ts';
 import { initPidOf, isOn, kill, powerOff, powerOn, runInside } from './power.ts';
-import { messageOf, PLAIN_ENV, type Result, type RunOptions, run } from './run.ts';
+import { messageOf, ok, PLAIN_ENV, type Result, type RunOptions, run } from './run.ts';
 import { checkLayout, type Layout, MAX_BEDS } from './sites/layout.ts';
 import { applyLineFaults, wireSites } from './sites/wiring.ts';
 import type { AgentLaunch, Host } from './state.ts';
@@ -253,8 +253,14 @@ function bedOf(name: string): Bed {
   };
 }
 
+/** A server of `up --ssh` has this script, which runs at each power on. */
+export const bootFileOf = (host: Host): string => `${host.dir}/boot.sh`;
+
+export const isServer = (host: Host): boolean => existsSync(bootFileOf(host));
+
 /** Returns the variables that make `docker` and `shoal` inside a host use its engine and its agent. */
 export function environmentOf(host: Host): Record<string, string> {
+  if (isServer(host)) return {};
   const PATH = `${REPO}/cli:${REPO}/node_modules/.bin:${PLAIN_ENV.PATH}`;
   return { PATH, DOCKER_HOST: `unix://${host.dockerSocket}`, SHOAL_SOCKET: host.shoalSocket };
 }
@@ -283,6 +289,8 @@ async function raiseHost(name: string, index: number, options: RaiseOptions): Pr
   if (address !== undefined) await applyLineFaults(states.load(name));
   await mountDisk(states.hostOf(before, index), initPid);
   await startEngine(states.load(name), index);
+  const host = states.hostOf(before, index);
+  if (isServer(host)) ok(await runInside(initPid, ['sh', bootFileOf(host)]), `the boot of ${host.name}`);
   const { agent } = states.hostStateOf(states.load(name), index);
   if (agent && withAgent) await startAgent(states.load(name), index, agent);
 }

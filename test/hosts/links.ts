@@ -1,5 +1,7 @@
 // Faults that let heartbeats pass, and break the connections between agents.
 import { type Bed, type Host, ok } from './bed.ts';
+import { isRented, nextHopOf } from './sites/layout.ts';
+import { load } from './state.ts';
 
 /** The packets that each fault drops, as matches of nft. */
 const DROPPED = {
@@ -28,8 +30,13 @@ export const unblock = (bed: Bed, host: Host): Promise<void> => sh(bed, host, [P
 
 export const secondAddress = ({ address, index }: Host): string => address.replace(/\d+$/, `${100 + index}`);
 
-const othersOf = (bed: Bed, host: Host): string[] =>
-  bed.hosts().flatMap(({ index, address }) => (index === host.index ? [] : address));
+const othersOf = (bed: Bed, host: Host): Host[] => bed.hosts().filter(({ index }) => index !== host.index);
+
+function routeTo(bed: Bed, from: Host, to: Host): string {
+  const state = load(bed.name);
+  const isNear = isRented(state, from.index) === isRented(state, to.index);
+  return isNear ? `${to.address} dev eth0` : `${to.address} via ${nextHopOf(state, from.index)}`;
+}
 
 /** Moves a running host to its second address. The first one goes on serving clients, but no agents. */
 export function moveAway(bed: Bed, host: Host): Promise<void> {
@@ -37,7 +44,7 @@ export function moveAway(bed: Bed, host: Host): Promise<void> {
   const ofAgents = [...DROPPED.connections, 'udp dport { 7946, 7948, 7949 }'];
   return sh(bed, host, [
     `ip address add ${address}/24 dev eth0`,
-    ...othersOf(bed, host).map((other) => `ip route add ${other} dev eth0 src ${address}`),
+    ...othersOf(bed, host).map((other) => `ip route add ${routeTo(bed, host, other)} src ${address}`),
     dropping(ofAgents.map((match) => `ip daddr ${host.address} ${match}`)),
   ]);
 }
@@ -46,6 +53,6 @@ export function moveAway(bed: Bed, host: Host): Promise<void> {
 export const moveBack = (bed: Bed, host: Host): Promise<void> =>
   sh(bed, host, [
     PASSING,
-    ...othersOf(bed, host).map((other) => `ip route delete ${other}`),
+    ...othersOf(bed, host).map((other) => `ip route delete ${other.address}`),
     `ip address delete ${secondAddress(host)}/24 dev eth0`,
   ]);

@@ -3,13 +3,18 @@ import { existsSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
 import { loadApps } from './apps/images.ts';
 import { ALL_APPS, APPS } from './apps/recipes.ts';
-import { attachBed, type Bed, environmentOf, type Hosts, prepareImages, raiseBed } from './bed.ts';
-import { formMesh } from './mesh.ts';
+import { attachBed, type Bed, environmentOf, type Hosts, isServer, prepareImages, raiseBed } from './bed.ts';
+import { laptopIn } from './laptop.ts';
+import { formMesh, reachableHosts, siteFlags } from './mesh.ts';
 import { initPidOf, onTerminal, runOnTerminal } from './power.ts';
+import { serveDomains } from './public/by-hand.ts';
+import { makeServers } from './servers.ts';
 import { setUp } from './setup.ts';
+import { isRented, type Layout } from './sites/layout.ts';
+import { HOME_LINE, sitesOf } from './sites/sites.ts';
 import { bedDir, load } from './state.ts';
 import { tearDown } from './teardown.ts';
-import { onMachine } from './vm/line.ts';
+import { laptopDirOf, onMachine } from './vm/line.ts';
 import { attachMachines, onLaptop, raiseMachines, setUpMachines, USER } from './vm/machines.ts';
 
 const HINTS = `try:
@@ -21,6 +26,7 @@ const HINTS = `try:
   npm run hosts -- down                  takes all of it down`;
 const LAPTOP_HINT =
   '  npm run hosts -- laptop shoal hosts    a command on a laptop whose ssh knows the machines';
+const HOME_HINT = '  npm run hosts -- home cut              the line drops; also: heal, new-address, off, on';
 
 // npm changes to the repository's folder, and tells the caller's by INIT_CWD.
 const CALLERS_FOLDER = process.env.INIT_CWD ?? process.cwd();
@@ -44,7 +50,17 @@ function number(text: string): number {
   return Number(found);
 }
 
-type UpOptions = { agents: boolean; network?: string; apps?: true; oldDocker?: string; vm?: true };
+interface UpOptions {
+  agents: boolean;
+  network?: string;
+  apps?: true;
+  oldDocker?: string;
+  vm?: true;
+  ssh?: true;
+  home?: string;
+  slowLine?: true;
+  cloud?: true;
+}
 
 /** A wrong command line: exit code 2. */
 class UsageError extends Error {}
@@ -60,6 +76,13 @@ program
     '--vm',
     'virtual machines with Debian 13, set up by `shoal host add`; with --no-agents they have no Docker',
   )
+  .option('--ssh', 'servers with Docker and sshd but without shoal, and a laptop for `shoal host add`')
+  .option('--home <hosts>', 'as 2,3: these are behind a home router, and the others have public addresses')
+  .option(
+    '--slow-line',
+    `the home line has ${HOME_LINE.delayMs} ms each way and ${HOME_LINE.megabits} Mbit/s`,
+  )
+  .option('--cloud', 'the rented hosts have private addresses, to which their public ones are forwarded')
   .description('raise hosts, each with an agent, in one mesh')
   .action(async (count: string, options: UpOptions) => {
     if (existsSync(`${bedDir(bedName())}/bed.json`)) {
@@ -74,6 +97,16 @@ program
       throw new UsageError(
         '--apps: virtual machines without agents have no Docker, so leave out one of the flags',
       );
+    if (options.vm && options.ssh)
+      throw new UsageError('--ssh: virtual machines always have an sshd, so use --vm --no-agents');
+    if (options.home === undefined && (options.slowLine || options.cloud))
+      throw new UsageError(
+        '--slow-line and --cloud need two sites: add --home with its hosts, such as --home 2,3',
+      );
+    if (options.cloud && options.agents && !options.ssh)
+      throw new UsageError(
+        '--cloud: such hosts do not know their public addresses, so add --ssh and set them up yourself',
+      );
     const ready = await (options.vm ? setUpMachines : setUp)(console.log);
     if (!ready.ok) throw new Error(ready.why);
     const started = performance.now();
@@ -81,30 +114,51 @@ program
     await (options.vm ? upMachines : upHosts)(size, options);
     const hints = options.vm ? HINTS.replace(/^.* partition .*$/m, LAPTOP_HINT) : HINTS;
     console.log(`${count} hosts up in ${((performance.now() - started) / 1000).toFixed(1)} s\n${hints}`);
+    if (options.ssh) console.log(LAPTOP_HINT);
+    if (options.home !== undefined) console.log(HOME_HINT);
   });
+
+function layoutOf({ home, slowLine, cloud }: UpOptions): Layout | undefined {
+  if (home === undefined) return undefined;
+  return { home: home.split(',').map(number), line: slowLine && HOME_LINE, cloud, decoy: true };
+}
+
+/** Returns the address at which the laptop and visitors reach a host. */
+const outerAddress = (index: number): string =>
+  isRented(load(bedName()), index) ? sitesOf(hosts()).publicAddress(index) : hosts().host(index).address;
+
+function printLogins(user: string): void {
+  const logins = load(bedName()).hosts.map(({ index }) => `${user}@${outerAddress(index)}`);
+  console.log(`logins: ${logins.join(' ')}`);
+}
 
 const networkFlags = ({ network }: UpOptions): string[] =>
   network === undefined ? [] : ['--network', network];
 
 async function upHosts(size: number, options: UpOptions): Promise<void> {
-  const { agents } = options;
+  const agents = options.agents && !options.ssh;
   const oldDocker = options.oldDocker?.split(',').map(number) ?? [];
   if (oldDocker.some((index) => index > size))
     throw new UsageError(`--old-docker ${options.oldDocker}: there are only ${size} hosts`);
   const flags = ['--rebalance', 'on', ...networkFlags(options)];
   const apps = options.apps ? ALL_APPS : [];
-  const raised = await raiseBed({ name: bedName(), hosts: size, agents, flags, apps, oldDocker });
+  const sites = layoutOf(options);
+  const raised = await raiseBed({ name: bedName(), hosts: size, agents, flags, apps, oldDocker, sites });
   await prepareImages(raised);
   if (agents) await formMesh(raised);
+  if (!options.ssh) return;
+  await makeServers(raised);
+  printLogins('ubuntu');
 }
 
 async function upMachines(size: number, options: UpOptions): Promise<void> {
   console.log('booting; without KVM that takes a minute, and each `shoal host add` some more');
-  const raised = await raiseMachines(bedName(), size);
-  const logins = raised.hosts().map(({ address }) => `${USER}@${address}`);
-  if (!options.agents) return console.log(`logins: ${logins.join(' ')}`);
-  for (const login of logins) {
-    const add = ['shoal', 'host', 'add', login, '--install-packages', '--', ...networkFlags(options)];
+  const raised = await raiseMachines(bedName(), size, [], layoutOf(options));
+  if (!options.agents) return printLogins(USER);
+  for (const host of raised.hosts()) {
+    const login = `${USER}@${host.address}`;
+    const flags = [...siteFlags(bedName(), host), '--install-packages', '--', ...networkFlags(options)];
+    const add = ['shoal', 'host', 'add', login, ...flags];
     if ((await onTerminal(onLaptop(raised.laptop, add))) !== 0)
       throw new Error(`${login} was not added: look at it with 'npm run hosts -- in', or take the bed down`);
   }
@@ -132,12 +186,13 @@ program
   .command('laptop')
   .argument('[command...]', 'a shell unless given')
   .passThroughOptions()
-  .description('run a command on the laptop of virtual machines')
+  .description('run a command on the laptop of `up --ssh` or `up --vm`')
   .action(async (command: string[]) => {
-    if (!isVirtual())
-      throw new Error(`bed ${bedName()} has no laptop: raise it with 'up --vm', or use 'in 1'`);
+    const dir = laptopDirOf(hosts().host(1));
+    if (!existsSync(dir))
+      throw new Error(`bed ${bedName()} has no laptop: raise it with 'up --ssh' or 'up --vm', or use 'in 1'`);
     const argv = ['env', '-C', CALLERS_FOLDER, ...(command.length > 0 ? command : ['bash'])];
-    process.exitCode = await onTerminal(onLaptop(attachMachines(bedName()).laptop, argv));
+    process.exitCode = await onTerminal(onLaptop(laptopIn(dir), argv));
   });
 
 program
@@ -198,9 +253,39 @@ program
   .argument('<action>', Object.keys(agentActions).join(' | '))
   .description('the agent alone; containers stay')
   .action((text: string, action: string) => {
-    const found = Object.entries(agentActions).find(([name]) => name === action)?.[1];
-    if (!found) throw new UsageError(`'${action}': use one of ${Object.keys(agentActions).join(', ')}`);
+    const found = actionOf(agentActions, action);
+    if (isServer(bed().host(number(text))))
+      throw new Error(`this agent is an installed one: do that inside, with 'npm run hosts -- in ${text}'`);
     return found(number(text));
+  });
+
+function actionOf<Action>(actions: Record<string, Action>, name: string): Action {
+  if (Object.hasOwn(actions, name)) return actions[name]!;
+  throw new UsageError(`'${name}': use one of ${Object.keys(actions).join(', ')}`);
+}
+
+const homeActions = {
+  cut: () => sitesOf(hosts()).cutLine(),
+  heal: () => sitesOf(hosts()).healLine(),
+  'block-tunnel': () => sitesOf(hosts()).block('udp dport 7949'),
+  'new-address': async () => console.log(await sitesOf(hosts()).changeAddress()),
+  off: () => sitesOf(hosts()).powerOff(),
+  on: () => sitesOf(hosts()).powerOn(),
+};
+
+program
+  .command('home')
+  .argument('<action>', Object.keys(homeActions).join(' | '))
+  .description('the line, the address and the power of the site of `up --home`')
+  .action((action: string) => actionOf(homeActions, action)());
+
+program
+  .command('ca')
+  .argument('[host]', 'where the names lead; default: the first host that is not at home')
+  .description('serve DNS and certificates for *.test, until Ctrl-C')
+  .action((text?: string) => {
+    const index = text === undefined ? reachableHosts(hosts())[0]!.index : number(text);
+    return serveDomains(hosts(), outerAddress(index));
   });
 
 program.command('ps').description('what every host does').action(printStatus);
@@ -227,7 +312,8 @@ async function printStatus(): Promise<void> {
         on && !(cut && isVirtual()) ? (await hosts().exec(host.index, argv)).stdout.trim() : '';
       const running = (await ask('docker', 'ps', '--quiet')).split('\n');
       const cable = [cut ? 'out' : 'in', ...(loss > 0 ? [`loses ${loss}`] : [])].join(', ');
-      const agent = String((isVirtual() ? await ask('systemctl', 'is-active', 'shoal') : agentPid) || '-');
+      const pid = isServer(host) ? await ask('pgrep', '--oldest', '--full', 'agent/main') : agentPid;
+      const agent = String((isVirtual() ? await ask('systemctl', 'is-active', 'shoal') : pid) || '-');
       return [
         host.name,
         host.address,
@@ -245,8 +331,14 @@ async function printStatus(): Promise<void> {
         .join('')
         .trimEnd(),
     );
-  const { groups } = load(bedName());
+  const { groups, sites } = load(bedName());
   if (groups.length > 0) console.log(`partition: ${groups.map((group) => group.join(',')).join(' | ')}`);
+  if (!sites) return;
+  const { homeAddress, decoyPackets } = sitesOf(hosts());
+  const line = [sites.isCut ? 'is cut' : 'is up', ...sites.blocked].join(', and drops ');
+  console.log(`home: ${sites.home.join(',')} behind ${homeAddress()}; the line ${line}`);
+  const strays = sites.decoy ? await decoyPackets() : [];
+  for (const packets of strays) console.log(`sent to a private address of the home: ${packets}`);
 }
 
 try {

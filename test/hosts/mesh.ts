@@ -1,6 +1,6 @@
 // Makes one mesh of the agents of a bed.
 import { shoal } from '../cli/run.ts';
-import { type Bed, type Host, ok } from './bed.ts';
+import { type Bed, type Host, type Hosts, ok } from './bed.ts';
 import { isAtHome } from './sites/layout.ts';
 import { load } from './state.ts';
 
@@ -8,11 +8,16 @@ import { load } from './state.ts';
 export const siteFlags = (bedName: string, { index }: Host): string[] =>
   isAtHome(load(bedName), index) ? ['--site', 'home'] : [];
 
-/** Runs `shoal init` on the first host, then `shoal join` on all others at once, each with its own invite. */
+/** Lists the hosts that are not behind a home router. */
+export const reachableHosts = (bed: Hosts): Host[] =>
+  bed.hosts().filter(({ index }) => !isAtHome(load(bed.name), index));
+
+/** Runs `shoal init` on the first reachable host, then `shoal join` on all others at once, each with its own invite. */
 export async function formMesh(bed: Bed): Promise<void> {
-  const [first, ...others] = bed.hosts();
+  const [first] = reachableHosts(bed);
   if (!first) return;
-  await tell(first, 'init', ...siteFlags(bed.name, first));
+  const others = bed.hosts().filter(({ index }) => index !== first.index);
+  await tell(first, 'init');
   await Promise.all(
     others.map(async (host) => {
       const invite = await tell(first, 'invite');

@@ -15,6 +15,9 @@ export async function askOutside(bed: Hosts): Promise<void> {
   for (const { index } of bed.hosts()) ok(await bed.exec(index, ['sh', '-c', script]));
 }
 
+/** A record of this name answers for all names below `.test` that have none. */
+export const ALL_NAMES = '*.test';
+
 export interface PublicDns {
   /** the address of each name; other names do not exist */
   records: Map<string, string>;
@@ -28,7 +31,7 @@ export async function startPublicDns(bed: Hosts): Promise<PublicDns> {
   const socket = createSocket('udp4', (packet, from) => {
     const { id, questions } = decode(packet);
     const { name = '', type = '' } = questions[0] ?? {};
-    const data = records.get(name.toLowerCase());
+    const data = records.get(name.toLowerCase()) ?? (/\.test$/i.test(name) && records.get(ALL_NAMES));
     const answers = data && type === 'A' ? [{ name, type, ttl: 0, data }] : [];
     const flags = data ? 0x8180 : 0x8183;
     socket.send(encode({ type: 'response', id, flags, questions, answers }), from.port, from.address);

@@ -2,13 +2,13 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { type Bed, type Host, until } from '../bed.ts';
-import { tell } from '../mesh.ts';
+import { reachableHosts, tell } from '../mesh.ts';
 import { HEAL_MS } from '../run.ts';
 import { addressesAt, type Bind, firstAddress } from './bind.ts';
 import { visit } from './visitor.ts';
 
 export async function addZone(bed: Bed, bind: Bind, zone: string, ...flags: string[]): Promise<void> {
-  for (const { name, address } of bed.hosts())
+  for (const { name, address } of reachableHosts(bed))
     await tell(bed.host(1), 'host', 'label', name, `${PUBLIC_ADDRESS_LABEL}=${address}`);
   await tell(bed.host(1), 'domains', 'zone', 'add', zone, ...bind.flags, ...flags);
 }

@@ -54,8 +54,9 @@ export function sitesOf(bed: Hosts): Sites {
       await Promise.all(atHome(true).map((index) => bed.kill(index)));
     },
     powerOn: async () => {
+      const wasOff = stored(name).isCut;
       const state = change(name, { isCut: false });
-      await dialIn(state);
+      if (wasOff) await dialIn(state);
       await applyLineFaults(state);
       await Promise.all(atHome(false).map((index) => bed.raise(index)));
     },
@@ -66,6 +67,13 @@ export function sitesOf(bed: Hosts): Sites {
     },
     capture: (action) => captureLine(name, action),
   };
+}
+
+/** Returns the address from which the packets of one host arrive at another, also in a bed without sites. */
+export function senderAt(bed: Hosts, from: number, to: number): string {
+  const state = load(bed.name);
+  const isNear = isAtHome(state, from) === isAtHome(state, to);
+  return isNear ? bed.host(from).address : sitesOf(bed).publicAddress(from);
 }
 
 function stored(name: string): SitesState {

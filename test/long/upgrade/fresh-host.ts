@@ -43,15 +43,18 @@ export function dockerRun(): string {
   return maySpare ? line : line.replace(' --oom-score-adj -500', '');
 }
 
-/** Gives a host its own disks, and hides Node and this project from it. */
-export function furnish(host: Host): string {
+/** Gives a host empty disks of its own, and hides Node and this project from it. */
+export const furnish = (host: Host): string => `rm -rf ${host.dir}/fs\n${mountOwn(host)}`;
+
+/** Does the same, and keeps what the disks have. */
+export function mountOwn(host: Host): string {
   const own = OWN.map(
     (path) => `mkdir -p ${host.dir}/fs${path} ${path}; mount --bind ${host.dir}/fs${path} ${path}`,
   );
   // The installer makes an account.
   const layers = `lowerdir=/etc,upperdir=${host.dir}/fs/upper,workdir=${host.dir}/fs/work`;
   own.unshift(
-    `rm -rf ${host.dir}/fs; mkdir -p ${host.dir}/fs/upper ${host.dir}/fs/work; mount -t overlay -o ${layers} overlay /etc`,
+    `mkdir -p ${host.dir}/fs/upper ${host.dir}/fs/work; mount -t overlay -o ${layers} overlay /etc`,
   );
   // Give it its own resolv.conf, since the machine's would be changed otherwise.
   const resolver = `cp /etc/resolv.conf ${host.dir}/fs; mount --bind ${host.dir}/fs/resolv.conf /etc/resolv.conf`;

@@ -1,9 +1,10 @@
 // Gives new hosts a real sshd and a real sudo, and makes a user's laptop from which to reach them.
+import { quote } from '../../../cli/provision/shell.ts';
 import { findSshd } from '../../cli/sshd-program.ts';
 import { type Bed, type Host, ok } from '../../hosts/bed.ts';
 import { createLaptop, type Laptop } from '../../hosts/laptop.ts';
 import { must, PLAIN_ENV } from '../../hosts/run.ts';
-import { furnish } from './fresh-host.ts';
+import { mountOwn } from './fresh-host.ts';
 
 export const PASSWORD = "it's only a $test";
 
@@ -11,7 +12,7 @@ const sshd = await findSshd();
 export const withoutSshd = 'why' in sshd ? sshd.why : undefined;
 
 /** Debian's sudo is only unpacked. `ubuntu` needs no password for it, and `admin` needs one. */
-const SERVER = `laptop=$2; sshd=$3; password=$4
+const SERVER = `laptop=$1; sshd=$2; password=$3
 mount -t overlay -o lowerdir=$laptop/sudo/usr/libexec:/usr/libexec overlay /usr/libexec
 install -m 4755 $laptop/sudo/usr/bin/sudo /usr/local/bin
 cp -r $laptop/sudo/etc/pam.d /etc
@@ -23,7 +24,8 @@ END
 chmod 440 /etc/sudoers
 mkdir /run/users /run/sshd
 for user in ubuntu admin; do
-  useradd --home-dir /run/users/$user --create-home --no-user-group --shell /bin/bash --password '*' $user
+  id $user >/dev/null 2>&1 && install -d -o $user /run/users/$user ||
+    useradd --home-dir /run/users/$user --create-home --no-user-group --shell /bin/bash --password '*' $user
 done
 id sshd >/dev/null 2>&1 || useradd --system sshd
 echo "admin:$password" | chpasswd
@@ -38,10 +40,14 @@ export async function makeLaptop(dir: string): Promise<Laptop> {
   return laptop;
 }
 
-/** Makes a host a new server with folders of its own, two users and an sshd. */
-export async function makeServer(bed: Bed, host: Host, laptop: Laptop): Promise<void> {
+/** Returns the script that gives a host folders of its own, two users and an sshd. It may run again after a loss of power. */
+export function serverScript(host: Host, laptop: Laptop): string {
   if ('why' in sshd) throw new Error(sshd.why);
-  const args = [host.dir, laptop.dir, sshd.commandIn(host.dir).at(-1) ?? '', PASSWORD];
-  const script = [furnish(host), SERVER].join('\n');
-  ok(await bed.exec(host.index, ['sh', '-c', script, 'sh', ...args], { env: { ...PLAIN_ENV } }));
+  const args = [laptop.dir, sshd.commandIn(host.dir).at(-1) ?? '', PASSWORD];
+  return [`set -- ${args.map(quote).join(' ')}`, mountOwn(host), SERVER].join('\n');
+}
+
+/** Makes a host a new server. */
+export async function makeServer(bed: Bed, host: Host, laptop: Laptop): Promise<void> {
+  ok(await bed.exec(host.index, ['sh', '-c', serverScript(host, laptop)], { env: { ...PLAIN_ENV } }));
 }
