@@ -21,13 +21,14 @@ export function chooserOf(...words: unknown[]): Choose {
 }
 
 /** Reads `a+b:h2,c` as two rounds. Throws if a step or target is unknown. */
-export function readRounds(text: string, steps: ReadonlyMap<string, Step>): string[][] {
+export function readRounds(text: string, steps: ReadonlyMap<string, Step>, hasSites: boolean): string[][] {
   const rounds = text.split(',').map((round) => round.split('+').map((name) => name.trim()));
   const TARGETS = { stack: [...STACKS], host: ['h1', 'h2', 'h3', 'h4', 'owner'], mesh: [] as string[] };
   for (const name of rounds.flat()) {
     const [kind = '', target] = name.split(':');
     const step = steps.get(kind);
     if (!step) throw new Error(`--steps: '${kind}' is no step: take one of ${[...steps.keys()].join(', ')}`);
+    if (step.needsSites && !hasSites) throw new Error(`--steps: ${kind} needs two sites: add --sites`);
     if (target !== undefined && !(TARGETS[step.on] as string[]).includes(target))
       throw new Error(
         `--steps: ${kind} has no target '${target}': give ${TARGETS[step.on].join(', ') || 'none'}`,
@@ -76,14 +77,17 @@ export function chooseRound(planner: Planner, round: number): Planned[] {
   const pick = chooserOf(seed, round);
   const targets = { stack: STACKS, host: world.bed.hosts().map(({ name }) => name), mesh: [undefined] };
   const possible = [...steps]
+    .filter(([, { needsSites }]) => !needsSites || world.home !== undefined)
     .flatMap(([kind, { on }]) =>
       targets[on].map((target) => planned(planner, round, target ? `${kind}:${target}` : kind)),
     )
     .filter(({ step, turn }) => step.may?.(turn) ?? (step.on !== 'stack' || runs(turn, turn.stack)));
-  const timesOf = ({ name, step }: Planned): number =>
-    step.isUrgent
-      ? -1
-      : world.history.steps.filter((played) => played.name.split(':')[0] === name.split(':')[0]).length;
+  const timesOf = ({ name, step }: Planned): number => {
+    const { length } = world.history.steps.filter(
+      (played) => played.name.split(':')[0] === name.split(':')[0],
+    );
+    return step.isUrgent || (step.needsSites && length === 0) ? -1 : length;
+  };
   const chosen: Planned[] = [];
   for (let left = pick([1, 2, 2, 3, 3, 3]); left > 0; left--) {
     const used = new Set(chosen.flatMap(usedBy));

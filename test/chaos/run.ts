@@ -5,6 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { REPO } from '../hosts/agent.ts';
 import { messageOf } from '../hosts/run.ts';
 import { api } from '../hosts/scenario.ts';
+import { sitesOf } from '../hosts/sites/sites.ts';
 import { type Calm, calm } from './calm.ts';
 import { type Command, type History, type Played, STACKS, volumesOf } from './history.ts';
 import { type Operator, operatorOf } from './operator.ts';
@@ -14,16 +15,14 @@ import { loadSteps, runs } from './step.ts';
 import { lockAdmin } from './steps/lock.ts';
 import { timelineOf } from './timeline.ts';
 import { startWatch } from './watch.ts';
-import { type World, withWorld } from './world.ts';
+import { type Setting, type World, withWorld } from './world.ts';
 
-export interface Run {
+export interface Run extends Setting {
   seed: number;
   /** no round begins after this time */
   minutes: number;
   /** a list of rounds, which is played instead of chosen ones */
   steps?: string | undefined;
-  /** the agents begin as those of release 0.4 */
-  isOlder: boolean;
   say(line: string): void;
 }
 
@@ -80,7 +79,7 @@ async function openShops({ bed }: World, operator: Operator): Promise<void> {
 
 async function playRounds(run: Run, planner: Planner, calming: Calm, rounds: string[]): Promise<Breach[]> {
   const { world, steps, seed } = planner;
-  const listed = run.steps === undefined ? undefined : readRounds(run.steps, steps);
+  const listed = run.steps === undefined ? undefined : readRounds(run.steps, steps, run.home !== undefined);
   let breaches = await calm(calming, Date.now());
   world.history.first = { ...world.facts };
   const end = Date.now() + run.minutes * 60_000;
@@ -100,6 +99,11 @@ async function playRounds(run: Run, planner: Planner, calming: Calm, rounds: str
   return breaches;
 }
 
+async function strayPackets({ bed, home }: World): Promise<Breach[]> {
+  const seen = home ? await sitesOf(bed).decoyPackets() : [];
+  return seen.map((text) => ({ promise: 'No packet goes to a private address of another site', text }));
+}
+
 function keep(history: History, { bed, folder }: World, breaches: Breach[]): void {
   writeFileSync(join(folder, 'history.json'), JSON.stringify(history));
   writeFileSync(join(folder, 'timeline.html'), timelineOf(history, breaches));
@@ -114,11 +118,11 @@ function makeFolder(seed: number): string {
 }
 
 export async function runChaos(run: Run): Promise<Outcome> {
-  const { seed, isOlder } = run;
+  const { seed } = run;
   const steps = await loadSteps();
-  if (run.steps !== undefined) readRounds(run.steps, steps);
+  if (run.steps !== undefined) readRounds(run.steps, steps, run.home !== undefined);
   const folder = makeFolder(seed);
-  return withWorld(folder, isOlder, async (world) => {
+  return withWorld(folder, run, async (world) => {
     const pick = chooserOf(seed, 'calm');
     const [operator, rounds] = [operatorOf(world, pick), [] as string[]];
     await openShops(world, operator);
@@ -133,6 +137,7 @@ export async function runChaos(run: Run): Promise<Outcome> {
     ).catch((error): Breach[] => [{ promise: 'The test could not go on', text: messageOf(error) }]);
     watch.read();
     watch.stop();
+    breaches.push(...(await strayPackets(world)));
     keep(world.history, world, breaches);
     return { breaches, rounds, folder };
   });

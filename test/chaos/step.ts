@@ -27,6 +27,8 @@ export interface Step {
   notWith?: string;
   /** It comes before all other steps, as long as it may run. */
   isUrgent?: true;
+  /** It is played only with `--sites`, and there its first turn comes before all other steps. */
+  needsSites?: true;
   effect?: Played['effect'];
   /** Default: always, and on a stack while it runs. */
   may?(turn: Turn): boolean;

@@ -13,6 +13,7 @@ import { type Registry, registryOf } from '../hosts/registry.ts';
 import { prepareResticImage } from '../hosts/restic.ts';
 import { freeName, untilAllAlive } from '../hosts/scenario.ts';
 import { setUp } from '../hosts/setup.ts';
+import { HOME_LINE } from '../hosts/sites/sites.ts';
 import { BEDS_DIR } from '../hosts/state.ts';
 import { prepareRelease, treeOf } from '../long/upgrade/released.ts';
 import { type Receiver, startReceiver } from '../receivers.ts';
@@ -22,7 +23,14 @@ const APPS = ['nginx', 'python', 'postgres'] as const;
 /** The hosts whose volumes lie on a disk of their own, which can fill up. */
 export const ON_XFS = [1, 2, 3];
 
-export interface World {
+export interface Setting {
+  /** the agents begin as those of release 0.4 */
+  isOlder: boolean;
+  /** The hosts behind a home router. Absent: the mesh has no sites. */
+  home?: number[] | undefined;
+}
+
+export interface World extends Pick<Setting, 'home'> {
   bed: Bed;
   registry: Registry;
   bind: Bind;
@@ -65,10 +73,10 @@ async function publishImages(bed: Bed, { address, store }: Registry): Promise<vo
   ]);
 }
 
-/** Raises the world for as long as `use` runs. `isOlder`: all agents begin as those of release 0.4. */
+/** Raises the world for as long as `use` runs. */
 export async function withWorld<T>(
   folder: string,
-  isOlder: boolean,
+  { isOlder, home }: Setting,
   use: (world: World) => Promise<T>,
 ): Promise<T> {
   for (const ready of [
@@ -77,7 +85,8 @@ export async function withWorld<T>(
   ])
     if (!ready.ok) throw new Error(ready.why);
   await using stack = new AsyncDisposableStack();
-  const bed = await raiseBed({ name: freeName('chaos'), hosts: 4, apps: APPS, xfs: ON_XFS });
+  const sites = home && { home, line: HOME_LINE, decoy: true };
+  const bed = await raiseBed({ name: freeName('chaos'), hosts: 4, apps: APPS, xfs: ON_XFS, sites });
   stack.defer(() => bed.down());
   const receiver = await startReceiver(outsideOf(bed));
   stack.defer(() => receiver.close());
@@ -92,6 +101,7 @@ export async function withWorld<T>(
     receiver,
     folder,
     older,
+    home,
     store: await startS3(bed),
     history: emptyHistory(),
     facts: {},

@@ -13,7 +13,8 @@ export default {
   on: 'host',
   takes: ['network'],
   effect: 'cut',
-  may: ({ older }) => older.size === 0,
+  // A rented host keeps its address.
+  may: ({ older, home, host }) => older.size === 0 && (home?.includes(host.index) ?? true),
   async play({ bed, host }) {
     await bed.stopAgent(host.index);
     await bed.startAgent(host.index, { ...launchOf(false), findsAddress: true });
