@@ -91,6 +91,16 @@ describe.skipIf(!available().ok)('a rented host, and two behind a home router', 
     expect(await call(bed, 1, after)).toContain('timed out');
   });
 
+  it('moves a running flow of UDP to the new address', async () => {
+    const bed = await raiseBare({});
+    const sites = sitesOf(bed);
+    const script = `dgram.createSocket('udp4').bind(4000).send('x', 4000, '${bed.host(1).address}', () => process.exit())`;
+    const send = () => bed.exec(2, [process.execPath, '-e', script]);
+    ok(await send());
+    const address = await sites.changeAddress();
+    expect((await sites.capture(send)).packets[0]).toContain(`IP ${address}.`);
+  });
+
   it('delays, limits and records the line', async () => {
     const bed = await raiseBare({ line: HOME_LINE });
     const sites = sitesOf(bed);
