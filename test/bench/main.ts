@@ -3,7 +3,7 @@
 import { parseArgs } from 'node:util';
 import type { App } from '../hosts/apps/recipes.ts';
 import { SHOP_APPS } from '../hosts/apps/shop.ts';
-import type { Bed } from '../hosts/bed.ts';
+import type { Bed, BedOptions } from '../hosts/bed.ts';
 import { prepareImages, raiseBed } from '../hosts/bed.ts';
 import { setUp } from '../hosts/setup.ts';
 import { apps } from './apps.ts';
@@ -21,6 +21,7 @@ import { createFigures, type Figures } from './figures.ts';
 import { idle } from './idle.ts';
 import { loss } from './loss.ts';
 import { network } from './network.ts';
+import { LAYOUT, sites } from './sites.ts';
 import { soak } from './soak.ts';
 import { stages } from './stages.ts';
 import { start } from './start.ts';
@@ -30,6 +31,7 @@ interface Bench {
   /** runs instead with `--large` */
   large?: Bench['run'];
   hosts: number;
+  layout?: BedOptions['sites'];
   /** runs only when it is named, since it is long or part of another benchmark */
   isExtra?: true;
   /** default 3 */
@@ -52,6 +54,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   soak: { run: soak, hosts: 3, isExtra: true, runs: 180 },
   network: { run: network, hosts: 5, tools: NETWORK_TOOLS },
   encrypt: { run: encrypt, hosts: 4, tools: NETWORK_TOOLS },
+  sites: { run: sites, hosts: 4, layout: LAYOUT, runs: 1, tools: NETWORK_TOOLS },
   apps: { run: apps, hosts: 3, runs: 1, tools: NETWORK_TOOLS, images: SHOP_APPS },
   bulk: { run: bulk, hosts: 2, tools: { nc: 'netcat-openbsd' } },
   data: { run: data, large: largeData, hosts: 2, tools: DATA_TOOLS, images: ['postgres'] },
@@ -115,7 +118,7 @@ async function runBench(name: string, bench: Bench, wanted?: number): Promise<vo
   const { run, hosts, runs = 3, images = [] } = bench;
   const figures = createFigures();
   say(`${name}: raising ${hosts} host${hosts === 1 ? '' : 's'}`);
-  const bed = await raiseBed({ name: `bench-${name}`, hosts, apps: images });
+  const bed = await raiseBed({ name: `bench-${name}`, hosts, apps: images, sites: bench.layout });
   try {
     await prepareImages(bed);
     await run(bed, wanted ?? runs, figures);
