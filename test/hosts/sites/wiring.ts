@@ -15,7 +15,7 @@ import {
   visibleAs,
 } from './layout.ts';
 
-const LINE_TOOLS = { wirefilter: 'vde2', dpipe: 'vde2', vde_plug: 'vde2' };
+const TOOLS = { conntrack: 'conntrack', wirefilter: 'vde2', dpipe: 'vde2', vde_plug: 'vde2' };
 /** A full line queues packets for this long before it drops them, as a home modem does. */
 const QUEUE_MS = 250;
 
@@ -46,6 +46,8 @@ const nft = (rules: string): string => `nft -f - <<END\n${rules}\nEND`;
 export async function wireSites(state: BedState): Promise<void> {
   const { name, subnet, sites } = state;
   if (!sites) return;
+  const ready = await setUp(console.warn, TOOLS);
+  if (!ready.ok) throw new Error(ready.why);
   await raiseInternet(state);
   const router = await startBox(name, 'router');
   await plug(subnet, bridgeOf(subnet), router, 'lan');
@@ -99,8 +101,6 @@ const cloudRules = (outer: string, inner: string): string => `table ip cloud {
 
 /** Lays a line through wirefilter, since not every kernel has netem. */
 async function laySlowLine(bedName: string, { delayMs, megabits }: Line): Promise<void> {
-  const ready = await setUp(console.warn, LINE_TOOLS);
-  if (!ready.ok) throw new Error(ready.why);
   const bytesPerSecond = Math.round((megabits * 1e6) / 8);
   const buffer = Math.round((bytesPerSecond * (delayMs + QUEUE_MS)) / 1000);
   // Without -N both directions share one queue.
