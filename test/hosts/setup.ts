@@ -14,6 +14,7 @@ const NEEDED: Readonly<Record<string, string>> = {
   ps: 'procps',
   nft: 'nftables',
   ethtool: 'ethtool',
+  conntrack: 'conntrack',
   dig: 'bind9-dnsutils',
   'musl-gcc': 'musl-tools',
   tcpdump: 'tcpdump',

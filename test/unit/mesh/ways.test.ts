@@ -100,6 +100,9 @@ it('sends nothing plain between sites, even if the setting is off (rule X5)', ()
 
 it("changes the way to other hosts with this host's own site (rule V32)", () => {
   const { mesh, rented, nas } = twoSites();
+  // Any news of the other host would renew its address too.
+  killAgent(nas);
+  runFor(mesh, 5_000);
   commandOk(mesh, rented, {
     command: 'setHostLabels',
     host: 'h1',
