@@ -31,6 +31,7 @@ interface Declared {
 
 /** The parts of a compose file that refer to something outside of it. */
 interface Project {
+  'x-shoal'?: { site?: string };
   services?: Record<
     string,
     { env_file?: string | (string | { path: string })[]; build?: string | { context?: string } }
@@ -91,7 +92,8 @@ export async function dryRunFault(
     mkdirSync(dirname(whole), { recursive: true });
     writeFileSync(whole, '# made by the reader\n');
   }
-  const mesh = readyMesh(3, { range: parseRange('10.208.0.0/12')!, labels: LABELS });
+  const layout = project['x-shoal']?.site ? { home: ['h3'] } : { labels: LABELS };
+  const mesh = readyMesh(3, { range: parseRange('10.208.0.0/12')!, ...layout });
   storeExternal(mesh, project);
   const value = { allow: ['192.0.2.1'], users: [], ask: null, headers: [] };
   commandOk(mesh, hostOf(mesh, 1), { command: 'putObject', type: 'access-rule', name: 'staff', value });
