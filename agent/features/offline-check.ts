@@ -9,7 +9,7 @@ import type { Failure } from '../../protocol/base/contract/errors.ts';
 import type { FileInput } from '../../protocol/base/contract/files.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { lockOf } from '../../protocol/base/formats/access.ts';
-import { ENCRYPTED_LABEL } from '../../protocol/base/formats/labels.ts';
+import { ENCRYPTED_LABEL, STACK_SITE_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { copyOf } from '../../protocol/control/commands/copy-state.ts';
@@ -77,8 +77,9 @@ function storeStandIns(state: State, { services, files = [] }: Deploy): string[]
   return [...external.map((use) => `external ${keyOf(use)}`), ...rules.map((name) => `access rule ${name}`)];
 }
 
-function withoutEncryption(spec: ServiceSpec): ServiceSpec {
-  const { [ENCRYPTED_LABEL]: _, ...Labels } = spec.Labels ?? {};
+/** The mesh in memory has neither encryption nor sites. */
+function forOneHost(spec: ServiceSpec): ServiceSpec {
+  const { [ENCRYPTED_LABEL]: _encrypted, [STACK_SITE_LABEL]: _site, ...Labels } = spec.Labels ?? {};
   return { ...spec, Labels };
 }
 
@@ -97,12 +98,13 @@ function tryDeploy(state: State, deploy: Deploy): Checked {
   const { services } = deploy;
   const stored = storeStandIns(state, deploy);
   const tags = Object.fromEntries(tagsToRead(state, deploy).map(({ image }) => [image, IN_REGISTRY]));
-  orFail(carryOut(copyOf(state), { ...deploy, services: services.map(withoutEncryption), tags }));
+  orFail(carryOut(copyOf(state), { ...deploy, services: services.map(forOneHost), tags }));
   const assumed = [
     ...services.flatMap(routesOf).map(({ name }) => `domain ${name}`),
     ...stored,
     ...externalToFind(state, deploy).map((name) => `external volume ${name}`),
     ...services.flatMap(encryptedOf).map((name) => `encryption of ${name}`),
+    ...services.flatMap(({ Labels }) => Labels?.[STACK_SITE_LABEL] ?? []).map((name) => `site ${name}`),
   ];
   return { notes: notesOf(state, services), assumed: [...new Set(assumed)] };
 }

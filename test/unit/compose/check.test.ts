@@ -15,6 +15,7 @@ it.each([[[]], [['web']]])('asks no agent, with the arguments %j', async (args) 
 
 it('accepts what only a mesh can tell, and names it', async () => {
   const cwd = folderWith(`
+x-shoal: {site: home}
 services:
   web:
     build: .
@@ -46,6 +47,7 @@ networks: {edge: {external: true}, back: {driver_opts: {encrypted: ""}}}`);
       'access rule staff',
       'external volume old',
       'encryption of shop_back',
+      'site home',
     ],
   });
   expect(err).not.toContain('tape');
