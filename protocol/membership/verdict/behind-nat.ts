@@ -5,8 +5,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { shellWord } from '../../base/text/shell-word.ts';
-import { confirmedLabels } from './confirmed.ts';
-import { hasSites, isSameSite, siteOf } from './sites.ts';
+import { confirmedSiteOf, hasSites, isSameSite, siteOf } from './sites.ts';
 import { hostBody, hostWord, labelsOf, presentHosts, sortedNames } from './view.ts';
 import { outerAddressOf, wayBetween } from './way.ts';
 
@@ -14,9 +13,7 @@ export const ONE_SITE_TEXT = 'only one site can be behind NAT';
 
 /** A site that a worker has given itself must not make the commands of others fail (rule S3). */
 export const hostsOfConfirmedSite = (state: State): HostId[] =>
-  presentHosts(state).filter(
-    (host) => siteOf(state, host) === (confirmedLabels(state, host)[SITE_LABEL] ?? ''),
-  );
+  presentHosts(state).filter((host) => siteOf(state, host) === confirmedSiteOf(state, host));
 
 export const hostsBehindNat = (state: State): HostId[] =>
   hostsOfConfirmedSite(state).filter((host) => outerAddressOf(state, host) === undefined);
