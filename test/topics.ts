@@ -56,6 +56,7 @@ export const TOPICS: Readonly<Record<string, readonly string[]>> = {
   machines: [...VOLUMES, ...NETWORK],
   manual: ['site/'],
   network: [...NETWORK, ...INSTALL, 'agent/drivers/dns/'],
+  sites: [...VOLUMES, ...BACKUPS, ...STANDBYS, ...DOMAINS, ...IMAGES, ...NETWORK, ...INSTALL],
   'test-hosts': [],
   trust: ['examples/', 'agent/serve/docker-api/', ...VOLUMES, ...DOMAINS, ...NETWORK, ...INSTALL],
   upgrade: [
