@@ -11,6 +11,7 @@ import { list } from '../../model/objects/store.ts';
 import { target } from '../../model/objects/types/target.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isOfSource, sourcesOf, usersOf, writesVolumes } from '../../model/volumes/of-slot.ts';
+import { hasFiles, unnamedFor } from '../../model/volumes/unnamed.ts';
 import { oldProxyFault, PROXY_UPDATE } from '../../network/domains/old-proxy.ts';
 import { routedPorts, routesOf } from '../../network/domains/routes.ts';
 import { isEncrypted } from '../../network/overlay/encrypted.ts';
@@ -33,6 +34,10 @@ interface Kind {
 const ofMesh = (isAtRisk: boolean): string[] => (isAtRisk ? ['mesh'] : []);
 const withDomains = (services: readonly Service[]): Service[] =>
   services.filter(({ spec }) => routedPorts(spec).length > 0);
+
+/** A second replica of such a service would start with an empty volume, or write to the files of the first. */
+const keepsData = (state: State, service: Service): boolean =>
+  writesVolumes(service) || service.slots.some((slot) => unnamedFor(state, slot).some(hasFiles));
 
 export const RISKS: Record<string, Kind> = {
   'no-alerts': {
@@ -71,7 +76,7 @@ export const RISKS: Record<string, Kind> = {
   'single-task': {
     subjects: (state, services) =>
       withDomains(services)
-        .filter((service) => desiredSlots(state, service).length === 1)
+        .filter((service) => desiredSlots(state, service).length === 1 && !keepsData(state, service))
         .flatMap(({ spec }) =>
           routesOf(spec).flatMap(({ name, redirect }) => (redirect === null ? name : [])),
         ),

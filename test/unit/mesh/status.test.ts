@@ -80,16 +80,24 @@ it('that risk names the fault of --ask while a rule asks and Caddy is below 2.11
   expect(oldProxyRisk(mesh)?.text).toContain('known vulnerabilities');
 });
 
+it('advises a second replica only for a service that writes no volume', () => {
+  const isAdvised = (ReadOnly: boolean): boolean => {
+    const spec = withDomain(service('app:1'));
+    spec.TaskTemplate.ContainerSpec['Mounts'] = [
+      { Type: 'volume', Source: 'rows', Target: '/data', ReadOnly },
+    ];
+    return risks(running(spec)).includes('single-task');
+  };
+  expect([isAdvised(true), isAdvised(false)]).toEqual([true, false]);
+});
+
 it('risks do not count, and can be dismissed', () => {
   const spec = withDomain(service('app:1'));
   spec.TaskTemplate.ContainerSpec['Mounts'] = [{ Type: 'volume', Source: 'rows', Target: '/data' }];
   const mesh = running(spec);
-  expect([status(mesh).isWell, risks(mesh)]).toEqual([
-    true,
-    ['no-alerts', 'no-backup', 'single-task', 'no-check'],
-  ]);
+  expect([status(mesh).isWell, risks(mesh)]).toEqual([true, ['no-alerts', 'no-backup', 'no-check']]);
   commandOk(mesh, hostOf(mesh, 1), { command: 'dismiss', name: 'no-backup:rows', isDismissed: true });
-  expect(risks(mesh)).toEqual(['no-alerts', 'single-task', 'no-check']);
+  expect(risks(mesh)).toEqual(['no-alerts', 'no-check']);
   commandOk(mesh, hostOf(mesh, 1), { command: 'dismiss', name: 'no-backup', isDismissed: false });
   expect(risks(mesh)).toContain('no-backup');
 });
