@@ -14,8 +14,15 @@ type Backend = EntryTargets['backends'][number];
 type Target = EntryTargets['hosts'][number];
 
 /** Returns one line for each fault. */
-export async function tryEntry({ hosts, ports, names, backends }: EntryTargets): Promise<string[]> {
+export async function tryEntry({
+  hosts,
+  ports,
+  names,
+  backends,
+  cutOff = [],
+}: EntryTargets): Promise<string[]> {
   const tries = [
+    cutOff,
     ...hosts
       .filter(({ hasPorts }) => hasPorts)
       .flatMap((host) =>

@@ -28,6 +28,8 @@ export interface HostInfo {
    * tunnel: through the WireGuard tunnel that it keeps open; none: neither host has a public address
    */
   way?: 'local' | 'public' | 'tunnel' | 'none';
+  /** present if the host is at another site, and the answering host cannot reach its containers */
+  isTunnelDown?: true;
   heardMsAgo: number | null;
   labels: Record<string, string>;
   /** only of a worker: the attributes, such as `node.hostname`, that count for secrets besides the labels of `shoal host label` */

@@ -12,8 +12,9 @@ const WAYS = {
 };
 
 /** Says how the answering host reaches this one, such as `by tunnel, 24 ms`. It is empty in a mesh without sites. */
-export function reachedText({ way, state, rttMs }: HostInfo): string {
+export function reachedText({ way, state, rttMs, isTunnelDown }: HostInfo): string {
   if (way === undefined || state === 'failed' || state === 'left') return '';
+  if (isTunnelDown) return 'partly: tunnel down';
   return state === 'alive' && way !== 'none' && rttMs !== null
     ? `${WAYS[way]}, ${Math.ceil(rttMs)} ms`
     : WAYS[way];

@@ -9,6 +9,7 @@ import { certificateOf } from '../../network/domains/documents.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
 import { backendOf } from '../../network/overlay/backends.ts';
 import { entriesHere } from '../../network/overlay/entries.ts';
+import { cutOffHost } from './tunnels.ts';
 
 /** A host tries itself and the next hosts, so that the work does not grow with the square of their number. */
 const MAX_HOSTS = 5;
@@ -22,6 +23,8 @@ export interface EntryTargets {
   names: { name: string; serial: string | null }[];
   /** `endpoint`: `address:port` of one task that the proxy of this host sends requests to */
   backends: { name: string; service: string; port: number; endpoint: string }[];
+  /** one line for each port or domain that is left out, since it leads into a tunnel that is down */
+  cutOff?: string[];
 }
 
 export function entryTargets(state: State): EntryTargets {
@@ -33,14 +36,23 @@ export function entryTargets(state: State): EntryTargets {
   const routes = hasProxy(state, state.self)
     ? domains.flatMap((domain) => domain.routes).filter(({ redirect }) => redirect === null)
     : [];
+  const cutOff: string[] = [];
+  const isReached = (what: string, endpoint: string | undefined): endpoint is string => {
+    const host = endpoint && cutOffHost(state, endpoint);
+    if (host) cutOff.push(`${what} leads to ${hostName(state, host)}, and the tunnel to that host is down`);
+    return endpoint !== undefined && !host;
+  };
   return {
+    cutOff,
     hosts: [...live.slice(own), ...live.slice(0, own)].slice(0, MAX_HOSTS).map((host) => ({
       name: hostName(state, host),
       address: listedAddress(state, host)?.address ?? '',
       hasPorts: hostBody(state, host)?.meets?.includes(EVERY_HOST) ?? false,
       hasProxy: hasProxy(state, host),
     })),
-    ports: (entriesHere(state) ?? []).filter(({ protocol, to }) => protocol === 'tcp' && to.length > 0),
+    ports: (entriesHere(state) ?? []).filter(
+      ({ protocol, port, to }) => protocol === 'tcp' && isReached(`port ${port}`, to[0]),
+    ),
     names: domains.map(({ name, isPlain }) => ({
       name,
       serial: isPlain ? null : (certificateOf(state, name)?.serial ?? null),
@@ -48,7 +60,7 @@ export function entryTargets(state: State): EntryTargets {
     backends: routes.flatMap(({ name, service, port }) => {
       const to = backendOf(state, service.id, port)?.to ?? [];
       const endpoint = to[own % to.length];
-      return endpoint === undefined ? [] : { name, service: service.name, port, endpoint };
+      return isReached(name, endpoint) ? { name, service: service.name, port, endpoint } : [];
     }),
   };
 }

@@ -35,6 +35,7 @@ import type { HostBody } from '../../rows/records/host.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { renewalWarnings } from './domains.ts';
 import { encryptionWarnings } from './encryption.ts';
+import { isTunnelDown } from './tunnels.ts';
 
 export function hostInfo(state: State, host: HostId): HostInfo {
   const body = hostBody(state, host);
@@ -55,6 +56,7 @@ export function hostInfo(state: State, host: HostId): HostInfo {
     self,
     ...(site !== '' && { site }),
     ...(hasSites(state) && !self && { way: wayTo(state, host) }),
+    ...(isTunnelDown(state, host) && { isTunnelDown: true }),
     heardMsAgo: self ? 0 : heardMsAgo(state, host),
     labels: labelsOf(state, host),
     ...(isWorker(state.table, host) && {

@@ -2,13 +2,16 @@
 
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
 import { WIREGUARD_PORT } from '../../base/words/encryption.ts';
+import { hasProxy } from '../../membership/verdict/proxies.ts';
 import { isAtOtherSite } from '../../membership/verdict/sites.ts';
 import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts';
 import { outerAddressOf } from '../../membership/verdict/way.ts';
 import { blockOf } from '../../model/leases.ts';
 import { unableText } from '../../network/overlay/changeover.ts';
 import { wireGuardOf } from '../../network/overlay/encryption.ts';
+import { cutOffDomains } from '../queries/tunnels.ts';
 import { type Check, shoal } from './finding.ts';
 
 export const overlayFault: Check<HostId> = (state, host) => {
@@ -26,7 +29,7 @@ export const overlayFault: Check<HostId> = (state, host) => {
   if (isAtOtherSite(state, host))
     return {
       ...about,
-      text: `the tunnel between ${hostName(state, self)} and ${hostName(state, host)} is down`,
+      text: tunnelText(state, host),
       cause: tunnelCause(state, [self, host]),
       done: 'their containers cannot reach each other, and nothing is sent unencrypted',
     };
@@ -36,6 +39,13 @@ export const overlayFault: Check<HostId> = (state, host) => {
     cause: 'a firewall blocks the overlay network, or another route leads to its addresses',
   };
 };
+
+function tunnelText(state: State, host: HostId): string {
+  const own = hostName(state, state.self);
+  const text = `the tunnel between ${own} and ${hostName(state, host)} is down`;
+  const domains = hasProxy(state, state.self) ? cutOffDomains(state, host) : [];
+  return domains.length === 0 ? text : `${text}, so ${own} cannot serve ${fewOf(domains)}`;
+}
 
 function tunnelCause(state: State, pair: readonly HostId[]): string {
   const unable = pair.filter((host) => !wireGuardOf(state, host));

@@ -255,11 +255,12 @@ describe.skipIf(!ready.ok)('a server at home', () => {
     const blocked = async (): Promise<void> => {
       await sites.block('udp dport 7949');
       const fault = {
-        text: 'the tunnel between h1 and h2 is down',
+        text: 'the tunnel between h1 and h2 is down, so h1 cannot serve notes.test',
         cause: `a firewall probably blocks UDP port 7949 of ${sites.publicAddress(RENTED)}`,
       };
       await expect.poll(() => faults(RENTED), POLL).toMatchObject([fault]);
       await expect.poll(() => at(RENTED, 'logs', 'pair_at2'), POLL).toContain('started');
+      expect(await at(RENTED, 'host', 'ls')).toContain('tunnel down');
       const fetched = scene.cli(
         bed.host(RENTED),
         'exec',

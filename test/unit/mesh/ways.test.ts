@@ -1,6 +1,7 @@
 /** How hosts of two sites reach and judge each other. */
 
 import { describe, expect, it } from 'vitest';
+import { tryEntry } from '../../../agent/features/domains/checkup.ts';
 import { addressIn, parseRange } from '../../../protocol/base/addresses/range.ts';
 import { SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { removedTargets } from '../../../protocol/gossip/removed.ts';
@@ -8,8 +9,18 @@ import { neighboursOf } from '../../../protocol/membership/verdict/observers.ts'
 import { addressOf, hostState } from '../../../protocol/membership/verdict/view.ts';
 import { dialAddressOf } from '../../../protocol/membership/verdict/way.ts';
 import { entryTargets } from '../../../protocol/views/queries/entry.ts';
+import { overlayFault } from '../../../protocol/views/troubles/overlay-fault.ts';
 import { cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
-import { commandOk, heal, type Mesh, runFor, split, stateOf } from '../../../sim/mesh/mesh.ts';
+import {
+  commandOk,
+  deploy,
+  heal,
+  type Mesh,
+  runFor,
+  serviceSpec,
+  split,
+  stateOf,
+} from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './scenario.ts';
 
 const range = parseRange('10.208.0.0/16')!;
@@ -123,4 +134,27 @@ it('dials a second site behind NAT only at an address from which it was heard (r
   startAgent(nas);
   runFor(mesh, 1_000);
   expect(dialAddressOf(stateOf(nas), other.id)).toBeUndefined();
+});
+
+it('blames a tunnel that is down for the ports and domains behind it', async () => {
+  const { mesh, rented, nas } = twoSites();
+  const spec = serviceSpec('web', 1, {
+    Labels: { 'shoal.host': 'http://web.test:80' },
+    EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 8080, PublishMode: 'ingress' }] },
+  });
+  spec.TaskTemplate.Placement = { Constraints: ['node.hostname==h2'] };
+  deploy(mesh, rented, spec);
+  runFor(mesh, 10_000);
+  expect(entryTargets(stateOf(rented))).toMatchObject({ cutOff: [], ports: [{ port: 8080 }] });
+  rented.net.lost = [nas.net.block!];
+  const up = { ...stateOf(rented).network.up!, lost: rented.net.lost };
+  rented.agent?.loop.post({ kind: 'network', up, failure: null });
+  runFor(mesh, 1_000);
+  expect(overlayFault(stateOf(rented), nas.id)?.text).toContain('h1 cannot serve web.test');
+  const { cutOff, ports, backends } = entryTargets(stateOf(rented));
+  expect([ports, backends]).toEqual([[], []]);
+  expect(await tryEntry({ hosts: [], names: [], ports: [], backends: [], cutOff })).toEqual([
+    'port 8080 leads to h2, and the tunnel to that host is down',
+    'web.test leads to h2, and the tunnel to that host is down',
+  ]);
 });
