@@ -9,6 +9,7 @@ import type { State } from '../../../protocol/base/state.ts';
 import { hasProxy } from '../../../protocol/membership/verdict/proxies.ts';
 import { hostName, hostState, knownHosts, listedAddress } from '../../../protocol/membership/verdict/view.ts';
 import { isImageSet, settingsOf } from '../../../protocol/network/domains/documents.ts';
+import { entranceFault } from '../../../protocol/network/domains/entrances.ts';
 import { rangesOf } from '../../../protocol/network/domains/trusted.ts';
 import {
   proxyHosts,
@@ -47,6 +48,7 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
       `no live host runs a proxy: remove the label ${INGRESS_LABEL}=false from at least one host`,
     );
   const ofImages = loop.read(isImageSet) ? loop.read(turnNotes) : imageNotes(proxies);
+  const isCutOff = loop.read(entranceFault) !== null;
   return known.map(({ isStuck, ...domain }, at) => {
     const serving = proxies.filter(({ sites }) =>
       sites.some(({ name, isServed }) => name === domain.name && isServed),
@@ -61,7 +63,7 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
     const lacksRecords =
       ['unchecked', 'empty'].includes(domain.records?.state ?? '') && domain.records?.pointsTo.length === 0;
     const hasFailed =
-      isStuck || (lacksRecords && published.length === 0) || (!isAwaited && serving.length === 0);
+      isStuck || isCutOff || (lacksRecords && published.length === 0) || (!isAwaited && serving.length === 0);
     const state = hasFailed ? 'failed' : isAwaited || lacksRecords ? 'waiting' : 'ready';
     const { addresses = [], faults = [], notes = [], failsHttps } = found[at] ?? {};
     const ofTasks = refused.filter(({ name }) => name === domain.name).map(({ fault }) => fault);

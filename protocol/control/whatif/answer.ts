@@ -16,9 +16,10 @@ import {
 } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { findHost, isFailure, notFound } from '../../model/services/find.ts';
+import { takesVisitors } from '../../network/domains/entrances.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
 import { whyNoRun } from '../../views/queries/job-room.ts';
-import { darkIn, takesVisitors } from './dark.ts';
+import { darkIn } from './dark.ts';
 import type { ImageCopies } from './images.ts';
 import { otherOrders } from './orders.ts';
 import { pausedFates } from './paused.ts';

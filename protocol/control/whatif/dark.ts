@@ -4,15 +4,12 @@ import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { wantedClaims } from '../../auction/placement/rollout-rows.ts';
 import { desiredSlots } from '../../auction/placement/slots.ts';
 import type { Dark } from '../../base/contract/whatif.ts';
-import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { hasProxy } from '../../membership/verdict/proxies.ts';
-import { hasSites } from '../../membership/verdict/sites.ts';
 import { hostState, isDrained, knownHosts } from '../../membership/verdict/view.ts';
-import { wayBetween } from '../../membership/verdict/way.ts';
 import { isAtStop, isGlobal, isJob, portsOf, type Service } from '../../model/services/read.ts';
 import { remoteVolumesOf } from '../../model/volumes/of-slot.ts';
+import { takesVisitors } from '../../network/domains/entrances.ts';
 import { type Domain, routesOf } from '../../network/domains/routes.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
@@ -49,13 +46,6 @@ function outageOf(trial: State, service: Service, fates: readonly Fate[]): Pick<
   const isHandedOver =
     remoteVolumesOf(service).length === 0 && fates.some(({ serves, isLeaving }) => serves && isLeaving);
   return isHandedOver ? null : { isBrief: true };
-}
-
-/** Visitors do not get through to the proxy of a host behind NAT. */
-export function takesVisitors(state: State, host: HostId): boolean {
-  const isHidden =
-    hasSites(state) && knownHosts(state).some((from) => wayBetween(state, from, host) === 'tunnel');
-  return !isHidden && hasProxy(state, host);
 }
 
 export function darkIn(trial: State, domains: readonly Domain[], fates: readonly Fate[]): Dark[] {

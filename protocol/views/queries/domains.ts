@@ -14,6 +14,7 @@ import { isAtStop } from '../../model/services/read.ts';
 import { servesConsole } from '../../network/domains/access/guards.ts';
 import { domainLocks, locksOver } from '../../network/domains/access/names.ts';
 import { type Certificate, certificateOf, type Order } from '../../network/domains/documents.ts';
+import { entranceFault } from '../../network/domains/entrances.ts';
 import {
   dueAt,
   isOrdered,
@@ -77,7 +78,7 @@ function describe(state: State, domain: Domain): KnownDomain {
   const order = orderOf(state, orderedName(state, name));
   const { records, faults, notes } = recordsOf(state, name);
   const isRefused = order !== null && (order.fault?.isRefusal || order.limitedUntil > state.wall);
-  const ofVisit = visitFault(state, 'domains', name);
+  const ofVisit = entranceFault(state) ?? visitFault(state, 'domains', name);
   const isExpected = orderer !== undefined && !isRefused;
   return {
     name,

@@ -2,6 +2,7 @@
 
 import type { State } from '../../base/state.ts';
 import { isAtStop, type Service } from '../../model/services/read.ts';
+import { entranceFault } from '../../network/domains/entrances.ts';
 import type { Domain } from '../../network/domains/routes.ts';
 import { visitFault } from '../../network/domains/visits.ts';
 import { lostRouteFaults, routeFaults } from '../queries/domains.ts';
@@ -30,7 +31,7 @@ export const domainFault: Check<Domain> = (state, domain) => {
 };
 
 export const domainUnreachable: Check<Domain> = (state, { name }) => {
-  const cause = visitFault(state, 'domains', name);
+  const cause = entranceFault(state) ?? visitFault(state, 'domains', name);
   if (cause === null) return null;
   return {
     kind: 'domain-fault',

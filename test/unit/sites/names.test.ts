@@ -1,4 +1,5 @@
 /** Names, ports and domains stay at their site (rules N25, N26, E25). h1 is rented, and h2 is at home. */
+
 import { beforeAll, expect, it } from 'vitest';
 import { onlyAddsTasks } from '../../../agent/drivers/network/translations.ts';
 import { addressIn } from '../../../protocol/base/addresses/range.ts';
@@ -8,7 +9,9 @@ import { serviceNamed } from '../../../protocol/model/services/find.ts';
 import { explain } from '../../../protocol/network/dns/explain.ts';
 import { applyDelta, createZone } from '../../../protocol/network/dns/zone.ts';
 import { listHosts } from '../../../protocol/views/queries/hosts.ts';
-import { type Mesh, stateOf } from '../../../sim/mesh/mesh.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
+import { cutPower } from '../../../sim/machine/host.ts';
+import { type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf } from '../mesh/scenario.ts';
 import { ask } from '../whatif/compare.ts';
 import { app, deployShop, pinned, placed, stored, twoSites } from './two-sites.ts';
@@ -112,4 +115,17 @@ it('shows the site of each host, and how it is reached', () => {
     ['/', 'home/tunnel'],
     ['/public', 'home/'],
   ]);
+});
+
+it('reports the domains at home once the last public host has failed', () => {
+  const own = twoSites(2, 1);
+  deployShop(own, [published(pinned(app('web'), 'h3'), 8080)]);
+  const afterLossOf = (index: number): string[] => {
+    cutPower(hostOf(own, index));
+    runFor(own, 30_000);
+    return listTroubles(stateOf(hostOf(own, 3))).flatMap(({ kind, text }) =>
+      kind === 'domain-fault' ? text : [],
+    );
+  };
+  expect([afterLossOf(1), afterLossOf(2)]).toEqual([[], ['visitors cannot reach port8080.test']]);
 });
