@@ -135,7 +135,8 @@ function revisedSites(state: State, before: View['sites'], changed: readonly Hos
 
 function readSite(state: State, host: HostId): string {
   const body = hostBody(state, host);
-  if (!body || body.left || isRemovedHost(state.table, host)) return '';
+  // A host that leaves still needs its ways to the others.
+  if (!body || (body.left && host !== state.self) || isRemovedHost(state.table, host)) return '';
   const set = latest(state.table, 'node', host, labelGroup(SITE_LABEL));
   return (set ? set.body.value : body.labels[SITE_LABEL]) ?? '';
 }

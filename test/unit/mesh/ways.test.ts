@@ -7,16 +7,18 @@ import { SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { removedTargets } from '../../../protocol/gossip/removed.ts';
 import { neighboursOf } from '../../../protocol/membership/verdict/observers.ts';
 import { addressOf, hostState } from '../../../protocol/membership/verdict/view.ts';
-import { dialAddressOf } from '../../../protocol/membership/verdict/way.ts';
+import { dialAddressOf, wayTo } from '../../../protocol/membership/verdict/way.ts';
 import { entryTargets } from '../../../protocol/views/queries/entry.ts';
 import { overlayFault } from '../../../protocol/views/troubles/overlay-fault.ts';
 import { cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
+  command,
   commandOk,
   deploy,
   heal,
   type Mesh,
   runFor,
+  runUntilTrue,
   serviceSpec,
   split,
   stateOf,
@@ -157,4 +159,12 @@ it('blames a tunnel that is down for the ports and domains behind it', async () 
     'port 8080 leads to h2, and the tunnel to that host is down',
     'web.test leads to h2, and the tunnel to that host is down',
   ]);
+});
+
+it('keeps its ways while it leaves the mesh (rule V32)', () => {
+  const { mesh, rented, nas } = twoSites();
+  const state = stateOf(nas);
+  command(mesh, nas, { command: 'leave', force: true });
+  runUntilTrue(mesh, 10_000, () => hostState(stateOf(rented), nas.id) === 'left');
+  expect(wayTo(state, rented.id)).toBe('public');
 });
