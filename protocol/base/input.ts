@@ -167,7 +167,7 @@ type Order =
       isTooLong?: boolean;
     }
   /** `host` has just got all files of these volumes, which were on this host */
-  | { command: 'moveVolumes'; moved: string[]; host: HostId; by?: HostId }
+  | { command: 'moveVolumes'; moved: string[]; filled?: string[]; host: HostId; by?: HostId }
   /** without `host`: ends the wait for a lost volume */
   | { command: 'forgetVolume'; volume: string; host?: string | undefined }
   /** no host has this volume of a backup; `hostName`: the host that had it */

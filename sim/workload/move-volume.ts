@@ -77,7 +77,7 @@ function copy(mesh: Mesh, move: Move, ms: Millis): void {
       to.engine.volumes.set(name, mesh.world.now);
       to.engine.spare.delete(name);
     }
-    command(mesh, from, { command: 'moveVolumes', moved: volumes, host: to.id }, ({ ok }) => {
+    command(mesh, from, { command: 'moveVolumes', moved: volumes, filled, host: to.id }, ({ ok }) => {
       release();
       if (!ok) return;
       countRare(mesh.world, 'volume moved');

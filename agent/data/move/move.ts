@@ -170,7 +170,7 @@ async function handOver(moving: Moving, way: Way, { volumes, filled }: Move, ask
     const [stoppedAt, before] = [performance.now(), way.sent()];
     await way.whileStopped(freezes);
     for (const freeze of freezes) await freeze.commit();
-    await decide(loop, { command: 'moveVolumes', moved: volumes, host, ...asker });
+    await decide(loop, { command: 'moveVolumes', moved: volumes, filled, host, ...asker });
     const seconds = ((performance.now() - stoppedAt) / 1_000).toFixed(1);
     const last =
       services && `; the last ${bytes(way.sent() - before)} took ${seconds} s after the tasks had stopped`;

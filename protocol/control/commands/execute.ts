@@ -294,7 +294,7 @@ function executeOnVolume(state: State, command: OnVolume): unknown | Failure {
     case 'nameTasks':
       return writeHostnames(state, command.volume, command.hostnames);
     case 'moveVolumes':
-      return moveVolumes(state, command.moved, command.host, command.by);
+      return moveVolumes(state, command);
     case 'forgetVolume':
       return forgetVolume(state, command);
     case 'loseVolume':

@@ -86,6 +86,12 @@ it('a task begins anew once its deleted volume is given up', () => {
   expect(mesh.hosts.flatMap(({ engine }) => [...engine.volumes.keys()])).toEqual(['data']);
 });
 
+it('a move that began before the volume was created leaves the data where it is', () => {
+  const { mesh, owner, others } = meshWithData();
+  const wanted: Command = { command: 'moveVolumes', moved: ['data'], filled: [], host: others[0]!.id };
+  expect(ask(mesh, owner, wanted)).toMatchObject({ failure: { code: 'BUSY' } });
+});
+
 it('a task moves with its data once its host has decided so, and never runs on both', () => {
   const { mesh, owner, others } = meshWithData();
   const [target, asked] = others;

@@ -9,6 +9,7 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { isFolder } from '../../../base/formats/folder.ts';
 import type { HostId } from '../../../base/identity.ts';
+import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
 import { confirmedSiteOf } from '../../../membership/verdict/sites.ts';
@@ -93,12 +94,18 @@ export function bestHostFor(state: State, volume: string): HostId | Failure {
  */
 export function moveVolumes(
   state: State,
-  volumes: readonly string[],
-  to: HostId,
-  by = state.self,
+  {
+    moved: volumes,
+    filled = volumes,
+    host: to,
+    by = state.self,
+  }: Extract<Command, { command: 'moveVolumes' }>,
 ): Failure | null {
   const stray = volumes.find((name) => homeOf(state, name) !== state.self);
   if (stray !== undefined) return failure('BAD_REQUEST', `the data of ${stray} was moved in the meantime`);
+  const uncopied = volumes.find((name) => isCreated(state, name) && !filled.includes(name));
+  if (uncopied !== undefined)
+    return failure('BUSY', `${uncopied} got its first data during the move: run the command again`);
   const from = hostName(state, state.self);
   for (const name of volumes) {
     writeHome(state, name, to, isCreated(state, name), { movedFrom: state.self });
