@@ -169,7 +169,8 @@ const use = async (context: Context, volume: string, host: string): Promise<void
   show(
     context,
     answer,
-    ({ name }) => `tasks that use ${name} now run on ${answer.data.host ?? host}, with the data on that host`,
+    ({ name }) =>
+      `tasks that use ${name} must now run on ${answer.data.host ?? host}, with the data on that host`,
   );
   if (!context.json) tellResults(context, [answer.data]);
 };

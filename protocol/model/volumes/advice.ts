@@ -11,7 +11,7 @@ import { isWorker } from '../../rows/records/member.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { meshBackupOf } from '../objects/mesh-backup.ts';
 import { backupSettingsOf } from '../services/backups.ts';
-import { copiesOf, holdersOf, homeOf, homeSince, isCreated } from './home.ts';
+import { copiesOf, holdersOf, homeOf, isCreated, leftBehindAt } from './home.ts';
 import { isOnEachHost, namesOfVolumes } from './known.ts';
 import { isOfSource, isRemoteVolume, madeOf, usersOf } from './of-slot.ts';
 import { takeoverAdvice } from './standbys.ts';
@@ -21,12 +21,12 @@ export const isOut = (state: State, host: HostId): boolean =>
   isRemovedHost(state.table, host) || hostState(state, host) === 'left';
 
 /**
- * Returns the time since which tasks have not used the copy on `host`, as in `2026-03-01 14:05 UTC`. Records tell only the last
- * change of the home, so a copy that an earlier move left behind is older still.
+ * Returns the time since which tasks have not used the copy on `host`, as in `2026-03-01 14:05 UTC`. A copy may be older still
+ * if the home has since changed by other means than a move.
  */
 export function unusedSince(state: State, volume: string, host: HostId): string {
   const made = copiesOf(state, volume).find(({ row }) => row.group === host)?.body.since ?? 0;
-  const time = isoText(Math.max(made, homeSince(state, volume)));
+  const time = isoText(Math.max(made, leftBehindAt(state, volume, host)));
   return `${time.slice(0, 10)} ${time.slice(11, 16)} UTC`;
 }
 

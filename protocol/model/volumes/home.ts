@@ -73,6 +73,14 @@ export const isCreated = (state: State, volume: string): boolean =>
 /** Returns the time at which the home was chosen, in Unix ms. */
 export const homeSince = (state: State, volume: string): Millis => homeRow(state, volume)?.since ?? 0;
 
+/** Returns from when on another host's copy lacks the writes. The row of its own move tells that, also after the volume has moved on. */
+export function leftBehindAt(state: State, volume: string, host: HostId): Millis {
+  const last = homeRows(state.table, volume).find(
+    ({ body }) => body.movedFrom === host || body.host === host || !body.movedFrom,
+  );
+  return last?.body.movedFrom === host ? last.body.since : homeSince(state, volume);
+}
+
 /** Sets the home of a volume; null: any host. `filled`: that host has the data already. */
 export function writeHome(
   state: State,

@@ -11,7 +11,7 @@ import { hostName, hostState } from '../../membership/verdict/view.ts';
 import { slotsWith } from '../../model/services/groups.ts';
 import { isGlobal } from '../../model/services/read.ts';
 import { asideOf, hasLostWrites, type SetAside } from '../../model/volumes/aside.ts';
-import { copiesOf, filledHome, homeOf, homeSince } from '../../model/volumes/home.ts';
+import { copiesOf, filledHome, homeOf, homeSince, leftBehindAt } from '../../model/volumes/home.ts';
 import { isOnEachHost, namesOfVolumes } from '../../model/volumes/known.ts';
 import { lostOn } from '../../model/volumes/lost.ts';
 import {
@@ -87,7 +87,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
       isUsed: isEverywhere || host === home,
       ...(!isEverywhere &&
         home !== null &&
-        host !== home && { unusedSince: isoText(Math.max(since, homeSince(state, name))) }),
+        host !== home && { unusedSince: isoText(Math.max(since, leftBehindAt(state, name, host))) }),
       ...(hasLostWrites(state, name, host) && { hasLostWrites: true as const }),
       bytes: null,
     })),

@@ -36,18 +36,21 @@ export function movesTo(state: State, volumes: readonly StackVolume[], site: str
   return commands;
 }
 
-/** Returns the volumes that are not at the site where the stack belongs. */
+const isUp = (state: State, site: string): boolean =>
+  hostsAt(state, site).some((host) => liveHosts(state).includes(host));
+
+/** Returns the volumes that are not at the site where the stack belongs, once they could go there. */
 function dataApart(state: State, service: Service): { away: StackVolume[]; site: string } {
   const volumes = stackVolumesOf(state, service);
   const [first = ''] = volumes.map(({ site }) => site).sort();
   const site = namedSite(state, service) ?? preferredSite(state, service) ?? first;
-  return { away: volumes.filter((one) => one.site !== site), site };
+  return { away: isUp(state, site) ? volumes.filter((one) => one.site !== site) : [], site };
 }
 
 /** While the site is down, its tasks are meant to run elsewhere. */
 function hasLastingStray(state: State, service: Service): boolean {
   const site = isJob(service.spec) ? null : preferredSite(state, service);
-  if (site === null || !hostsAt(state, site).some((host) => liveHosts(state).includes(host))) return false;
+  if (site === null || !isUp(state, site)) return false;
   return straysOf(state, service, site).some(
     ({ claim, stays, isUnderWay }) =>
       !isUnderWay && (stays !== null || takersAt(state, service, claim.row.id, site).length === 0),

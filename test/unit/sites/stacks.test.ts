@@ -229,6 +229,7 @@ describe('a stack with data', () => {
     runFor(mesh, 15_000);
     commandOk(mesh, hostOf(mesh, 1), { command: 'takeOver', volume: 'db', host: 'h1' });
     runsOn(mesh, 15_000, 'db', 'h1');
+    expect(fixes(mesh)).toEqual([]);
     boot(hostOf(mesh, 2));
     runFor(mesh, RETURN_MS + 20_000);
     expect([hostsOf(mesh, 'web', 'db'), fixes(mesh)]).toEqual(['h1 h1 h1', ['shoal volume move db --to h2']]);

@@ -7,6 +7,7 @@ import type { VolumeInfo } from '../../../../protocol/base/contract/api.ts';
 import { cleanPath, isFolder } from '../../../../protocol/base/formats/folder.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
+import { unfitHostNotes } from '../../../../protocol/control/commands/volumes/volumes.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { findHost, notFound } from '../../../../protocol/model/services/find.ts';
 import { forgetAdvice, isOut } from '../../../../protocol/model/volumes/advice.ts';
@@ -96,6 +97,7 @@ export const volumes = {
       throw new ApiError('NOT_FOUND', `${name} has no volume ${volume}${keeperText(request, volume)}`);
     const notes = isThere && asked.answer[0]?.isEmpty ? [`${volume} on ${name} is empty`] : [];
     notes.push(...read(request, (state) => choiceWarning(state, volume, host)));
+    notes.push(...read(request, (state) => unfitHostNotes(state, volume, host)));
     const chosen = { command: 'useVolume', volume, host, isThere } as const;
     return decide(request, { ...chosen, ...(isShared !== undefined && { isShared }) }, notes);
   },

@@ -17,6 +17,7 @@ import { lostRestoreWarnings } from '../../../model/volumes/failovers.ts';
 import { heirsAtHome, isFencedAgainst, seesMajority } from '../../../model/volumes/fenced.ts';
 import { homeOf } from '../../../model/volumes/home.ts';
 import { namesOfVolumes } from '../../../model/volumes/known.ts';
+import { isUsedBy, usersOf } from '../../../model/volumes/of-slot.ts';
 import { bestStandby, lossText, standbysOf } from '../../../model/volumes/standbys.ts';
 
 /** What happens to one set of volumes. `volume` stands for the set; `isResume`: `host` is its owner, and lifts its fence. */
@@ -121,7 +122,8 @@ function notesOf(state: State, stack: string, steps: FailoverStep[]): string[] {
     );
   const left = others.filter((volume) => isOwnerAway(state, volume));
   const current = others.filter((volume) => !left.includes(volume));
-  if (left.length > 0) notes.push(`the tasks that use ${left.join(', ')} go on waiting for their data`);
+  const awaited = left.filter((volume) => usersOf(state, volume).some((one) => isUsedBy(state, one, volume)));
+  if (awaited.length > 0) notes.push(`the tasks that use ${awaited.join(', ')} go on waiting for their data`);
   if (current.length > 0)
     notes.push(`the data in ${current.join(', ')} does not go back in time, so it may not match the rest`);
   return notes;

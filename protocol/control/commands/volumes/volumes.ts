@@ -1,5 +1,7 @@
 /** Carries out operators' decisions about the copies of a volume (rules D3, D5). */
 
+import { whyUnfit } from '../../../auction/standby/choose.ts';
+import { setOf } from '../../../auction/standby/sets.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { HostId } from '../../../base/identity.ts';
@@ -63,6 +65,15 @@ export function useVolume(
   writeHome(state, volume, host, true);
   if (isShared !== undefined) writeSharing(state, volume, isShared);
   return null;
+}
+
+/** Warns if the volume's tasks cannot run on the chosen host. It is no refusal, since a deploy with other constraints may follow. */
+export function unfitHostNotes(state: State, volume: string, host: HostId): string[] {
+  const why = whyUnfit(state, setOf(state, volume), host);
+  if (why === null) return [];
+  return [
+    `the tasks that use ${volume} cannot start on ${hostName(state, host)} (${why}): change their service or that host, or choose another copy`,
+  ];
 }
 
 /** Gives up the copy of a lost host. Refused while that host is heard: its task may still write. */

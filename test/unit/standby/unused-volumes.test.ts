@@ -1,0 +1,52 @@
+/** What operators are told about volumes and copies that no task uses. */
+
+import { expect, it } from 'vitest';
+import { planFailover } from '../../../protocol/control/commands/volumes/failover.ts';
+import { unfitHostNotes } from '../../../protocol/control/commands/volumes/volumes.ts';
+import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
+import { cutPower, type Host } from '../../../sim/machine/host.ts';
+import { commandOk, deploy, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
+import { withStandbys } from '../../../sim/workload/standbys.ts';
+import { release } from '../mesh/releases.ts';
+import { hostOf, readyMesh } from '../mesh/scenario.ts';
+
+it('a copy keeps its date when the volume moves on', () => {
+  const mesh = readyMesh(3);
+  deploy(mesh, hostOf(mesh, 1), withStandbys('db', ['data'], null));
+  runFor(mesh, 5_000);
+  const first = mesh.hosts.find(({ engine }) => engine.volumes.has('data'))!;
+  const [second, third] = mesh.hosts.filter((host) => host !== first) as [Host, Host];
+  const dateAfterMove = (from: Host, to: Host) => {
+    to.engine.volumes.set('data', from.engine.volumes.get('data')!);
+    commandOk(mesh, from, { command: 'moveVolumes', moved: ['data'], host: to.id });
+    runFor(mesh, 10_000);
+    return volumeInfo(stateOf(to), 'data').copies.find(({ hostId }) => hostId === first.id)?.unusedSince;
+  };
+  const date = dateAfterMove(first, second);
+  expect(date).toBeDefined();
+  expect(dateAfterMove(second, third)).toBe(date);
+});
+
+it('a failover says that tasks wait only for the volumes that they use', () => {
+  const mesh = readyMesh(2);
+  const [keeper, owner] = mesh.hosts as [Host, Host];
+  const db = withStandbys('shop_db', ['data'], { copies: 1, everyMs: 2_000 });
+  commandOk(mesh, keeper, { command: 'setAvailability', host: 'h1', availability: 'pause' });
+  for (const replicas of [2, 1]) {
+    release(mesh, keeper, [db, withStandbys('shop_cache', ['cache'], null, { replicas })], undefined, 'shop');
+    commandOk(mesh, keeper, { command: 'setAvailability', host: 'h1', availability: 'active' });
+    runFor(mesh, 10_000);
+  }
+  cutPower(owner);
+  runFor(mesh, 15_000);
+  expect(JSON.stringify(planFailover(stateOf(keeper), 'shop'))).toContain('that use cache go on waiting');
+});
+
+it('the choice of a copy warns if the constraints rule its host out', () => {
+  const mesh = readyMesh(2);
+  const db = withStandbys('db', ['data'], null);
+  db.TaskTemplate.Placement = { Constraints: ['node.hostname==h1'] };
+  deploy(mesh, hostOf(mesh, 1), db);
+  const notes = mesh.hosts.map(({ id }) => unfitHostNotes(stateOf(hostOf(mesh, 1)), 'data', id));
+  expect(notes).toEqual([[], [expect.stringContaining('cannot start on h2')]]);
+});
