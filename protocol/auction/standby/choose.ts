@@ -57,7 +57,7 @@ const othersThan = (state: State, owner: HostId): HostId[] =>
 export function chooseKeepers(
   state: State,
   set: VolumeSet,
-  { copies, isAuto }: StandbySettings,
+  { copies, isAuto, isFenced }: StandbySettings,
   owner: HostId,
   before: readonly HostId[],
 ): HostId[] {
@@ -68,21 +68,25 @@ export function chooseKeepers(
   const staying = before.filter((host) => others.includes(host) && isFit(host));
   const isApart = (host: HostId): boolean =>
     !isSameSite(state, owner, host) && confirmedSiteOf(state, owner) !== confirmedSiteOf(state, host);
+  // If a cut leaves neither side a majority, a fenced owner runs on only while it reaches its keepers (rule F8).
+  const staysNear = isFenced === true && 2 * others.filter(isApart).length === others.length + 1;
+  const isAtBestSite = (host: HostId): boolean => (staysNear ? !isApart(host) : isApart(host));
   const hasRoom = (host: HostId): boolean => whyNoRoom(state, host, set.users) === null;
   const areGood = staying.length === copies && staying.every((host) => isReady(host) && canDecide(host));
-  if (areGood && (!hasSites(state) || staying.some(isApart))) return staying;
+  if (areGood && (!hasSites(state) || staying.some(isAtBestSite))) return staying;
   const able = others.filter((host) => staying.includes(host) || (isReady(host) && isFit(host)));
   if (able.length <= copies) return able;
   const [first = ''] = set.volumes;
   const holders = standbysOf(state, first).map(({ host }) => host);
-  const isGoodApart = (host: HostId): boolean => isApart(host) && (before.includes(host) || hasRoom(host));
+  const isWellPlaced = (host: HostId): boolean =>
+    isAtBestSite(host) && (before.includes(host) || hasRoom(host));
   const wishes = [
     isReady,
     canDecide,
     (host: HostId) => before.includes(host),
     (host: HostId) => hasSites(state) && hasCurrentCopy(state, set, host),
     (host: HostId) => before.includes(host) && holders.includes(host),
-    isGoodApart,
+    isWellPlaced,
     (host: HostId) => holders.includes(host),
     hasRoom,
   ];
@@ -92,10 +96,10 @@ export function chooseKeepers(
   const ranked = able.map((host) => ({ host, weight: weigh(host) })).sort((a, b) => b.weight - a.weight);
   const hosts = ranked.map(({ host }) => host);
   const best = hosts.slice(0, copies);
-  const apart = hosts.find((host) => isGoodApart(host) && isReady(host) && canDecide(host));
-  if (apart === undefined || best.some(isApart)) return best.sort();
+  const better = hosts.find((host) => isWellPlaced(host) && isReady(host) && canDecide(host));
+  if (better === undefined || best.some(isAtBestSite)) return best.sort();
   // The first sync to another site may take hours, so the present keepers go on until it is done.
-  return [...best.slice(0, MAX_COPIES - 1), apart].sort();
+  return [...best.slice(0, MAX_COPIES - 1), better].sort();
 }
 
 const hasCurrentCopy = (state: State, { volumes }: VolumeSet, host: HostId): boolean =>

@@ -13,7 +13,9 @@ import { whyService } from '../../../protocol/views/queries/why.ts';
 import { listRisks } from '../../../protocol/views/risks/index.ts';
 import { boot, cutPower } from '../../../sim/machine/host.ts';
 import { commandOk, heal, type Mesh, runFor, runUntilTrue, split, stateOf } from '../../../sim/mesh/mesh.ts';
+import { withStandbys } from '../../../sim/workload/standbys.ts';
 import { atRest, hostOf, runningOn, starts } from '../mesh/scenario.ts';
+import { FENCED, writerNames } from '../standby/story.ts';
 import { ask } from '../whatif/compare.ts';
 import { app, at, deployShop, hostsOf, pinned, placed, RETURN_MS, stored, twoSites } from './two-sites.ts';
 
@@ -274,4 +276,13 @@ describe('a stack with data', () => {
     }
     expect(keepersOf(mesh)).toEqual(['h1']);
   });
+});
+
+it('a fenced database keeps running when it loses a site with half of the hosts', () => {
+  const mesh = twoSites(2, 2);
+  deployShop(mesh, [withStandbys('shop_db', ['db'], FENCED, { image: 'db:1' })]);
+  runFor(mesh, 10_000);
+  split(mesh, mesh.hosts.slice(0, 2), mesh.hosts.slice(2));
+  runFor(mesh, 25_000);
+  expect([...writerNames(mesh), ...keepersOf(mesh)].sort()).toEqual(['h1', 'h2']);
 });
