@@ -31,7 +31,7 @@ const TROUBLES: Record<TroubleKind, string> = {
   'disk-full': 'A disk of a host, or one with the data of its tasks, is at least 90 % full.',
   'proxy-fault': 'The proxy of a host is not running as planned.',
   'overlay-fault':
-    'A host has no overlay network, or the answering host cannot reach the containers of another host over it. It tries each path once a minute.',
+    'A host has no overlay network, or the answering host cannot reach the containers of another host over it. It tries each path once a minute, and a tunnel to another site every 15 seconds.',
   'behind-nat':
     'Other hosts cannot connect to a host that they must reach without a tunnel, or two sites have hosts without a public address.',
   'no-link':
