@@ -172,7 +172,7 @@ export const heldSharing = ({ table }: State, source: string): boolean | null =>
     ? false
     : isFolder(source) || (latest(table, 'volume', source, 'home')?.body.isShared ?? null);
 
-const isShared = (state: State, source: string): boolean =>
+export const isShared = (state: State, source: string): boolean =>
   heldSharing(state, source) ?? mustShare(specsIn(state), source);
 
 /**

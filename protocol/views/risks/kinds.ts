@@ -10,7 +10,7 @@ import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
 import { list } from '../../model/objects/store.ts';
 import { target } from '../../model/objects/types/target.ts';
 import type { Service } from '../../model/services/read.ts';
-import { isOfSource, sourcesOf, usersOf, writesVolumes } from '../../model/volumes/of-slot.ts';
+import { isOfSource, isShared, sourcesOf, usersOf, writesVolumes } from '../../model/volumes/of-slot.ts';
 import { hasFiles, unnamedFor } from '../../model/volumes/unnamed.ts';
 import { oldProxyFault, PROXY_UPDATE } from '../../network/domains/old-proxy.ts';
 import { routedPorts, routesOf } from '../../network/domains/routes.ts';
@@ -37,7 +37,9 @@ const withDomains = (services: readonly Service[]): Service[] =>
 
 /** A second replica of such a service would start with an empty volume, or write to the files of the first. */
 const keepsData = (state: State, service: Service): boolean =>
-  writesVolumes(service) || service.slots.some((slot) => unnamedFor(state, slot).some(hasFiles));
+  writesVolumes(service) ||
+  sourcesOf(service.spec).some((source) => !isShared(state, source)) ||
+  service.slots.some((slot) => unnamedFor(state, slot).some(hasFiles));
 
 export const RISKS: Record<string, Kind> = {
   'no-alerts': {

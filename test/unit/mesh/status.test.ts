@@ -80,7 +80,7 @@ it('that risk names the fault of --ask while a rule asks and Caddy is below 2.11
   expect(oldProxyRisk(mesh)?.text).toContain('known vulnerabilities');
 });
 
-it('advises a second replica only for a service that writes no volume', () => {
+it('advises a second replica only for a service without a volume of its own', () => {
   const isAdvised = (ReadOnly: boolean): boolean => {
     const spec = withDomain(service('app:1'));
     spec.TaskTemplate.ContainerSpec['Mounts'] = [
@@ -88,7 +88,8 @@ it('advises a second replica only for a service that writes no volume', () => {
     ];
     return risks(running(spec)).includes('single-task');
   };
-  expect([isAdvised(true), isAdvised(false)]).toEqual([true, false]);
+  expect([isAdvised(true), isAdvised(false)]).toEqual([false, false]);
+  expect(risks(running(withDomain(service('app:1'))))).toContain('single-task');
 });
 
 it('risks do not count, and can be dismissed', () => {

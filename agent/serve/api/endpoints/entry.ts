@@ -16,9 +16,10 @@ export const entry = {
   'GET /entry': async (request) => {
     const member = memberOf(request);
     const { loop, domains } = member;
-    const { names, ports } = loop.read(entryTargets);
+    const { names, ports, cutOff = [] } = loop.read(entryTargets);
     const addresses = loop.read(countAddresses);
-    const hosts = names.length + ports.length + addresses > 0 ? [...loop.read(liveHosts)] : [];
+    const hosts =
+      names.length + ports.length + cutOff.length + addresses > 0 ? [...loop.read(liveHosts)] : [];
     const [reported, asked] = await Promise.all([
       reportDomains(member),
       askHosts(member, hosts, CHECK_MS, { here: domains.check, there: remoteEntry }),
