@@ -63,6 +63,7 @@ function sessionOf(
   options: ExecOptions,
   timing: Timing,
 ): ExecSession {
+  let resized = Promise.resolve();
   // A broken connection already fails the output below. A later error, when nothing reads the output, must not end
   // the agent.
   socket.on('error', () => undefined);
@@ -77,7 +78,10 @@ function sessionOf(
       if (socket.writable && !socket.write(bytes)) await roomIn(socket);
     },
     endInput: () => void socket.end(),
-    resize: (size) => void resize(connection, execId, size, timing.callMs),
+    resize: (size) => {
+      // Sizes are set in order, or a late retry of one would undo the next.
+      resized = resized.then(() => resize(connection, execId, size, timing.callMs));
+    },
     close: () => void socket.destroy(),
   };
 }
