@@ -32,7 +32,7 @@ let shoal: string;
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'shoal-root-'));
   shoal = join(root, 'cli/shoal');
-  for (const path of ['cli', 'protocol', 'agent/base/system/calendar.ts', 'package.json'])
+  for (const path of ['cli', 'protocol', 'agent/base', 'agent/features', 'package.json'])
     cpSync(join(ROOT, path), join(root, path), { recursive: true });
   for (const program of PROGRAMS.filter((path) => path.startsWith('agent/'))) plant(`${program}.ts`, '');
   plant('agent/main.ts', AGENT);
