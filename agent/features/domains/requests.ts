@@ -30,6 +30,8 @@ const MAX_DOMAINS = 1_000;
 const MINUTE_MS = 60_000;
 /** A server answers so to a method or version that it does not know, which is no failure. */
 const UNSUPPORTED = [501, 505];
+/** A server answers so to a `Host` that it does not know. A visitor's mistake seldom causes these for a GET, unlike 403 and 404. */
+const REJECTED = [400, 421];
 /** Caddy logs one of these when the visitor has left before the answer began. */
 const ABANDONED = [0, 499];
 /** A visitor who leaves sooner has more likely followed another link. A client's timeout of 5 s begins before the proxy's count. */
@@ -53,6 +55,8 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
   const totals = new Map<string, Totals>();
   /** the first two parts of paths that have been answered well, with `#` for each part that has a digit */
   const working = new Set<string>();
+  /** the domains that have been answered well */
+  const served = new Set<string>();
   let counts = new Map<string, RequestCount & { ms: number }>();
   let recent: (Totals & { at: number })[] = [];
   let isBusy = false;
@@ -65,24 +69,27 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     const place = domain + withoutIds(String(asked).split('/', 3).join('/'));
     const isOfTask = typeof waited === 'number';
     const hasHung = !isOfTask && ABANDONED.includes(status) && duration >= PATIENCE_SECONDS;
-    if (isOfTask && status < 400) working.add(place);
+    const isSuccess = isOfTask && status < 400;
+    if (isSuccess) working.add(place);
+    if (isSuccess) served.add(domain);
     if (working.size > MAX_PATHS) working.delete(working.values().next().value ?? '');
     if (isOld) return;
     const weight = Number(fields.weight) || 1;
     if (weight > 1) samples.noteSample(domain);
     const count = counts.get(domain) ?? { ...NO_REQUESTS, ms: 0 };
     counts.set(domain, count);
-    const isError = isOfTask && status >= 500 && !UNSUPPORTED.includes(status);
-    const isSuccess = isOfTask && status < 400;
+    const isRejected = isOfTask && method === 'GET' && REJECTED.includes(status);
+    const isBadStatus = (status >= 500 && !UNSUPPORTED.includes(status)) || isRejected;
+    const isError = isOfTask && isBadStatus;
     const isRegression = isError && working.has(place);
     count.all += weight;
     count.ms += isOfTask ? waited * weight : Number(duration) * 1_000 || 0;
-    if (status >= 500 || hasHung) count.failed += 1;
+    if (status >= 500 || hasHung || (isRejected && !served.has(domain))) count.failed += weight;
     if (isSuccess || isError) count.taskAnswers += weight;
-    if (isError) count.taskErrors += 1;
-    if (isRegression) count.regressions += 1;
+    if (isError) count.taskErrors += weight;
+    if (isRegression) count.regressions += weight;
     if (isRegression && status >= 502 && status <= 504) count.gatewayRegressions += 1;
-    const hasFailed = hasHung || (status >= 500 && !UNSUPPORTED.includes(status));
+    const hasFailed = hasHung || isBadStatus;
     if (isSuccess || hasFailed)
       countPath(count, pathStarts(String(method), String(asked)), hasFailed, weight);
   });

@@ -45,6 +45,14 @@ export async function trySignIn({ ask, endpoints, names }: SignInTarget): Promis
   return `${askText(ask)} answers a request without a session with status ${admitting}, which admits everybody: give --ask the path that checks sessions, such as /api/authz/forward-auth for Authelia or /outpost.goauthentik.io/auth/caddy for Authentik`;
 }
 
+async function visitSignIn(target: SignInTarget): Promise<VisitResult[number]> {
+  const name = askText(target.ask);
+  const fault = await trySignIn(target);
+  if (!fault) return { name, fault };
+  const ofAnyName = await trySignIn({ ...target, names: [] });
+  return { name, fault, isForAnyName: ofAnyName !== null };
+}
+
 type Tried = Answers & { address: string };
 
 const isSilent = ({ http, https }: Answers): boolean => typeof http === 'string' && typeof https === 'string';
@@ -101,10 +109,7 @@ async function tryName(target: NameTarget, vantage: Vantage): Promise<Fault> {
 }
 
 export async function actOnVisit(action: VisitAction): Promise<VisitResult> {
-  if ('signIns' in action)
-    return Promise.all(
-      action.signIns.map(async (one) => ({ name: askText(one.ask), fault: await trySignIn(one) })),
-    );
+  if ('signIns' in action) return Promise.all(action.signIns.map(visitSignIn));
   const result: VisitResult = [];
   for (let at = 0; at < action.names.length; at += NAMES_AT_ONCE) {
     const tries = action.names

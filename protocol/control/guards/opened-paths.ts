@@ -9,21 +9,24 @@ import type { State } from '../../base/state.ts';
 import { hasDomainRule, servedRoutes } from '../../network/domains/access/names.ts';
 import { routesOf } from '../../network/domains/routes.ts';
 import { storedGrants } from '../../views/queries/grants.ts';
+import { ownGrants } from '../users/grants.ts';
 import { type Change, untouchedBy } from './change.ts';
 
 /** `path` includes the domain. `heir` is the service that would get its requests; in the same stack, it may well have the same pages. */
-type OpenedPath = { path: string; heir: string; isSameStack: boolean };
+type OpenedPath = { stack: string | null; path: string; heir: string; isSameStack: boolean };
 
 function privatePaths(state: State, { services, removed = [] }: Change) {
   const changed = [...removed, ...services.flatMap(({ held }) => held ?? [])];
   const served = changed
     .filter(({ spec }) => lockText(spec) !== undefined)
-    .flatMap(({ spec, stack }) => servedRoutes(spec).map((route) => ({ stack, path: routeKey(route) })));
+    .flatMap(({ spec, stack }) =>
+      servedRoutes(spec).map((route) => ({ stack, path: routeKey(route), isDropped: false })),
+    );
   // Once a deployer has dropped a path, only its grant remembers that it was private.
   const stacks = services.map(({ spec }) => spec.Labels?.[STACK_LABEL]);
   const granted = storedGrants(state)
     .filter((grant) => stacks.includes(grant.stack) && unlessPublic(grant.access) !== undefined)
-    .map((grant) => ({ stack: grant.stack, path: baseName(grant) }));
+    .map((grant) => ({ stack: grant.stack, path: baseName(grant), isDropped: true }));
   return [...served, ...granted];
 }
 
@@ -35,15 +38,25 @@ const routeFor = (specs: readonly ServiceSpec[], path: string) =>
 
 export function openedPaths(state: State, change: Change): OpenedPath[] {
   const after = [...untouchedBy(state, change), ...change.services].map(({ spec }) => spec);
-  return privatePaths(state, change).flatMap(({ stack, path }) => {
+  return privatePaths(state, change).flatMap(({ stack, path, isDropped }) => {
     const route = routeFor(after, path);
     if (!route || routeKey(route) === path || route.redirect !== null) return [];
     const isOpen = lockText(route.spec) === undefined && !hasDomainRule(state, route.name);
     const isSameStack = route.spec.Labels?.[STACK_LABEL] === stack;
-    return isOpen ? { path, heir: route.spec.Name, isSameStack } : [];
+    return isOpen && (isSameStack || !isDropped) ? { stack, path, heir: route.spec.Name, isSameStack } : [];
   });
 }
 
-export const openedPathNotes = (opened: readonly OpenedPath[]): string[] => [
-  ...new Set(opened.map(({ path, heir }) => `${heir} now answers ${path} for everybody`)),
-];
+/** Call this before the change. An admin's change ends the grant that would keep a path closed. */
+export function openedPathNotes(
+  state: State,
+  opened: readonly OpenedPath[],
+  isByDeployer: boolean,
+): string[] {
+  const notes = opened.map(({ stack, path, heir }) =>
+    isByDeployer && stack !== null && ownGrants(state, stack).map(baseName).includes(path)
+      ? `${path} answers with status 503 until it is deployed again, or an admin withdraws its grant`
+      : `${heir} now answers ${path} for everybody`,
+  );
+  return [...new Set(notes)];
+}

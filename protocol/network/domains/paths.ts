@@ -1,6 +1,6 @@
 /** Counts of the requests for the start of a path, and the tests that tell whether it works (rule C59). */
 
-/** An answer with a status from 400 to 499 is neither good nor failed. */
+/** Most answers with a status from 400 to 499 are neither good nor failed. */
 export interface PathCount {
   good: number;
   failed: number;

@@ -8,12 +8,14 @@ import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { type Rule, signsIn } from '../../model/objects/types/access.ts';
 import { idOfName, isAtStop } from '../../model/services/read.ts';
 import { backendKey, backendOf, localBackends } from '../overlay/backends.ts';
+import { grantedPrivatePaths, withDroppedPaths } from './access/dropped.ts';
 import { consoleGuard, guardsOf, servesConsole } from './access/guards.ts';
 import { withDomainLocks } from './access/sites.ts';
 import { type Certificate, certificateOf, isImageSet, readDocument, settingsOf } from './documents.ts';
 import { isOrdered } from './orders.ts';
 import { domainsOf, optionsOf, type ServiceRoute } from './routes.ts';
 import { rangesOf } from './trusted.ts';
+import { admitsEverybody } from './visits.ts';
 import { cachedMs, fitnessByAddress, publicAddressesOf, renewingHosts } from './zones/hosts.ts';
 import { memoryOfZone, zonesOf } from './zones/zone.ts';
 
@@ -111,12 +113,14 @@ export function proxyPlan(state: State): ProxyPlan | null {
       options,
     };
   };
+  const granted = grantedPrivatePaths(state);
   const guards = guardsOf(state);
   const rules = new Map<string, ProxyRule>();
   for (const { rule, value } of guards) {
     const asked = value?.ask && idOfName(state.table, value.ask.service);
     if (value && !value.ask) rules.set(rule, value);
-    else if (value?.ask && asked) rules.set(rule, { ...value, asked: tasksOf(asked, value.ask.port) });
+    else if (value?.ask && asked && !admitsEverybody(state, value.ask))
+      rules.set(rule, { ...value, asked: tasksOf(asked, value.ask.port) });
   }
   const thumbprint = readDocument(state, 'challenge')?.thumbprint ?? '';
   const { image, trustedProxies, keptHeaders } = settingsOf(state);
@@ -136,7 +140,10 @@ export function proxyPlan(state: State): ProxyPlan | null {
         isPlain: domain.isPlain,
         isOrdered: isOrdered(state, domain),
         certificate: domain.isPlain ? null : certificateOf(state, domain.name),
-        routes: domain.consoleRule === undefined ? domain.routes.map(routeOf) : consoleRoutes(state),
+        routes:
+          domain.consoleRule === undefined
+            ? withDroppedPaths(domain.name, domain.routes.map(routeOf), granted)
+            : consoleRoutes(state),
       })),
     ),
     rules,

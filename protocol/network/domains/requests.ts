@@ -8,11 +8,11 @@ import type { PathCount } from './paths.ts';
  */
 export interface RequestCount {
   all: number;
-  /** requests that got a status of 500 or more, from a task or from the proxy, or whose visitor gave up waiting */
+  /** requests that got a status of 500 or more, from a task or from the proxy, or whose visitor gave up waiting; also rejected ones, until the domain has had a success */
   failed: number;
-  /** requests that a task answered with a success or a server error; a status from 400 to 499 is neither */
+  /** requests that a task answered with a success or an error; most statuses from 400 to 499 are neither */
   taskAnswers: number;
-  /** task answers that were server errors */
+  /** task answers that were server errors, or that rejected a GET with status 400 or 421 */
   taskErrors: number;
   /** task errors at paths that have worked before, which leaves out the errors that scanners cause */
   regressions: number;
@@ -52,10 +52,13 @@ const MIN_REQUESTS = 10;
 const FAILING_SHARE = 0.5;
 /** It has recovered when the share is down to this. The gap keeps the verdict from flapping. */
 const RECOVERED_SHARE = 0.25;
+/** It has also recovered after this many good answers in a row, which a quiet domain reaches much sooner. */
+const RECOVERED_RUN = 8;
 
 export function isMostlyFailing(counts: readonly RequestCount[], wasFailing: boolean): boolean {
   const recent = sumNewest(counts, ({ all }) => all >= RECENT_REQUESTS);
   if (recent.all < MIN_REQUESTS) return false;
+  if (sumNewest(counts, ({ all }) => all >= RECOVERED_RUN).failed === 0) return false;
   const toleratedShare = wasFailing ? RECOVERED_SHARE : FAILING_SHARE;
   return recent.failed > recent.all * toleratedShare;
 }

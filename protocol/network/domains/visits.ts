@@ -1,7 +1,7 @@
 /** What the mesh remembers of trying its domains and sign-in services as a visitor would (rule E24). */
 
 import type { State } from '../../base/state.ts';
-import { list, object, text } from '../../base/wire/shape.ts';
+import { flag, list, object, optional, text } from '../../base/wire/shape.ts';
 import type { Rule } from '../../model/objects/types/access.ts';
 import { type Remembered, readDuty } from '../../rows/records/duty.ts';
 
@@ -9,15 +9,25 @@ export type Ask = NonNullable<Rule['ask']>;
 
 export const MAX_VISIT_FAULTS = 50;
 
-const shape = object({ faults: list(object({ name: text(300), fault: text(800) }), MAX_VISIT_FAULTS) });
+const faultShape = object({ name: text(300), fault: text(800), isForAnyName: optional(flag) });
+const shape = object({ faults: list(faultShape, MAX_VISIT_FAULTS) });
 export type VisitMemory = ReturnType<typeof shape>;
 
 export const VISIT: Remembered<VisitMemory> = { type: 'visit', shape };
 
-export function visitFault(state: State, subject: 'domains' | 'sign-in', name: string): string | null {
+type Visited = 'domains' | 'sign-in';
+
+function findFault(state: State, subject: Visited, name: string) {
   const memory = readDuty(state.table, VISIT, { name: subject, id: '' })?.memory;
-  return memory?.faults.find((one) => one.name === name)?.fault ?? null;
+  return memory?.faults.find((one) => one.name === name);
 }
+
+export const visitFault = (state: State, subject: Visited, name: string): string | null =>
+  findFault(state, subject, name)?.fault ?? null;
+
+/** A service that admits strangers only at some names may do so on purpose, and still protects the others. */
+export const admitsEverybody = (state: State, ask: Ask): boolean =>
+  findFault(state, 'sign-in', askText(ask))?.isForAnyName === true;
 
 export const askText = ({ service, port, path }: Ask): string => `${service}:${port}${path}`;
 

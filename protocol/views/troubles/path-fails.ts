@@ -15,7 +15,7 @@ export const pathFails: Check<ServiceReport> = (state, { service }) => {
     kind: 'path-fails',
     severity: 'critical',
     text: `${pathText(path)} has been failing since ${versionText(state, service)} of ${service.name} was deployed`,
-    cause: `${path.failed} of its last ${path.failed + path.good} requests hung or returned a status of 500 or higher, and it worked before`,
+    cause: `${path.failed} of its last ${path.failed + path.good} requests hung or returned an error (status 400 or 5xx), and it worked before`,
     done: offer ? `shoal does not roll back by itself; ${offer}; ${end}` : end,
     command: shoal('logs', service.stack ?? service.name),
   };

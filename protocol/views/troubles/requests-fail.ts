@@ -14,7 +14,7 @@ export const requestsFail: Check<Domain> = (state, { name, routes }) => {
     kind: 'requests-fail',
     severity: 'critical',
     text: `most requests for ${name} are failing`,
-    cause: `they hang, or return a status of 500 or higher, on ${fewOf(sortedNames(state, hosts), 3)}`,
+    cause: `they hang, or return an error (status 400 or 5xx), on ${fewOf(sortedNames(state, hosts), 3)}`,
     done: null,
     command: shoal('logs', service.stack ?? service.name),
   };

@@ -64,6 +64,18 @@ it('counts as regressions only the errors of tasks at paths that have worked, al
   expect(requests.lastMinute()).toEqual([{ domain: 'a.test', all: 5, failed: 4, ms: 18 }]);
 });
 
+it('counts a rejected GET against a release, and as failed at a domain that has never worked', async () => {
+  const { path, posted } = await counting();
+  const rejected = line('/orders/2', 400);
+  const badForm = rejected.replace('{', '{"method":"POST",');
+  appendFileSync(path, rejected + badForm + rejected.replace('a.test', 'new.test'));
+  const counts = {
+    'a.test': { all: 2, failed: 0, regressions: 1, paths: { 'GET /orders': { good: 0, failed: 1 } } },
+    'new.test': { all: 1, failed: 1, regressions: 0 },
+  };
+  await expect.poll(() => posted).toMatchObject([{ counts }]);
+});
+
 it('a check is a path, a port or both, and nothing that a request line could not hold', () => {
   expect(['/up', ':81/up?a=1', '81', 'up', '0/up', '/a b', ''].map(readCheck)).toEqual([
     { port: null, path: '/up' },

@@ -6,6 +6,7 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { lockText } from '../../../base/formats/access.ts';
+import { limited } from '../../../base/formats/rights.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
@@ -26,6 +27,7 @@ import { owningStack } from '../../change/owning-stack.ts';
 import { renewed } from '../../change/renewal.ts';
 import type { Change, Step } from '../../guards/change.ts';
 import type { Source } from '../../guards/folders.ts';
+import { openedPathNotes, openedPaths } from '../../guards/opened-paths.ts';
 import { chooseVersions } from '../objects/files.ts';
 import { withoutDeclared } from '../objects/networks.ts';
 import { type Prepared, prepareFiles } from '../objects/new-files.ts';
@@ -76,6 +78,7 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
     replacesCompose: command.handovers !== undefined,
   };
   const notes = notesBefore(state, change, files, prepared.ids);
+  const opened = openedPathNotes(state, openedPaths(state, change), Boolean(limited(command.user)));
   const ended = removalResults(state, removed);
   const since = state.meta.hlc;
   const applied = applyChange(state, change);
@@ -87,7 +90,7 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
     return { ...result, notes: all };
   });
   recordDeploy(state, command, change, results);
-  results[0]?.notes?.push(...notes.ofAll, ...addressNotes(state, services));
+  results[0]?.notes?.push(...notes.ofAll, ...opened, ...addressNotes(state, services));
   if (source.origin === 'file') ended[0]?.notes?.push(...pruneNotes(state, results, since));
   return withRestarted({ results: [...results, ...ended], restarted: applied.restarted });
 }

@@ -154,7 +154,7 @@ export function unexpose(state: State, named: Route[]): { removed: string[]; not
     origin: 'remove',
     services: holders.map((held) => ({ held, spec: withRoutes(held.spec, isGone), part: 'labels' })),
   };
-  const notes = openedPathNotes(openedPaths(state, change));
+  const notes = openedPathNotes(state, openedPaths(state, change), false);
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
   const removed = holders.flatMap(({ spec }) => exposedRoutes(spec).filter(isGone).map(routeText));

@@ -50,12 +50,13 @@ function remove(
       `remove the private path ${first.path}, since ${first.heir} would then answer it for everybody`,
       `remove ${first.heir} first, or ask an admin`,
     );
+  const ofPaths = openedPathNotes(state, opened, Boolean(deployer));
   // After a deployer's removal, the stack's grants keep the rule.
   const ending = deployer ? [] : services.flatMap((one) => endingLocks(state, one, services));
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
   forgetStacks(state, services);
-  const notes = [...keepLocks(state, ending), ...openedPathNotes(opened)];
+  const notes = [...keepLocks(state, ending), ...ofPaths];
   return {
     removed: services.map((service) => service.name),
     volumes,

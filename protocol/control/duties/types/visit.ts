@@ -19,13 +19,15 @@ import type { Duty } from '../duty.ts';
 
 const REST_MS = 120_000;
 const AGAIN_MS = 20_000;
+/** A sign-in service that does not answer may be about to start. */
+const UNANSWERED_MS = 2_000;
 /** A domain must fail this often in a row, which gives DNS the time to drop a failed host. */
 const MIN_FAILURES = 4;
 
 export type VisitAction = { signIns: SignInTarget[] } | { names: NameTarget[]; vantage: Vantage };
 
-/** `fault` is null if all is well, and undefined if this host cannot tell. */
-export type VisitResult = { name: string; fault: string | null | undefined }[];
+/** `fault` is null if all is well, and undefined if this host cannot tell. `isForAnyName`: a sign-in service admits strangers at a made-up name too. */
+export type VisitResult = { name: string; fault: string | null | undefined; isForAnyName?: boolean }[];
 
 interface Notes {
   dueAt: Millis | null;
@@ -62,10 +64,12 @@ export const visit: Duty<Subject, VisitMemory, VisitAction, VisitResult, Notes> 
     const failed = result.filter(({ fault }) => fault);
     notes.failures = new Map(failed.map(({ name }) => [name, (notes.failures.get(name) ?? 0) + 1]));
     notes.dueAt = state.now + (isSignIn || failed.length > 0 ? AGAIN_MS : REST_MS);
+    if (isSignIn && result.some(({ fault }) => fault === undefined)) notes.dueAt = state.now + UNANSWERED_MS;
     if (isSignIn) notes.tried = JSON.stringify(action);
-    const faults = result.flatMap(({ name, fault }) => {
+    const faults = result.flatMap(({ name, fault, isForAnyName }) => {
       if (fault === null) return [];
-      if (fault && (isSignIn || (notes.failures.get(name) ?? 0) >= MIN_FAILURES)) return { name, fault };
+      if (fault && (isSignIn || (notes.failures.get(name) ?? 0) >= MIN_FAILURES))
+        return { name, fault, isForAnyName };
       return memory?.faults.find((one) => one.name === name) ?? [];
     });
     return memory || faults.length > 0 ? { faults: faults.slice(0, MAX_VISIT_FAULTS) } : null;

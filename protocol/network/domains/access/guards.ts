@@ -21,7 +21,7 @@ import { hostPortsOf, idOfName, isAtStop, type Service } from '../../../model/se
 import { type ClaimBody, RUN } from '../../../rows/records/claim.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
 import { consoleOf, domainsOf, routedPorts } from '../routes.ts';
-import { askText, visitFault } from '../visits.ts';
+import { admitsEverybody, askText, visitFault } from '../visits.ts';
 import { misfitsUnder, policyOf, wayRound } from './fit.ts';
 import { type DomainLock, domainLocks, routesUnder } from './names.ts';
 import { hasClosedMark } from './older-hosts.ts';
@@ -109,6 +109,7 @@ function faultOf(state: State, guard: Guard): string | null {
   if (asked && isAtStop(asked) && isNeeded)
     return `the access rule ${rule} checks visitors with the service ${asked.name}, which is stopped, so nobody can sign in: run \`shoal start ${asked.name}\``;
   const admits = value?.ask && visitFault(state, 'sign-in', askText(value.ask));
+  if (value?.ask && admitsEverybody(state, value.ask)) return `all visitors get status 503, since ${admits}`;
   if (admits) return admits;
   return ofDomain ? (misfitsUnder(state, policyOf(state), ofDomain)[0] ?? null) : null;
 }

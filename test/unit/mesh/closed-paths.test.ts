@@ -1,0 +1,47 @@
+/** The proxy closes what an access rule can no longer protect (rules E17, E24). */
+
+import { expect, it } from 'vitest';
+import { copyOf } from '../../../protocol/control/commands/copy-state.ts';
+import { carryOut } from '../../../protocol/control/commands/execute.ts';
+import { settingRule } from '../../../protocol/network/domains/access/rules.ts';
+import { proxyPlan } from '../../../protocol/network/domains/proxy.ts';
+import { runFor } from '../../../sim/mesh/mesh.ts';
+import { CI, deploying, spec, usersMesh } from './users.ts';
+
+const OFFICE = spec('shop_office', {}, { Labels: { 'shoal.host': 'a.test/admin', 'shoal.access': 'sso' } });
+
+function privatePathOfOpenSite() {
+  const world = usersMesh(2);
+  world.tell(
+    deploying('www', [spec('www_auth'), spec('www_web', {}, { Labels: { 'shoal.host': 'a.test' } })]),
+  );
+  const plan = settingRule(world.state(), { name: 'sso', ask: 'www_auth:80' }, undefined);
+  for (const command of 'commands' in plan ? plan.commands : []) world.tell(command);
+  world.tell(deploying('shop', [OFFICE]));
+  return { ...world, plan: () => proxyPlan(world.state(2))! };
+}
+
+it("a private path that a deployer drops does not fall to another stack's open service", () => {
+  const { tell, state, plan } = privatePathOfOpenSite();
+  const dropping = deploying('shop', [spec('shop_db')], { prune: true });
+  const answer = (user?: object) => JSON.stringify(carryOut(copyOf(state()), { ...dropping, user } as never));
+  expect(answer()).toContain('www_web now answers a.test/admin for everybody');
+  expect(answer(CI)).toContain('a.test/admin answers with status 503');
+  expect(tell(dropping, CI)).toBe('');
+  expect(plan().sites[0]?.routes).toMatchObject([{ path: '/admin', to: { isStopped: true } }, { path: '' }]);
+  expect(tell(deploying('shop', [OFFICE]), CI)).toBe('');
+  expect(plan().sites[0]?.routes).toMatchObject([{ path: '/admin', lock: { rule: 'sso' } }, { path: '' }]);
+});
+
+it('a rule is withheld from the proxies while its sign-in admits strangers at any name', () => {
+  const { mesh, plan } = privatePathOfOpenSite();
+  function isAppliedAfter(finding: object): boolean {
+    mesh.world.outside.acts['visit'] = () => ({ ok: true, result: [{ name: 'www_auth:80', ...finding }] });
+    runFor(mesh, 30_000);
+    return plan().rules.has('sso');
+  }
+  expect(isAppliedAfter({ fault: 'admits', isForAnyName: false })).toBe(true);
+  expect(isAppliedAfter({ fault: 'admits', isForAnyName: true })).toBe(false);
+  expect(isAppliedAfter({ fault: undefined })).toBe(false);
+  expect(isAppliedAfter({ fault: null })).toBe(true);
+});
