@@ -20,7 +20,10 @@ interface Options {
   restore?: string;
 }
 
-function verdictOf({ troubles, hosts, tasks, services, stopped = [] }: StatusInfo, style: Style): string {
+function verdictOf(
+  { troubles, risks, hosts, tasks, services, stopped = [] }: StatusInfo,
+  style: Style,
+): string {
   const runs = `${tasks.running} of ${count(tasks.desired, 'task')} of ${count(services, 'service')} running`;
   const facts = `${runs}; ${hosts.alive} of ${count(hosts.all, 'host')} alive${stopped.length > 0 ? `; stopped: ${fewOf(stopped, 5)}` : ''}`;
   if (troubles.length > 0)
@@ -29,9 +32,10 @@ function verdictOf({ troubles, hosts, tasks, services, stopped = [] }: StatusInf
     );
   if (services > 0 && stopped.length === services)
     return `nothing is wrong, and nothing is running: ${facts}`;
-  return tasks.running < tasks.desired
-    ? `nothing is wrong yet, and tasks are starting: ${facts}`
-    : style.good(`all is well: ${facts}`);
+  if (tasks.running < tasks.desired) return `nothing is wrong yet, and tasks are starting: ${facts}`;
+  if (risks.some(({ kind }) => kind === 'first-sync'))
+    return `nothing is wrong, but a standby copy is not ready yet: ${facts}`;
+  return style.good(`all is well: ${facts}`);
 }
 
 const riskLines = ({ kind, text, fix, isDismissed }: Risk): string =>

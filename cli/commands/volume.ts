@@ -164,8 +164,11 @@ const prune = async (context: Context, isSure: boolean): Promise<number> => {
   return kept.length > 0 ? EXIT.failed : EXIT.done;
 };
 
-const use = async (context: Context, volume: string, host: string): Promise<void> => {
-  const answer = await context.call('POST /volumes/:volume/use', { params: { volume }, body: { host } });
+const use = async (context: Context, volume: string, host: string, force?: boolean): Promise<void> => {
+  const answer = await context.call('POST /volumes/:volume/use', {
+    params: { volume },
+    body: { host, force },
+  });
   show(
     context,
     answer,
@@ -302,7 +305,10 @@ export const define: CommandModule['define'] = (command, act) => {
   defineSaving(command, act);
   onVolume(command, 'use', 'choose which copy of a volume to use')
     .argument('<host>', 'host that has the copy')
-    .action((volume: string, host: string) => act((context) => use(context, volume, host)));
+    .option('--force', 'choose it even if the constraints rule its host out')
+    .action((volume: string, host: string, { force }: { force?: boolean }) =>
+      act((context) => use(context, volume, host, force)),
+    );
   onVolume(
     command,
     'accept',

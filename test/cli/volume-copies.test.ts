@@ -72,6 +72,19 @@ it('the last copy of a lost volume is kept, and the advice says how old it is', 
   await expect.poll(() => shoal('ps', 'shop_db'), POLL).toMatch(/first +running/);
 });
 
+it('a copy on a host that the constraints rule out is only used with --force', async () => {
+  const file = join(first.dir, 'pinned.yml');
+  const placement = { constraints: ['node.hostname==first'] };
+  const db = { image: 'x', command: ['sleep', '1000'], volumes: ['data:/data'], deploy: { placement } };
+  writeFileSync(file, JSON.stringify({ services: { db }, volumes: { data: {} } }));
+  await shoal('deploy', '-f', file, 'pinned');
+  fill(second, 'pinned_data', 'other');
+  expect(await shoal('volume', 'use', 'pinned_data', 'second')).toMatch(/^exit 1.*cannot start on second/);
+  expect(await shoal('ps', 'pinned_db')).toMatch(/first +running/);
+  expect(await shoal('volume', 'use', 'pinned_data', 'second', '--force')).toMatch(/^exit 0/);
+  await shoal('stack', 'rm', 'pinned');
+});
+
 it('a deploy is refused for an external volume that no host has', async () => {
   expect(await deploy('blog', 'nowhere', { external: true })).toMatch(
     /^exit 1.*external volume nowhere does not exist on any host/s,

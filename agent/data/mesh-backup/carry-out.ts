@@ -90,7 +90,7 @@ async function restoreVolume(
   const params = { volume };
   if (action === 'update') {
     if (dryRun) return { change };
-    const body = { host: host ?? '', isShared };
+    const body = { host: host ?? '', isShared, force: true };
     return { change, kept: (await routes.call('POST /volumes/:volume/use', { params, body })).kept };
   }
   const body = {

@@ -42,4 +42,5 @@ const samePeer = (a: HeartbeatPeer, b: HeartbeatPeer): boolean =>
   a.beat === b.beat &&
   a.watch === b.watch &&
   a.feel === b.feel &&
+  a.isEncrypted === b.isEncrypted &&
   (a.dh === b.dh || Buffer.compare(a.dh, b.dh) === 0);

@@ -1,4 +1,4 @@
-/** Makes the key of each pair of hosts: X25519 between their certified keys, then HKDF-SHA256 with the mesh and both ids. */
+/** Makes the keys of each pair of hosts: X25519 between their certified keys, then HKDF-SHA256 with the mesh and both ids. */
 import {
   createHmac,
   createPrivateKey,
@@ -18,34 +18,44 @@ const PUBLIC_HEADER = Buffer.from('302a300506032b656e032100', 'hex');
 
 export interface PairKeys {
   mac: PairMac;
+  cipherKey(peer: HostId): KeyObject | undefined;
   /** sets the certified X25519 keys of all known peers; a shared key is derived when it is first needed */
   know(peers: readonly { host: HostId; dh: Uint8Array }[]): void;
+}
+
+interface Shared {
+  mac: KeyObject;
+  cipher: KeyObject;
 }
 
 interface Known {
   dh: Uint8Array;
   /** undefined: not derived yet; null: no key can be derived from the peer's key */
-  key: KeyObject | null | undefined;
+  shared: Shared | null | undefined;
 }
 
 export function createPairKeys(identity: HeartbeatIdentity, dhPrivateKey: Uint8Array): PairKeys {
   const der = Buffer.concat([PRIVATE_HEADER, dhPrivateKey]);
   const privateKey = createPrivateKey({ key: der, format: 'der', type: 'pkcs8' });
   let known = new Map<HostId, Known>();
+  function sharedWith(peer: HostId): Shared | null {
+    const entry = known.get(peer);
+    if (entry === undefined) return null;
+    if (entry.shared === undefined) entry.shared = agree(identity, privateKey, peer, entry.dh);
+    return entry.shared;
+  }
   return {
     mac(peer, bytes) {
-      const entry = known.get(peer);
-      if (entry === undefined) return undefined;
-      if (entry.key === undefined) entry.key = agree(identity, privateKey, peer, entry.dh);
-      if (entry.key === null) return undefined;
-      return createHmac('sha256', entry.key).update(bytes).digest().subarray(0, TAG_BYTES);
+      const key = sharedWith(peer)?.mac;
+      return key && createHmac('sha256', key).update(bytes).digest().subarray(0, TAG_BYTES);
     },
+    cipherKey: (peer) => sharedWith(peer)?.cipher,
     know(peers) {
       const before = known;
       known = new Map(
         peers.map(({ host, dh }) => {
           const entry = before.get(host);
-          return [host, entry && Buffer.compare(entry.dh, dh) === 0 ? entry : { dh, key: undefined }];
+          return [host, entry && Buffer.compare(entry.dh, dh) === 0 ? entry : { dh, shared: undefined }];
         }),
       );
     },
@@ -57,14 +67,15 @@ function agree(
   privateKey: KeyObject,
   peer: HostId,
   dh: Uint8Array,
-): KeyObject | null {
+): Shared | null {
   const info = ['shoal heartbeat 1', ...[identity.self, peer].sort()].join(' ');
   try {
     const der = Buffer.concat([PUBLIC_HEADER, dh]);
     const publicKey = createPublicKey({ key: der, format: 'der', type: 'spki' });
     const secret = diffieHellman({ privateKey, publicKey });
+    const material = Buffer.from(hkdfSync('sha256', secret, identity.mesh, info, 64));
     // With raw bytes as its key, each HMAC would take five times as long.
-    return createSecretKey(Buffer.from(hkdfSync('sha256', secret, identity.mesh, info, 32)));
+    return { mac: createSecretKey(material.subarray(0, 32)), cipher: createSecretKey(material.subarray(32)) };
   } catch {
     // The peer's key has the wrong length or a low order. Without a shared key its datagrams count as unknown.
     return null;

@@ -1,7 +1,11 @@
 /** The heartbeat thread: a socket, a clock and the pure heartbeat machine. Nothing that the main thread does delays it. */
+
+import type { KeyObject } from 'node:crypto';
 import { parentPort, workerData } from 'node:worker_threads';
+import type { HostId } from '../../../protocol/base/identity.ts';
 import { createHeartbeat, stepHeartbeat } from '../../../protocol/membership/heartbeat/machine.ts';
 import type { HeartbeatInput, HeartbeatPeer } from '../../../protocol/membership/heartbeat/types.ts';
+import { decrypt, encrypt } from './encryption.ts';
 import { createPairKeys } from './keys.ts';
 import type { FromWorker, WorkerFeed, WorkerStart } from './messages.ts';
 import { raiseThreadPriority } from './priority.ts';
@@ -19,7 +23,7 @@ const socket = openSocket(listen, {
   cannotListen: (code) => tell({ kind: 'cannotListen', code }),
   datagram(bytes, from) {
     feedDigest();
-    step({ ...clocks(), kind: 'datagram', bytes, ...from });
+    step({ ...clocks(), kind: 'datagram', bytes: decrypt(bytes, cipherKeysOf) ?? bytes, ...from });
   },
 });
 let peers: readonly HeartbeatPeer[] = [];
@@ -71,13 +75,25 @@ function step(input: HeartbeatInput): void {
   for (const effect of effects) {
     if (effect.kind === 'datagram') {
       const { host, bytes } = effect;
-      socket.send(bytes, effect, (code) => step({ ...clocks(), kind: 'sendFailed', host, code }));
+      socket.send(forPeer(host, bytes), effect, (code) =>
+        step({ ...clocks(), kind: 'sendFailed', host, code }),
+      );
     } else {
       const { kind, ...report } = effect;
       tell({ kind, report });
     }
   }
   planTick();
+}
+
+function cipherKeysOf(prefix: string): KeyObject[] {
+  const links = machine.links.byPrefix.get(prefix) ?? [];
+  return links.flatMap(({ peer }) => keys.cipherKey(peer.host) ?? []);
+}
+
+function forPeer(host: HostId, datagram: Uint8Array): Uint8Array {
+  const key = machine.links.all.get(host)?.peer.isEncrypted && keys.cipherKey(host);
+  return key ? encrypt(datagram, identity.self, key) : datagram;
 }
 
 function clocks(): { now: number; wall: number } {

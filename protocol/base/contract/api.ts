@@ -204,10 +204,10 @@ export interface Routes
   };
   /**
    * Chooses the copy on `host` as the data that tasks use. Other copies stay as they are. `isShared` says that all tasks use this
-   * one volume, as a restore knows; by default that depends on the services.
+   * one volume, as a restore knows; by default that depends on the services. `force` accepts a host on which the tasks cannot start.
    */
   'POST /volumes/:volume/use': {
-    body: { host: string; isShared?: boolean };
+    body: { host: string; isShared?: boolean; force?: boolean };
     out: VolumeInfo & { notes?: string[] };
   };
   /** Gives up the copy of a lost host, and deletes nothing. Refused while the host is heard. Without `host` it ends the wait for a lost volume. */

@@ -40,6 +40,8 @@ export interface HeartbeatPeer {
   beat: boolean;
   watch: boolean;
   feel: boolean;
+  /** the driver encrypts the datagrams for this peer (rule X9) */
+  isEncrypted?: boolean;
 }
 
 export interface HeartbeatIdentity {

@@ -12,7 +12,9 @@ import { type Digest, isSameDigest } from '../../rows/records/table.ts';
 import { sameBytes } from '../../rows/trust/certificate.ts';
 import type { HeartbeatFeed, HeartbeatPeer } from '../heartbeat/types.ts';
 import { isObserver } from './accuse.ts';
+import { LEVEL, levelOf } from './level.ts';
 import { neighboursOf } from './observers.ts';
+import { isAtOtherSite } from './sites.ts';
 import type { View } from './state.ts';
 import { alertsAbout } from './verdict.ts';
 import { changedSince, hostState, isKnownHost, viewOf } from './view.ts';
@@ -45,6 +47,7 @@ const PEERS: ListKind<HeartbeatPeer> = {
     a.beat === b.beat &&
     a.watch === b.watch &&
     a.feel === b.feel &&
+    a.isEncrypted === b.isEncrypted &&
     sameBytes(a.dh, b.dh),
 };
 
@@ -143,5 +146,6 @@ function heartbeatPeer(state: State, host: HostId, roles: Roles): HeartbeatPeer 
   // A router lets in only the heartbeats of hosts that this one sends to (rule V33).
   const beat = roles.observers.includes(host) || (watch && wayBetween(state, host, state.self) === 'tunnel');
   const { address, port } = wayTo(state, host) === 'tunnel' ? NOWHERE : at;
-  return { host, address, port, dh, beat, watch, feel: roles.felt.has(host) };
+  const isEncrypted = isAtOtherSite(state, host) && levelOf(state, host) >= LEVEL;
+  return { host, address, port, dh, beat, watch, feel: roles.felt.has(host), isEncrypted };
 }

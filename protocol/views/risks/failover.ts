@@ -1,5 +1,6 @@
-/** Finds the volumes whose automatic failover cannot happen, or allows two writers (rules F7, F8). */
+/** Finds the volumes whose failover cannot happen, or allows two writers (rules F7, F8). */
 
+import { standbyOf } from '../../auction/standby/info.ts';
 import { askedVolumes, setsOf, type VolumeSet } from '../../auction/standby/sets.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
@@ -33,6 +34,16 @@ export const unfencedVolumes = (state: State, services: readonly Service[]): str
   automaticSets(state, services)
     .flatMap(({ volumes, settings }) => (settings?.isFenced ? [] : volumes))
     .filter((volume) => canFailOver(state, volume));
+
+/** A first copy that is late is a trouble instead. */
+export function volumesInFirstSync(state: State, services: readonly Service[]): string[] {
+  return services
+    .flatMap((service) => askedVolumes(state, service))
+    .filter((volume) => {
+      const { isLate = false, copies = [] } = standbyOf(state, volume) ?? {};
+      return !isLate && copies.length > 0 && copies.every(({ stage }) => stage === 'first');
+    });
+}
 
 /** Call this before the hosts leave or are removed. */
 export function endedFailoverNotes(state: State, leaving: readonly HostId[]): string[] {

@@ -18,7 +18,7 @@ import { isEncrypted } from '../../network/overlay/encrypted.ts';
 import { contentsOf, savedVolumes } from '../backups/contents.ts';
 import { backupPlans } from '../backups/plans.ts';
 import { listVolumes } from '../queries/volumes.ts';
-import { unfencedVolumes, volumesWithoutFailover } from './failover.ts';
+import { unfencedVolumes, volumesInFirstSync, volumesWithoutFailover } from './failover.ts';
 import { keyExpires } from './key-expires.ts';
 import { openPaths } from './open-paths.ts';
 import { scatteredData } from './scattered-data.ts';
@@ -97,6 +97,11 @@ export const RISKS: Record<string, Kind> = {
     text: (volumes) =>
       `automatic failover and fencing are off for ${volumes}, since they need three hosts and a standby on an operator host`,
     fix: 'shoal host add USER@HOST',
+  },
+  'first-sync': {
+    subjects: volumesInFirstSync,
+    text: (volumes) => `there is no complete standby copy of ${volumes} yet, so you cannot fail over`,
+    fix: 'wait for the sync, which `shoal volume ls` shows',
   },
   unfenced: {
     subjects: unfencedVolumes,

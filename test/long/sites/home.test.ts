@@ -89,6 +89,8 @@ async function withNothingPlain(action: () => Promise<unknown>): Promise<void> {
   const { packets, bytes } = await sites.capture(action);
   expect(packets.length).toBeGreaterThan(0);
   expect(packets.filter((packet) => !/\.794[69]\b/.test(packet))).toEqual([]);
+  // An encrypted heartbeat has at least 99 bytes, and a plain one of a small mesh far fewer.
+  expect(packets.filter((packet) => /\.7946\b.*UDP, length [67]\d$/.test(packet))).toEqual([]);
   for (const text of [NOTE, 'shoal web', 'HTTP/1']) expect(bytes.includes(text), text).toBe(false);
 }
 

@@ -59,6 +59,7 @@ function feed(to: Node, about: Node, i: number, digest: Digest = [1, 2]): void {
     beat: true,
     watch: true,
     feel: false,
+    isEncrypted: i === 0,
   };
   const load = { cpuMille: 1, memoryMille: 2, containers: 3 };
   to.heartbeat.feed({ peers: [peer], digest, incarnation: 3, load });

@@ -1,4 +1,5 @@
 /** Operators learn the age of a standby from `whatif` and the list of volumes, and a late one is a trouble. */
+
 import { expect, it } from 'vitest';
 import type { GivenStandby } from '../../../protocol/base/contract/standby.ts';
 import { standbyLines } from '../../../protocol/base/words/volume-info.ts';
@@ -6,6 +7,7 @@ import { whatIf } from '../../../protocol/control/whatif/answer.ts';
 import type { StandbyTimes } from '../../../protocol/control/whatif/standbys.ts';
 import { takeoverAdvice } from '../../../protocol/model/volumes/standbys.ts';
 import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
+import { listRisks } from '../../../protocol/views/risks/index.ts';
 import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import { deploy, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -43,6 +45,17 @@ it('is a trouble while the host of the standby is away', () => {
   expect(lines(owner)).toEqual([expect.stringMatching(/^standby, .*late, host failed$/)]);
   boot(keeper);
   runUntilTrue(mesh, 30_000, () => troubles(owner).length === 0);
+});
+
+it('is a risk until the first copy is complete', () => {
+  const mesh = readyMesh(2);
+  const host = mesh.hosts[0]!;
+  const subjects = () => listRisks(stateOf(host)).find(({ kind }) => kind === 'first-sync')?.subjects;
+  deploy(mesh, host, withStandbys('db', ['data'], { copies: 1, everyMs: 60_000 }));
+  runUntilTrue(mesh, 30_000, () => subjects() !== undefined);
+  expect(subjects()).toEqual(['data']);
+  runFor(mesh, 30_000);
+  expect([subjects(), lines(host)]).toEqual([undefined, ['standby']]);
 });
 
 it('is a trouble if no host can keep a standby', () => {

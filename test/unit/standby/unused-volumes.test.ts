@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { planFailover } from '../../../protocol/control/commands/volumes/failover.ts';
-import { unfitHostNotes } from '../../../protocol/control/commands/volumes/volumes.ts';
+import { unfitHostFault } from '../../../protocol/control/commands/volumes/volumes.ts';
 import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import { commandOk, deploy, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -42,11 +42,11 @@ it('a failover says that tasks wait only for the volumes that they use', () => {
   expect(JSON.stringify(planFailover(stateOf(keeper), 'shop'))).toContain('that use cache go on waiting');
 });
 
-it('the choice of a copy warns if the constraints rule its host out', () => {
+it('the choice of a copy has a fault if the constraints rule its host out', () => {
   const mesh = readyMesh(2);
   const db = withStandbys('db', ['data'], null);
   db.TaskTemplate.Placement = { Constraints: ['node.hostname==h1'] };
   deploy(mesh, hostOf(mesh, 1), db);
-  const notes = mesh.hosts.map(({ id }) => unfitHostNotes(stateOf(hostOf(mesh, 1)), 'data', id));
-  expect(notes).toEqual([[], [expect.stringContaining('cannot start on h2')]]);
+  const notes = mesh.hosts.map(({ id }) => unfitHostFault(stateOf(hostOf(mesh, 1)), 'data', id));
+  expect(notes).toEqual([null, expect.stringContaining('cannot start on h2')]);
 });

@@ -7,7 +7,7 @@ import type { VolumeInfo } from '../../../../protocol/base/contract/api.ts';
 import { cleanPath, isFolder } from '../../../../protocol/base/formats/folder.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
-import { unfitHostNotes } from '../../../../protocol/control/commands/volumes/volumes.ts';
+import { unfitHostFault } from '../../../../protocol/control/commands/volumes/volumes.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { findHost, notFound } from '../../../../protocol/model/services/find.ts';
 import { forgetAdvice, isOut } from '../../../../protocol/model/volumes/advice.ts';
@@ -40,7 +40,7 @@ const LOOK_MS = 2_000;
 /** An engine reads every file of all its volumes to measure them. */
 const MEASURE_MS = 110_000;
 const hostBody = z.strictObject({ host: z.string().min(1) });
-const useBody = hostBody.extend({ isShared: z.boolean().optional() });
+const useBody = hostBody.extend({ isShared: z.boolean().optional(), force: z.boolean().optional() });
 const nameIn = (request: Request): string => request.params['volume'] ?? '';
 
 export const volumes = {
@@ -86,7 +86,7 @@ export const volumes = {
     return { ...kept, data: { removed: volume.name, hosts: [...emptied], notes } };
   },
   'POST /volumes/:volume/use': async (request) => {
-    const { host: name, isShared } = readBody(useBody, request.body);
+    const { host: name, isShared, force } = readBody(useBody, request.body);
     const volume = nameIn(request);
     const host = orFail(read(request, (state) => findHost(state, name)));
     if (read(request, (state) => hasStandby(state, volume, host))) return takeOver(request, volume, host);
@@ -97,7 +97,13 @@ export const volumes = {
       throw new ApiError('NOT_FOUND', `${name} has no volume ${volume}${keeperText(request, volume)}`);
     const notes = isThere && asked.answer[0]?.isEmpty ? [`${volume} on ${name} is empty`] : [];
     notes.push(...read(request, (state) => choiceWarning(state, volume, host)));
-    notes.push(...read(request, (state) => unfitHostNotes(state, volume, host)));
+    const unfit = read(request, (state) => unfitHostFault(state, volume, host));
+    if (unfit && !force)
+      throw new ApiError(
+        'BAD_REQUEST',
+        `${unfit}: choose another copy, or add --force and then change the service or that host`,
+      );
+    if (unfit) notes.push(unfit);
     const chosen = { command: 'useVolume', volume, host, isThere } as const;
     return decide(request, { ...chosen, ...(isShared !== undefined && { isShared }) }, notes);
   },

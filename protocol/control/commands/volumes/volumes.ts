@@ -67,13 +67,10 @@ export function useVolume(
   return null;
 }
 
-/** Warns if the volume's tasks cannot run on the chosen host. It is no refusal, since a deploy with other constraints may follow. */
-export function unfitHostNotes(state: State, volume: string, host: HostId): string[] {
+/** Says why the volume's tasks could not run on the chosen host, or returns null. */
+export function unfitHostFault(state: State, volume: string, host: HostId): string | null {
   const why = whyUnfit(state, setOf(state, volume), host);
-  if (why === null) return [];
-  return [
-    `the tasks that use ${volume} cannot start on ${hostName(state, host)} (${why}): change their service or that host, or choose another copy`,
-  ];
+  return why && `the tasks that use ${volume} cannot start on ${hostName(state, host)} (${why})`;
 }
 
 /** Gives up the copy of a lost host. Refused while that host is heard: its task may still write. */
