@@ -33,7 +33,7 @@ function verdictOf(
   if (services > 0 && stopped.length === services)
     return `nothing is wrong, and nothing is running: ${facts}`;
   if (tasks.running < tasks.desired) return `nothing is wrong yet, and tasks are starting: ${facts}`;
-  if (risks.some(({ kind }) => kind === 'first-sync'))
+  if (risks.some(({ kind, isDismissed }) => kind === 'first-sync' && !isDismissed))
     return `nothing is wrong, but a standby copy is not ready yet: ${facts}`;
   return style.good(`all is well: ${facts}`);
 }

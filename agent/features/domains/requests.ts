@@ -10,6 +10,7 @@ import { NOTHING, question } from '../../between/calls/question.ts';
 import type { Loop } from '../../loop/loop.ts';
 import { logTail } from './proxy/log-tail.ts';
 import { sampler } from './proxy/sampling.ts';
+import { rejectionFinder } from './rejections.ts';
 
 /** `ms`: the sum of the times until each answer began */
 export interface Totals {
@@ -30,8 +31,6 @@ const MAX_DOMAINS = 1_000;
 const MINUTE_MS = 60_000;
 /** A server answers so to a method or version that it does not know, which is no failure. */
 const UNSUPPORTED = [501, 505];
-/** A server answers so to a `Host` that it does not know. A visitor's mistake seldom causes these for a GET, unlike 403 and 404. */
-const REJECTED = [400, 421];
 /** Caddy logs one of these when the visitor has left before the answer began. */
 const ABANDONED = [0, 499];
 /** A visitor who leaves sooner has more likely followed another link. A client's timeout of 5 s begins before the proxy's count. */
@@ -60,6 +59,7 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
   let counts = new Map<string, RequestCount & { ms: number }>();
   let recent: (Totals & { at: number })[] = [];
   let isBusy = false;
+  const rejects = rejectionFinder();
   const samples = sampler(dirname(path));
 
   const tail = logTail(path, (line, isOld) => {
@@ -78,20 +78,20 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     if (weight > 1) samples.noteSample(domain);
     const count = counts.get(domain) ?? { ...NO_REQUESTS, ms: 0 };
     counts.set(domain, count);
-    const isRejected = isOfTask && method === 'GET' && REJECTED.includes(status);
+    const isRejected = isOfTask && rejects({ domain, method, path: asked, status }, performance.now());
     const isBadStatus = (status >= 500 && !UNSUPPORTED.includes(status)) || isRejected;
     const isError = isOfTask && isBadStatus;
     const isRegression = isError && working.has(place);
     count.all += weight;
     count.ms += isOfTask ? waited * weight : Number(duration) * 1_000 || 0;
-    if (status >= 500 || hasHung || (isRejected && !served.has(domain))) count.failed += weight;
+    if (status >= 500 || hasHung || (isRejected && !served.has(domain))) count.failed += 1;
     if (isSuccess || isError) count.taskAnswers += weight;
-    if (isError) count.taskErrors += weight;
-    if (isRegression) count.regressions += weight;
+    if (isError) count.taskErrors += 1;
+    if (isRegression) count.regressions += 1;
     if (isRegression && status >= 502 && status <= 504) count.gatewayRegressions += 1;
     const hasFailed = hasHung || isBadStatus;
     if (isSuccess || hasFailed)
-      countPath(count, pathStarts(String(method), String(asked)), hasFailed, weight);
+      countPath(count, pathStarts(String(method), String(asked)), hasFailed, hasFailed ? 1 : weight);
   });
 
   async function tell(): Promise<void> {

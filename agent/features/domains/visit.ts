@@ -15,6 +15,7 @@ import { askHttp } from './request.ts';
 type Fault = VisitResult[number]['fault'];
 
 const SIGN_IN_MS = 1_500;
+const MADE_UP_NAME = 'any-name.invalid';
 const VISIT_MS = 4_000;
 const MAX_ADDRESSES = 16;
 const NAMES_AT_ONCE = 10;
@@ -36,7 +37,7 @@ export async function trySignIn({ ask, endpoints, names }: SignInTarget): Promis
     );
     return answer?.status;
   }
-  const visited = names.length > 0 ? names : ['any-name.invalid'];
+  const visited = names.length > 0 ? names : [MADE_UP_NAME];
   const statuses = await Promise.all(
     endpoints.flatMap((endpoint) => visited.map((name) => statusAt(endpoint, name))),
   );
@@ -48,9 +49,10 @@ export async function trySignIn({ ask, endpoints, names }: SignInTarget): Promis
 async function visitSignIn(target: SignInTarget): Promise<VisitResult[number]> {
   const name = askText(target.ask);
   const fault = await trySignIn(target);
-  if (!fault) return { name, fault };
-  const ofAnyName = await trySignIn({ ...target, names: [] });
-  return { name, fault, isForAnyName: ofAnyName !== null };
+  if (!fault || target.names.length === 0) return { name, fault };
+  const tries = [...target.names, MADE_UP_NAME].map((one) => trySignIn({ ...target, names: [one] }));
+  const faults = await Promise.all(tries);
+  return { name, fault, isForAnyName: faults.every(Boolean) };
 }
 
 type Tried = Answers & { address: string };

@@ -12,7 +12,7 @@ export interface RequestCount {
   failed: number;
   /** requests that a task answered with a success or an error; most statuses from 400 to 499 are neither */
   taskAnswers: number;
-  /** task answers that were server errors, or that rejected a GET with status 400 or 421 */
+  /** task answers that were server errors, or with which the application rejects its visitors */
   taskErrors: number;
   /** task errors at paths that have worked before, which leaves out the errors that scanners cause */
   regressions: number;
@@ -58,7 +58,8 @@ const RECOVERED_RUN = 8;
 export function isMostlyFailing(counts: readonly RequestCount[], wasFailing: boolean): boolean {
   const recent = sumNewest(counts, ({ all }) => all >= RECENT_REQUESTS);
   if (recent.all < MIN_REQUESTS) return false;
-  if (sumNewest(counts, ({ all }) => all >= RECOVERED_RUN).failed === 0) return false;
+  const run = sumNewest(counts, ({ taskAnswers }) => taskAnswers >= RECOVERED_RUN);
+  if (run.failed === 0) return false;
   const toleratedShare = wasFailing ? RECOVERED_SHARE : FAILING_SHARE;
   return recent.failed > recent.all * toleratedShare;
 }

@@ -17,17 +17,17 @@ export const VISIT: Remembered<VisitMemory> = { type: 'visit', shape };
 
 type Visited = 'domains' | 'sign-in';
 
-function findFault(state: State, subject: Visited, name: string) {
+function faultsOf(state: State, subject: Visited, name: string) {
   const memory = readDuty(state.table, VISIT, { name: subject, id: '' })?.memory;
-  return memory?.faults.find((one) => one.name === name);
+  return memory?.faults.filter((one) => one.name === name) ?? [];
 }
 
 export const visitFault = (state: State, subject: Visited, name: string): string | null =>
-  findFault(state, subject, name)?.fault ?? null;
+  faultsOf(state, subject, name)[0]?.fault ?? null;
 
 /** A service that admits strangers only at some names may do so on purpose, and still protects the others. */
 export const admitsEverybody = (state: State, ask: Ask): boolean =>
-  findFault(state, 'sign-in', askText(ask))?.isForAnyName === true;
+  ask.mustRefuse === true && faultsOf(state, 'sign-in', askText(ask)).some((one) => one.isForAnyName);
 
 export const askText = ({ service, port, path }: Ask): string => `${service}:${port}${path}`;
 

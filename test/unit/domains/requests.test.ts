@@ -1,9 +1,11 @@
 /** The agent's count of the lines in its proxy's log (rule E11), and the forms of a check. */
+
 import { appendFileSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
+import { rejectionFinder } from '../../../agent/features/domains/rejections.ts';
 import { countRequests } from '../../../agent/features/domains/requests.ts';
 import { readCheck } from '../../../protocol/base/formats/check.ts';
 import type { Event } from '../../../protocol/base/input.ts';
@@ -66,14 +68,22 @@ it('counts as regressions only the errors of tasks at paths that have worked, al
 
 it('counts a rejected GET against a release, and as failed at a domain that has never worked', async () => {
   const { path, posted } = await counting();
-  const rejected = line('/orders/2', 400);
+  const rejected = line('/', 400);
   const badForm = rejected.replace('{', '{"method":"POST",');
-  appendFileSync(path, rejected + badForm + rejected.replace('a.test', 'new.test'));
+  appendFileSync(path, line('/', 200) + rejected + badForm + rejected.replace('a.test', 'new.test'));
   const counts = {
-    'a.test': { all: 2, failed: 0, regressions: 1, paths: { 'GET /orders': { good: 0, failed: 1 } } },
+    'a.test': { all: 3, failed: 0, regressions: 1, paths: { 'GET /': { good: 1, failed: 1 } } },
     'new.test': { all: 1, failed: 1, regressions: 0 },
   };
   await expect.poll(() => posted).toMatchObject([{ counts }]);
+});
+
+it('blames an application that rejects everything, but not one that rejects its former sessions', () => {
+  const rejects = rejectionFinder();
+  const answer = (status: number, now: number) =>
+    rejects({ domain: 'a.test', method: 'GET', path: '/socket.io/', status }, now);
+  const burst = (now: number) => Array.from({ length: 50 }, () => answer(400, now)).some(Boolean);
+  expect([burst(0), answer(200, 1_500), burst(4_000), burst(8_000)]).toEqual([false, false, false, true]);
 });
 
 it('a check is a path, a port or both, and nothing that a request line could not hold', () => {

@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { judgeVisit, trySignIn } from '../../../agent/features/domains/visit.ts';
+import { actOnVisit, judgeVisit, trySignIn } from '../../../agent/features/domains/visit.ts';
 
 it('finds a login page that admits everybody, at a server that refuses a Host with _', async () => {
   const server = createServer(({ url, headers }, answer) => {
-    const status = url === '/check' ? 401 : 200;
+    const status = url === '/check' || headers['x-forwarded-host'] === 'guarded.test' ? 401 : 200;
     answer.writeHead(headers.host?.includes('_') ? 400 : status).end();
   }).listen(0, '127.0.0.1');
   onTestFinished(() => void server.close());
@@ -16,6 +16,12 @@ it('finds a login page that admits everybody, at a server that refuses a Host wi
     trySignIn({ ask: { service: 'auth_web', port: 8000, path }, endpoints, names: [] });
   expect(await tried('')).toContain('auth_web:8000 answers a request without a session with status 200');
   expect([await tried('/check'), await tried('', [])]).toEqual([null, undefined]);
+  const signIns = [['a.test'], ['a.test', 'guarded.test']].map((names) => ({
+    ask: { service: 'auth_web', port: 8000, path: '' },
+    endpoints: [`127.0.0.1:${(server.address() as AddressInfo).port}`],
+    names,
+  }));
+  expect(await actOnVisit({ signIns })).toMatchObject([{ isForAnyName: true }, { isForAnyName: false }]);
 });
 
 const [OWN, OTHER] = ['203.0.113.1', '203.0.113.2'];

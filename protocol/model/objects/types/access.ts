@@ -1,6 +1,6 @@
 /** An access rule, and the domain of the published console. */
 
-import { integer, list, nullable, object, text } from '../../../base/wire/shape.ts';
+import { flag, integer, list, nullable, object, optional, text } from '../../../base/wire/shape.ts';
 import { hasProxy } from '../../../membership/verdict/proxies.ts';
 import { type ObjectType, PLAIN_NAMES } from '../type.ts';
 import { DOMAIN_NAMES } from './shapes.ts';
@@ -12,7 +12,10 @@ export const MAX_OPEN_PATHS = 50;
 const shape = object({
   allow: list(text(50), 200),
   users: list(object({ name: text(64), hash: text(100) }), 50),
-  ask: nullable(object({ service: text(63), port: integer(1, 65_535), path: text(200) })),
+  // `mustRefuse` is missing in rules of 0.4, whose service was allowed to admit strangers.
+  ask: nullable(
+    object({ service: text(63), port: integer(1, 65_535), path: text(200), mustRefuse: optional(flag) }),
+  ),
   headers: list(text(100), MAX_HEADERS),
 });
 export type Rule = ReturnType<typeof shape>;

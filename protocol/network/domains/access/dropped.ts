@@ -6,6 +6,7 @@ import type { State } from '../../../base/state.ts';
 import { list } from '../../../model/objects/store.ts';
 import { stackGrants } from '../../../model/objects/types/stack-grants.ts';
 import type { SiteRoute } from '../proxy.ts';
+import { leavesOpen } from './sites.ts';
 
 /** Each includes its domain. */
 export const grantedPrivatePaths = (state: State): string[] =>
@@ -18,7 +19,8 @@ export const grantedPrivatePaths = (state: State): string[] =>
 export function withDroppedPaths(domain: string, routes: SiteRoute[], granted: string[]): SiteRoute[] {
   function fallsToOpenRoute(path: string): boolean {
     const heir = routes.find((route) => `${path}/`.startsWith(`${route.path.toLowerCase()}/`));
-    return heir !== undefined && heir.path.length < path.length && !heir.lock && !('redirect' in heir.to);
+    if (!heir || heir.path.length === path.length || 'redirect' in heir.to) return false;
+    return !heir.lock || leavesOpen(heir.lock, path);
   }
   const closed = granted
     .filter((one) => one.startsWith(`${domain}/`))

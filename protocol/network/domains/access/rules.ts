@@ -111,7 +111,8 @@ export function settingRule(
   const [, service = '', port = '', path = ''] = ASKED.exec(change.ask ?? '') ?? [];
   if (change.ask && !isPortText(port))
     return refused('--ask: write SERVICE:PORT[/PATH], such as auth_proxy:4180');
-  const ask = change.ask === undefined ? held.ask : change.ask ? { service, port: Number(port), path } : null;
+  const given = change.ask ? { service, port: Number(port), path, mustRefuse: true } : null;
+  const ask = change.ask === undefined ? held.ask : given;
   const users = [
     ...held.users.filter((one) => ![...removeUsers, user?.name].includes(one.name)),
     ...(user ? [user] : []),

@@ -21,7 +21,7 @@ export function withDomainLocks(state: State, sites: Site[]): Site[] {
   });
 }
 
-const leavesOpen = ({ except }: Lock, path: string): boolean =>
+export const leavesOpen = ({ except }: Lock, path: string): boolean =>
   except.some((open) => open === path || (open.endsWith('/*') && `${path}/`.startsWith(open.slice(0, -1))));
 
 /** Lists each rule of a route once, since the check of a password removes it from the request. */
