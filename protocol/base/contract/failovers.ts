@@ -7,7 +7,7 @@ export interface FailoverRoutes {
   'GET /failovers/:stack/plan': { query: { action?: FailoverAction; to?: string }; out: FailoverPlan };
   /**
    * Fails a stack over to its standby copies, or keeps or undoes its failover. Deletes nothing. `:stack` may also be a service without a stack.
-   * A failover of fenced volumes first waits up to 30 s until their primary can write no more.
+   * A failover of fenced volumes first waits up to 30 s until their primary has stopped writing.
    */
   'POST /failovers/:stack': {
     body: { action?: FailoverAction; to?: string; force?: boolean };

@@ -62,7 +62,11 @@ for (const [dialect, program] of [
 
     it('lets nobody in if the host of the sign-in service is lost', async () => {
       const { to, seen } = await startApp();
-      const rule = { ...RULE, ask: { service: 'auth', port: 80, path: '/lost-host' }, asked: to };
+      const rule = {
+        ...RULE,
+        ask: { service: 'auth', port: 80, path: '/lost-host', mustRefuse: true },
+        asked: to,
+      };
       const { ask } = await start([{ path: '', to, lock }], {
         rules: new Map([['staff', rule]]),
       });

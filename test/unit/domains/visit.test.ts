@@ -13,11 +13,11 @@ it('finds a login page that admits everybody, at a server that refuses a Host wi
   onTestFinished(() => void server.close());
   await once(server, 'listening');
   const tried = (path: string, endpoints = [`127.0.0.1:${(server.address() as AddressInfo).port}`]) =>
-    trySignIn({ ask: { service: 'auth_web', port: 8000, path }, endpoints, names: [] });
+    trySignIn({ ask: { service: 'auth_web', port: 8000, path, mustRefuse: true }, endpoints, names: [] });
   expect(await tried('')).toContain('auth_web:8000 answers a request without a session with status 200');
   expect([await tried('/check'), await tried('', [])]).toEqual([null, undefined]);
   const signIns = [['a.test'], ['a.test', 'guarded.test']].map((names) => ({
-    ask: { service: 'auth_web', port: 8000, path: '' },
+    ask: { service: 'auth_web', port: 8000, path: '', mustRefuse: true },
     endpoints: [`127.0.0.1:${(server.address() as AddressInfo).port}`],
     names,
   }));

@@ -111,7 +111,7 @@ function notesOf(state: State, stack: string, steps: FailoverStep[]): string[] {
     const faults = standbysOf(state, volume).flatMap((one) => (one.host === host && one.fault) || []);
     if (danger !== null || !isOwnerAway(state, volume)) return faults;
     const fate = isFencedAgainst(state, volume, host)
-      ? `shoal first waits until ${owner} can write no more`
+      ? `the failover waits until ${owner} is sure to have stopped writing`
       : `make sure that ${owner} is off: if it is only disconnected, it keeps writing until it learns of the failover`;
     return [...faults, fate];
   });
