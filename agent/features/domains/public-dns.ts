@@ -4,11 +4,9 @@ import { type Findings, judgeAnswers, type Visited } from './in-front.ts';
 import { MESH_PATH } from './proxy/config.ts';
 import { askHttp } from './request.ts';
 
-/**
- * Timeout for the DNS lookup, and again for the request to an address. Together they stay within the two seconds
- * that an API answer may take.
- */
-const STEP_MS = 800;
+const DNS_MS = 800;
+/** The lookup and the requests to its addresses stay within the two seconds that an API answer may take. */
+const TOTAL_MS = 1_700;
 const MAX_ADDRESSES = 32;
 
 export interface Surroundings {
@@ -24,6 +22,7 @@ export async function lookUpName(
   around: Surroundings,
 ): Promise<Findings & { addresses: string[] }> {
   const name = domain.name.replace('*', 'any-name');
+  const startedAt = performance.now();
   const addresses = await addressesOf(name);
   if (addresses === null)
     return {
@@ -38,8 +37,9 @@ export async function lookUpName(
         : 'an A record for each host';
     return { addresses, faults: [`the name does not resolve in DNS: add ${record}`], notes: [] };
   }
+  const leftMs = TOTAL_MS - Math.min(DNS_MS, Math.round(performance.now() - startedAt));
   const found = await Promise.all(
-    addresses.slice(0, MAX_ADDRESSES).map((one) => findingsAt(one, { ...domain, name }, around)),
+    addresses.slice(0, MAX_ADDRESSES).map((one) => findingsAt(one, { ...domain, name }, around, leftMs)),
   );
   const all = (kind: 'faults' | 'notes'): string[] => [...new Set(found.flatMap((one) => one[kind]))];
   const failsHttps = found.some((one) => one.failsHttps);
@@ -47,7 +47,7 @@ export async function lookUpName(
 }
 
 /** Null: DNS does not answer. */
-export async function addressesOf(name: string, ms = STEP_MS): Promise<string[] | null> {
+export async function addressesOf(name: string, ms = DNS_MS): Promise<string[] | null> {
   const resolver = new Resolver({ tries: 1 });
   const timer = setTimeout(() => resolver.cancel(), ms);
   const none = (error: NodeJS.ErrnoException) =>
@@ -64,15 +64,20 @@ export async function addressesOf(name: string, ms = STEP_MS): Promise<string[] 
  * Checks that an address leads to this mesh. An address of no host may belong to a router, load balancer or CDN in front
  * of the mesh, so it is asked for the mesh's id.
  */
-async function findingsAt(address: string, domain: Visited, around: Surroundings): Promise<Findings> {
+async function findingsAt(
+  address: string,
+  domain: Visited,
+  around: Surroundings,
+  ms: number,
+): Promise<Findings> {
   const known = around.hosts.get(address);
   if (known !== undefined)
     return { faults: known ? [`DNS points to ${address}, but ${known}`] : [], notes: [] };
-  return judgeAnswers(address, domain, await askForMesh(address, domain.name), around);
+  return judgeAnswers(address, domain, await askForMesh(address, domain.name, ms), around);
 }
 
 /** Asks an address for the id of its mesh, as a visitor of the domain would. A failure gives its code. */
-export async function askForMesh(address: string, name: string, ms = STEP_MS) {
+export async function askForMesh(address: string, name: string, ms: number) {
   const request = { host: address, path: MESH_PATH, headers: { host: name } };
   // The request has no secret, and the domain may have no certificate yet.
   const secure = { ...request, protocol: 'https:', servername: name, rejectUnauthorized: false };
