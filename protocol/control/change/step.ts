@@ -4,11 +4,12 @@ import { isStopped } from '../../auction/placement/rollout-rows.ts';
 import { viewsOf } from '../../auction/placement/watch.ts';
 import type { DeployResult } from '../../base/contract/api.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { STOPPED_LABEL } from '../../base/formats/labels.ts';
+import { LOCK_LABEL, STOPPED_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { makesVersion } from '../../base/wait/standing.ts';
 import { changesOf } from '../../model/services/changes.ts';
 import { NEXT_GROUP } from '../../model/services/next-release.ts';
+import { ACCESS_GROUP } from '../../model/services/private.ts';
 import { GROUPS, type Service, STOPPED_GROUP } from '../../model/services/read.ts';
 import { writeGroup } from '../../model/services/write.ts';
 import { namesOtherPorts } from '../../reconcile/containers/listening.ts';
@@ -64,6 +65,12 @@ function writePart(state: State, held: Service, spec: ServiceSpec, part: NonNull
       return { changed: [GROUPS.mode] };
     case 'labels':
       return { changed: writeLabels(state, held.id, spec) };
+    case 'lock': {
+      const changed = writeLabels(state, held.id, spec);
+      if (!changed.includes(ACCESS_GROUP))
+        writeGroup(state, held.id, ACCESS_GROUP, spec.Labels?.[LOCK_LABEL]);
+      return { changed };
+    }
     case 'stop':
       writeGroup(state, held.id, STOPPED_GROUP, spec.Labels?.[STOPPED_LABEL] ?? null);
       return { changed: [STOPPED_GROUP] };

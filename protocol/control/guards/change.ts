@@ -40,8 +40,11 @@ export interface Step {
   held: Service | undefined;
   /** Its specification after the change. */
   spec: ServiceSpec;
-  /** Limits what is written to one part of `spec`. With `waiting`, `spec` is the release that waits; `drop` gives that up. */
-  part?: 'replicas' | 'labels' | 'stop' | 'waiting' | 'drop';
+  /**
+   * Limits what is written to one part of `spec`. With `waiting`, `spec` is the release that waits; `drop` gives that up.
+   * `lock` is like `labels`, but also writes an unchanged access rule (rule E18).
+   */
+  part?: 'replicas' | 'labels' | 'lock' | 'stop' | 'waiting' | 'drop';
   /** The image with the digest that the containers already run. It is stored beside `spec`, so that none is replaced. */
   pin?: string | null;
   /** The image as the user wrote it, before it got a digest. */

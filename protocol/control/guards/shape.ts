@@ -8,6 +8,6 @@ export const shape: Guard = (_state, change) =>
   namedFaultsOfEach(change, ({ spec, part }) => {
     const checked = checkStored(spec);
     if (!('why' in checked)) return null;
-    if (part !== 'labels') return checked.why;
+    if (part !== 'labels' && part !== 'lock') return checked.why;
     return `the domains of ${spec.Name} would have over 4096 characters together: use a wildcard`;
   });

@@ -49,7 +49,7 @@ export function put<T>(state: State, type: ObjectType<T>, name: string, value: T
   if (fault !== null) return failure('BAD_REQUEST', fault);
   const namesakes = namesakesOf(state, type, name);
   const isSame = namesakes[0] && sameValue(open(state, type, namesakes[0]), type.shape(value, ''));
-  if (!isSame) formatOf(type).write(state, type, name, value, namesakes);
+  if (!isSame || type.isAlwaysWritten) formatOf(type).write(state, type, name, value, namesakes);
   if (type.ends) remove(state, type.ends, name);
   return null;
 }

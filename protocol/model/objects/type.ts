@@ -23,6 +23,8 @@ export interface ObjectType<T = unknown> {
   most?: number;
   /** limit on the encoded content; absent: it must fit into one row */
   mostBytes?: number;
+  /** Even an unchanged value is written, so that it wins over a change that this host has not heard of. */
+  isAlwaysWritten?: true;
   /** A new object removes the object of this type that has the same name. */
   ends?: ObjectType;
   /** the rows of a type that is older than the group `Object`; a new type names none */

@@ -6,8 +6,10 @@ import { latest, type Table } from '../../rows/records/table.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
+export const ACCESS_GROUP = 'Access';
+
 const GROUPS = {
-  [LOCK_LABEL]: 'Access',
+  [LOCK_LABEL]: ACCESS_GROUP,
   [DOMAINS_LABEL]: 'PrivateDomains',
   [EXPOSED_LABEL]: 'PrivateExposed',
 };

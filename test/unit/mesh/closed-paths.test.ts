@@ -4,8 +4,9 @@ import { expect, it } from 'vitest';
 import { copyOf } from '../../../protocol/control/commands/copy-state.ts';
 import { carryOut } from '../../../protocol/control/commands/execute.ts';
 import { settingRule } from '../../../protocol/network/domains/access/rules.ts';
+import { locksOfRoute } from '../../../protocol/network/domains/access/sites.ts';
 import { proxyPlan } from '../../../protocol/network/domains/proxy.ts';
-import { runFor } from '../../../sim/mesh/mesh.ts';
+import { heal, runFor, split } from '../../../sim/mesh/mesh.ts';
 import { CI, deploying, spec, usersMesh } from './users.ts';
 
 const OFFICE = spec('shop_office', {}, { Labels: { 'shoal.host': 'a.test/admin', 'shoal.access': 'sso' } });
@@ -45,3 +46,28 @@ it('a rule is withheld from the proxies while its sign-in admits strangers at an
   expect(isAppliedAfter({ fault: undefined })).toBe(false);
   expect(isAppliedAfter({ fault: null })).toBe(true);
 });
+
+it.each(['service', 'domain'])(
+  'a rule of a %s that is set again wins over the other side of a partition',
+  (kind) => {
+    const { mesh, tell, state, plan } = privatePathOfOpenSite();
+    function setPrivate(isPrivate: boolean, host: number): void {
+      const change = { name: 'sso', [isPrivate ? 'domains' : 'removeDomains']: ['a.test'] };
+      const planned = settingRule(state(host), change, undefined);
+      const access = isPrivate ? 'sso' : 'public';
+      if (kind === 'service')
+        tell({ command: 'expose', service: 'www_web', routes: [], access }, undefined, host);
+      else
+        for (const command of 'commands' in planned ? planned.commands : []) tell(command, undefined, host);
+    }
+    const rulesOfRoot = () => locksOfRoute(plan().sites[0]!.routes.at(-1)!).map(({ rule }) => rule);
+    setPrivate(true, 1);
+    split(mesh, [mesh.hosts[0]!], [mesh.hosts[1]!]);
+    setPrivate(false, 2);
+    setPrivate(true, 1);
+    expect(rulesOfRoot()).toEqual([]);
+    heal(mesh);
+    runFor(mesh, 60_000);
+    expect(rulesOfRoot()).toEqual(['sso']);
+  },
+);

@@ -111,7 +111,8 @@ export function expose(
     );
   const routed = withRoutes(service.spec, (one) => keys.has(routeKey(one)), routes, options);
   const spec = withDefaultPort(service.spec, withAccess(service.spec, routed, access));
-  const change = { origin: 'label', services: [{ held: service, spec, part: 'labels' }] } as const;
+  const part = unlessPublic(access) === undefined ? 'labels' : 'lock';
+  const change = { origin: 'label', services: [{ held: service, spec, part }] } as const;
   const open = access === undefined && newOpenPath(state, change, spec);
   if (open)
     return failure(

@@ -29,13 +29,15 @@ export const objectFormat: Format = {
     }),
   write(state, type, name, value, namesakes) {
     // Sealed content gets a new id, and with it a new key: a former reader must not be able to read it.
-    const id = (type.sealedFor ? undefined : namesakes[0]?.id) ?? newId(state);
+    const kept = type.sealedFor ? undefined : namesakes[0]?.id;
+    // Only a new id outlives a removal that this host has not heard of. The kept one serves until it arrives.
+    const id = (type.isAlwaysWritten ? undefined : kept) ?? newId(state);
     const bytes = encode(value);
     const key = type.sealedFor && newKey(state, id, bytes);
     if (key) writeKeys(state, id, key, readersOf(state, type, id));
     const content = key ? state.crypto.encrypt(key, 0, bytes) : bytes;
     writeGroup(state, id, OBJECT_GROUP, { type: type.type, name, content });
-    for (const other of namesakes) if (other.id !== id) removeService(state, other.id);
+    for (const other of namesakes) if (other.id !== kept) removeService(state, other.id);
   },
   end: (state, { id }) => removeService(state, id),
 };

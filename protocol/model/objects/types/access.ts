@@ -31,6 +31,7 @@ export const access: ObjectType<Rule> = {
   // The service that is asked gets a backend.
   wakes: 'services',
   isInBackups: true,
+  isAlwaysWritten: true,
   most: 100,
 };
 
@@ -43,6 +44,7 @@ export const domainRule: ObjectType<{ rule: string; except: string[] }> = {
   sealedFor: null,
   wakes: 'services',
   isInBackups: true,
+  isAlwaysWritten: true,
   most: 200,
 };
 
