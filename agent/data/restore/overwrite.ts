@@ -16,6 +16,7 @@ import { until } from '../../base/waiting.ts';
 import { withOutcome } from '../../between/operations/operation.ts';
 import { commandAt } from '../../loop/core.ts';
 import { declares, writes } from '../mesh-backup/volumes.ts';
+import { offersRevert } from '../tar/former.ts';
 import type { Definition } from './definition.ts';
 import { secondOf } from './find.ts';
 import { replaceRelease } from './release.ts';
@@ -105,12 +106,11 @@ async function startRelease(work: Work, definition: Definition, added: string[])
     (job) =>
       `the job ${job} was not run again: if the restored data needs it, run \`shoal update --force ${job}\``,
   );
-  if (definition.saved.length > 0)
-    notes.push(
-      `to undo this restore, run \`shoal stop stack:${stack}\`, run one of the \`shoal volume revert\` commands above, which takes all named volumes back, and deploy the newer version again`,
-    );
   return { notes, services: await start(work, namesOf(running)) };
 }
+
+const undoNote = (stack: string): string =>
+  `to undo this restore, run \`shoal stop stack:${stack}\`, run one of the \`shoal volume revert\` commands above, which takes all those volumes back, and deploy the newer version again`;
 
 export async function overwriteStack(work: Work, backup: StackBackup, supplies: Supply[]) {
   const { member, routes, dryRun } = work;
@@ -132,8 +132,10 @@ export async function overwriteStack(work: Work, backup: StackBackup, supplies: 
   const filled: string[] = [];
   try {
     await stop(work, stack);
-    await restoreVolumes(work, steps, filled);
-    return { steps, items, ...(await startRelease(work, definition, added)) };
+    const reported = await restoreVolumes(work, steps, filled);
+    const { notes, services } = await startRelease(work, definition, added);
+    if (reported.some(offersRevert)) notes.push(undoNote(stack));
+    return { steps, items, notes, services };
   } catch (error) {
     if (filled.length > 0 || steps.length === 0 || members.every(isAtStop) || error instanceof Unsure) {
       const advice = `to continue, repeat the command with --at ${secondOf(backup.manifest.at)}`;

@@ -80,14 +80,15 @@ export async function planSteps(
   });
 }
 
-/** Adds each volume to `filled` once it is whole. */
+/** Adds each volume to `filled` once it is whole. Returns the notes on the previous files, which it has reported already. */
 export async function restoreVolumes(
   work: Work,
   steps: readonly Step[],
   filled: string[] = [],
-): Promise<void> {
+): Promise<string[]> {
   const { member, overwrite, report, cancelled } = work;
   const hosts = new Map<string, HostId>();
+  const notes: string[] = [];
   const batch = Math.floor(Date.now());
   // If the restore breaks off, a deploy waits for these volumes, and the next try knows that no deploy has created them.
   for (const { action, name: volume, hostName, isShared } of steps)
@@ -103,12 +104,16 @@ export async function restoreVolumes(
       report({ step: `restoring ${volume} on ${peerOf(member, host).name}` });
       const isInner = filled.some((outer) => volume.startsWith(`${outer}/`) && hosts.get(outer) === host);
       const fill = { ...step, volume, isInner, batch, mayReplace: overwrite || isInner };
-      for (const note of await fillVolume(member, fill, report, cancelled)) report({ note });
+      for (const note of await fillVolume(member, fill, report, cancelled)) {
+        report({ note });
+        notes.push(note);
+      }
       hosts.set(volume, host);
       filled.push(volume);
     } else if (member.loop.read((state) => homeOf(state, volume) !== host))
       await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
   }
+  return notes;
 }
 
 /** Hosts fetch a built image from each other. They would ask a registry for any other, so each host loads that itself. */

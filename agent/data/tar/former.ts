@@ -17,6 +17,9 @@ export type Keeper = { engine: Engine; loop: Pick<Loop, 'read' | 'command'>; bat
 
 const SPARE_BYTES = 5 * 1024 ** 3;
 
+/** False for the note on a bind mount, on the volume of a global service, or on files that were not kept. */
+export const offersRevert = (note: string): boolean => note.includes('`shoal volume revert ');
+
 /** A disk with less than a tenth of its room, and less than 5 GiB, keeps only files that would not give it a quarter more. */
 async function expectRoom(path: string): Promise<void> {
   const { bavail, blocks, bsize } = statfsSync(path);

@@ -1,5 +1,7 @@
 /** Restores of stacks and of whole meshes: which data and which release come back, and where (rules D35 to D39). */
 
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { ServiceInfo } from '../../../protocol/base/contract/api.ts';
 import type { RestoredStack } from '../../../protocol/base/contract/recover.ts';
@@ -21,6 +23,7 @@ import {
   successorOf,
   withCrm,
 } from './crm.ts';
+import { folderOf } from './fakes/engine.ts';
 import { fakeMachine } from './fakes/machine.ts';
 import { play, pullPlug } from './mesh.ts';
 
@@ -87,6 +90,14 @@ describe('a stack in its own mesh', () => {
     expect(await mesh.order('POST /volumes/:volume/revert', undefined, { volume })).toMatchObject({
       volumes: CRM,
     });
+  });
+
+  it('tells how to undo a restore only if that has set files aside', async () => {
+    const mesh = await withCrm();
+    const notesOfRestore = async () => (await mesh.restore('crm', { overwrite: true })).notes.join();
+    for (const volume of CRM) rmSync(join(folderOf(mesh.homeOf(volume).docker, volume), 'a'));
+    expect(await notesOfRestore()).not.toContain('shoal volume revert');
+    expect(await notesOfRestore()).toContain('shoal volume revert');
   });
 
   it('plans with the moment of the data, which is later than the start of the backup', async () => {
