@@ -1,11 +1,13 @@
 /** `shoal cp FROM TO`: copies files between this machine and a task on any host, by the rules of `docker cp`. */
 import { PassThrough } from 'node:stream';
+import { stoppedText } from '../../protocol/base/words/stopped.ts';
 import { type Context, type Sink, sayJson } from '../context.ts';
 import { packHere, sourceHere, targetHere, unpackHere } from '../copy/here.ts';
 import { isContents, placeFor } from '../copy/place.ts';
 import { rebase } from '../copy/rebase.ts';
+import { stoppedError } from '../copy/stopped.ts';
 import { copyThere, lookThere, pathThere, targetThere } from '../copy/there.ts';
-import { badRequest, CommandError, UsageError } from '../failure.ts';
+import { badRequest, CommandError, messageOf, UsageError } from '../failure.ts';
 import type { CommandModule } from './command.ts';
 
 interface InTask {
@@ -106,6 +108,19 @@ export const copy = async (
   if (context.json && to !== '-') sayJson(context, { data: { from, to } });
 };
 
+/** The agent advises the start of a stopped service, which suits `exec` but not a copy. */
+const copyFiles = async (context: Context, from: string, to: string): Promise<void> => {
+  try {
+    await copy(context, from, to);
+  } catch (error) {
+    const [name = ''] = messageOf(error).split(' ');
+    if (messageOf(error) !== stoppedText(name)) throw error;
+    const isWritten = inTask(to) !== null;
+    const run = isWritten ? 'shoal run -i' : 'shoal run';
+    throw stoppedError(name, `${run} --entrypoint sh ${name} --`, isWritten);
+  }
+};
+
 export const examples: CommandModule['examples'] = [
   ['shoal cp shop_web.2:/etc/nginx/nginx.conf ./', 'copy a file out of a task, on whatever host it runs'],
   ['shoal cp ./html/. shop_web.2:/srv/html', 'copy the contents of a folder into a folder of a task'],
@@ -119,5 +134,5 @@ export const define: CommandModule['define'] = (command, act) => {
       'a path on this machine, or SERVICE.REPLICA:/PATH in a task; - reads a tar from standard input',
     )
     .argument('<to>', 'the destination, in the same form; - writes a tar to standard output')
-    .action((from: string, to: string) => act((context) => copy(context, from, to)));
+    .action((from: string, to: string) => act((context) => copyFiles(context, from, to)));
 };

@@ -1,6 +1,7 @@
 /** `shoal compose cp FROM TO`: copies files out of a service's first replica, or into all its replicas. */
 import { copy } from '../commands/cp.ts';
 import type { Context } from '../context.ts';
+import { stoppedError } from '../copy/stopped.ts';
 import { CommandError, UsageError } from '../failure.ts';
 import type { Project } from './project.ts';
 import type { Subcommand } from './subcommand.ts';
@@ -8,14 +9,6 @@ import { isUp, replicaOf, serviceOf, tasksOf, withIndex } from './tasks.ts';
 
 interface Options {
   index?: number;
-}
-
-/** Does not advise a start, since a program such as Redis would overwrite the copied file at its next stop. */
-function stoppedError(project: Project, name: string, isWritten: boolean): CommandError {
-  const pipe = isWritten ? "'cat > PATH' < FILE" : "'cat PATH' > FILE";
-  const run = project.command(`run -T --no-deps --entrypoint sh ${name} -c ${pipe}`);
-  const message = `nothing was copied, since ${name} is stopped and has no container: for a file in a bind mount or in a named volume of its first replica, use \`${run}\``;
-  return new CommandError({ code: 'NOT_RUNNING', message });
 }
 
 async function copyFiles(
@@ -28,7 +21,8 @@ async function copyFiles(
   await copy(context, from, to, async (name, isWritten) => {
     await project.announce();
     const service = await serviceOf(project, name);
-    if (service.stopped) throw stoppedError(project, name, isWritten);
+    if (service.stopped)
+      throw stoppedError(name, project.command(`run -T --no-deps --entrypoint sh ${name}`), isWritten);
     if (!isWritten || index !== undefined) return [replicaOf(service, index)];
     const { data: tasks } = await tasksOf(context, [service]);
     const names = [...new Set(tasks.map((task) => task.name))];

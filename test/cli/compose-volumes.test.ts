@@ -1,10 +1,11 @@
-/** What `shoal compose` does about the volumes of services that are left out or stopped. */
+/** What `shoal compose` and `shoal cp` do about the volumes of services that are left out or stopped. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { PartialDeploy } from '../../protocol/base/contract/partial-deploy.ts';
-import { type FakeAgent, service, startFakeAgent } from './fake-agent.ts';
+import { stoppedText } from '../../protocol/base/words/stopped.ts';
+import { type FakeAgent, refuse, service, startFakeAgent } from './fake-agent.ts';
 import { shoal } from './run.ts';
 
 let agent: FakeAgent;
@@ -54,4 +55,12 @@ it.each([
   const { code, err } = await run(`compose cp ${paths}`);
   expect(code).toBe(1);
   expect(err).toContain(`\`shoal compose run -T --no-deps --entrypoint sh a -c ${pipe}\``);
+});
+
+it.each([
+  ['compose.yaml shop_a:/u/', "`shoal run -i --entrypoint sh shop_a -- -c 'cat > PATH' < FILE`"],
+  ['shop_a.1:/u/dump.rdb .', "`shoal run --entrypoint sh shop_a -- -c 'cat PATH' > FILE`"],
+])('`cp %s` advises a command that leaves a stopped service stopped', async (paths, advice) => {
+  agent.answers['POST /copy'] = () => refuse('NOT_RUNNING', stoppedText('shop_a'));
+  expect(await run(`cp ${paths}`)).toMatchObject({ code: 1, err: expect.stringContaining(advice) });
 });
