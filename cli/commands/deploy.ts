@@ -4,6 +4,7 @@ import { Option } from 'commander';
 import { stackFault } from '../../protocol/base/formats/stack-name.ts';
 import { parseExpiry } from '../arguments/expiry.ts';
 import { pullOption } from '../arguments/pull-option.ts';
+import type { ProjectNames } from '../compose/names.ts';
 import type { Context } from '../context.ts';
 import { loadFiles } from '../deploy/load-files.ts';
 import { type DeployOptions, deployFiles } from '../deploy/steps.ts';
@@ -20,12 +21,31 @@ interface Options extends DeployOptions {
   check?: boolean;
 }
 
-/** A user of Compose means one service by `shoal deploy web`, which would run the whole file a second time. */
-async function refuseServiceName(context: Context, name: string, options: Options): Promise<void> {
+/** Returns the project of the files, if `name` is one of its services and not its own name. */
+async function projectWithService(
+  context: Context,
+  name: string,
+  options: Options,
+): Promise<ProjectNames | null> {
   const { readNames } = await import('../compose/names.ts');
   const { cwd, env } = context.io;
   const project = readNames({ files: options.file, envFiles: options.envFile, cwd, env });
-  if (!project?.services.includes(name)) return;
+  return project?.services.includes(name) && project.stack !== name ? project : null;
+}
+
+/** A check cannot refuse the name, since only a mesh knows whether a stack has it too. */
+async function serviceNameNotes(context: Context, options: Options): Promise<string[]> {
+  const { stack } = options;
+  if (stack === undefined || !(await projectWithService(context, stack, options))) return [];
+  return [
+    `${stack} is a service, but this argument names the stack: if you mean the service, write --only ${stack} instead`,
+  ];
+}
+
+/** A user of Compose means one service by `shoal deploy web`, which would run the whole file a second time. */
+async function refuseServiceName(context: Context, name: string, options: Options): Promise<void> {
+  const project = await projectWithService(context, name, options);
+  if (!project) return;
   const { data: services } = await context.call('GET /services', {});
   const stacks = services.map(({ stack }) => stack);
   if (stacks.includes(name) || !stacks.includes(project.stack)) return;
@@ -51,7 +71,7 @@ async function deploy(context: Context, options: Options): Promise<number> {
   if (!options.check) return deployFiles(context, loaded, options);
   // The check loads the core, which would slow down every deploy.
   const { checkFiles } = await import('../deploy/check.ts');
-  return checkFiles(context, loaded, options);
+  return checkFiles(context, loaded, options, await serviceNameNotes(context, options));
 }
 
 export const examples: CommandModule['examples'] = [

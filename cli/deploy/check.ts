@@ -62,12 +62,17 @@ function localNotes({ services, builds, binds }: Loaded, { build }: DeployOption
 const counted = ({ length }: readonly unknown[], noun: string): string =>
   `${length} ${noun}${length === 1 ? '' : 's'}`;
 
-export function checkFiles(context: Context, loaded: Loaded, options: DeployOptions): number {
+export function checkFiles(
+  context: Context,
+  loaded: Loaded,
+  options: DeployOptions,
+  argumentNotes: readonly string[],
+): number {
   const { stack, composeFiles: files } = loaded;
   tellFileNotes(context, createDetails(context, options.verbose ?? false), loaded.notes);
   const checked = checkOffline(stack, asSent(loaded, options), loaded.files);
   if ('code' in checked) throw new CommandError(checked);
-  checked.notes.push(...localNotes(loaded, options));
+  checked.notes.push(...argumentNotes, ...localNotes(loaded, options));
   tellResults(context, [checked]);
   const services = loaded.services.map(({ Name }) => Name);
   const volumes = sourcesOf(loaded.services, 'volume');

@@ -68,6 +68,7 @@ export const TOP_KEYS: Keys<ProjectDraft> = {
   services: honoured(readServices),
   // `merge/include.ts` has read these files already.
   include: honoured(() => {}),
+  jobs: refused('move the job to `services`, and set `x-shoal.schedule` to run it on a schedule'),
   models: refused('run the model as a service with its own image'),
   networks: TOP_NETWORKS,
   volumes: TOP_VOLUMES,

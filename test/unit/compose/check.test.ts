@@ -4,13 +4,20 @@ import { check, folderWith, mistakeOf } from './check.ts';
 
 const web = (keys: string, rest = ''): string => `services: {web: {image: nginx, ${keys}}}\n${rest}`;
 
-it.each([[[]], [['web']]])('asks no agent, with the arguments %j', async (args) => {
+it.each([[[]], [['staging']], [['--only', 'web']]])('asks no agent, with the arguments %j', async (args) => {
   const cwd = folderWith(web('volumes: ["data:/data"]', 'volumes: {data: {}}'));
   expect(await check(cwd, args)).toEqual({
     code: 0,
     out: 'compose.yaml is fine: 1 service, 1 volume\nnot checked, since that needs a mesh: images, placement, conflicts with what is deployed\n',
     err: '',
   });
+});
+
+it('notes that a service has the name of the stack, unless the file gives it that name too', async () => {
+  const { code, out, err } = await check(folderWith(web('')), ['web', '--json']);
+  expect(code).toBe(0);
+  for (const text of [err, JSON.parse(out).data.notes.join()]) expect(text).toContain('write --only web');
+  expect(await check(folderWith(web('', 'name: web')), ['web'])).toMatchObject({ code: 0, err: '' });
 });
 
 it('accepts what only a mesh can tell, and names it', async () => {
@@ -73,6 +80,7 @@ describe('agrees with --dry-run', () => {
   const standby = 'volumes: {data: {x-shoal: {copies: 1}}}';
   it.each([
     ['unknown key', web('replicas: 2')],
+    ['x-shoal.schedule', web('', 'jobs: {report: {image: busybox}}')],
     ['port 80/tcp belongs to', web('ports: ["80:80"]}, b: {image: nginx, ports: ["80:81"]')],
     ['shop.test belongs to', web(`${domain}}, b: {image: nginx, ${domain}`)],
     ['port 443 is needed', web(`${domain}, ports: ["443:443"]`)],
