@@ -22,7 +22,11 @@ const ALIAS = /^npm:(.+)@([^@]+)$/;
 export function pinsIn(root: string): Pin[] {
   const read = (file: string): string => readFileSync(join(root, file), 'utf8');
   const workspaces: string[] = JSON.parse(read('package.json')).workspaces;
-  const manifests = ['package.json', ...workspaces.map((folder) => `${folder}/package.json`)];
+  const manifests = [
+    'package.json',
+    'site/package.json',
+    ...workspaces.map((folder) => `${folder}/package.json`),
+  ];
   const examples = globSync('examples/*/compose.yml', { cwd: root }).sort();
   return [
     ...manifests.flatMap((file) => packagePins(read(file), file)),

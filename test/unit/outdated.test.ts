@@ -79,11 +79,12 @@ function check(kind: Pin['kind'], version: string, listed: string[] | string): P
   return problemOf(pin, { npm: `${address}/npm`, images: address });
 }
 
-it('finds the pins of both manifests, the default images, and the examples with a full version', () => {
+it('finds the pins of all manifests, the default images, and the examples with a full version', () => {
   const images = PINS.filter(({ kind }) => kind === 'image').map(({ name, version }) => `${name}:${version}`);
   expect(images).toEqual(expect.arrayContaining([DEFAULT_PROXY_IMAGE, RESTIC_IMAGE]));
   expect(pinOf('vitest')).toMatchObject({ kind: 'library', file: 'package.json' });
   expect(pinOf('@libp2p/noise')).toMatchObject({ kind: 'library', file: 'cli/install/runtime/package.json' });
+  expect(pinOf('vitepress')).toMatchObject({ kind: 'library', file: 'site/package.json' });
   expect(pinOf('quay.io/coreos/etcd').file).toBe('examples/etcd/compose.yml');
   expect(pinOf('postgres')).toBeUndefined();
   expect(PINS.filter(({ kind }) => kind === 'node')).toHaveLength(4);
