@@ -1,6 +1,7 @@
 /** Chooses the engine of the demo: the Docker engine of this machine, else the built-in one. */
+
+import { messageOf } from '../failure.ts';
 import { callDocker, type Docker, dockerAt } from './docker.ts';
-import { textOf } from './wait.ts';
 
 const DEFAULT_URL = 'unix:///var/run/docker.sock';
 const ASK_MS = 3_000;
@@ -55,6 +56,6 @@ const obstacleOf = async (docker: Docker): Promise<string | null> => {
     const code = error instanceof Error && 'code' in error ? String(error.code) : '';
     if (code === 'ENOENT') return 'there is no such socket';
     if (code === 'EACCES') return 'this user may not use its socket';
-    return code === 'ECONNREFUSED' ? 'nothing is listening there' : textOf(error);
+    return code === 'ECONNREFUSED' ? 'nothing is listening there' : messageOf(error);
   }
 };

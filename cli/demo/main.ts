@@ -1,6 +1,6 @@
 /** The demo: starts three agents, deploys, plays the story or stays until Ctrl-C, and removes everything. */
 import { join } from 'node:path';
-import { EXIT } from '../failure.ts';
+import { EXIT, messageOf } from '../failure.ts';
 import { span } from '../output/output.ts';
 import { formMesh, lastWarnings, ROOT, startAgents } from './agents.ts';
 import { shoalOn } from './command.ts';
@@ -13,7 +13,6 @@ import { COMPOSE, createRun, type Host, NAMES, type Run, staleRuns } from './run
 import { stay } from './stay.ts';
 import { createStep, type Step } from './steps.ts';
 import { tellStory } from './story.ts';
-import { textOf } from './wait.ts';
 
 const WARNINGS = 5;
 
@@ -103,7 +102,7 @@ const tellEnd = (host: Host, killedBy: NodeJS.Signals | null): void => {
 };
 
 const explain = (run: Run, error: unknown): void => {
-  complain(textOf(error));
+  complain(messageOf(error));
   for (const host of run.hosts) {
     for (const line of lastWarnings(host, WARNINGS)) complain(`${host.name}'s log: ${line}`);
   }
@@ -114,7 +113,7 @@ const main = async (): Promise<number> => {
   try {
     flags = readFlags(process.argv.slice(2));
   } catch (error) {
-    complain(textOf(error));
+    complain(messageOf(error));
     return EXIT.usage;
   }
   if (flags.help) {
@@ -127,6 +126,6 @@ const main = async (): Promise<number> => {
 try {
   process.exitCode = await main();
 } catch (error) {
-  complain(textOf(error));
+  complain(messageOf(error));
   process.exitCode = EXIT.failed;
 }

@@ -1,9 +1,8 @@
 /** Waits for conditions, with a deadline and a signal that ends the wait. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '../failure.ts';
 
 const LOOK_EVERY_MS = 50;
-
-export const textOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 /**
  * Calls `look` until it returns a value, and returns that. Throws after `deadlineMs` with `what` and the last error of
@@ -24,7 +23,7 @@ export const until = async <T>(
       if (found !== undefined) return found;
       reason = '';
     } catch (error) {
-      reason = `: ${textOf(error)}`;
+      reason = `: ${messageOf(error)}`;
     }
     await sleep(LOOK_EVERY_MS, undefined, { signal });
   }

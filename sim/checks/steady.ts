@@ -95,9 +95,6 @@ export const isWell = (host: Host): boolean =>
   host.agent.process.frozen === null &&
   host.agent.process.stalledUntil <= host.world.now;
 
-export const isWhole = (mesh: Mesh): boolean =>
-  mesh.net.paths.cuts.size === 0 && mesh.net.paths.blocked.size === 0 && mesh.hosts.every(isWell);
-
 /** How many other hosts this one cannot reach in both directions. */
 export const cutsOf = (mesh: Mesh, host: Host): number =>
   mesh.hosts.filter((other) => other !== host && !carries(mesh.net.paths, host.id, other.id)).length;

@@ -21,11 +21,10 @@ export interface SeedResult {
 export interface PoolOptions {
   jobs: number;
   options: PlanOptions;
-  /** limit of real time for one seed */
-  seedLimitMs?: number;
   onResult(result: SeedResult): void;
 }
 
+/** limit of real time for one seed */
 const MAX_SEED_MS = 10 * 60_000;
 const PLAYER = new URL('./pool-process.ts', import.meta.url);
 /** All processes share compiled sources, in the folder that `enableCompileCache` would use. */
@@ -41,7 +40,7 @@ async function runPlayer(queue: Iterator<number>, pool: PoolOptions): Promise<vo
   let player: ChildProcess | null = null;
   for (let next = queue.next(); !next.done; next = queue.next()) {
     player ??= fork(PLAYER, [JSON.stringify(pool.options)], { env: { ...process.env, ...COMPILED } });
-    const result = await playOn(player, next.value, pool.seedLimitMs ?? MAX_SEED_MS);
+    const result = await playOn(player, next.value);
     if (typeof result === 'string') {
       player.kill('SIGKILL');
       player = null;
@@ -52,7 +51,7 @@ async function runPlayer(queue: Iterator<number>, pool: PoolOptions): Promise<vo
 }
 
 /** Returns the result, or one line that says why there is none. */
-function playOn(player: ChildProcess, seed: number, limitMs: number): Promise<SeedResult | string> {
+function playOn(player: ChildProcess, seed: number): Promise<SeedResult | string> {
   return new Promise((resolve) => {
     const finish = (result: SeedResult | string): void => {
       clearTimeout(timer);
@@ -65,7 +64,10 @@ function playOn(player: ChildProcess, seed: number, limitMs: number): Promise<Se
     const onExit = (code: number | null, signal: string | null): void =>
       finish(`exception: the process ended with ${signal ?? `code ${code}`}`);
     const onError = (error: Error): void => finish(`exception: ${error.message}`);
-    const timer = setTimeout(() => finish(`no end: still running after ${limitMs / 1000} s`), limitMs);
+    const timer = setTimeout(
+      () => finish(`no end: still running after ${MAX_SEED_MS / 1000} s`),
+      MAX_SEED_MS,
+    );
     player.on('message', onResult).on('exit', onExit).on('error', onError);
     player.send(seed);
   });

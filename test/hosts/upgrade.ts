@@ -2,7 +2,6 @@
 import { cpSync, mkdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { buildOf } from '../../cli/bundle/build.ts';
 import { NATIVE } from '../../cli/bundle/bundle.ts';
 import { versionText } from '../../cli/process/own-version.ts';
 import { NODE, REPO } from './agent.ts';
@@ -12,9 +11,8 @@ import type { Traffic } from './traffic.ts';
 
 const VERSION: string = JSON.parse(readFileSync(join(REPO, 'package.json'), 'utf8')).version;
 const OTHER_BUILD = 'abcdef01';
-/** Two builds of one version number, as `shoal version` prints them. */
-export const OLD = `${VERSION} (${buildOf(REPO)})`;
-export const NEW = `${VERSION} (${OTHER_BUILD})`;
+/** Another build of the same version number, as `shoal version` prints it. */
+const NEW = `${VERSION} (${OTHER_BUILD})`;
 
 /** Makes a copy of today's bundle that names another commit. */
 export function newerTree(host: Host): string {
@@ -45,10 +43,6 @@ export async function upgrade(bed: Bed, { index, name }: Host, tree: string): Pr
     ['alive', NEW],
   );
   await scene.untilAllAlive(bed);
-}
-
-export async function skewAt(host: Host): Promise<string | undefined> {
-  return (await scene.cli(host, 'version')).out.trim().split('\n').at(-1);
 }
 
 export function expectFlawless(traffic: Traffic, containers: string[]): void {

@@ -7,7 +7,7 @@ import { isOlder, PREVIOUS_RELEASE } from '../../../protocol/base/formats/releas
 import { shellWord } from '../../../protocol/base/text/shell-word.ts';
 import { type Client, createClient } from '../../client/client.ts';
 import { asCaller, bySocket } from '../../client/way.ts';
-import { CommandError } from '../../failure.ts';
+import { unreachable } from '../../failure.ts';
 import { readSshAddress } from '../../ssh/address.ts';
 import { bySsh } from '../../ssh/way.ts';
 
@@ -39,8 +39,6 @@ export function agentAt(
   };
 }
 
-const unfit = (message: string): CommandError => new CommandError({ code: 'UNREACHABLE', message });
-
 interface Heard {
   mesh: string;
   line: StateLine;
@@ -56,14 +54,15 @@ export async function* stateOf(
 ): AsyncGenerator<Heard> {
   const { mesh, host, user, version } = (await client.call('GET /ping', { abandon })).data;
   if (mesh === null)
-    throw unfit(`${host} (${agent.name}) is not in a mesh: run \`shoal init\` or \`shoal join\` there`);
-  if (wanted !== null && mesh !== wanted) throw unfit(`${host} (${agent.name}) is a member of another mesh`);
+    throw unreachable(`${host} (${agent.name}) is not in a mesh: run \`shoal init\` or \`shoal join\` there`);
+  if (wanted !== null && mesh !== wanted)
+    throw unreachable(`${host} (${agent.name}) is a member of another mesh`);
   if (isOlder(version, PREVIOUS_RELEASE))
-    throw unfit(
+    throw unreachable(
       `the agent of ${host} is too old for the console: upgrade it with \`shoal host upgrade ${shellWord(host)}\``,
     );
   for await (const line of client.operation('GET /state', { abandon })) yield { mesh, line, user };
-  throw unfit(`the agent of ${host} has closed the connection`);
+  throw unreachable(`the agent of ${host} has closed the connection`);
 }
 
 /** Reads one snapshot and leaves. Throws like `stateOf`. */

@@ -8,6 +8,7 @@ import type { Command } from '../../../../protocol/base/input.ts';
 import { unnamedWarning } from '../../../../protocol/base/words/unnamed-note.ts';
 import type { Edit } from '../../../../protocol/control/commands/deploy/edit-service.ts';
 import { refuseLostFiles } from '../../../../protocol/control/guards/lost-files.ts';
+import { imageIn } from '../../../../protocol/model/services/image.ts';
 import { lastEdit } from '../../../../protocol/model/services/last-edit.ts';
 import type { Service } from '../../../../protocol/model/services/read.ts';
 import { isServiceOverwritten } from '../../../../protocol/model/services/rows.ts';
@@ -90,15 +91,13 @@ function changedSpec(request: DockerRequest, held: Service, body: Record<string,
   return look(request, (state) => editedSpec(state, held.spec, given, request.version));
 }
 
-const imageOf = (spec: ServiceSpec): string => spec.TaskTemplate.ContainerSpec.Image;
-
 /**
  * True if the update only removes the image's digest. Docker's clients resolve digests themselves, so a client that
  * removes the digest asks for the newest image of the tag.
  */
 const dropsDigest = (held: ServiceSpec, spec: ServiceSpec): boolean =>
-  digestOf(imageOf(held)) !== null &&
-  familiarImage(withoutDigest(imageOf(held))) === familiarImage(imageOf(spec));
+  digestOf(imageIn(held)) !== null &&
+  familiarImage(withoutDigest(imageIn(held))) === familiarImage(imageIn(spec));
 
 async function store(
   request: DockerRequest,
@@ -107,9 +106,9 @@ async function store(
   asksRegistry = false,
 ): Promise<DeployResult> {
   const member = swarmMember(request);
-  const files = loginsIn(request, imageOf(spec));
+  const files = loginsIn(request, imageIn(spec));
   const wanted = { command: 'deploy', stack: null, services: [spec], files, edit } satisfies Command;
-  const failed = edit === 'new' || edit.isRollback ? undefined : takeFailedLookup(member, imageOf(spec));
+  const failed = edit === 'new' || edit.isRollback ? undefined : takeFailedLookup(member, imageIn(spec));
   const [volumes, tags] = await Promise.all([
     findVolumes(member, wanted),
     failed ?? (asksRegistry ? findTags(member, wanted, loginIn(request)) : {}),
