@@ -9,11 +9,10 @@ import type { State } from '../../base/state.ts';
 import { hasDomainRule, servedRoutes } from '../../network/domains/access/names.ts';
 import { routesOf } from '../../network/domains/routes.ts';
 import { storedGrants } from '../../views/queries/grants.ts';
-import { ownGrants } from '../users/grants.ts';
 import { type Change, untouchedBy } from './change.ts';
 
 /** `path` includes the domain. `heir` is the service that would get its requests; in the same stack, it may well have the same pages. */
-type OpenedPath = { stack: string | null; path: string; heir: string; isSameStack: boolean };
+export type OpenedPath = { stack: string | null; path: string; heir: string; isSameStack: boolean };
 
 function privatePaths(state: State, { services, removed = [] }: Change) {
   const changed = [...removed, ...services.flatMap(({ held }) => held ?? [])];
@@ -45,18 +44,4 @@ export function openedPaths(state: State, change: Change): OpenedPath[] {
     const isSameStack = route.spec.Labels?.[STACK_LABEL] === stack;
     return isOpen && (isSameStack || !isDropped) ? { stack, path, heir: route.spec.Name, isSameStack } : [];
   });
-}
-
-/** Call this before the change. An admin's change ends the grant that would keep a path closed. */
-export function openedPathNotes(
-  state: State,
-  opened: readonly OpenedPath[],
-  isByDeployer: boolean,
-): string[] {
-  const notes = opened.map(({ stack, path, heir }) =>
-    isByDeployer && stack !== null && ownGrants(state, stack).map(baseName).includes(path)
-      ? `${path} answers with status 503 until it is deployed again, or an admin withdraws its grant`
-      : `${heir} now answers ${path} for everybody`,
-  );
-  return [...new Set(notes)];
 }

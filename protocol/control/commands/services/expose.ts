@@ -31,7 +31,8 @@ import {
 import { applyChange } from '../../change/apply.ts';
 import { newOpenName, newOpenPath } from '../../guards/access-rules.ts';
 import type { Change } from '../../guards/change.ts';
-import { openedPathNotes, openedPaths } from '../../guards/opened-paths.ts';
+import { openedPaths } from '../../guards/opened-paths.ts';
+import { openedPathNotes } from '../../users/opened-path-notes.ts';
 import { withDefaultPort } from '../deploy/default-port.ts';
 
 const optionsText = (all: ReturnType<typeof readOptions>): string | undefined =>

@@ -10,8 +10,9 @@ import type { Service } from '../../../model/services/read.ts';
 import { endingLocks, keepLocks } from '../../../network/domains/access/kept.ts';
 import { volumesLeftBy, volumesOutside } from '../../../views/queries/volumes.ts';
 import { applyChange } from '../../change/apply.ts';
-import { openedPathNotes, openedPaths } from '../../guards/opened-paths.ts';
+import { openedPaths } from '../../guards/opened-paths.ts';
 import { refusal } from '../../users/host-access.ts';
+import { openedPathNotes } from '../../users/opened-path-notes.ts';
 import { forgetStacks } from './stack-records.ts';
 
 export function removeServices(state: State, names: string[], user?: User): { removed: string[] } | Failure {
