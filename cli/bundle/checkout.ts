@@ -21,8 +21,8 @@ import { bundle } from './bundle.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const BUILDS = join(ROOT, '.build');
-/** A younger bundle stays, since another command may be making or starting it. */
-const YOUNG_MS = 10 * 60_000;
+/** A younger bundle stays, since another command may be making or starting it, or an agent of a test host may use it unseen. */
+const YOUNG_MS = 2 * 3_600_000;
 
 mkdirSync(BUILDS, { recursive: true });
 const out = mkdtempSync(join(BUILDS, 'bundle-'));
