@@ -11,7 +11,9 @@ import { ENCRYPT_COMMAND } from '../../../protocol/base/words/encryption.ts';
 import { usesOf } from '../../../protocol/model/files/uses.ts';
 import { read } from '../../../protocol/model/objects/store.ts';
 import { encryption, OVERLAY } from '../../../protocol/model/objects/types/encryption.ts';
+import { stackDeploys } from '../../../protocol/model/objects/types/stack-deploys.ts';
 import { temporaryStacks } from '../../../protocol/views/backups/plans.ts';
+import { membersOf } from '../../../protocol/views/queries/stacks.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { OwnRoutes } from '../../between/operations/own-routes.ts';
 import type { Core } from '../../loop/core.ts';
@@ -57,6 +59,19 @@ export function readDefinition(manifest: Manifest): Definition {
     ...known.filter(({ name }) => !saved.includes(name)),
   ];
   return { stack: manifest.name, stored: { ...rest, volumes }, saved, isEncrypted, expires };
+}
+
+/** Leaves out the services that a deploy has removed, since they are not lost. A renamed one would run beside its successor. */
+export function withoutPruned(state: State, definition: Definition): Definition {
+  const { stack, stored } = definition;
+  const present = membersOf(state, stack).map(({ name }) => name);
+  if (present.length === 0) return definition;
+  const touched = (read(state, stackDeploys, stack) ?? []).flatMap(({ services }) => services);
+  const services = stored.services.filter(
+    ({ name }) =>
+      present.includes(name) || touched.findLast(({ service }) => service === name)?.result !== 'removed',
+  );
+  return { ...definition, stored: { ...stored, services } };
 }
 
 /** Lists the changes for everything but the files of volumes. Throws if another stack has the name of a service. */

@@ -24,6 +24,7 @@ import {
   refusePlain,
   restoreDefinition,
   specsToCreate,
+  withoutPruned,
 } from './definition.ts';
 import { findStackBackup, secondOf } from './find.ts';
 import { overwriteStack } from './overwrite.ts';
@@ -127,7 +128,8 @@ async function restore(work: StackWork, backup: Found): Promise<RestoredStack> {
 /** Brings back what the mesh lacks. */
 async function completeStack(work: StackWork, backup: Found, supplies: Supply[]) {
   const { member, routes, dryRun, cancelled } = work;
-  const { definition, manifest } = backup;
+  const { definition: whole, manifest } = backup;
+  const definition = work.resume ? member.loop.read((state) => withoutPruned(state, whole)) : whole;
   const specs = specsToCreate(definition.stored, await changesOf(routes, definition));
   const steps = await planSteps(work, specs, supplies);
   if (!work.keepData && !work.resume) refuseKept(member, definition.stack, steps);
@@ -135,7 +137,7 @@ async function completeStack(work: StackWork, backup: Found, supplies: Supply[])
   const filled: string[] = [];
   try {
     const images = await restoreImages(work, backup);
-    const replaced = await replaceWaitingRelease(work, definition);
+    const replaced = await replaceWaitingRelease(work, whole);
     if (!dryRun) await restoreVolumes(work, steps, filled);
     cancelled.throwIfAborted();
     const { items, services } = await restoreDefinition(routes, definition, dryRun);

@@ -64,6 +64,17 @@ describe('a stack in its own mesh', () => {
     expect(listTroubles(mesh.state()).map(({ kind }) => kind)).toContain('job-undone');
   });
 
+  it('does not bring back a service that a deploy has renamed, unless it goes back in time', async () => {
+    const mesh = await withCrm();
+    const services = [...crm('v1').slice(0, 2), service('crm_web', 'v1', ['crm_uploads'])];
+    await mesh.order('POST /deploy', { stack: 'crm', services, prune: true });
+    const { items } = await mesh.restore('crm', { resume: true });
+    expect(items.filter(({ type, result }) => type !== 'image' && result === 'restored')).toEqual([]);
+    expect(mesh.running()).toEqual(['crm_db v1', 'crm_web v1']);
+    await mesh.restore('crm', { overwrite: true });
+    expect(mesh.running()).toEqual(['crm_app v1', 'crm_db v1']);
+  });
+
   it('reports a migration that the restore of one volume has lost, until the next release', async () => {
     const mesh = await withCrm();
     async function kindsAfter(volume: string): Promise<string[]> {
