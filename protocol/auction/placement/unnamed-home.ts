@@ -10,6 +10,7 @@ import { isMet, parseConstraint } from '../../model/services/constraints/parse.t
 import { slotsWith } from '../../model/services/groups.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { homesElsewhere } from '../../model/volumes/home.ts';
+import { sourcesByTarget } from '../../model/volumes/of-slot.ts';
 import { databasesOf, hasFiles, isGivenUp, type Unnamed, unnamedFor } from '../../model/volumes/unnamed.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 
@@ -42,7 +43,15 @@ export function awaitedDatabase(state: State, slot: Slot): Unnamed | undefined {
   if (users.some(({ spec }) => isGlobal(spec))) return undefined;
   return group
     .flatMap((one) => [...databasesOf(state, one), ...keptInShutdown(state, one)])
+    .filter((one) => !isReplacedElsewhere(state, one))
     .find(({ host }) => isLost(state, host) || users.every((user) => suits(state, host, user)));
+}
+
+/** True if a named volume of another host is now mounted at its path. No host could run a task that waits for both. */
+function isReplacedElsewhere(state: State, { slot, path, host }: Unnamed): boolean {
+  const service = state.services.get(slotService(slot));
+  if (!service || !sourcesByTarget(service.spec).has(path)) return false;
+  return homesElsewhere(state, service, slot, host).length > 0;
 }
 
 /**

@@ -1,34 +1,82 @@
 /**
  * Finds a change that would give a service a new bind mount or volume in place of the one with its data (rules D6, D20).
- * This happens when `./data` is deployed from a checkout at another path, or when the key of a volume is renamed.
+ * This happens when `./data` is deployed from a checkout at another path, when the key of a volume is renamed, or when
+ * a database loses its mount.
  */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { isFolder } from '../../base/formats/folder.ts';
+import { repositoryOf } from '../../base/formats/image-name.ts';
 import { ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { serviceNamed } from '../../model/services/find.ts';
-import { isGlobal } from '../../model/services/read.ts';
+import { imageIn } from '../../model/services/image.ts';
+import { allMountsIn } from '../../model/services/options/mounts.ts';
+import { isGlobal, type Service } from '../../model/services/read.ts';
 import { homeOf, isCreated } from '../../model/volumes/home.ts';
 import { sourcesByTarget, sourcesOf } from '../../model/volumes/of-slot.ts';
 import { filledHosts } from '../../model/volumes/search.ts';
+import { isDatabasePath } from '../../model/volumes/unnamed.ts';
 import type { Change, Guard } from './change.ts';
-import { faultsOfEach } from './change.ts';
+import { faultsOfEach, untouchedBy } from './change.ts';
 
 export const otherFolder: Guard = (state, change) =>
   faultsOfEach(change, ({ held: own, spec }) => {
     // A one-off command would create the empty volume, and the next deploy would then accept it.
     const held = own ?? serviceNamed(state, spec.Labels?.[ONE_OFF_LABEL] ?? '');
-    if (!held || isGlobal(spec)) return null;
-    const before = sourcesByTarget(held.spec);
-    return [...sourcesByTarget(spec)].map(([target, source]) => {
-      const old = before.get(target);
-      const isSwapped =
-        old !== undefined && old !== source && isCreated(state, old) && !isCreated(state, source);
-      return isSwapped ? swapFault(state, change, { ...spec, Name: held.name }, old, source) : null;
-    });
+    if (isGlobal(spec)) return null;
+    const formers = held ? [held] : renamedFrom(state, change, spec);
+    const swaps = formers.flatMap((former) => swapFaults(state, change, former, spec));
+    return own && change.origin === 'file' ? [...swaps, ...unmountFaults(state, own, spec)] : swaps;
   });
+
+const isSameProgram = (a: ServiceSpec, b: ServiceSpec): boolean =>
+  repositoryOf(imageIn(a)) === repositoryOf(imageIn(b));
+
+/** Finds the services of the same image that have left the file, with a volume that no other service of the file takes over. */
+function renamedFrom(state: State, change: Change, spec: ServiceSpec): Service[] {
+  const { origin, stack, services, removed = [], kept = [] } = change;
+  if (origin !== 'file' || !stack) return [];
+  // A file that has none of the stack's services may only add to it.
+  const isSameFile = kept.length > 0 || services.some(({ held }) => held);
+  const mounted = services.flatMap((step) => sourcesOf(step.spec));
+  const targets = sourcesByTarget(spec);
+  const leavesData = (one: Service): boolean =>
+    [...sourcesByTarget(one.spec)].some(([target, old]) => targets.has(target) && !mounted.includes(old));
+  return [...removed, ...(isSameFile ? untouchedBy(state, change) : [])]
+    .filter((one) => one.stack === stack && !kept.includes(one) && !isGlobal(one.spec))
+    .filter((one) => isSameProgram(one.spec, spec) && leavesData(one));
+}
+
+function swapFaults(state: State, change: Change, held: Service, spec: ServiceSpec): (string | null)[] {
+  const before = sourcesByTarget(held.spec);
+  return [...sourcesByTarget(spec)].map(([target, source]) => {
+    const old = before.get(target);
+    const isSwapped =
+      old !== undefined && old !== source && isCreated(state, old) && !isCreated(state, source);
+    return isSwapped ? swapFault(state, change, { ...spec, Name: held.name }, old, source) : null;
+  });
+}
+
+/** A database without its mount creates a new one in an anonymous volume, and looks healthy. */
+function unmountFaults(state: State, held: Service, spec: ServiceSpec): string[] {
+  if (!isSameProgram(held.spec, spec)) return [];
+  const { Env, Command, Args } = spec.TaskTemplate.ContainerSpec;
+  const settings = JSON.stringify([Env, Command, Args]);
+  const mounts = allMountsIn(spec.TaskTemplate).filter((one) => one.Type === 'tmpfs' || one.Source);
+  return allMountsIn(held.spec.TaskTemplate).flatMap((mount) => {
+    if (mount.Type === 'tmpfs' || mount.ReadOnly) return [];
+    const path = mount.Target;
+    const old = sourcesByTarget(held.spec).get(path);
+    if (old === undefined || !isDatabasePath(path) || !isCreated(state, old)) return [];
+    // The data folder may move with a new version of the image, or by a setting such as PGDATA.
+    const isMoved = (target: string): boolean =>
+      sourcesByTarget(spec).get(target) === old && (isDatabasePath(target) || settings.includes(target));
+    if (mounts.some(({ Target }) => Target === path || isMoved(Target))) return [];
+    return `its database would start empty, since ${old} is no longer mounted at ${path}: mount it there to keep the data, or run \`shoal service rm ${held.name}\` first to go on without that mount`;
+  });
+}
 
 /** `old` has the data, and `source` is new. */
 function swapFault(

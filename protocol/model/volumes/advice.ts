@@ -6,11 +6,13 @@ import { isSetAside } from '../../base/formats/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
+import { secondText } from '../../base/words/volume-info.ts';
 import { hostName, hostState, hostWord, presentHosts } from '../../membership/verdict/view.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { meshBackupOf } from '../objects/mesh-backup.ts';
 import { backupSettingsOf } from '../services/backups.ts';
+import { allAside } from './aside.ts';
 import { copiesOf, holdersOf, homeOf, isCreated, leftBehindAt } from './home.ts';
 import { isOnEachHost, namesOfVolumes } from './known.ts';
 import { isOfSource, isRemoteVolume, madeOf, usersOf } from './of-slot.ts';
@@ -90,10 +92,23 @@ function restoreCommand(state: State, volume: string, lost: HostId, hostFlag = '
     : `shoal volume restore ${volume}${hostFlag} < FILE`;
 }
 
+/** A failover or an undo sets all other copies aside, and these may be newer than any backup. What a restore has replaced was not wanted. */
+function asideAdvice(state: State, volume: string): string | null {
+  const [newest] = allAside(state)
+    .filter(({ of, kind, isGone }) => of === volume && kind !== 'restore' && !isGone)
+    .filter(({ host }) => hostState(state, host) === 'alive')
+    .sort((a, b) => b.at - a.at);
+  if (!newest) return null;
+  return `\`shoal volume revert ${newest.name}\` goes back to the set-aside data of ${secondText(newest.at)}`;
+}
+
 /** Tells what an operator can do about a volume whose home has left the mesh or was removed. */
 export function lostHomeAdvice(state: State, volume: string, lost: HostId): string {
   const again = rejoinAdvice(state, volume, lost);
-  const other = otherData(state, volume, lost) ?? (again ? null : forgetAdvice(state, volume, lost));
+  const other =
+    otherData(state, volume, lost) ??
+    asideAdvice(state, volume) ??
+    (again ? null : forgetAdvice(state, volume, lost));
   const rest = `\`${restoreCommand(state, volume, lost, ' --host HOST')}\` restores a backup${other ? `, or ${other}` : ''}`;
   return again ? `${again}; if that is a new machine, ${rest}` : rest;
 }

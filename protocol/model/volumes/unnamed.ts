@@ -72,6 +72,8 @@ export function handsOver(state: State, slot: Slot, host?: HostId): boolean {
 const DATABASE =
   /^\/(?:var\/lib\/(?:postgresql(?:\/data)?|mysql|rabbitmq(?:\/mnesia)?)|data\/db|bitnami\/(?:postgresql|mysql|mariadb|mongodb|rabbitmq(?:\/mnesia)?))$/;
 
+export const isDatabasePath = (path: string): boolean => DATABASE.test(path);
+
 /** If the agent cannot see the files, the data folder of a database counts as filled. */
 export const hasFiles = ({ path, holds }: Unnamed): boolean =>
   holds ? holds !== 'nothing' : DATABASE.test(path);

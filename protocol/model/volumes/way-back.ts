@@ -3,6 +3,7 @@
 import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
 import { allAside, type SetAside } from './aside.ts';
+import { usersOf, writtenVolumesOf } from './of-slot.ts';
 
 /** Volumes that one takeover or one restore has given up are of one moment, so they go back together. */
 export function asideWith(state: State, first: SetAside): SetAside[] {
@@ -13,6 +14,19 @@ export function asideWith(state: State, first: SetAside): SetAside[] {
     .filter((one) =>
       batch === undefined ? one.takeover === takeover && one.host === host : one.batch === batch,
     );
+}
+
+/** Warns if the stack writes other volumes, which keep their present data. */
+export function mismatchWarnings(state: State, asides: readonly SetAside[]): string[] {
+  const stacks = asides.flatMap(({ of }) => usersOf(state, of)).flatMap(({ stack }) => stack ?? []);
+  const others = [...state.services.values()]
+    .filter(({ stack }) => stack !== null && stacks.includes(stack))
+    .flatMap((service) => service.slots.flatMap((slot) => writtenVolumesOf(state, service, slot)))
+    .filter((volume) => !asides.some(({ of }) => of === volume));
+  if (others.length === 0) return [];
+  return [
+    `the data in ${[...new Set(others)].sort().join(', ')} does not go back, so it may not match the rest`,
+  ];
 }
 
 /** `since`: the moment from which the volume's present data has writes that this one lacks */

@@ -24,7 +24,7 @@ import {
   usersOf,
 } from '../../model/volumes/of-slot.ts';
 import { databasesOf, keptInDrain } from '../../model/volumes/unnamed.ts';
-import { asideWith, dataIn } from '../../model/volumes/way-back.ts';
+import { asideWith, dataIn, mismatchWarnings } from '../../model/volumes/way-back.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { lostWorkWarnings } from './lost-jobs.ts';
 
@@ -140,6 +140,8 @@ export const volumesOutside = (state: State, volumes: readonly string[]): string
   );
 
 function revertOf(state: State, aside: SetAside): NonNullable<VolumeInfo['revert']> {
-  const data = asideWith(state, aside).map(dataIn);
-  return { volumes: data.map(({ volume }) => volume).sort(), warnings: lostWorkWarnings(state, data) };
+  const all = asideWith(state, aside);
+  const data = all.map(dataIn);
+  const warnings = [...mismatchWarnings(state, all), ...lostWorkWarnings(state, data)];
+  return { volumes: data.map(({ volume }) => volume).sort(), warnings };
 }

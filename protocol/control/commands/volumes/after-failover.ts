@@ -18,7 +18,7 @@ import {
 import { isUndoable, lostWritesText, stackOfTakeover } from '../../../model/volumes/failovers.ts';
 import { whyFenceFails } from '../../../model/volumes/fenced.ts';
 import { homeSince, lastTakeover } from '../../../model/volumes/home.ts';
-import { dataIn } from '../../../model/volumes/way-back.ts';
+import { dataIn, mismatchWarnings } from '../../../model/volumes/way-back.ts';
 import { lostWorkWarnings } from '../../../views/queries/lost-jobs.ts';
 import { closeTakeovers, goBackTo, whyNoWayBack } from './aside.ts';
 import { refuseStack } from './failover.ts';
@@ -121,7 +121,9 @@ export function planUndo(state: State, stack: string): { plan: FailoverPlan; asi
   const [why] = names.flatMap((volume) => whyFenceFails(state, volume, host) ?? []);
   const loss = `${stack} goes back to its data on ${there}, and loses the writes since ${secondText(since)}, in ${names.join(', ')}`;
   const plan = {
-    cost: [loss, ...lostWorkWarnings(state, asides.map(dataIn))].join('; '),
+    cost: [loss, ...mismatchWarnings(state, asides), ...lostWorkWarnings(state, asides.map(dataIn))].join(
+      '; ',
+    ),
     danger: why === undefined ? null : forcedText(state, why, host),
     volumes: names.map((name) => ({ name, host: there })),
     setAside: [],

@@ -1,0 +1,105 @@
+/** A database stays on its data through mistakes in the file, and the ways back say what they cost (rules D19, D20). */
+
+import { expect, it } from 'vitest';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { planUndo } from '../../../protocol/control/commands/volumes/after-failover.ts';
+import { lostHomeAdvice } from '../../../protocol/model/volumes/advice.ts';
+import { allAside } from '../../../protocol/model/volumes/aside.ts';
+import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
+import { command, commandOk, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
+import { withFindings } from '../../../sim/workload/search.ts';
+import { withStandbys } from '../../../sim/workload/standbys.ts';
+import { readyMesh } from '../mesh/scenario.ts';
+
+const volume = (Source?: string, Target = '/var/lib/mysql') => ({
+  Type: 'volume',
+  Target,
+  ...(Source && { Source }),
+});
+const db = (name: string, Mounts: object[], more = {}): ServiceSpec =>
+  serviceSpec(name, 1, { TaskTemplate: { ContainerSpec: { Image: 'db:1', Mounts, ...more } } });
+const WEB = serviceSpec('web', 1);
+
+function placed(spec: ServiceSpec, constraint: string): ServiceSpec {
+  spec.TaskTemplate.Placement = { Constraints: [`node.hostname${constraint}`] };
+  return spec;
+}
+
+/** Returns the refusal, or `ok`. */
+function deployed(mesh: Mesh, services: ServiceSpec[], prune = false): string {
+  const host = mesh.hosts[0]!;
+  const asked = command(
+    mesh,
+    host,
+    withFindings(mesh, host, { command: 'deploy', stack: 'desk', services, prune }),
+  );
+  runFor(mesh, 15_000);
+  const result = asked.result!;
+  return result.ok ? 'ok' : result.failure.message;
+}
+
+it.each([true, false])('refuses a service that is renamed together with its volume, prune: %s', (prune) => {
+  const mesh = readyMesh(1);
+  deployed(mesh, [WEB, db('db', [volume('data')])]);
+  expect(deployed(mesh, [WEB, db('maria', [volume('new')])], prune)).toMatch(
+    /new would start empty: set `name: data`.*`shoal service rm db`/,
+  );
+  expect(deployed(mesh, [WEB, db('maria', [volume('data')]), db('second', [volume('new')])], prune)).toBe(
+    'ok',
+  );
+});
+
+it('refuses a database that loses its mount, unless its data folder moves too', () => {
+  const mesh = readyMesh(1);
+  deployed(mesh, [db('db', [volume('data'), volume('logs', '/logs')])]);
+  const moved = [volume('data', '/var/lib/mariadb')];
+  for (const mounts of [[], [volume()], moved])
+    expect(deployed(mesh, [db('db', mounts)])).toContain('data is no longer mounted at /var/lib/mysql');
+  expect(deployed(mesh, [db('db', moved, { Args: ['--datadir=/var/lib/mariadb'] })])).toBe('ok');
+});
+
+it('leaves an anonymous database for a named volume at its path on another host', () => {
+  const mesh = readyMesh(2);
+  mesh.hosts[0]!.engine.volumes.set('data', 0);
+  deployed(mesh, [placed(db('db', [volume()]), '==h2')]);
+  expect(deployed(mesh, [db('db', [volume('data')])])).toBe('ok');
+  expect(mesh.hosts.map(({ engine }) => running(engine).length)).toEqual([1, 0]);
+});
+
+function failedOverAlone() {
+  const mesh = readyMesh(3);
+  const [owner, keeper] = mesh.hosts as [Host, Host];
+  const web = placed(withStandbys('web', ['uploads'], null), '==h3');
+  for (const constraint of ['==h1', '!=h3'])
+    deployed(mesh, [web, placed(withStandbys('db', ['data'], { copies: 1, everyMs: 2_000 }), constraint)]);
+  cutPower(owner);
+  runFor(mesh, 20_000);
+  commandOk(mesh, keeper, { command: 'takeOver', volume: 'data', host: 'h2' });
+  // Without `copies`, no new standby follows.
+  const services = [web, placed(withStandbys('db', ['data'], null), '!=h3')];
+  runFor(mesh, 10_000);
+  commandOk(mesh, keeper, { command: 'deploy', stack: 'desk', services });
+  boot(owner);
+  runFor(mesh, 30_000);
+  return { mesh, owner, keeper, aside: allAside(stateOf(owner))[0]!.name };
+}
+
+it('asks before an undo or a revert with the volumes that do not go back', () => {
+  const { owner, aside } = failedOverAlone();
+  const warning = expect.stringContaining('the data in uploads does not go back');
+  expect(planUndo(stateOf(owner), 'desk')).toMatchObject({ plan: { cost: warning } });
+  expect(volumeInfo(stateOf(owner), aside)).toMatchObject({ revert: { warnings: [warning] } });
+});
+
+it('advises set-aside data rather than an empty start, and that command works', () => {
+  const { mesh, owner, keeper, aside } = failedOverAlone();
+  cutPower(keeper);
+  runFor(mesh, 20_000);
+  commandOk(mesh, owner, { command: 'removeHost', host: 'h2', force: false });
+  expect(lostHomeAdvice(stateOf(owner), 'data', keeper.id)).toContain(`\`shoal volume revert ${aside}\``);
+  commandOk(mesh, owner, { command: 'revertVolume', volume: aside });
+  runFor(mesh, 30_000);
+  expect(running(owner.engine)).toHaveLength(1);
+});
