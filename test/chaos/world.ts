@@ -1,9 +1,11 @@
 // Four hosts in one mesh, with a registry, a name server, a store for backups and a receiver of alerts around them.
+
 import { cpSync, existsSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { startS3 } from '../hosts/backup-servers.ts';
 import { type Bed, type Host, ok, raiseBed } from '../hosts/bed.ts';
+import { weighContainers } from '../hosts/cgroups.ts';
 import { formMesh, tell } from '../hosts/mesh.ts';
 import { BIND_TOOLS, type Bind, startBind } from '../hosts/public/bind.ts';
 import { outsideOf } from '../hosts/public/dns.ts';
@@ -88,6 +90,8 @@ export async function withWorld<T>(
   const sites = home && { home, line: HOME_LINE, decoy: true };
   const bed = await raiseBed({ name: freeName('chaos'), hosts: 4, apps: APPS, xfs: ON_XFS, sites });
   stack.defer(() => bed.down());
+  weighContainers(8);
+  stack.defer(() => weighContainers(1));
   const receiver = await startReceiver(outsideOf(bed));
   stack.defer(() => receiver.close());
   const bind = await startBind(bed.host(1).dir, outsideOf(bed), 53, 'test');

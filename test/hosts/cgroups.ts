@@ -60,3 +60,15 @@ export function throttle(bedName: string, index: number, pid: number, share: num
   writeFileSync(join(group, isFirstVersion ? 'cpu.cfs_quota_us' : 'cpu.max'), `${micros}`);
   writeFileSync(join(group, 'cgroup.procs'), `${pid}`);
 }
+
+/**
+ * Sets the weight of the containers of all beds together; the default is 1. The kernel gives each agent, engine and command
+ * that weight too, so on a busy machine an application under constant load would starve.
+ */
+export function weighContainers(weight: number): void {
+  const isFirstVersion = existsSync(join(ROOT, 'cpu', 'cpu.shares'));
+  const group = join(ROOT, isFirstVersion ? 'cpu' : '', BEDS);
+  mkdirSync(group, { recursive: true });
+  const [file, unit] = isFirstVersion ? ['cpu.shares', 1_024] : ['cpu.weight', 100];
+  if (existsSync(join(group, file))) writeFileSync(join(group, file), `${weight * unit}`);
+}
