@@ -8,6 +8,7 @@ import {
   withoutDigest,
 } from '../../../protocol/base/formats/image-name.ts';
 import { platformOf, runsOn } from '../../../protocol/base/formats/platform.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { hostState } from '../../../protocol/membership/verdict/view.ts';
@@ -70,7 +71,13 @@ export async function findPlatforms(
     return platforms.length > 0 ? [[digestOf(image), platforms]] : [];
   });
   const ofBuilds = built?.copies.map(({ image, platform }) => [image, [platform]]) ?? [];
-  return { images: Object.fromEntries([...ofOthers, ...ofRegistries, ...ofBuilds, ...loaded]), ...emulated };
+  const ofLoaded = loaded.map(({ image, platforms }) => [image, platforms]);
+  const scarce = loaded.filter(({ lacking }) => lacking.length > 0);
+  return {
+    images: Object.fromEntries([...ofOthers, ...ofRegistries, ...ofBuilds, ...ofLoaded]),
+    ...(scarce.length > 0 && { lacking: Object.fromEntries(scarce.map((one) => [one.image, one.lacking])) }),
+    ...emulated,
+  };
 }
 
 /** The digests that services run, with their stored platforms. Docker Hub would count a second lookup as a pull. */
@@ -131,7 +138,7 @@ async function loadedPlatforms(
   member: Inspecting,
   images: string[],
   tags: TagFindings,
-): Promise<[string, string[]][]> {
+): Promise<{ image: string; platforms: string[]; lacking: HostId[] }[]> {
   if (images.length === 0) return [];
   const answers = await askAll(member, images);
   const asked = member.loop.read((state) =>
@@ -147,8 +154,12 @@ async function loadedPlatforms(
     const finding = tags[image];
     const isLocal = finding && 'isLocal' in finding && finding.isLocal;
     const isPulled = !isLocal && copies.some((copy) => copy.hasDigest && runsOn(copy.platform, copy.machine));
-    if (copies.length === 0 || isPulled) return [image, []];
-    return [image, [...new Set([...copies.map(({ platform }) => platform), ...silent])].sort()];
+    if (copies.length === 0 || isPulled) return { image, platforms: [], lacking: [] };
+    const platforms = [...new Set([...copies.map(({ platform }) => platform), ...silent])].sort();
+    const lacking = asked
+      .filter((one) => 'answer' in one && !one.answer.copies.some((copy) => copy.image === image))
+      .map(({ host }) => host);
+    return { image, platforms, lacking };
   });
 }
 

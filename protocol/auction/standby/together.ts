@@ -6,7 +6,7 @@ import { withoutDigest } from '../../base/formats/image-name.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { hostName, hostWord, presentHosts } from '../../membership/verdict/view.ts';
+import { hostName, hostWord, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { homeOf } from '../../model/volumes/home.ts';
 import { writtenVolumesOf } from '../../model/volumes/of-slot.ts';
 import { planOf } from '../../model/volumes/standbys.ts';
@@ -143,12 +143,13 @@ export function momentNotes(state: State, stack: string | null): { volumes: stri
   const sets = copiedInStack(state, stack)
     .map((set) => withNextSettings(state, set))
     .filter(({ settings }) => settings !== null);
-  const [first, ...others] = sets;
-  if (!first || !ownerOf(state, first)) return [];
+  // No move reaches a lost host, and a failover or restore will give its volumes another one.
+  const live = liveHosts(state);
+  const [first, ...others] = sets.filter((set) => live.includes(ownerOf(state, set) ?? ''));
+  if (!first) return [];
   const volume = firstVolume(first);
   return others.flatMap((set) => {
     const other = firstVolume(set);
-    if (ownerOf(state, set) === null) return [];
     // Tasks with the same image are replicas or members of a quorum, which are meant to be apart.
     if (imageOf(state, set) === imageOf(state, first)) return [];
     const why = explainSeparation(state, first, set, sets);

@@ -38,12 +38,12 @@ import { isRemovedHost } from '../../rows/records/merge.ts';
 import { isRemovedService } from '../../rows/records/service.ts';
 import { volumeOfId } from '../../rows/records/volume.ts';
 import { protectedSets } from '../../views/backups/mates.ts';
-import { hostWithMates } from './one-host.ts';
+import { hostWithMates, type Lacking } from './one-host.ts';
 
 /**
  * Call this after the rows of a command were written. `found`: hosts that have a volume already, which is its home then (rule D3).
  */
-export function chooseHomes(state: State, found: VolumeFindings['found'] = {}): void {
+export function chooseHomes(state: State, found: VolumeFindings['found'] = {}, lacking: Lacking = {}): void {
   const changed = [...servicesToPlace(state)].flatMap((id) => readService(state.table, id) ?? []);
   const isReader = ({ spec }: Service): boolean => followedFoldersOf(spec).length > 0;
   // Writers choose first, since the other volumes of their readers must follow them.
@@ -66,7 +66,7 @@ export function chooseHomes(state: State, found: VolumeFindings['found'] = {}): 
   const isFound = (service: Service): boolean =>
     hasSites(state) && !isReader(service) && sourcesOf(service.spec).some((name) => found[name]?.length);
   for (const service of new Set([...services.filter(isFound), ...services]))
-    for (const slot of specifiedSlots(state, service)) chooseHome(state, service, slot, found);
+    for (const slot of specifiedSlots(state, service)) chooseHome(state, service, slot, found, lacking);
 }
 
 /**
@@ -124,7 +124,13 @@ function holderOf(state: State, service: Service, slot: Slot): HostId | undefine
   return (holder ?? older[0] ?? leaving[0])?.row.origin;
 }
 
-function chooseHome(state: State, service: Service, slot: Slot, found: VolumeFindings['found']): void {
+function chooseHome(
+  state: State,
+  service: Service,
+  slot: Slot,
+  found: VolumeFindings['found'],
+  lacking: Lacking,
+): void {
   const homeless = dataOf(state, service, slot).filter((name) => homeOf(state, name) === null);
   const remote = remoteVolumesOf(service);
   const missing = homeless.filter((name) => {
@@ -133,7 +139,7 @@ function chooseHome(state: State, service: Service, slot: Slot, found: VolumeFin
     return host === undefined;
   });
   if (missing.length === 0) return;
-  const host = hostOfOthers(state, slot) ?? suitingHost(state, slot, missing, found);
+  const host = hostOfOthers(state, slot) ?? suitingHost(state, slot, missing, found, lacking);
   if (!host) return;
   // The home of a volume on a file server is final at once, even if that host fails before it reports the
   // volume (rule D7).
@@ -148,6 +154,7 @@ function suitingHost(
   slot: Slot,
   volumes: string[],
   found: VolumeFindings['found'],
+  lacking: Lacking,
 ): HostId | null {
   const leader = leaderOf(state, slot);
   const service = state.services.get(slotService(leader));
@@ -168,7 +175,7 @@ function suitingHost(
   if (able.includes(state.self) && hasFolder(state.self)) return state.self;
   const best = preferring(able, isAtSite);
   if (folders.length > 0 && best.includes(state.self)) return state.self;
-  return hostWithMates(state, slot, best, sets, found) ?? best[0] ?? null;
+  return hostWithMates(state, slot, best, sets, found, lacking) ?? best[0] ?? null;
 }
 
 const preferring = (hosts: HostId[], isBetter: (host: HostId) => boolean): HostId[] =>

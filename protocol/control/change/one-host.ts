@@ -5,8 +5,18 @@ import { isFolder } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { imageIn } from '../../model/services/image.ts';
 import type { VolumeFindings } from '../../model/volumes/search.ts';
 import { hostOfSet, matesOf, namesIn, type Protected, twinsOf } from '../../views/backups/mates.ts';
+
+/** Hosts that cannot get an image, by its name. */
+export type Lacking = Record<string, HostId[]>;
+
+/** A task that fails to start for lack of its image gives up its new volume's host, and leaves its mates behind. */
+const hasImages = (host: HostId, { users }: Protected, lacking: Lacking): boolean =>
+  !Object.entries(lacking).some(
+    ([image, hosts]) => hosts.includes(host) && users.some(({ service }) => imageIn(service.spec) === image),
+  );
 
 /** Chooses among the hosts that can run the task, which come best first. Undefined: its volumes belong with no others. */
 export function hostWithMates(
@@ -15,14 +25,17 @@ export function hostWithMates(
   ranked: readonly HostId[],
   sets: readonly Protected[],
   found: VolumeFindings['found'],
+  lacking: Lacking,
 ): HostId | undefined {
   const own = sets.find(({ users }) => users.some((user) => user.slot === slot));
   const mates = own ? matesOf(own, sets) : [];
   if (!own || mates.length === 0) return undefined;
   const ofTwins = twinsOf(own, sets).flatMap((twin) => hostOfSet(state, twin) ?? []);
   if (ofTwins.length > 0) return ranked.find((host) => !ofTwins.includes(host));
-  const able = ranked.filter((host) => whyNoRoom(state, host, own.users) === null);
-  const counts = able.map((host) => matesOn(state, host, own, mates, found));
+  const able = ranked.filter(
+    (host) => hasImages(host, own, lacking) && whyNoRoom(state, host, own.users) === null,
+  );
+  const counts = able.map((host) => matesOn(state, host, own, mates, found, lacking));
   return able[counts.indexOf(Math.max(...counts))];
 }
 
@@ -33,13 +46,18 @@ function matesOn(
   own: Protected,
   mates: readonly Protected[],
   found: VolumeFindings['found'],
+  lacking: Lacking,
 ): number {
   let { users } = own;
   let count = 0;
   for (const alike of Map.groupBy(mates, ({ image }) => image).values()) {
     const free = alike.find((mate) => boundTo(state, mate, found) === undefined);
     if (alike.some((mate) => boundTo(state, mate, found) === host)) count += mates.length;
-    else if (free && whyNoRoom(state, host, [...users, ...free.users]) === null) {
+    else if (
+      free &&
+      hasImages(host, free, lacking) &&
+      whyNoRoom(state, host, [...users, ...free.users]) === null
+    ) {
       users = [...users, ...free.users];
       count += 1;
     }

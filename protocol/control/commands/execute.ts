@@ -113,7 +113,7 @@ function write(state: State, command: Decision): unknown | Failure {
   if (command.command === 'deploy') restoreSuccessions(state, command.succeeds);
   if (command.command === 'deploy') recordHandovers(state, result as DeployResult[], command.handovers);
   completeResults(state, command, result);
-  chooseHomes(state, findings?.found);
+  chooseHomes(state, findings?.found, 'platforms' in command ? command.platforms?.lacking : undefined);
   addDataNotes(state, command, result, former);
   addStandbyNotes(state, command, result);
   addSiteNotes(state, command, result);

@@ -2,6 +2,7 @@ import { runningClaims } from '../../auction/placement/slots.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { digestOf } from '../../base/formats/image-name.ts';
 import { fits, platformOf } from '../../base/formats/platform.ts';
+import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { sameValue } from '../../base/wire/same.ts';
@@ -17,6 +18,8 @@ import { RUN } from '../../rows/records/claim.ts';
 export interface PlatformFindings {
   /** platforms by digest, or by name for an image without one; none: the image rules out no host */
   images: Record<string, string[]>;
+  /** hosts that lack an image which other hosts have and no registry gives, by its name */
+  lacking?: Record<string, HostId[]>;
   /** the architectures that any host emulates, in QEMU's words; absent unless all hosts have told */
   emulated?: string[];
 }

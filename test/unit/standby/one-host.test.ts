@@ -1,11 +1,15 @@
 /** The protected volumes of a stack begin on one host, and are copied in one pause (rules D32, D33, D34). */
 
-import { expect, it } from 'vitest';
-import { allCopiedWith } from '../../../protocol/auction/standby/together.ts';
+import { expect, it, vi } from 'vitest';
+import { findPlatforms } from '../../../agent/features/gather/platforms.ts';
+import { platformsCall } from '../../../agent/features/images/call-platforms.ts';
+import { allCopiedWith, momentNotes } from '../../../protocol/auction/standby/together.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
+import type { State } from '../../../protocol/base/state.ts';
 import { hostBody } from '../../../protocol/membership/verdict/view.ts';
 import { listRisks } from '../../../protocol/views/risks/index.ts';
+import { cutPower } from '../../../sim/machine/host.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { withStandbys } from '../../../sim/workload/standbys.ts';
 import { release } from '../mesh/releases.ts';
@@ -55,6 +59,39 @@ it('puts the volumes of a backup on one host, except the excluded ones', () => {
 
 it.each(['h1', 'h2', 'h3'])('follows a later service that is pinned to %s', (host) => {
   expect(hostsOf(deployed([copied('cache'), copied('db'), pinned(copied('uploads'), host)]))).toEqual([host]);
+});
+
+it.each(['h1', 'h2', 'h3'])('follows a later service whose image is only on %s', async (name) => {
+  const mesh = readyMesh(3);
+  const others = mesh.hosts.filter((host) => host.name !== name);
+  for (const { engine } of others) {
+    engine.images.add('db:1');
+    engine.trouble.registryDown = true;
+  }
+  const copy = { image: 'uploads:1', platform: 'linux/amd64', hasDigest: false };
+  vi.spyOn(platformsCall, 'ask').mockResolvedValueOnce(
+    mesh.hosts.map((host) => ({
+      host: host.id,
+      answer: { copies: host.name === name ? [copy] : [], emulated: [] },
+    })),
+  );
+  const member = {
+    loop: { read: (look: (state: State) => unknown) => look(stateOf(mesh.hosts[0]!)) },
+    images: { platforms: async () => null },
+  };
+  const deploy = { command: 'deploy' as const, stack: 'shop', services: [copied('db'), copied('uploads')] };
+  commandOk(mesh, mesh.hosts[0]!, { ...deploy, platforms: await findPlatforms(member as never, deploy, {}) });
+  runFor(mesh, 20_000);
+  expect(hostsOf(mesh)).toEqual([name]);
+});
+
+it.each([1, 2])('advises no move to or from a lost host: %i', (index) => {
+  const mesh = deployed([pinned(copied('db'), 'h2'), pinned(copied('uploads'), 'h3')]);
+  const notes = () => momentNotes(stateOf(mesh.hosts[0]!), 'shop');
+  expect(notes()).toHaveLength(1);
+  cutPower(mesh.hosts[index]!);
+  runFor(mesh, 15_000);
+  expect(notes()).toEqual([]);
 });
 
 it('takes a second host for lack of room, and advises no move that would fail', () => {
