@@ -299,6 +299,8 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       filled: fc.boolean(),
       forgotten: fc.array(fc.tuple(host, few), { maxLength: 2 }),
       isShared: fc.option(fc.boolean()),
+      dataSince: few,
+      left: fc.array(fc.tuple(host, few), { maxLength: 2 }),
     }),
   },
   watermark: {

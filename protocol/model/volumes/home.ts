@@ -9,7 +9,7 @@ import type { CopyBody } from '../../rows/records/copy.ts';
 import type { Entry } from '../../rows/records/kind.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { entriesOf, entryOf, latest, ownerBody } from '../../rows/records/table.ts';
-import { MAX_FORGOTTEN, type VolumeBody, volumeId } from '../../rows/records/volume.ts';
+import { MAX_FORGOTTEN, MAX_LEFT, type VolumeBody, volumeId } from '../../rows/records/volume.ts';
 import { writeAt, writeRow } from '../../rows/records/write.ts';
 import { slotsWith } from '../services/groups.ts';
 import { isRemote } from '../services/options/mounts.ts';
@@ -75,10 +75,27 @@ export const homeSince = (state: State, volume: string): Millis => homeRow(state
 
 /** Returns from when on another host's copy lacks the writes. The row of its own move tells that, also after the volume has moved on. */
 export function leftBehindAt(state: State, volume: string, host: HostId): Millis {
+  const noted = homeRow(state, volume)?.left?.find(([one]) => one === host);
+  if (noted) return noted[1];
   const last = homeRows(state.table, volume).find(
     ({ body }) => body.movedFrom === host || body.host === host || !body.movedFrom,
   );
   return last?.body.movedFrom === host ? last.body.since : homeSince(state, volume);
+}
+
+/** Returns when the volume's data began. A move, a failover or a restore makes a new copy of the same data. */
+export function dataSince(state: State, volume: string): Millis | undefined {
+  const home = homeRow(state, volume);
+  return home?.dataSince ?? copiesOf(state, volume).find((copy) => !isForgotten(home, copy))?.body.since;
+}
+
+/** Returns the dates that must outlast the choice of `next` as the home. */
+function datesFor(state: State, volume: string, next: HostId | null): Pick<VolumeBody, 'dataSince' | 'left'> {
+  const left = holdersOf(state, volume)
+    .filter((host) => host !== next && host !== homeOf(state, volume))
+    .slice(0, MAX_LEFT)
+    .map((host): [HostId, Millis] => [host, leftBehindAt(state, volume, host)]);
+  return { dataSince: dataSince(state, volume), ...(left.length > 0 && { left }) };
 }
 
 /** Sets the home of a volume; null: any host. `filled`: that host has the data already. */
@@ -97,6 +114,7 @@ export function writeHome(
     filled,
     forgotten,
     isShared,
+    ...(filled && datesFor(state, volume, host)),
     ...how,
   });
 }
@@ -119,7 +137,7 @@ export function giveUpCopy(state: State, volume: string, lost: HostId): void {
   const others = holdersOf(state, volume).filter((holder) => holder !== lost);
   const isHome = home?.host === undefined || home.host === null || home.host === lost;
   writeAt(state, 'volume', volumeId(volume), 'home', {
-    ...(!isHome && home),
+    ...(isHome ? others[0] !== undefined && datesFor(state, volume, others[0]) : home),
     host: isHome ? (others[0] ?? null) : home.host,
     // The time tells how old the other copies are, so it changes only with the home.
     since: isHome ? state.wall : home.since,

@@ -7,7 +7,7 @@ import { ownerBody } from '../../rows/records/table.ts';
 import { MAX_FORGOTTEN, type VolumeBody, volumeId } from '../../rows/records/volume.ts';
 import { writeAt } from '../../rows/records/write.ts';
 import { isGlobal, type Service } from '../services/read.ts';
-import { copiesOf, holdersOf, homeOf, isSuperseded, lastTakeover } from './home.ts';
+import { copiesOf, dataSince, holdersOf, homeOf, isSuperseded, lastTakeover } from './home.ts';
 import { latestHome, TAKEOVER } from './home-row.ts';
 import { volumesOf } from './of-slot.ts';
 import { standbyRow } from './standbys.ts';
@@ -34,6 +34,7 @@ export function writeTakeover(
     filled: true,
     isShared,
     isStandby: true,
+    dataSince: dataSince(state, volume),
     ...how,
     forgotten: [...forgotten.filter(([one]) => one !== TAKEOVER), ...given, stamp].slice(-MAX_FORGOTTEN),
   });

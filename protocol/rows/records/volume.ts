@@ -28,13 +28,16 @@ export const isVolumeId = (id: string): boolean => {
 
 /** The row fits this many forgotten copies. */
 export const MAX_FORGOTTEN = 500;
+/** The row has the dates of this many older copies. */
+export const MAX_LEFT = 16;
 
 /**
  * id = volume, group 'home'. `host`: null once its data was deleted; `since`: Unix ms; `filled`: the volume
  * exists there already, so that it is never passed on; `forgotten`: copies that an operator has given up, as
  * host and `since` of the copy; `isShared`: all tasks share this volume, else each replica has its own; null:
  * not settled yet; `isStandby`: the host has taken over with its standby, or with the volume `fromAside`; `awaitsLease`: it has done so by `failover: fenced`;
- * `movedFrom`: the host whose data it has got by a move
+ * `movedFrom`: the host whose data it has got by a move; `dataSince`: when its data began, on whichever host;
+ * `left`: copies that were out of use before this choice, as host and the time from which they lack the writes
  */
 const parse = object({
   host: nullable(text(40)),
@@ -46,9 +49,14 @@ const parse = object({
   awaitsLease: optional(flag),
   fromAside: optional(text(200)),
   movedFrom: optional(text(40)),
+  dataSince: optional(integer()),
+  left: optional(list(pair(text(40), integer(0, LAST_DATE_MS)), MAX_LEFT)),
 });
 type Parsed = ReturnType<typeof parse>;
-export type VolumeBody = Omit<Parsed, 'isStandby' | 'awaitsLease' | 'fromAside' | 'movedFrom'> &
+export type VolumeBody = Omit<
+  Parsed,
+  'isStandby' | 'awaitsLease' | 'fromAside' | 'movedFrom' | 'dataSince' | 'left'
+> &
   Partial<Parsed>;
 
 export const volume: RecordKind<VolumeBody> = {

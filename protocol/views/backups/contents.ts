@@ -13,7 +13,7 @@ import { whyHeld } from '../../model/objects/mesh-backup.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
-import { copiesOf } from '../../model/volumes/home.ts';
+import { dataSince } from '../../model/volumes/home.ts';
 import { namesOfVolumes } from '../../model/volumes/known.ts';
 import { freeSourcesOf, isOfSource, madeOf, sourcesOf, systemPathsOf } from '../../model/volumes/of-slot.ts';
 import { isWorker } from '../../rows/records/member.ts';
@@ -143,6 +143,6 @@ export function savedVolumes(state: State, plan: BackupPlan): string[] {
   const isOnWorker = ({ hostId }: VolumeInfo): boolean => hostId !== null && isWorker(state.table, hostId);
   if (plan.isOfMesh && volumes.some(isOnWorker)) return [];
   const existed = (name: string): boolean =>
-    copiesOf(state, name).some(({ body }) => body.since <= last.at + last.tookMs);
+    (dataSince(state, name) ?? Number.POSITIVE_INFINITY) <= last.at + last.tookMs;
   return volumes.map(({ name }) => name).filter(existed);
 }

@@ -1,4 +1,5 @@
 /** The trial of new backup settings and the mesh's repository, with real agents on a fake restic. */
+
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,6 +13,8 @@ import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
 import { read } from '../../../protocol/model/objects/store.ts';
 import { meshBackupKey, OF_MESH } from '../../../protocol/model/objects/types/mesh-backup.ts';
+import { giveUpCopy, noteGone, writeCopy } from '../../../protocol/model/volumes/home.ts';
+import { writeTakeover } from '../../../protocol/model/volumes/takeover.ts';
 import { backupInfo } from '../../../protocol/views/backups/info.ts';
 import { backupPlans } from '../../../protocol/views/backups/plans.ts';
 import { listRisks } from '../../../protocol/views/risks/index.ts';
@@ -123,6 +126,20 @@ describe('new backup settings', () => {
     expect(risk()).toMatchObject({ subjects: ['shop_data'], fix: 'shoal backups run' });
     expect(await run('shop')).toBe('done');
     expect(risk()).toBeUndefined();
+  });
+
+  it('protect a volume after its failover, but not a new one of the same name', async () => {
+    const { bed, state, deploy, run, risk } = await hosts();
+    await deploy('shop', { on: 'h1', backup: {} });
+    await run('shop');
+    await play(bed, 2_000);
+    writeTakeover(state, 'shop_data', state.self);
+    writeCopy(state, 'shop_data');
+    expect(risk()).toBeUndefined();
+    noteGone(state, 'shop_data');
+    giveUpCopy(state, 'shop_data', state.self);
+    writeCopy(state, 'shop_data');
+    expect(risk()).toMatchObject({ subjects: ['shop_data'] });
   });
 
   it('create a shared repository once, and never again unasked', async () => {

@@ -10,7 +10,7 @@ import { withStandbys } from '../../../sim/workload/standbys.ts';
 import { release } from '../mesh/releases.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';
 
-it('a copy keeps its date when the volume moves on', () => {
+it('a copy keeps its date when the volume moves on or is restored', () => {
   const mesh = readyMesh(3);
   deploy(mesh, hostOf(mesh, 1), withStandbys('db', ['data'], null));
   runFor(mesh, 5_000);
@@ -25,6 +25,10 @@ it('a copy keeps its date when the volume moves on', () => {
   const date = dateAfterMove(first, second);
   expect(date).toBeDefined();
   expect(dateAfterMove(second, third)).toBe(date);
+  const dates = () => volumeInfo(stateOf(third), 'data').copies.map(({ unusedSince }) => unusedSince);
+  const before = dates();
+  commandOk(mesh, third, { command: 'useVolume', volume: 'data', host: third.id, isThere: true });
+  expect(dates()).toEqual(before);
 });
 
 it('a failover says that tasks wait only for the volumes that they use', () => {
