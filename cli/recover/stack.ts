@@ -1,4 +1,5 @@
 /** `shoal restore STACK`: brings back what a stack has lost, or takes all of it back in time. */
+import type { StackItem } from '../../protocol/base/contract/recover.ts';
 import { type Context, sayJson, tellFreshness } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { ask } from '../output/confirm.ts';
@@ -14,6 +15,30 @@ export interface StackOptions extends ChoiceOptions, ReleaseOptions {
   yes?: boolean;
   host?: string[];
   dryRun?: boolean;
+}
+
+/** Says so if the stack keeps its present data. Returns true if the command has thereby failed. */
+function tellKept(
+  context: Context,
+  stack: string,
+  items: readonly StackItem[],
+  { at, dryRun }: StackOptions,
+): boolean {
+  // A dry run lists every image, without looking whether it is missing.
+  const isIdle = items.every(({ type, result }) => result !== 'restored' || (dryRun && type === 'image'));
+  const keepsData =
+    items.some(({ type }) => type === 'volume') && restoredNames(items, 'volume').length === 0;
+  if (!isIdle && !keepsData) return false;
+  // Whoever names a time expects the data of that time.
+  const hasFailed = isIdle || at !== undefined;
+  const was = dryRun ? 'would be' : 'was';
+  const what = isIdle
+    ? `nothing ${was} restored, since nothing is missing`
+    : `no data ${was} restored, since no volume is missing`;
+  context.tell(
+    `${hasFailed ? 'shoal' : 'note'}: ${what}: add --overwrite to take ${stack} back to the backup`,
+  );
+  return hasFailed;
 }
 
 export async function restoreStack(context: Context, stack: string, options: StackOptions): Promise<number> {
@@ -37,12 +62,8 @@ export async function restoreStack(context: Context, stack: string, options: Sta
   if (dryRun && !context.json) context.say(`the backup of ${stack} is from ${data.dataAt ?? data.at}`);
   showItems(context, data, dryRun);
   if (!context.json) tellFreshness(context, answer.freshness);
-  const isIdle =
-    resume && ['volume', 'service'].every((type) => restoredNames(data.items, type).length === 0);
-  if (isIdle && !hasMissing(data.items))
-    context.tell(`no data was restored: add --overwrite to take ${stack} back to the backup`);
-  // Whoever names a time expects the data of that time.
-  const hasFailed = hasMissing(data.items) || (isIdle && options.at !== undefined);
+  const isShort = resume && !hasMissing(data.items) && tellKept(context, stack, data.items, options);
+  const hasFailed = hasMissing(data.items) || isShort;
   if (!hasFailed && !dryRun && !detach) return settle(context, services, options, { ...answer, data });
   if (context.json) sayJson(context, { ...answer, data, dryRun });
   return hasFailed ? EXIT.failed : EXIT.done;
