@@ -1,4 +1,5 @@
 /** `shoal volume`: commands for the data of services. */
+
 import type { Command } from 'commander';
 import type { Envelope, VolumeInfo } from '../../protocol/base/contract/api.ts';
 import { isFolder } from '../../protocol/base/formats/folder.ts';
@@ -7,14 +8,15 @@ import { bytes } from '../../protocol/base/text/bytes.ts';
 import { copyText, pauseWarning, secondText, standbyLines } from '../../protocol/base/words/volume-info.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { bandwidthOption } from '../copy/moving.ts';
-import { backupVolume, moveVolume } from '../copy/volume.ts';
+import { untilTasksRun } from '../copy/restored.ts';
+import { backupVolume, type MoveOptions, moveVolume } from '../copy/volume.ts';
 import { tellResults } from '../deploy/results.ts';
 import { CommandError, EXIT } from '../failure.ts';
 import { ask, confirm } from '../output/confirm.ts';
 import { since, span, tree } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
 import { type RestoreOptions, restoreAnyVolume, withBackupOptions } from '../recover/volume.ts';
-import { withWaitOptions } from '../wait/settle.ts';
+import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
 import type { Act, CommandModule } from './command.ts';
 
 /** An engine reads all files of its volumes to measure them, and deletes a large volume file by file. */
@@ -215,21 +217,23 @@ const agreesToRevert = async (context: Context, volume: string): Promise<boolean
   return ask(context, what, `This ${what}. The later writes are set aside. Continue?`);
 };
 
-const revert = async (context: Context, volume: string, isSure: boolean): Promise<number> => {
+type RevertOptions = WaitOptions & { yes?: boolean };
+
+const revert = async (context: Context, volume: string, options: RevertOptions): Promise<number> => {
   // Scripts have no terminal, and need no --yes.
-  if (!isSure && context.io.stdin?.isTTY && !(await agreesToRevert(context, volume))) {
+  if (!options.yes && context.io.stdin?.isTTY && !(await agreesToRevert(context, volume))) {
     context.tell('nothing was changed');
     return EXIT.failed;
   }
   const answer = await context.call('POST /volumes/:volume/revert', { params: { volume } });
-  show(
-    context,
-    answer,
-    ({ volumes, host }) =>
-      `tasks that use ${volumes.join(', ')} start on ${host}, with the data that was set aside`,
-  );
+  const { volumes, host, restarting: tasks = [] } = answer.data;
+  const text = `tasks that use ${volumes.join(', ')} start on ${host}, with the data that was set aside`;
   if (!context.json) tellResults(context, [answer.data]);
-  return EXIT.done;
+  return untilTasksRun(
+    context,
+    { volume: volumes[0] ?? volume, done: 'reverted', answer, text, tasks },
+    options,
+  );
 };
 
 export const examples: CommandModule['examples'] = [
@@ -283,12 +287,13 @@ const defineSaving = (command: Command, act: Act): void => {
     .action((volume: string, options: RestoreOptions) =>
       act((context) => restoreAnyVolume(context, volume, options)),
     );
-  onVolume(command, 'move', 'move a volume to another host, with the tasks that need it')
+  withWaitOptions(
+    onVolume(command, 'move', 'move a volume to another host, with the tasks that need it'),
+    ' for the tasks after the move',
+  )
     .requiredOption('--to <host>', 'the new host')
     .addOption(bandwidthOption())
-    .action((volume: string, options: { to: string; bwlimit?: number }) =>
-      act((context) => moveVolume(context, volume, options)),
-    );
+    .action((volume: string, options: MoveOptions) => act((context) => moveVolume(context, volume, options)));
 };
 
 export const define: CommandModule['define'] = (command, act) => {
@@ -317,13 +322,13 @@ export const define: CommandModule['define'] = (command, act) => {
   )
     .option('--host <host>', 'for a bind mount: only on this host')
     .action((volume: string, { host }: { host?: string }) => act((context) => accept(context, volume, host)));
-  onVolume(command, 'revert', 'go back to the data of a set-aside volume, and set the current data aside', {
-    hidden: true,
-  })
+  withWaitOptions(
+    onVolume(command, 'revert', 'go back to the data of a set-aside volume, and set the current data aside', {
+      hidden: true,
+    }),
+  )
     .option('--yes', 'do not ask')
-    .action((volume: string, { yes = false }: { yes?: boolean }) =>
-      act((context) => revert(context, volume, yes)),
-    );
+    .action((volume: string, options: RevertOptions) => act((context) => revert(context, volume, options)));
   onVolume(
     command,
     'forget',

@@ -1,4 +1,4 @@
-/** Waits until the tasks of a restored volume run on its new files. */
+/** Waits until the tasks of a restored, moved or reverted volume run on its new files. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Envelope, TaskInfo } from '../../protocol/base/contract/api.ts';
 import type { RestoredTask } from '../../protocol/base/contract/sessions.ts';
@@ -17,16 +17,17 @@ const STEADY_MS = 2_000;
 
 interface Restored {
   volume: string;
+  done?: 'restored' | 'moved' | 'reverted';
   /** the result for --json, and as a line */
   answer: Envelope<unknown>;
   text: string;
   tasks: readonly RestoredTask[];
 }
 
-/** Prints the result of a restore, waits for its tasks, and returns the exit code. */
+/** Prints the command's result, waits for the volume's tasks, and returns the exit code. */
 export async function untilTasksRun(
   context: Context,
-  { volume, answer, text, tasks }: Restored,
+  { volume, done = 'restored', answer, text, tasks }: Restored,
   { timeout, detach }: WaitOptions,
 ): Promise<number> {
   if (!context.json || detach) show(context, answer, () => text);
@@ -37,7 +38,7 @@ export async function untilTasksRun(
     if (late.length > 0) context.say(taskTable(late, context));
     const advice = late[0] ? `\`shoal why ${late[0].name}\`` : '`shoal ps`';
     context.tell(
-      `shoal: ${volume} is restored, but not all its tasks are running after ${span(timeout)}: ${advice} shows the reason; shoal keeps trying`,
+      `shoal: ${volume} is ${done}, but not all its tasks are running after ${span(timeout)}: ${advice} shows the reason; shoal keeps trying`,
     );
   } else if (tasks.length > 0)
     context.say(tasks.length === 1 ? '1 task is running' : `all ${tasks.length} tasks are running`);

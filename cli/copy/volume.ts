@@ -1,10 +1,10 @@
 /** Saves the files of a volume to standard output, reads them from standard input, and moves them between hosts. */
 
 import type { VolumeInfo } from '../../protocol/base/contract/api.ts';
-import type { Copied } from '../../protocol/base/contract/moves.ts';
+import type { Copied, Restarting } from '../../protocol/base/contract/moves.ts';
 import type { RestoredTask, VolumeDataRequest } from '../../protocol/base/contract/sessions.ts';
 import { unknownOutcome } from '../../protocol/base/formats/backups.ts';
-import { type Context, show } from '../context.ts';
+import type { Context } from '../context.ts';
 import { CommandError, UsageError } from '../failure.ts';
 import { showOperation } from '../output/operation.ts';
 import type { WaitOptions } from '../wait/settle.ts';
@@ -55,22 +55,24 @@ export const restoreVolume = async (
   return untilTasksRun(context, { volume, answer, text, tasks }, options);
 };
 
-/** Ctrl-C gives the move up. */
+export type MoveOptions = WaitOptions & { to: string; bwlimit?: number };
+
+/** Ctrl-C gives the move up. Once the data has moved, it only ends the wait. */
 export const moveVolume = async (
   context: Context,
   volume: string,
-  { to, bwlimit }: { to: string; bwlimit?: number },
-): Promise<void> => {
+  { to, bwlimit, ...wait }: MoveOptions,
+): Promise<number> => {
   const lines = context.operation('POST /volumes/:volume/move', {
     params: { volume },
     body: { to, bytesPerSecond: bwlimit },
   });
-  const answer = await showOperation<VolumeInfo, Copied>(context, lines, {
+  const answer = await showOperation<VolumeInfo & Restarting, Copied>(context, lines, {
     cancels: () => true,
     ...watchMoves(context),
   });
-  show(context, answer, ({ services }) => {
-    const tasks = services.length > 0 ? `; starting ${services.join(', ')} there` : '';
-    return `moved ${volume} to ${to}${tasks}`;
-  });
+  const { services, restarting: tasks = [] } = answer.data;
+  const starting = services.length > 0 ? `; starting ${services.join(', ')} there` : '';
+  const text = `moved ${volume} to ${to}${starting}`;
+  return untilTasksRun(context, { volume, done: 'moved', answer, text, tasks }, wait);
 };

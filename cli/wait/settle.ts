@@ -47,14 +47,14 @@ export const parseTimeout = (text: string): number => {
   return ms;
 };
 
-export const withWaitOptions = (command: Command): Command =>
+export const withWaitOptions = (command: Command, forWhat = ''): Command =>
   command
     .addOption(
-      new Option('--timeout <duration>', 'longest time to wait')
+      new Option('--timeout <duration>', `longest time to wait${forWhat}`)
         .argParser(parseTimeout)
         .default(DEFAULT_TIMEOUT_MS, '60s'),
     )
-    .option('-d, --detach', 'do not wait');
+    .option('-d, --detach', `do not wait${forWhat}`);
 
 const withPatientTimeout = (command: Command): Command =>
   command.option(

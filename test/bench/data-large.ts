@@ -67,7 +67,7 @@ async function database(bed: Bed, runs: number, add: Add): Promise<void> {
   try {
     const restart = await gapOf(load, () => tell(owner, 'restart', pg.service));
     const move = await gapOf(load, () =>
-      sh(bed, owner.index, `shoal volume move ${pg.volume} --to h${3 - owner.index}`),
+      sh(bed, owner.index, `shoal volume move ${pg.volume} -d --to h${3 - owner.index}`),
     );
     add('restart_downtime_s', 's', restart);
     add(`move_downtime_${SIZE}_s`, 's', move - restart);

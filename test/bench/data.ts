@@ -67,7 +67,9 @@ async function largeFile(bed: Bed, runs: number, add: Add): Promise<void> {
 
     const cpu = () => [from, to].map(bed.agentPid).map((pid) => cpuSeconds(pid) + childrenCpuSeconds(pid));
     const before = cpu();
-    const moveMs = await timed(() => tell(bed.host(from), 'volume', 'move', 'large_data', '--to', name));
+    const moveMs = await timed(() =>
+      tell(bed.host(from), 'volume', 'move', 'large_data', '-d', '--to', name),
+    );
     await place();
     // The children end just after the command.
     await sleep(500);

@@ -1,9 +1,12 @@
 /** What two real agents say and refuse when a volume has an older copy or a standby (rule D20). Each test goes on where the last has ended. */
+
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { VolumeInfo } from '../../protocol/base/contract/api.ts';
 import { endAll, type Host, on, twoHosts, volumeFolder } from './hosts.ts';
+import { shoal as run } from './run.ts';
 
 let first: Host;
 let second: Host;
@@ -48,7 +51,7 @@ it('the copy in use is not deleted beside an older one', async () => {
   fill(first, 'shop_data', 'older');
   expect(await deploy('shop', 'data')).toMatch(/^exit 0/);
   expect(await shoal('volume', 'move', 'shop_data', '--to', 'second')).toMatch(
-    /^exit 0.*copying .* to second without stopping shop_db/s,
+    /^exit 0.*1 task is running.*copying .* to second without stopping shop_db/s,
   );
   await shoal('scale', 'shop_db=0');
   expect(await shoal('volume', 'rm', 'shop_data', '--host', 'second')).toMatch(
@@ -140,4 +143,13 @@ it('the standby of a volume that its owner has lost is kept, and takes over', as
   expect(await shoal('ps', 'pg_db')).toMatch(/second +running/);
   expect(await shoal('failover', 'pg', '--keep')).toMatch(/^exit 0: pg keeps its present data/);
   expect(readFileSync(join(volumeFolder(second, 'pg_data'), 'rows'), 'utf8')).toBe('copied');
+});
+
+it('a revert ends once the task runs on the data that a restore has set aside', async () => {
+  fill(first, 'wiki_data', 'saved');
+  await deploy('wiki', 'data');
+  const stdin = Readable.from([Buffer.from((await on(first, 'volume', 'backup', 'wiki_data')).out)]);
+  await run(['volume', 'restore', 'wiki_data'], { socket: first.socket, stdin });
+  const [aside = ''] = /wiki_data-aside\S+/.exec(await shoal('volume', 'ls')) ?? [];
+  expect(await shoal('volume', 'revert', aside)).toMatch(/^exit 0.*1 task is running/s);
 });

@@ -105,7 +105,7 @@ it('a volume moves with its task, and back again, but never over other data', as
   ] as const) {
     const source = host === first ? second : first;
     writeFileSync(join(volumeFolder(source, 'shop_db'), 'stops'), '');
-    const moved = await on(first, 'volume', 'move', 'shop_db', '--to', other);
+    const moved = await on(first, 'volume', 'move', 'shop_db', '--to', other, '-d');
     expect(moved).toMatchObject({ code: 0, out: expect.stringContaining(`moved shop_db to ${other}`) });
     expect(rowsOn(host)).toBe('saved');
     expect(readFileSync(join(volumeFolder(host, 'shop_db'), 'stops'), 'utf8')).toBe('stop\n');

@@ -37,3 +37,11 @@ export const tasksToRestart = (state: State, volume: string, host: HostId): Rest
     const containerId = onceHealthyClaim(state, slot)?.body.containerId ?? null;
     return { serviceId: service.id, slot: slotIndex(slot), containerId };
   });
+
+/** Lists the tasks that get new containers when these volumes move or go back. Global and scheduled ones do not follow. */
+export function tasksToFollow(state: State, volumes: readonly string[]): RestoredTask[] {
+  const tasks = volumes
+    .flatMap((volume) => tasksToRestart(state, volume, ''))
+    .filter(({ serviceId }) => !state.services.get(serviceId)?.schedule);
+  return [...new Map(tasks.map((task) => [`${task.serviceId} ${task.slot}`, task])).values()];
+}

@@ -18,7 +18,7 @@ import type { ImageRoutes } from './images.ts';
 import type { InviteRoutes } from './invites.ts';
 import type { JobRoutes } from './job-routes.ts';
 import type { LocalFileRoutes } from './local-files.ts';
-import type { MoveRoutes } from './moves.ts';
+import type { MoveRoutes, Restarting } from './moves.ts';
 import type { DnsAnswer, DnsPlaces } from './names.ts';
 import type { NotifyRoutes } from './notify.ts';
 import type { ListedTask } from './old-tasks.ts';
@@ -215,7 +215,7 @@ export interface Routes
   /** Ends the alert about the takeover of this volume, or about this set-aside volume. For the path of a bind mount, tasks get the folder that is there now, on `host` or on all hosts. Deletes nothing. */
   'POST /volumes/:volume/accept': { query: { host?: string }; out: { notes: string[] } };
   /** Makes a set-aside volume the data of its original again, with those of the same takeover. The present data is set aside in turn. */
-  'POST /volumes/:volume/revert': { out: { volumes: string[]; host: string; notes: string[] } };
+  'POST /volumes/:volume/revert': { out: { volumes: string[]; host: string; notes: string[] } & Restarting };
   /** Looks for the files of a volume that a backup names. If they are not there, the volume is lost, and its tasks wait. */
   'POST /volumes/:volume/locate': { body: LocateRequest; out: Located };
   /** Lists configs, secrets or registry logins, without their content. `:kind` is `config`, `secret` or `login`. */

@@ -4,6 +4,7 @@ import type { Envelope } from './api.ts';
 import type { HostInfo } from './hosts.ts';
 import type { OperationLine } from './operations.ts';
 import type { TaskInfo } from './services.ts';
+import type { RestoredTask } from './sessions.ts';
 import type { VolumeInfo } from './volume-info.ts';
 
 export interface ShutdownProgress {
@@ -11,6 +12,11 @@ export interface ShutdownProgress {
   waitsFor: string | null;
   /** volumes with a standby that may lack the last writes */
   unsynced: string[];
+}
+
+export interface Restarting {
+  /** the tasks that now start again, with their previous containers; absent from agents before 0.5 */
+  restarting?: RestoredTask[];
 }
 
 export interface MoveRoutes {
@@ -34,7 +40,7 @@ export interface MoveRoutes {
    */
   'POST /volumes/:volume/move': {
     body: { to?: string; bytesPerSecond?: number };
-    out: OperationLine<VolumeInfo> | Copied;
+    out: OperationLine<VolumeInfo & Restarting> | Copied;
   };
 }
 

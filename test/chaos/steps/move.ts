@@ -7,6 +7,6 @@ export default {
   play({ shoal, stack, bed, facts, pick }) {
     const fact = `home:${stack}`;
     const { name } = pick(bed.hosts().filter((host) => host.name !== facts[fact]));
-    return shoal(`volume move ${stack}_db --to ${name}`, { claims: { [fact]: name } });
+    return shoal(`volume move ${stack}_db --to ${name} --detach`, { claims: { [fact]: name } });
   },
 } satisfies Step;

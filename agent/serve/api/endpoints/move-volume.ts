@@ -1,8 +1,9 @@
 /** The endpoints that move a volume: an operation, and an upgraded connection whose end gives the move up. */
 
 import { z } from 'zod';
+import { setOf } from '../../../../protocol/auction/standby/sets.ts';
 import type { VolumeInfo } from '../../../../protocol/base/contract/api.ts';
-import type { Copied } from '../../../../protocol/base/contract/moves.ts';
+import type { Copied, Restarting } from '../../../../protocol/base/contract/moves.ts';
 import {
   copiedText,
   isNoSpace,
@@ -23,6 +24,7 @@ import { AS_COUNTS, asExecSession, remoteMove } from '../../../data/move/call-mo
 import { type MoveRequest, type MoveSession, moveVolume } from '../../../data/move/move.ts';
 import type { Mover } from '../../../data/move/way.ts';
 import type { Keeping } from '../../../data/standby/open.ts';
+import { tasksToFollow } from '../../../data/volumes/users.ts';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import type { Answer } from '../../../loop/core.ts';
@@ -50,7 +52,9 @@ export const lostMove = (why: string): string =>
 export const beginVolumeMove = async (request: Request<MoveParts>): Promise<ExecSession> =>
   asExecSession(await beginMove(request, readBody(moveBody, request.body)), AS_COUNTS);
 
-export function planVolumeMove(request: Request<MoveParts>): Planned<Answer<VolumeInfo>, Copied> {
+export function planVolumeMove(
+  request: Request<MoveParts>,
+): Planned<Answer<VolumeInfo & Restarting>, Copied> {
   const volume = request.params['volume'] ?? '';
   const { to, bytesPerSecond } = readBody(targetBody, request.body ?? {});
   read(request, (state) => hostOf(state, volume, 'read'));
@@ -58,9 +62,12 @@ export function planVolumeMove(request: Request<MoveParts>): Planned<Answer<Volu
     title: `move ${volume}${to === undefined ? '' : ` to ${to}`}`,
     isCancellable: true,
     async run(report, cancelled) {
+      const restarting = read(request, (state) =>
+        tasksToFollow(state, [volume, ...setOf(state, volume).volumes]),
+      );
       const moved = await carryVolume(request, { volume, to, bytesPerSecond }, report, cancelled);
       const [data = moved] = await asFound(request, [moved]);
-      return { data };
+      return { data: { ...data, restarting } };
     },
   };
 }

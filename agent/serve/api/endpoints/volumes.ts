@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { choiceWarning } from '../../../../protocol/auction/standby/fence.ts';
 import { hasStandby } from '../../../../protocol/auction/standby/take-over.ts';
-import type { VolumeInfo } from '../../../../protocol/base/contract/api.ts';
+import type { Routes, VolumeInfo } from '../../../../protocol/base/contract/api.ts';
 import { cleanPath, isFolder } from '../../../../protocol/base/formats/folder.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
@@ -27,6 +27,7 @@ import { acceptFolder } from '../../../data/volumes/call-folders.ts';
 import { askVolumes, type FoundVolume, removeVolumeCall } from '../../../data/volumes/call-volumes.ts';
 import { goingBackNotes, refuseRemoval } from '../../../data/volumes/remove.ts';
 import { refuseSecondWriter } from '../../../data/volumes/second-writer.ts';
+import { tasksToFollow } from '../../../data/volumes/users.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
@@ -35,6 +36,7 @@ import { command, type Handlers, memberOf, type Request, read } from '../../requ
 import { failovers } from './failovers.ts';
 
 export type Parts = Keeping & Listing;
+type Reverted = Routes['POST /volumes/:volume/revert']['out'];
 
 const LOOK_MS = 2_000;
 /** An engine reads every file of all its volumes to measure them. */
@@ -123,10 +125,12 @@ export const volumes = {
     return { data: { notes: await acceptFolder(memberOf(request), cleanPath(volume), host) } };
   },
   'POST /volumes/:volume/revert': async (request) => {
-    const { name, copies } = (await asFound(request, [knownVolume(request)]))[0]!;
+    const { name, copies, revert } = (await asFound(request, [knownVolume(request)]))[0]!;
     if (copies.some(({ isUsed, isMissing }) => isUsed && isMissing))
       throw new ApiError('NOT_FOUND', `${name} is missing on its host: is its disk mounted?`);
-    return command(request, { command: 'revertVolume', volume: name });
+    const restarting = read(request, (state) => tasksToFollow(state, revert?.volumes ?? []));
+    const answer = await command<Reverted>(request, { command: 'revertVolume', volume: name });
+    return { ...answer, data: { ...answer.data, restarting } };
   },
 } satisfies Partial<Handlers<Parts>>;
 
