@@ -27,6 +27,7 @@ import { refuseOldAgent, withKnownLabels } from './old-agent.ts';
 import { oldTaskNotes } from './old-task-notes.ts';
 import { replaceCompose } from './replace-compose.ts';
 import { resultTable, tellDeployed, tellResults } from './results.ts';
+import { confirmUnmounts } from './unmounted.ts';
 import { listUnnamed, tellUnnamed } from './unnamed-notes.ts';
 
 export interface DeployOptions extends ReleaseOptions {
@@ -39,6 +40,8 @@ export interface DeployOptions extends ReleaseOptions {
   renew?: boolean;
   /** runs the named services again if they have finished */
   rerun?: boolean;
+  /** asks nothing at a terminal */
+  yes?: boolean;
   dryRun?: boolean;
   verbose?: boolean;
   expires?: number | 'never';
@@ -132,6 +135,7 @@ async function carryOut(
     return code || (options.dryRun ? EXIT.done : (await confirm()) || untilTried());
   }
   if (options.dryRun) return showPlan(context, body);
+  if (!options.yes) await confirmUnmounts(context, body);
   const unnamed = options.detach ? null : await listUnnamed(context);
   const envelope = await context.call('POST /deploy', { body, query: monitorQuery(options) });
   if (!context.json) tellDeployed(context, details, envelope.data);

@@ -24,6 +24,7 @@ interface Options extends AttachOptions {
   forceRecreate?: boolean;
   removeOrphans?: boolean;
   scale?: string[];
+  yes?: boolean;
 }
 
 /** As in Compose, `--scale` has no effect on a service of the file that is not deployed now. */
@@ -73,6 +74,7 @@ async function bringUp(
       pull: options.pull,
       renew: options.forceRecreate,
       rerun: true,
+      yes: options.yes,
       prune: removesOrphans ? 'orphans' : undefined,
       pruneFlag: '--remove-orphans',
       timeout: options.waitTimeout,
@@ -100,7 +102,7 @@ export const up: Subcommand = {
     ...NO_GRACE_PERIOD,
     '-w, --watch': 'run `shoal compose up -d --build` after a change',
   },
-  ignored: ['--menu', '--quiet-build', '--quiet-pull', '-y, --yes'],
+  ignored: ['--menu', '--quiet-build', '--quiet-pull'],
   define(command, act) {
     command
       .argument('[services...]', SERVICES)
@@ -120,6 +122,7 @@ export const up: Subcommand = {
         'run this many replicas, whatever the file says (repeatable)',
         collect,
       )
+      .option('-y, --yes', 'do not ask before a service loses the mount of a volume')
       .option('--timestamps', 'print the time of each log line')
       .option('--no-log-prefix', 'omit the task and host before each log line')
       .option('--no-color', 'print the logs without colours')

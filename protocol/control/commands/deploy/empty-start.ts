@@ -10,12 +10,13 @@ import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { fewOf } from '../../../base/text/few-of.ts';
 import { isDrillStack } from '../../../base/words/clones.ts';
+import { unmountedNote } from '../../../base/words/unmounted-note.ts';
 import { hostName, sortedNames } from '../../../membership/verdict/view.ts';
 import { serviceNamed } from '../../../model/services/find.ts';
 import { imageIn } from '../../../model/services/image.ts';
 import { isGlobal, type Service, shortName } from '../../../model/services/read.ts';
 import { homeOf, isCreated } from '../../../model/volumes/home.ts';
-import { sourcesByTarget, sourcesOf, usersOf } from '../../../model/volumes/of-slot.ts';
+import { freeSourcesOf, sourcesByTarget, sourcesOf, usersOf } from '../../../model/volumes/of-slot.ts';
 import { filledHosts, specsAfter, type VolumeFindings } from '../../../model/volumes/search.ts';
 import { listVolumes } from '../../../views/queries/volumes.ts';
 import { howToKeep } from '../../guards/other-folder.ts';
@@ -41,9 +42,20 @@ export function formerNameNotes(state: State, command: Command): Map<string, str
         : `${spec.Name}: ${source} is new and starts empty, ${dataElsewhere(former)}`;
     });
     const swaps = held ? swapNotes(state, held.spec, spec, new Set(fresh.map(([target]) => target))) : [];
-    notes.set(spec.Name, [...lines, ...swaps]);
+    const dropped = held ? unmountedNotes(state, held, spec) : [];
+    notes.set(spec.Name, [...lines, ...swaps, ...dropped]);
   }
   return notes;
+}
+
+/** Tells of each named volume that the service loses, without another one in its place. */
+function unmountedNotes(state: State, held: Service, spec: ServiceSpec): string[] {
+  const targets = sourcesByTarget(spec);
+  const mounted = [...sourcesOf(spec), ...freeSourcesOf(spec)];
+  return [...sourcesByTarget(held.spec)]
+    .filter(([target, old]) => !targets.has(target) && !mounted.includes(old))
+    .filter(([, old]) => !isFolder(old) && isCreated(state, old))
+    .map(([, old]) => unmountedNote(spec.Name, old));
 }
 
 /** Tells of each path at which a service gets another volume in place of one with data. `told`: paths that have a note already. */

@@ -1,0 +1,70 @@
+/** Commands that leave a service without the data that its operator expects say so. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { freshness, startFakeAgent, task, WRITTEN } from './fake-agent.ts';
+import { createHost, endAll, on, startAgent } from './hosts.ts';
+import { shoal } from './run.ts';
+
+afterAll(endAll);
+
+it('a deploy that drops a mount asks at a terminal, and gives a script a note', async () => {
+  const host = await createHost('solo');
+  await startAgent(host);
+  await on(host, 'init');
+  function deploy(names: string[], typed?: string, ...flags: string[]) {
+    const file = join(host.dir, 'desk.yml');
+    const web = { image: 'x', command: ['sleep', '1000'], volumes: names.map((name) => `${name}:/${name}`) };
+    writeFileSync(file, JSON.stringify({ services: { web }, volumes: { a: {}, b: {}, c: {} } }));
+    const stdin = Object.assign(new PassThrough().end(typed), { isTTY: true });
+    const terminal = typed !== undefined && { isTerminal: true, stdin };
+    return shoal(['deploy', '-d', '-f', file, 'desk', ...flags], { socket: host.socket, ...terminal });
+  }
+  await deploy(['a', 'b', 'c']);
+  await expect.poll(async () => (await on(host, 'ps')).out).toContain('running');
+  expect(await deploy(['a', 'b', 'c'], '')).toMatchObject({ code: 0 });
+  expect(await deploy(['a', 'b'], '\n')).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(/desk_web no longer mounts desk_c.*Continue.*nothing was changed/),
+  });
+  expect(await deploy(['a', 'b'])).toMatchObject({
+    code: 0,
+    err: expect.stringContaining('note: desk_web no longer mounts desk_c'),
+  });
+  expect(await deploy(['a'], 'y\n')).toMatchObject({ code: 0 });
+  expect(await deploy([], '', '--yes')).toMatchObject({ code: 0 });
+});
+
+it.each([
+  ['kept', 'unchanged', [], 1, /^shoal: nothing was restored.*--overwrite/m],
+  ['kept', 'restored', [], 0, /^note: no data was restored.*--overwrite/m],
+  ['kept', 'restored', ['--at', '2h'], 1, /^shoal: no data was restored/m],
+  ['restored', 'unchanged', [], 0, /^(?!.*--overwrite)/s],
+])('a restore with its volume %s and its service %s, %j', async (volume, service, flags, code, said) => {
+  const items = Object.entries({ volume, service }).map(([type, result]) => ({ type, name: 'db', result }));
+  const result = { data: { items, notes: [], services: [] }, freshness: freshness() };
+  const agent = await startFakeAgent({
+    'POST /stacks/:stack/restore': (_, response) => {
+      response.end(`${JSON.stringify({ result })}\n`);
+      return WRITTEN;
+    },
+  });
+  onTestFinished(agent.close);
+  const ended = await shoal(['restore', 'desk', '-d', ...flags], { socket: agent.socket });
+  expect(ended).toMatchObject({ code, err: expect.stringMatching(said) });
+});
+
+it('a revert fails while its task still has the previous container', async () => {
+  const agent = await startFakeAgent({
+    'POST /volumes/:volume/revert': () => ({ volumes: ['data'], host: 'alpha', restarting: [task()] }),
+    'GET /tasks': () => [task()],
+  });
+  onTestFinished(agent.close);
+  expect(
+    await shoal(['volume', 'revert', 'old', '--timeout', '1ms'], { socket: agent.socket }),
+  ).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('data is reverted, but not all its tasks are running'),
+  });
+});
