@@ -68,7 +68,7 @@ it.each(['h1', 'h2', 'h3'])('follows a later service whose image is only on %s',
     engine.images.add('db:1');
     engine.trouble.registryDown = true;
   }
-  const copy = { image: 'uploads:1', platform: 'linux/amd64', hasDigest: false };
+  const copy = { image: 'uploads:1', platform: 'linux/amd64', hasDigest: false, isDigestItsId: false };
   vi.spyOn(platformsCall, 'ask').mockResolvedValueOnce(
     mesh.hosts.map((host) => ({
       host: host.id,
