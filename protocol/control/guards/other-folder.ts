@@ -4,8 +4,9 @@
  * a database loses its mount.
  */
 
+import { isOneOff } from '../../auction/placement/one-off.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { isFolder } from '../../base/formats/folder.ts';
+import { cleanPath, isFolder } from '../../base/formats/folder.ts';
 import { repositoryOf } from '../../base/formats/image-name.ts';
 import { ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
@@ -26,9 +27,10 @@ export const otherFolder: Guard = (state, change) =>
     // A one-off command would create the empty volume, and the next deploy would then accept it.
     const held = own ?? serviceNamed(state, spec.Labels?.[ONE_OFF_LABEL] ?? '');
     if (isGlobal(spec)) return null;
-    const formers = held ? [held] : renamedFrom(state, change, spec);
-    const swaps = formers.flatMap((former) => swapFaults(state, change, former, spec));
-    return own && change.origin === 'file' ? [...swaps, ...unmountFaults(state, own, spec)] : swaps;
+    if (!held)
+      return renamedFrom(state, change, spec).flatMap((former) => renameFaults(state, change, former, spec));
+    const swaps = swapFaults(state, change, held, spec);
+    return own && change.origin === 'file' ? [...swaps, ...unmountFaults(state, change, own, spec)] : swaps;
   });
 
 const isSameProgram = (a: ServiceSpec, b: ServiceSpec): boolean =>
@@ -45,8 +47,15 @@ function renamedFrom(state: State, change: Change, spec: ServiceSpec): Service[]
   const leavesData = (one: Service): boolean =>
     [...sourcesByTarget(one.spec)].some(([target, old]) => targets.has(target) && !mounted.includes(old));
   return [...removed, ...(isSameFile ? untouchedBy(state, change) : [])]
-    .filter((one) => one.stack === stack && !kept.includes(one) && !isGlobal(one.spec))
+    .filter((one) => one.stack === stack && !kept.includes(one) && !isGlobal(one.spec) && !isOneOff(one))
     .filter((one) => isSameProgram(one.spec, spec) && leavesData(one));
+}
+
+/** The rename is a guess: the other service may belong to an inactive profile or to another file. */
+function renameFaults(state: State, change: Change, former: Service, spec: ServiceSpec): (string | null)[] {
+  return swapFaults(state, change, former, spec).map(
+    (fault) => fault && `${fault}. If it is not ${former.name} under a new name, deploy both together once`,
+  );
 }
 
 function swapFaults(state: State, change: Change, held: Service, spec: ServiceSpec): (string | null)[] {
@@ -59,21 +68,30 @@ function swapFaults(state: State, change: Change, held: Service, spec: ServiceSp
   });
 }
 
+const writesAt = ({ TaskTemplate }: ServiceSpec, source: string, path: string): boolean =>
+  allMountsIn(TaskTemplate).some(
+    (one) => one.Type !== 'tmpfs' && !one.ReadOnly && one.Source === source && cleanPath(one.Target) === path,
+  );
+
 /** A database without its mount creates a new one in an anonymous volume, and looks healthy. */
-function unmountFaults(state: State, held: Service, spec: ServiceSpec): string[] {
+function unmountFaults(state: State, change: Change, held: Service, spec: ServiceSpec): string[] {
   if (!isSameProgram(held.spec, spec)) return [];
   const { Env, Command, Args } = spec.TaskTemplate.ContainerSpec;
+  const inFile = [...change.services, ...(change.kept ?? [])];
   const settings = JSON.stringify([Env, Command, Args]);
   const mounts = allMountsIn(spec.TaskTemplate).filter((one) => one.Type === 'tmpfs' || one.Source);
   return allMountsIn(held.spec.TaskTemplate).flatMap((mount) => {
     if (mount.Type === 'tmpfs' || mount.ReadOnly) return [];
-    const path = mount.Target;
-    const old = sourcesByTarget(held.spec).get(path);
+    const path = cleanPath(mount.Target);
+    const old = sourcesByTarget(held.spec).get(mount.Target);
     if (old === undefined || !isDatabasePath(path) || !isCreated(state, old)) return [];
+    // A helper, such as one for dumps, may give up a mount that the database keeps.
+    if (inFile.some((one) => writesAt(one.spec, old, path))) return [];
     // The data folder may move with a new version of the image, or by a setting such as PGDATA.
     const isMoved = (target: string): boolean =>
-      sourcesByTarget(spec).get(target) === old && (isDatabasePath(target) || settings.includes(target));
-    if (mounts.some(({ Target }) => Target === path || isMoved(Target))) return [];
+      sourcesByTarget(spec).get(target) === old &&
+      (isDatabasePath(cleanPath(target)) || settings.includes(cleanPath(target)));
+    if (mounts.some(({ Target }) => cleanPath(Target) === path || isMoved(Target))) return [];
     return `its database would start empty, since ${old} is no longer mounted at ${path}: mount it there to keep the data, or run \`shoal service rm ${held.name}\` first to go on without that mount`;
   });
 }

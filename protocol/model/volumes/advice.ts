@@ -140,8 +140,10 @@ export const volumesAt = (state: State, host: HostId): string[] =>
 
 /** Tells, one line for each volume, which data a removed host takes with it. */
 export const lostHomeNotes = (state: State, host: HostId): string[] =>
-  volumesAt(state, host).map((volume) =>
-    isSetAside(volume)
-      ? `the set-aside data ${volume} stays on ${hostName(state, host)}: no task needs it`
-      : `the data of ${volume} is on ${hostName(state, host)}: ${lostHomeAdvice(state, volume, host)}`,
-  );
+  volumesAt(state, host).map((volume) => {
+    const name = hostName(state, host);
+    if (isSetAside(volume)) return `the set-aside data ${volume} stays on ${name}: no task needs it`;
+    if (usersOf(state, volume).length === 0)
+      return `the data of ${volume} stays on ${name}: no service uses it`;
+    return `the data of ${volume} is on ${name}: ${lostHomeAdvice(state, volume, host)}`;
+  });

@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { planUndo } from '../../../protocol/control/commands/volumes/after-failover.ts';
-import { lostHomeAdvice } from '../../../protocol/model/volumes/advice.ts';
+import { lostHomeAdvice, lostHomeNotes } from '../../../protocol/model/volumes/advice.ts';
 import { allAside } from '../../../protocol/model/volumes/aside.ts';
 import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
 import { running } from '../../../sim/engine/engine.ts';
@@ -58,6 +58,22 @@ it('refuses a database that loses its mount, unless its data folder moves too', 
   for (const mounts of [[], [volume()], moved])
     expect(deployed(mesh, [db('db', mounts)])).toContain('data is no longer mounted at /var/lib/mysql');
   expect(deployed(mesh, [db('db', moved, { Args: ['--datadir=/var/lib/mariadb'] })])).toBe('ok');
+});
+
+it('accepts another spelling of the path, and a helper that gives up the mount of the database', () => {
+  const mesh = readyMesh(1);
+  deployed(mesh, [db('db', [volume('data')]), db('dump', [volume('data')])]);
+  expect(deployed(mesh, [db('db', [volume('data')]), db('dump', [])])).toBe('ok');
+  expect(deployed(mesh, [db('db', [volume('data', '/var/lib/mysql/')])])).toBe('ok');
+  expect(deployed(mesh, [db('db', [])])).toContain('no longer mounted');
+});
+
+it('advises nothing for a volume of a removed host that no service has', () => {
+  const mesh = readyMesh(1);
+  deployed(mesh, [WEB, db('db', [volume('data')])]);
+  deployed(mesh, [WEB], true);
+  const state = stateOf(mesh.hosts[0]!);
+  expect(lostHomeNotes(state, state.self)).toEqual(['the data of data stays on h1: no service uses it']);
 });
 
 it('leaves an anonymous database for a named volume at its path on another host', () => {
