@@ -8,10 +8,10 @@ import type { Condition, Dependency } from '../../base/contract/services.ts';
 import type { ReasonOf } from '../../base/reasons/reason.ts';
 import type { Slot } from '../../base/slot.ts';
 import { lookAgainAt, type State } from '../../base/state.ts';
-import type { Millis } from '../../base/time.ts';
+import { hlcWall, type Millis } from '../../base/time.ts';
 import { pastTime } from '../../membership/verdict/past.ts';
-import type { Service } from '../../model/services/read.ts';
-import { type ClaimBody, ranTerm } from '../../rows/records/claim.ts';
+import { type Service, stopChangedAt } from '../../model/services/read.ts';
+import { type ClaimBody, RUN, ranTerm } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import { awaitedByRepeat } from './repeats.ts';
@@ -102,12 +102,15 @@ export const waitFor = ({
 /**
  * Returns true if the task has not run before, as far as this host knows. The replacement of a lost or failed
  * task never waits. A task whose host was not heard since this agent started counts as new: both hosts have
- * probably lost power together.
+ * probably lost power together. So does a job's next version if the last one finished before the service was stopped or started.
  */
-const isNewTask = (state: State, slot: Slot): boolean =>
+const isNewTask = (state: State, service: Service, slot: Slot): boolean =>
   entriesOf(state.table, 'claim', slot).every(
     ({ row, body }) =>
       isOfNoRun(body) ||
+      ((body.finished || body.run === RUN.released) &&
+        row.group !== service.generation &&
+        hlcWall(row.hlc) < stopChangedAt(state.table, service.id)) ||
       (row.origin !== state.self && (state.membership.peers.get(row.origin)?.heardAt ?? null) === null),
   );
 
@@ -116,5 +119,5 @@ export function awaitedInSlot(state: State, service: Service, slot: Slot): Reaso
   if (service.dependsOn.length === 0) return null;
   const awaited = awaitedByRepeat(state, service, slot);
   if (awaited) return waitFor(awaited);
-  return isNewTask(state, slot) ? awaitedByNew(state, service) : null;
+  return isNewTask(state, service, slot) ? awaitedByNew(state, service) : null;
 }

@@ -46,6 +46,7 @@ export function createWait(
   const watch = createWatch(limits);
   const isChanged = wanted.some(({ result }) => result.result !== 'unchanged');
   const known = new Set<string>();
+  const started = new Set<string>();
   const forward = new Set<string>();
   const isProgress = createProgressCheck();
   const isStarting = createStartCheck(wanted);
@@ -54,6 +55,9 @@ export function createWait(
     const standing = judge(one, service, look.tasks, forward.has(one.result.id));
     if (!service) return known.has(one.result.id) ? { ...standing, ...REMOVED } : standing;
     known.add(service.id);
+    if (!service.stopped) started.add(service.id);
+    else if (started.has(service.id) && !one.result.changes?.includes('stopped'))
+      return { ...standing, ...STOPPED };
     // A repeated command changes nothing, and yet waits for the update that the first one has begun.
     if (service.wentBack === false && service.release === one.result.release) forward.add(service.id);
     return watch(now, look, one, service, standing);
@@ -149,6 +153,7 @@ const REMOVED = {
   isReplaced: true,
   progress: 'another command has removed it in the meantime',
 };
+const STOPPED = { ...REMOVED, isDone: false, progress: 'another command has stopped it in the meantime' };
 
 /**
  * Returns a function that holds a service back until each of its containers has run long enough (rule C28). After a

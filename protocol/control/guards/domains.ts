@@ -6,7 +6,7 @@ import { type Route, readRoutes, routeKey, routeText } from '../../base/formats/
 import type { State } from '../../base/state.ts';
 import { hasNoNetwork } from '../../model/services/options/network-mode.ts';
 import { portsFault, proxyPortOf } from '../../network/domains/ports.ts';
-import { clash, consoleOf, routesOf, writtenLabels } from '../../network/domains/routes.ts';
+import { clash, consoleOf, routesOf, writtenLabels, writtenRoutes } from '../../network/domains/routes.ts';
 import { type Change, type Fault, faultsOfEach, untouchedBy } from './change.ts';
 import { upcomingSpecs } from './upcoming.ts';
 
@@ -17,8 +17,9 @@ export function domains(state: State, change: Change, checked = change.services)
     ...upcomingSpecs(state, service),
   ]);
   const all = [...others, ...change.services.map(({ spec }) => spec)];
-  return faultsOfEach({ ...change, services: checked }, ({ spec }) => [
+  return faultsOfEach({ ...change, services: checked }, ({ held, spec }) => [
     labelFault(spec),
+    held && change.origin === 'file' ? emptiedLabel(held.spec, spec, all) : null,
     ...takenNames(spec, all),
     takenPort(state, spec, all),
   ]);
@@ -35,6 +36,18 @@ function labelFault(spec: ServiceSpec): string | null {
   }
   if (!hasNoNetwork(spec) || routesOf(spec).length === 0) return null;
   return 'no request can reach it with network_mode: none; remove that setting, or its domains';
+}
+
+/** An empty label mostly comes from a variable that a CI job lacks. */
+function emptiedLabel(before: ServiceSpec, spec: ServiceSpec, all: readonly ServiceSpec[]): string | null {
+  const labels = writtenLabels(spec);
+  if (labels.length === 0 || /[^\s,]/.test(labels.join())) return null;
+  const kept = all.flatMap(routesOf).map(routeKey);
+  const lost = writtenRoutes(before)
+    .map(routeKey)
+    .find((key) => !kept.includes(key));
+  if (lost === undefined) return null;
+  return `the label ${DOMAINS_LABEL} is empty, so ${lost} would go offline: set the label's variable, or delete the label to remove the domain`;
 }
 
 function takenNames(spec: ServiceSpec, all: readonly ServiceSpec[]): string[] {

@@ -35,13 +35,19 @@ const routeFor = (specs: readonly ServiceSpec[], path: string) =>
     .filter((route) => `${path}/`.startsWith(`${routeKey(route)}/`))
     .sort((a, b) => b.path.length - a.path.length)[0];
 
+/** Returns the open service that gets the requests of a path without a route of its own. */
+export function openHeirOf(state: State, specs: readonly ServiceSpec[], path: string): ServiceSpec | null {
+  const route = routeFor(specs, path);
+  if (!route || routeKey(route) === path || route.redirect !== null) return null;
+  return lockText(route.spec) === undefined && !hasDomainRule(state, route.name) ? route.spec : null;
+}
+
 export function openedPaths(state: State, change: Change): OpenedPath[] {
   const after = [...untouchedBy(state, change), ...change.services].map(({ spec }) => spec);
   return privatePaths(state, change).flatMap(({ stack, path, isDropped }) => {
-    const route = routeFor(after, path);
-    if (!route || routeKey(route) === path || route.redirect !== null) return [];
-    const isOpen = lockText(route.spec) === undefined && !hasDomainRule(state, route.name);
-    const isSameStack = route.spec.Labels?.[STACK_LABEL] === stack;
-    return isOpen && (isSameStack || !isDropped) ? { stack, path, heir: route.spec.Name, isSameStack } : [];
+    const heir = openHeirOf(state, after, path);
+    if (!heir) return [];
+    const isSameStack = heir.Labels?.[STACK_LABEL] === stack;
+    return isSameStack || !isDropped ? { stack, path, heir: heir.Name, isSameStack } : [];
   });
 }

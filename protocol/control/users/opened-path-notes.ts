@@ -13,7 +13,7 @@ export function openedPathNotes(
 ): string[] {
   const notes = opened.map(({ stack, path, heir }) =>
     isByDeployer && stack !== null && ownGrants(state, stack).map(baseName).includes(path)
-      ? `${path} answers with status 503 until it is deployed again, or an admin withdraws its grant`
+      ? `${path} answers with status 503 until it is deployed again`
       : `${heir} now answers ${path} for everybody`,
   );
   return [...new Set(notes)];

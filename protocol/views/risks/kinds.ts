@@ -3,6 +3,7 @@
 import { misplacedTasks } from '../../auction/placement/misplaced.ts';
 import { desiredSlots, runningClaims } from '../../auction/placement/slots.ts';
 import { taskName } from '../../auction/placement/task-name.ts';
+import { ACCESS_LABEL } from '../../base/formats/labels.ts';
 import { isPublic } from '../../base/formats/public-address.ts';
 import type { State } from '../../base/state.ts';
 import { hostName, listedAddress, presentHosts } from '../../membership/verdict/view.ts';
@@ -88,7 +89,8 @@ export const RISKS: Record<string, Kind> = {
   'open-path': {
     subjects: openPaths,
     text: (paths) => `anyone can visit ${paths}, although other parts of the domain are private`,
-    fix: ([path = '']) => `shoal access set RULE --domain '${path.split('/')[0]}'`,
+    fix: ([path = '']) =>
+      `if that is intended, add the label ${ACCESS_LABEL}: public, or else make the whole domain private with shoal access set RULE --domain '${path.split('/')[0]}'`,
   },
   'scattered-data': scatteredData,
   'split-stack': splitStack,

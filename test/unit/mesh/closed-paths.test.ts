@@ -34,6 +34,19 @@ it("a private path that a deployer drops does not fall to another stack's open s
   expect(plan().sites[0]?.routes).toMatchObject([{ path: '/admin', lock: { rule: 'sso' } }, { path: '' }]);
 });
 
+it('revoking the grant of a dropped private path opens it only to a service that is declared public', () => {
+  const { tell, plan } = privatePathOfOpenSite();
+  const revoke = () =>
+    tell({ command: 'revoke', stack: 'shop', grants: [{ kind: 'domain', name: 'a.test/admin' }] });
+  tell(deploying('shop', [spec('shop_db')], { prune: true }), CI);
+  expect(revoke()).toContain('www_web would answer it for everybody');
+  expect(plan().sites[0]?.routes).toHaveLength(2);
+  tell(
+    deploying('www', [spec('www_web', {}, { Labels: { 'shoal.host': 'a.test', 'shoal.access': 'public' } })]),
+  );
+  expect(revoke()).toBe('');
+});
+
 it('a rule is withheld from the proxies while its sign-in admits strangers at any name', () => {
   const { mesh, plan } = privatePathOfOpenSite();
   function isAppliedAfter(finding: object): boolean {

@@ -3,6 +3,7 @@
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Grant, GrantChange } from '../../../base/contract/users.ts';
 import { failure } from '../../../base/failures/errors.ts';
+import { accessOf, unlessPublic } from '../../../base/formats/access.ts';
 import {
   AUTO_PORT,
   baseName,
@@ -13,6 +14,7 @@ import {
   subjectOf,
   uniqueGrants,
 } from '../../../base/formats/grants.ts';
+import { ACCESS_LABEL } from '../../../base/formats/labels.ts';
 import { hasStack, matchesStack } from '../../../base/formats/rights.ts';
 import { stackFault } from '../../../base/formats/stack-name.ts';
 import type { State } from '../../../base/state.ts';
@@ -27,6 +29,7 @@ import { isFailure } from '../../../model/services/find.ts';
 import { hasDomainRule } from '../../../network/domains/access/names.ts';
 import { consoleOf } from '../../../network/domains/routes.ts';
 import { servicesUsing, storedGrants } from '../../../views/queries/grants.ts';
+import { openHeirOf } from '../../guards/opened-paths.ts';
 import {
   barredHolder,
   listGrants,
@@ -129,6 +132,23 @@ export function grant(state: State, stack: string, typed: readonly Grant[]): Gra
   return { stack, grants, notes };
 }
 
+/** Only its grant keeps a dropped private path closed (rule E17). Returns notes on the paths that open, or a refusal. */
+function openedBy(state: State, ended: readonly Grant[]): string[] | Failure {
+  const specs = [...state.services.values()].map(({ spec }) => spec);
+  const notes: string[] = [];
+  for (const path of ended.filter(({ access }) => unlessPublic(access) !== undefined).map(baseName)) {
+    const heir = openHeirOf(state, specs, path);
+    if (!heir) continue;
+    if (accessOf(heir) === undefined)
+      return failure(
+        'BAD_REQUEST',
+        `${path} is private, but without its grant ${heir.Name} would answer it for everybody: if you want that, first deploy ${heir.Name} with \`${ACCESS_LABEL}: public\``,
+      );
+    notes.push(`${heir.Name} now answers ${path} for everybody`);
+  }
+  return notes;
+}
+
 /** Ends all grants of each port, domain or volume, whatever their limits. */
 export function revoke(state: State, stack: string, typed: readonly Grant[]): GrantChange | Failure {
   const grants = readGrants(stack, typed);
@@ -150,6 +170,12 @@ export function revoke(state: State, stack: string, typed: readonly Grant[]): Gr
     if (users.length > 0) notes.push(`${grantText(one)} stays with ${fewOf(users)} until a deploy drops it`);
   }
   const ended = new Set(grants.map(subjectOf));
+  const opened = openedBy(
+    state,
+    ownGrants(state, stack).filter((one) => ended.has(subjectOf(one))),
+  );
+  if (isFailure(opened)) return opened;
+  notes.push(...opened);
   const kept = ownGrants(state, stack).filter((one) => !ended.has(subjectOf(one)));
   // An empty record stays, or a restore would take the grants for lost and bring them back.
   if (kept.length === 0) put(state, stackGrants, stack, { grants: [] });
