@@ -1,6 +1,6 @@
 /** Tells an application that rejects its visitors, as Django does for a `Host` that it does not know, from a visitor's bad request (rule E11). */
 
-const STATUSES = [400, 421];
+export const REJECTIONS = [400, 421];
 /** Socket.IO rejects the sessions of a replaced task, but its clients connect again within this time. */
 const WITHOUT_SUCCESS_MS = 3_000;
 const MIN_IN_A_ROW = 5;
@@ -17,7 +17,7 @@ export function rejectionFinder(): (answer: Answer, now: number) => boolean {
   const runs = new Map<string, { since: number; length: number }>();
   return ({ domain, method, path, status }, now) => {
     if (status < 400) runs.delete(domain);
-    if (method !== 'GET' || !STATUSES.includes(status)) return false;
+    if (method !== 'GET' || !REJECTIONS.includes(status)) return false;
     const run = runs.get(domain) ?? { since: now, length: 0 };
     runs.set(domain, run);
     run.length += 1;

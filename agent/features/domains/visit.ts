@@ -46,7 +46,7 @@ export async function trySignIn({ ask, endpoints, names }: SignInTarget): Promis
   return `${askText(ask)} answers a request without a session with status ${admitting}, which admits everybody: give --ask the path that checks sessions, such as /api/authz/forward-auth for Authelia or /outpost.goauthentik.io/auth/caddy for Authentik`;
 }
 
-async function visitSignIn(target: SignInTarget): Promise<VisitResult[number]> {
+export async function visitSignIn(target: SignInTarget): Promise<VisitResult[number]> {
   const name = askText(target.ask);
   const fault = await trySignIn(target);
   if (!fault || target.names.length === 0) return { name, fault };

@@ -14,3 +14,6 @@ export function readCheck(text: string): { port: number | null; path: string } |
   if (text === '' || (port !== undefined && !isPortText(port))) return null;
   return { port: port === undefined ? null : Number(port), path };
 }
+
+/** Ends the fault of a new container's first visit. Its claim keeps only that text, as the output of a check. */
+export const IF_INTENDED = '(if that is intended, set `x-shoal: {watch_requests: false}`)';

@@ -1,6 +1,7 @@
 /** Turns reasons into sentences, for answers of the API, events and logs. */
 
 import type { Condition } from '../contract/services.ts';
+import { IF_INTENDED } from '../formats/check.ts';
 import { SCHEDULE_LABEL } from '../formats/labels.ts';
 import type { HostId } from '../identity.ts';
 import { fewOf } from '../text/few-of.ts';
@@ -52,10 +53,11 @@ const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => str
   'out-of-memory': (it) =>
     `out of memory${it.limitBytes ? `: limit ${Math.round(it.limitBytes / MIB)} MiB` : ''}${last(it)}`,
   unhealthy: (it) => `became unhealthy${last(it)}`,
-  'never-healthy': (it) =>
-    it.ports
-      ? neverListened(it.ports, within(it))
-      : `did not become healthy ${within(it)} (raise start_period if it needs longer)${last(it)}`,
+  'never-healthy': (it) => {
+    if (it.ports) return neverListened(it.ports, within(it));
+    if (it.output?.endsWith(IF_INTENDED)) return it.output;
+    return `did not become healthy ${within(it)} (raise start_period if it needs longer)${last(it)}`;
+  },
   'container-removed': () => 'its container was removed',
   'container-lost': () => 'its container was gone when the agent checked',
   told: ({ text }) => text,

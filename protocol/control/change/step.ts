@@ -4,7 +4,7 @@ import { isStopped } from '../../auction/placement/rollout-rows.ts';
 import { viewsOf } from '../../auction/placement/watch.ts';
 import type { DeployResult } from '../../base/contract/api.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { LOCK_LABEL, STOPPED_LABEL } from '../../base/formats/labels.ts';
+import { LOCK_LABEL, STOPPED_LABEL, WATCH_REQUESTS_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { makesVersion } from '../../base/wait/standing.ts';
 import { changesOf } from '../../model/services/changes.ts';
@@ -48,8 +48,11 @@ function writeAll(state: State, change: Change, held: Service, { spec, pin, awai
   if (change.origin === 'file' && !makesVersion(changed) && dropRelease(state, held))
     return { changed: [...changed, NEXT_GROUP], changes: [...changes, DROPPED] };
   const listed = changed.length > 0 ? changes : [];
-  // Other ports may be the fix for a task that did not listen, and they make no new version (rule C57).
-  const mayResume = changed.length === 0 || (!makesVersion(changed) && namesOtherPorts(held.spec, spec));
+  // Other ports or `watch_requests` may be the fix for a task that was not accepted, and they make no new version (rule C57).
+  const mayFix =
+    namesOtherPorts(held.spec, spec) ||
+    held.spec.Labels?.[WATCH_REQUESTS_LABEL] !== spec.Labels?.[WATCH_REQUESTS_LABEL];
+  const mayResume = changed.length === 0 || (!makesVersion(changed) && mayFix);
   if (mayResume && isWhole(change) && isPaused(state, held))
     return {
       changed: [...changed, resumeUpdate(state, { ...held, spec })],

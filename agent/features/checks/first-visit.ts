@@ -1,0 +1,85 @@
+/** Visits a new version's container by its domains, which a health check at `localhost` does not prove (rule C57). */
+
+import { get, type IncomingMessage } from 'node:http';
+import { IF_INTENDED } from '../../../protocol/base/formats/check.ts';
+import type { FirstVisit, FrontPage } from '../../../protocol/views/queries/first-visit.ts';
+import type { SignInTarget } from '../../../protocol/views/queries/visits.ts';
+import { delay } from '../../base/waiting.ts';
+import { REJECTIONS } from '../domains/rejections.ts';
+import { visitSignIn } from '../domains/visit.ts';
+
+const ANSWER_MS = 5_000;
+const TRIES = 4;
+const AGAIN_MS = 1_000;
+/** A working API or a private site may answer so at its front page. */
+const USUAL_REFUSALS = [401, 403, 404];
+
+/** Resolves to null without an answer. */
+function ask(endpoint: string, { url, path }: FrontPage): Promise<IncomingMessage | null> {
+  return new Promise<IncomingMessage>((resolve, reject) => {
+    const { host, protocol } = new URL(url);
+    const headers = {
+      host,
+      'user-agent': 'shoal-check',
+      'x-forwarded-host': host,
+      'x-forwarded-proto': protocol.slice(0, -1),
+    };
+    const options = { headers, agent: false, signal: AbortSignal.timeout(ANSWER_MS) };
+    get(`http://${endpoint}${path}`, options, (answer) => {
+      resolve(answer.on('error', () => undefined).resume());
+    }).on('error', reject);
+  }).catch(() => null);
+}
+
+function flawOf({ statusCode = 0, headers }: IncomingMessage, { url }: FrontPage): string | null {
+  if (REJECTIONS.includes(statusCode)) return `answers with status ${statusCode}`;
+  const isRedirect = statusCode >= 300 && statusCode < 400;
+  // With its cookie, a visitor may get another answer.
+  return isRedirect && headers.location === url && !headers['set-cookie'] ? 'redirects to itself' : null;
+}
+
+async function works(endpoint: string, page: FrontPage): Promise<boolean> {
+  const answer = await ask(endpoint, page);
+  if (!answer?.statusCode || flawOf(answer, page)) return false;
+  return answer.statusCode < 400 || USUAL_REFUSALS.includes(answer.statusCode);
+}
+
+/** Only a change counts, since servers for WebSockets or S3 answer 400 in every version. */
+async function pageFault(address: string, page: FrontPage): Promise<string | null> {
+  const answer = await ask(`${address}:${page.port}`, page);
+  const flaw = answer && flawOf(answer, page);
+  if (!flaw) return null;
+  const before = await Promise.all(page.serving.map((endpoint) => works(endpoint, page)));
+  return before.includes(true) ? `${page.url} ${flaw}, unlike the running version` : null;
+}
+
+async function signInFault(address: string, target: SignInTarget): Promise<string | null> {
+  const { isForAnyName } = await visitSignIn({ ...target, endpoints: [`${address}:${target.ask.port}`] });
+  return isForAnyName ? 'this version of the sign-in service admits everybody' : null;
+}
+
+/** Silence is no fault: an agent that cannot reach the container must hold no update up. */
+export async function firstVisitFault(visit: FirstVisit | null): Promise<string | null> {
+  if (!visit?.address) return null;
+  const { address, pages, signIns } = visit;
+  const faults = await Promise.all([
+    ...signIns.map((target) => signInFault(address, target)),
+    ...pages.map((page) => pageFault(address, page)),
+  ]);
+  return faults.find(Boolean) ?? null;
+}
+
+/** Tells a fault that lasts, and null once there is none. A container that is left running may still recover. */
+export async function visitUntilWell(
+  visit: () => FirstVisit | null,
+  signal: AbortSignal,
+  tell: (fault: string | null) => void,
+): Promise<void> {
+  for (let tries = 1; !signal.aborted; tries++) {
+    const fault = await firstVisitFault(visit());
+    if (signal.aborted) return;
+    if (fault === null) return tell(null);
+    if (tries === TRIES) tell(`${fault} ${IF_INTENDED}`);
+    await delay(tries < TRIES ? AGAIN_MS : ANSWER_MS, signal, false);
+  }
+}

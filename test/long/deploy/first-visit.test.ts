@@ -1,0 +1,76 @@
+// Releases that pass their health check, but reject a domain or admit strangers, fail without any traffic (rule C57).
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type Bed, BUSYBOX_IMAGE } from '../../hosts/bed.ts';
+import { tell } from '../../hosts/mesh.ts';
+import { CADDY_IMAGE, prepareCaddyImage } from '../../hosts/public/images.ts';
+import { visit } from '../../hosts/public/visitor.ts';
+import { ready } from '../../hosts/public/world.ts';
+import { cli, mesh } from '../../hosts/scenario.ts';
+
+let bed: Bed;
+
+/** Deploys a server whose front page has the status that the shell command `status` prints. */
+function deploy(stack: string, status: string, more: object = {}) {
+  const script = String.raw`mkdir /tmp/cgi-bin
+cat >/tmp/cgi-bin/index.cgi <<'END'
+#!/bin/sh
+printf "Status: $(${status}) Answer\r\nContent-Type: text/plain\r\n\r\n"
+END
+chmod +x /tmp/cgi-bin/index.cgi
+exec httpd -f -h /tmp`;
+  const command = ['sh', '-c', script.replaceAll('$', '$$$$')];
+  const file = join(bed.host(1).dir, `${stack}.yml`);
+  writeFileSync(
+    file,
+    JSON.stringify({ services: { web: { image: BUSYBOX_IMAGE, init: true, command, ...more } } }),
+  );
+  return cli(bed.host(1), 'deploy', '-f', file, stack);
+}
+
+const failing = (text: string) => ({ code: 1, err: expect.stringContaining(text) });
+const statusAt = async (name: string) => (await visit(bed.host(1).address, `http://${name}/`)).status;
+
+describe.skipIf(!ready.ok)('a release fails before it gets visitors', () => {
+  beforeAll(async () => {
+    bed = await mesh('long-first-visit', 2);
+    await prepareCaddyImage(bed);
+    await tell(bed.host(1), 'domain', 'set', '--image', CADDY_IMAGE);
+    await tell(bed.host(1), 'access', 'set', 'inner', '--allow', '10.0.0.0/8');
+  });
+  afterAll(() => bed?.down());
+
+  it.each([
+    ['checked', { check: '/' }, 'rollback'],
+    ['unchecked', {}, 'pause'],
+  ])('if a private, %s service rejects its second domain', async (stack, settings, failure_action) => {
+    const name = `api.${stack}.test`;
+    const labels = { 'shoal.host': `http://${stack}.test, http://${name}`, 'shoal.access': 'inner' };
+    const on = (host: string, more = {}) => ({
+      'x-shoal': { ...settings, ...more },
+      deploy: {
+        labels,
+        update_config: { failure_action },
+        placement: { constraints: [`node.hostname == ${host}`] },
+      },
+    });
+    const rejecting = `[ $HTTP_HOST = ${name} ] && echo 400 || echo 200`;
+    expect(await deploy(stack, 'echo 201', on('h1'))).toMatchObject({ code: 0 });
+    expect(await deploy(stack, 'echo 200', on('h1'))).toMatchObject({ code: 0 });
+    for (let run = 0; run < 2; run++) {
+      expect(await deploy(stack, rejecting, on('h2'))).toMatchObject(
+        failing(`h2: http://${name}/ answers with status 400`),
+      );
+      expect(await statusAt(name)).toBe(200);
+    }
+    expect(await deploy(stack, rejecting, on('h2', { watch_requests: false }))).toMatchObject({ code: 0 });
+  });
+
+  it('if a sign-in service admits everybody', async () => {
+    expect(await deploy('auth', 'echo 401')).toMatchObject({ code: 0 });
+    await tell(bed.host(1), 'access', 'set', 'staff', '--ask', 'auth_web:80', '--domain', 'office.test');
+    expect(await deploy('auth', 'echo 200')).toMatchObject(failing('admits everybody'));
+    expect(await deploy('auth', 'echo 403')).toMatchObject({ code: 0 });
+  });
+});
