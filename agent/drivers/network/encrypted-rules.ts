@@ -21,6 +21,7 @@ export const endsOf = (peers: readonly NetworkPeer[]): string[] =>
  *
  * Packets for a host without a route, such as one that has failed, would leave by the default route. The last chain runs after masquerading,
  * so every packet that still has an address of the mesh is one of them. It also lowers TCP's segment size, since a client outside may get no ICMP (rule X4).
+ * And it drops this host's errors about a client's packet from the tunnel, which would quote that packet outside.
  */
 export function encryptedOf(plan: NetworkPlan, links: readonly string[]): string {
   if (!usesWireGuard(plan)) return '';
@@ -55,6 +56,7 @@ export function encryptedOf(plan: NetworkPlan, links: readonly string[]): string
     oifname "${TUNNEL}" tcp flags & syn == syn tcp option maxseg size set rt mtu
     ${outside} ip saddr ${BLOCK} == @blocks drop
     ${outside} ip daddr ${BLOCK} == @blocks drop
+    ${outside} meta l4proto icmp ct state related ct original ip daddr ${BLOCK} == @blocks drop
   }`;
 }
 
