@@ -13,6 +13,7 @@ import {
 } from '../../base/wire/shape.ts';
 import { isJob } from './parts.ts';
 import type { Service } from './read.ts';
+import { runsScheduler } from './scheduler.ts';
 
 const share: Check<number> = (value, path) => {
   if (typeof value === 'number' && value >= 0 && value <= 1) return value;
@@ -65,8 +66,9 @@ export const configGroupOf = ({ alike }: Pick<Service, 'alike'>): 'UpdateConfig'
 export function updatePolicyOf(service: Pick<Service, 'spec' | 'alike'>): UpdatePolicy {
   const given = service.spec[configGroupOf(service)];
   const config = given && readStored(updateConfig, given, '');
+  const wantsStopFirst = config?.Order ? config.Order === 'stop-first' : runsScheduler(service.spec);
   // Two versions of a job would do the same work at once.
-  const isStopFirst = config?.Order === 'stop-first' || isJob(service.spec);
+  const isStopFirst = wantsStopFirst || isJob(service.spec);
   if (!config || Object.values(config).every((value) => value === undefined))
     return { ...DEFAULT, isStopFirst };
   // Docker's defaults apply to services that have any update setting.

@@ -72,6 +72,20 @@ describe.each<[string, (tag: string) => ServiceSpec[]]>([
   });
 });
 
+it.each([
+  ['/usr/sbin/crond -f -L /dev/stdout', {}, false],
+  ['crond -f', { UpdateConfig: { Order: 'start-first' as const } }, true],
+  ['cron && apache2-foreground', {}, true],
+])('two versions of `%s` with %j overlap: %s', (line, more, overlaps) => {
+  const specs = (tag: number) => [
+    { ...withContainer(service(`clock:${tag}`), { Args: ['sh', '-c', line] }), ...more },
+  ];
+  const mesh = atWork(specs(1));
+  const seen = record(mesh, 'clock');
+  expect(deployAndWait(mesh, specs(2))).toMatchObject({ isGood: true });
+  expect(wasMixed(seen)).toBe(overlaps);
+});
+
 it('a deploy that renews all containers waits for a migration, which is no problem', () => {
   const mesh = atWork(awaited('ok-1'));
   release(mesh, hostOf(mesh, 1), awaited('hung'));
