@@ -11,7 +11,7 @@ export interface PartialDeploy {
   named?: string[];
   /** replaces the containers of the named services, or of all without `named`, even if nothing has changed */
   renew?: boolean;
-  /** like `renew`, but only for services whose tasks have all ended, such as a finished job */
+  /** runs finished jobs again if they are named, or if they have a bind mount and the caller is an admin */
   rerun?: boolean;
   /** the sources of bind mounts that depend on the client's folder, each as the file has it; a service that the caller may not change keeps its stored ones */
   checkout?: Record<string, string>;

@@ -118,6 +118,20 @@ describe('a partial deploy', () => {
     expect(containers('shop_job')).toHaveLength(1);
   });
 
+  it.each([
+    ['/srv/migrations', true],
+    ['/etc/localtime', false],
+  ])('runs a finished job that mounts %s again without its name: %s', (Source, runsAgain) => {
+    const Mounts = [{ Type: 'bind', Source, Target: '/in' }];
+    const job = spec('shop_job', { Image: 'job:ok-2', Mounts }, { Mode: { ReplicatedJob: {} } });
+    const { tell, held } = shop([job]);
+    const { generation } = held('shop_job')!;
+    expect(tell(deploying('shop', [job]))).toBe('');
+    expect(held('shop_job')!.generation).toBe(generation);
+    expect(tell(deploying('shop', [job], { rerun: true }))).toBe('');
+    expect(held('shop_job')!.generation !== generation).toBe(runsAgain);
+  });
+
   it('looks up no tag of a deployed dependency, unless the command or the file asks for that', () => {
     const { state } = shop();
     const tags = (services: ServiceSpec[], more = {}) =>

@@ -42,7 +42,7 @@ import { keptBy, refusePartial, shareAsInFile } from './partial.ts';
 import { settleTag } from './pin.ts';
 import { storePlatforms } from './platforms.ts';
 import { settlePorts } from './ports.ts';
-import { hasFinished, pruneNotes, withRerun } from './renewal.ts';
+import { isRenewed, pruneNotes, withRerun } from './renewal.ts';
 import { withHeldForms, withHeldPlatforms, withHeldPorts } from './same-file.ts';
 import { leftOver, noteSuccession, writerNotes } from './writers.ts';
 
@@ -181,9 +181,8 @@ function asStored(state: State, given: ServiceSpec, command: Deploy, source: Sou
   });
   const notes = [...(settled.note === null ? [] : [settled.note]), ...(ports?.notes ?? [])];
   if (source.origin !== 'file') return { held, spec, pin: settled.pin, notes };
-  const isMeant = held && (command.named?.includes(spec.Name) ?? true);
-  const isRenewed = isMeant && (command.renew || (command.rerun && hasFinished(state, held)));
-  const last = isRenewed ? renewed(state, held, spec) : withRerun(state, held, spec);
+  const last =
+    held && isRenewed(state, command, held, spec) ? renewed(state, held, spec) : withRerun(state, held, spec);
   // Docker's clients add the digest to each tag themselves, so only a file has a written image.
   return { held, spec: last, pin: settled.pin, writtenImage: imageIn(given), notes };
 }

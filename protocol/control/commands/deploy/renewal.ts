@@ -5,12 +5,15 @@ import { wantedClaims } from '../../../auction/placement/rollout-rows.ts';
 import { lastingSlots } from '../../../auction/placement/slots.ts';
 import type { DeployResult, Wanted } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { isSystemPath } from '../../../base/formats/folder.ts';
+import { limited } from '../../../base/formats/rights.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import type { Hlc } from '../../../base/time.ts';
 import { nextReleaseOf } from '../../../model/services/next-release.ts';
 import { GROUPS, readService, releaseOf, type Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
+import { foldersOf } from '../../../model/volumes/folders.ts';
 import { DROPPED } from '../../change/release.ts';
 import { renewed } from '../../change/renewal.ts';
 
@@ -35,8 +38,23 @@ export function withRerun(state: State, held: Service | undefined, spec: Service
   return hasFailed ? renewed(state, held, spec) : spec;
 }
 
+/** True if a deploy asks for new containers of a service, even if its specification is unchanged. */
+export function isRenewed(
+  state: State,
+  command: Extract<Command, { command: 'deploy' }>,
+  held: Service,
+  spec: ServiceSpec,
+): boolean {
+  const isNamed = command.named?.includes(spec.Name);
+  if (command.renew && (isNamed ?? true)) return true;
+  if (!command.rerun || !hasFinished(state, held)) return false;
+  if (isNamed) return true;
+  // No specification shows a new migration in a host's folder. A deployer may not change such a service.
+  return !limited(command.user) && foldersOf(spec).some(({ path }) => !isSystemPath(path));
+}
+
 /** True if all tasks of a service without a schedule have ended for good. */
-export function hasFinished(state: State, service: Service): boolean {
+function hasFinished(state: State, service: Service): boolean {
   const claims = lastingSlots(state, service).map((slot) => wantedClaims(state, service, slot));
   const isOver = claims.every((ofSlot) => ofSlot.some(({ body }) => body.finished));
   return !service.schedule && claims.length > 0 && isOver;
