@@ -139,7 +139,7 @@ export const define: CommandModule['define'] = (command, act) => {
         'replaceCompose',
       ]),
     )
-    .option('-y, --yes', 'do not ask before a service loses the mount of a volume')
+    .option('-y, --yes', 'do not ask before a service loses the mount of a volume or folder')
     .option('--dry-run', 'show what would happen, and change nothing')
     .option('--verbose', 'also print the notes that need no action, and every step of the progress')
     .action(

@@ -5,6 +5,7 @@ import type { Loaded } from '../compose/load.ts';
 import { ComposeError } from '../compose/report.ts';
 import type { Context } from '../context.ts';
 import { CommandError, UsageError } from '../failure.ts';
+import { copiesOf, readOnlyBindsOf } from './copied-paths.ts';
 
 export interface EditedFile {
   stack: string;
@@ -46,6 +47,31 @@ export async function findEditedFiles(
       return paths.map((path) => ({ stack, service, isBuilt, path }));
     }),
   );
+}
+
+/** Returns the paths of a service's outdated copies whose place in the container `isMeant` accepts. `loaded` has only that service. */
+export async function outdatedAt(
+  context: Context,
+  loaded: Loaded,
+  isMeant: (target: string) => boolean,
+): Promise<EditedFile[]> {
+  const { stack, services, named, filePaths } = loaded;
+  const copied = services
+    .flatMap(copiesOf)
+    .flatMap(({ key, target }) => (isMeant(target) && filePaths.get(key)) || []);
+  const edited = copied.length > 0 ? await findEditedFiles(context, loaded, named) : [];
+  const outdated = edited.filter(({ path }) => copied.includes(path));
+  // A folder that has grown too large to be copied is a bind mount in the file, but still a copy in the container.
+  for (const { Source, Target } of services.flatMap(readOnlyBindsOf)) {
+    const place = Target.replace(/\/+$/, '');
+    if (!isMeant(place)) continue;
+    const service = named[0]!;
+    const { spec } = (await context.call('GET /services/:service', { params: { service } })).data;
+    const isBuilt = Boolean(spec.TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL]);
+    if (copiesOf(spec).some(({ target }) => target === place))
+      outdated.push({ stack, service, isBuilt, path: Source });
+  }
+  return outdated;
 }
 
 /** Without these flags, `up` would also update the dependencies, and move to a newer image of the same tag. */

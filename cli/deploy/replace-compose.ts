@@ -1,10 +1,25 @@
 /** `shoal deploy --replace-compose`: asks the agent to replace a Compose project, and shows what it does. */
 import type { DeployPlan, DeployResult } from '../../protocol/base/contract/api.ts';
 import type { Replacement, ReplaceRequest } from '../../protocol/base/contract/operations.ts';
+import type { Loaded } from '../compose/load.ts';
 import { type Context, sayJson } from '../context.ts';
-import { EXIT } from '../failure.ts';
+import { badRequest, EXIT } from '../failure.ts';
+import { ask } from '../output/confirm.ts';
 import { showOperation } from '../output/operation.ts';
 import { planText } from './dry-run.ts';
+
+/** Compose's containers see what the server writes to a read-only folder, such as dumps or certificates. A copy would hide that. */
+export async function confirmCopies(
+  context: Context,
+  { files, filePaths }: Loaded,
+  { yes, dryRun }: { yes?: boolean; dryRun?: boolean },
+): Promise<void> {
+  const paths = files.flatMap(({ kind, name, folder }) => (folder && filePaths.get(`${kind} ${name}`)) || []);
+  if (paths.length === 0 || yes) return;
+  const what = `gives the containers a copy of ${paths.join(', ')}, which only a deploy updates (if a folder changes between deploys, write its absolute path in the compose file)`;
+  if (dryRun) context.tell(`note: this ${what}`);
+  else if (!(await ask(context, what, `This ${what}. Continue?`))) throw badRequest('nothing was changed');
+}
 
 const unnamedLines = ({ unnamed }: Replacement, verb: string): string[] =>
   unnamed.map(

@@ -25,7 +25,7 @@ import { tellLeftovers, tellPruned } from './left-out.ts';
 import { checkLocalFiles } from './local-files.ts';
 import { refuseOldAgent, withKnownLabels } from './old-agent.ts';
 import { oldTaskNotes } from './old-task-notes.ts';
-import { replaceCompose } from './replace-compose.ts';
+import { confirmCopies, replaceCompose } from './replace-compose.ts';
 import { resultTable, tellDeployed, tellResults } from './results.ts';
 import { confirmUnmounts } from './unmounted.ts';
 import { listUnnamed, tellUnnamed } from './unnamed-notes.ts';
@@ -38,7 +38,7 @@ export interface DeployOptions extends ReleaseOptions {
   pull?: PullChoice;
   /** replaces containers even if nothing has changed */
   renew?: boolean;
-  /** runs the named services again if they have finished */
+  /** runs finished jobs again if they are named or have a bind mount */
   rerun?: boolean;
   /** asks nothing at a terminal */
   yes?: boolean;
@@ -93,6 +93,7 @@ export async function prepareRequest(context: Context, loaded: Loaded, options: 
   // An agent of 0.4 refuses these keys, and --replace-compose may pass the request on to one.
   const isCurrent = !isOlder(version, RELEASE) && !options.replaceCompose;
   if (isCurrent && sharedVolumes.length > 0) part.sharedVolumes = sharedVolumes;
+  if (isCurrent && options.rerun && binds.length > 0) part.rerun = true;
   const local = binds.filter((one) => one.isOfProject || one.written.startsWith('~'));
   if (isCurrent && local.length > 0)
     part.checkout = Object.fromEntries(local.map((one) => [one.path, one.written]));
@@ -115,6 +116,7 @@ async function carryOut(
   options: DeployOptions,
 ): Promise<number> {
   tellFileNotes(context, details, loaded.notes);
+  if (options.replaceCompose) await confirmCopies(context, loaded, options);
   const body = await prepareRequest(context, loaded, options);
   const { stack, services } = body;
   const store = async () => {

@@ -10,6 +10,7 @@ import { refuseOldAgent } from '../deploy/old-agent.ts';
 import { EXIT } from '../failure.ts';
 import { ask } from '../output/confirm.ts';
 import { endOnInterrupt } from '../process/interrupt.ts';
+import { refuseBesideCompose } from './beside-compose.ts';
 import { isSwitchedOn, type Project } from './project.ts';
 import { NO_GRACE_PERIOD, SERVICES, type Subcommand } from './subcommand.ts';
 
@@ -72,6 +73,7 @@ function tellRest(context: Context, project: Project, request: DownRequest, plan
 
 async function takeDown(context: Context, project: Project, named: string[], options: Options) {
   await project.announce();
+  await refuseBesideCompose(context, project);
   await refuseOldAgent(context, '`compose down`');
   const request = await requestOf(project, named, options);
   const params = { stack: project.stack };

@@ -1,9 +1,11 @@
 /** `shoal compose exec SERVICE COMMAND...`: runs a command in a task of the project, and passes it the input. */
 import { collect } from '../commands/command.ts';
 import { execIn } from '../commands/exec.ts';
+import type { Loaded } from '../compose/load.ts';
 import type { Context } from '../context.ts';
-import { findEditedFiles, sendingAdvice } from '../deploy/edited-files.ts';
-import { UsageError } from '../failure.ts';
+import { namesPath } from '../deploy/copied-paths.ts';
+import { findEditedFiles, outdatedAt, sendingAdvice } from '../deploy/edited-files.ts';
+import { badRequest, UsageError } from '../failure.ts';
 import { type AttachOptions, modeOf, withAttachOptions } from './input.ts';
 import type { Project } from './project.ts';
 import type { Subcommand } from './subcommand.ts';
@@ -20,15 +22,32 @@ interface Options extends AttachOptions {
 const MAX_CHECK_MS = 2_000;
 
 /** Warns that a command such as `nginx -t` does not see an edit. `exec` needs no files, so a check that fails is skipped. */
-async function tellEdited(context: Context, project: Project, name: string): Promise<void> {
-  const edited = await project
-    .load({ only: [name], withoutDependencies: true, refusesPipes: true })
-    .then((loaded) => findEditedFiles(context, loaded, loaded.named, AbortSignal.timeout(MAX_CHECK_MS)))
-    .catch(() => []);
+async function tellEdited(context: Context, project: Project, loaded: Loaded): Promise<void> {
+  const edited = await findEditedFiles(
+    context,
+    loaded,
+    loaded.named,
+    AbortSignal.timeout(MAX_CHECK_MS),
+  ).catch(() => []);
   if (edited.length === 0) return;
   const paths = edited.map(({ path }) => path).join(', ');
   context.tell(
     `note: the command sees the deployed copy of ${paths}, which differs from yours: ${sendingAdvice(edited, project.command)}`,
+  );
+}
+
+/** A command such as `psql -f /dumps/latest.sql` would restore an older dump than the one that the user sees. */
+async function refuseOutdated(
+  context: Context,
+  project: Project,
+  loaded: Loaded,
+  words: string[],
+): Promise<void> {
+  const outdated = await outdatedAt(context, loaded, (target) => namesPath(words, target)).catch(() => []);
+  if (outdated.length === 0) return;
+  const paths = outdated.map(({ path }) => path).join(', ');
+  throw badRequest(
+    `the command was not run, since the deployed copy of ${paths} differs from yours: ${sendingAdvice(outdated, project.command)}; \`shoal exec\` uses the deployed copy`,
   );
 }
 
@@ -46,7 +65,13 @@ async function execute(
     );
   await project.announce();
   const target = replicaOf(await serviceOf(project, name), options.index);
-  await tellEdited(context, project, name);
+  const loaded = await project
+    .load({ only: [name], withoutDependencies: true, refusesPipes: true })
+    .catch(() => null);
+  if (loaded) {
+    await refuseOutdated(context, project, loaded, [...command, options.workdir ?? '']);
+    await tellEdited(context, project, loaded);
+  }
   const { input: interactive, tty } = modeOf(context.io, options);
   return execIn(context, target, command, { ...options, interactive, tty });
 }

@@ -8,6 +8,7 @@ import { type EditedFile, findEditedFiles, sendingAdvice, UP_ALONE } from '../de
 import { badRequest, CommandError, EXIT } from '../failure.ts';
 import { untilOldEnded } from '../wait/old-containers.ts';
 import { isRestartable } from '../words/restarting.ts';
+import { refuseBesideCompose } from './beside-compose.ts';
 import { type Project, shortNameOf } from './project.ts';
 import { NO_GRACE_PERIOD, SERVICES, type Subcommand } from './subcommand.ts';
 import { tasksOf } from './tasks.ts';
@@ -107,6 +108,7 @@ async function restartNamed(
   { deps }: Options,
 ): Promise<number> {
   await project.announce();
+  await refuseBesideCompose(context, project);
   const meant = await project.deployed(named);
   if (meant.length === 0) context.tell('note: there is nothing to restart');
   const services = inStartOrder(deps === false ? meant : withDependants(meant, await project.deployed()));

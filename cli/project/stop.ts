@@ -2,11 +2,13 @@
 import { stopAll } from '../commands/stop.ts';
 import type { Context } from '../context.ts';
 import { EXIT } from '../failure.ts';
+import { refuseBesideCompose } from './beside-compose.ts';
 import type { Project } from './project.ts';
 import { NO_GRACE_PERIOD, SERVICES, type Subcommand, showLines } from './subcommand.ts';
 
 async function stopNamed(context: Context, project: Project, named: string[]): Promise<number> {
   await project.announce();
+  await refuseBesideCompose(context, project);
   const names = (await project.deployed(named)).map(({ name }) => name);
   if (names.length > 0) return stopAll(context, names, {});
   context.tell('note: there is nothing to stop');

@@ -9,6 +9,7 @@ import type { Context } from '../context.ts';
 import { deployFiles } from '../deploy/steps.ts';
 import { EXIT, UsageError } from '../failure.ts';
 import { type AttachOptions, followUntilEnd } from './attach.ts';
+import { refuseBesideCompose } from './beside-compose.ts';
 import { withoutIdleDependencies } from './dependencies.ts';
 import { isSwitchedOn, type Project } from './project.ts';
 import { NO_GRACE_PERIOD, SERVICES, type Subcommand, waitTimeoutOption } from './subcommand.ts';
@@ -64,6 +65,7 @@ async function bringUp(
   const loaded = await project.load({ only, withoutDependencies });
   const wanted = scaled(loaded, scale);
   await project.announce(chosenText(loaded));
+  await refuseBesideCompose(context, project);
   const services = withoutDependencies ? await withoutIdleDependencies(context, wanted) : wanted;
   const since = Date.now();
   const code = await deployFiles(

@@ -47,18 +47,25 @@ export async function findProject(
   return { host, others: running.filter((one) => one !== host) };
 }
 
-/** Returns a note if a new stack has the name of a running Compose project. */
-export async function besideCompose(member: Finding, stack: string | null): Promise<string[]> {
+/** Names the hosts that run a Compose project with the name of a new stack. */
+export async function composeHosts(member: Finding, stack: string | null): Promise<string[]> {
   const { live, isNew } = member.loop.read((state) => ({
     live: [...liveHosts(state)],
     isNew: ![...state.services.values()].some((service) => service.stack === stack),
   }));
   if (stack === null || !isNew) return [];
   const asked = await projectCall.ask(member, live, NOTE_MS, { stack }, { isOptional: true });
-  const hosts = hostsWith(asked, 'running');
+  return hostsWith(asked, 'running')
+    .map((host) => hostNames(member, [host]))
+    .sort();
+}
+
+/** Returns a note if a new stack has the name of a running Compose project. */
+export async function besideCompose(member: Finding, stack: string | null): Promise<string[]> {
+  const hosts = await composeHosts(member, stack);
   if (hosts.length === 0) return [];
   return [
-    `the Compose project ${stack} is running on ${hostNames(member, hosts)}: \`shoal deploy --replace-compose\` replaces it`,
+    `the Compose project ${stack} is running on ${hosts.join(' and ')}: \`shoal deploy --replace-compose\` replaces it`,
   ];
 }
 

@@ -80,6 +80,7 @@ export const ROUTE_TABLE = {
   'POST /stacks/:stack/down': { needs: 'deploy', scope: 'command', kind: 'json' },
   'POST /stop': { needs: 'deploy', scope: 'command', kind: 'json', inConsole: true },
   'POST /start': { needs: 'deploy', scope: 'command', kind: 'json', inConsole: true },
+  'GET /stacks/:stack/compose-hosts': { needs: 'read', kind: 'json' },
   'GET /stopping/:id': { needs: 'read', kind: 'json' },
   'GET /stacks/:stack/history': { needs: 'read', kind: 'json', inConsole: true },
   'GET /stacks/:stack/rollback': { needs: 'read', kind: 'json', inConsole: true },

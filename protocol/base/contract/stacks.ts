@@ -85,6 +85,8 @@ export interface StackRoutes {
   'POST /start': { body: { names: string[] }; out: Wanted[] };
   /** Stops services, waits until their containers have ended, and removes them. Deletes no volume. A deployer is refused if it could not deploy them again. */
   'POST /stacks/:stack/down': { body: DownRequest; out: DownPlan };
+  /** Names the hosts on which Docker Compose runs a project of this name. The list is empty once the stack has a service. */
+  'GET /stacks/:stack/compose-hosts': { out: string[] };
   /** Names the hosts on which replaced or surplus containers of a service are still stopping. It takes the id of the service, which may have been removed. Hosts that do not answer are left out. */
   'GET /stopping/:id': { out: string[] };
   /** Lists the last deploys of a stack that have changed something, newest first. */

@@ -15,7 +15,7 @@ import type { PlatformFindings } from '../../../../protocol/views/queries/platfo
 import { listServices, serviceDetail } from '../../../../protocol/views/queries/services.ts';
 import type { TagFindings } from '../../../../protocol/views/queries/tags.ts';
 import { detailedHistory } from '../../../../protocol/views/queries/versions.ts';
-import { besideCompose, type Finding } from '../../../data/replace-compose/find.ts';
+import { besideCompose, composeHosts, type Finding } from '../../../data/replace-compose/find.ts';
 import type { Looking } from '../../../data/volumes/call-volumes.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';
 import { type Checking, findLacks } from '../../../features/gather/lacks.ts';
@@ -84,6 +84,9 @@ export const services = {
     );
     return { data };
   },
+  'GET /stacks/:stack/compose-hosts': async (request) => ({
+    data: await composeHosts(memberOf(request), request.params['stack'] ?? ''),
+  }),
   'GET /services': async (request) => {
     const stack = request.query.get('stack');
     return { data: read(request, (state) => (stack === null ? listServices(state) : inStack(state, stack))) };

@@ -1,0 +1,73 @@
+/** The habits of a project that moves from Docker Compose to shoal on its own server, with a fake agent. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { loadCompose } from '../../cli/compose/load.ts';
+import { type FakeAgent, refuse, service, startFakeAgent } from './fake-agent.ts';
+import { shoal } from './run.ts';
+
+const REACHED = 'the agent was asked';
+const RESTORE = 'compose exec web sh -c mariadb</backups/latest.sql';
+let agent: FakeAgent;
+let cwd: string;
+
+const run = (line: string) => shoal(line.split(' '), { socket: agent.socket, cwd });
+
+function mount(source: string): void {
+  const web = { image: 'web', volumes: [`${source}:/backups:ro`] };
+  writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify({ name: 'shop', services: { web } }));
+}
+
+beforeEach(async () => {
+  cwd = mkdtempSync(join(tmpdir(), 'shoal-same-'));
+  mkdirSync(join(cwd, 'backups'));
+  mount('./backups');
+  const [spec] = loadCompose({ cwd, env: {} }).services;
+  const reached = () => refuse('NOT_RUNNING', REACHED);
+  agent = await startFakeAgent({
+    'GET /services': () => [service()],
+    'GET /services/:service': () => ({ spec }),
+    'POST /deploy/plan': () => [],
+    'POST /exec': reached,
+    'POST /deploy/replace-compose': reached,
+  });
+});
+afterEach(async () => {
+  await agent.close();
+  rmSync(cwd, { recursive: true });
+});
+
+it.each(['up -d', 'stop', 'restart', 'down'])('`%s` fails while Compose runs the project', async (line) => {
+  agent.answers['GET /stacks/:stack/compose-hosts'] = () => ['alpha'];
+  expect(await run(`compose ${line}`)).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('still running shop on alpha'),
+  });
+});
+
+it('the takeover asks before a folder becomes a copy', async () => {
+  expect(await run('deploy --replace-compose')).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('a copy of ./backups'),
+  });
+  expect((await run('deploy --replace-compose --yes')).err).toContain(REACHED);
+  mount(join(cwd, 'backups'));
+  expect((await run('deploy --replace-compose')).err).toContain(REACHED);
+});
+
+it('exec refuses only a command that names an outdated copy', async () => {
+  expect((await run(RESTORE)).err).toContain(REACHED);
+  agent.answers['POST /deploy/plan'] = () => [{ service: 'shop_web', changes: ['config shop_backups'] }];
+  expect((await run(RESTORE)).err).toContain('was not run');
+  expect((await run('compose exec web ls /backups2')).err).toContain(REACHED);
+});
+
+it('exec also refuses if the folder has grown too large to be copied', async () => {
+  writeFileSync(join(cwd, 'backups/latest.sql'), Buffer.alloc(2_000_000));
+  expect((await run(RESTORE)).err).toContain('was not run');
+});
+
+it('a reload by `kill` gets advice that keeps the service running', async () => {
+  expect((await run('compose kill -s HUP web')).err).toContain('exec SERVICE kill -HUP 1');
+});
