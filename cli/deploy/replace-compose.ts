@@ -17,7 +17,7 @@ export async function confirmCopies(
   const paths = files.flatMap(({ kind, name, folder }) => (folder && filePaths.get(`${kind} ${name}`)) || []);
   if (paths.length === 0 || yes) return;
   const what = `gives the containers a copy of ${paths.join(', ')}, which only a deploy updates (if a folder changes between deploys, write its absolute path in the compose file)`;
-  if (dryRun) context.tell(`note: this ${what}`);
+  if (dryRun || context.json || !context.io.stdin?.isTTY) context.tell(`note: this ${what}`);
   else if (!(await ask(context, what, `This ${what}. Continue?`))) throw badRequest('nothing was changed');
 }
 

@@ -2,6 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { loadCompose } from '../../cli/compose/load.ts';
 import { type FakeAgent, refuse, service, startFakeAgent } from './fake-agent.ts';
@@ -12,7 +13,7 @@ const RESTORE = 'compose exec web sh -c mariadb</backups/latest.sql';
 let agent: FakeAgent;
 let cwd: string;
 
-const run = (line: string) => shoal(line.split(' '), { socket: agent.socket, cwd });
+const run = (line: string, io = {}) => shoal(line.split(' '), { socket: agent.socket, cwd, ...io });
 
 function mount(source: string): void {
   const web = { image: 'web', volumes: [`${source}:/backups:ro`] };
@@ -46,14 +47,14 @@ it.each(['up -d', 'stop', 'restart', 'down'])('`%s` fails while Compose runs the
   });
 });
 
-it('the takeover asks before a folder becomes a copy', async () => {
-  expect(await run('deploy --replace-compose')).toMatchObject({
-    code: 2,
-    err: expect.stringContaining('a copy of ./backups'),
-  });
-  expect((await run('deploy --replace-compose --yes')).err).toContain(REACHED);
+it('the takeover asks a person before a folder becomes a copy, and tells a script', async () => {
+  const declining = () => ({ stdin: Object.assign(Readable.from(['n\n']), { isTTY: true }) });
+  expect((await run('deploy --replace-compose', declining())).err).toContain('nothing was changed');
+  const { err } = await run('deploy --replace-compose');
+  expect(err).toContain('a copy of ./backups');
+  expect(err).toContain(REACHED);
   mount(join(cwd, 'backups'));
-  expect((await run('deploy --replace-compose')).err).toContain(REACHED);
+  expect((await run('deploy --replace-compose', declining())).err).toContain(REACHED);
 });
 
 it('exec refuses only a command that names an outdated copy', async () => {
