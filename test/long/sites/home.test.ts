@@ -84,14 +84,15 @@ async function withNobodyFailed(action: () => Promise<unknown>): Promise<void> {
   expect(verdicts()).toEqual(before);
 }
 
-/** Records the line, which may carry only the packets of agents and of WireGuard. */
+/** Records the line, which may carry only the packets of agents and of WireGuard, and the visits to a domain (rule E24). */
 async function withNothingPlain(action: () => Promise<unknown>): Promise<void> {
   const { packets, bytes } = await sites.capture(action);
   expect(packets.length).toBeGreaterThan(0);
-  expect(packets.filter((packet) => !/\.794[69]\b/.test(packet))).toEqual([]);
+  const allowed = new RegExp(`(\\.794[69]|${sites.publicAddress(RENTED)}\\.(80|443))\\b`);
+  expect(packets.filter((packet) => !allowed.test(packet))).toEqual([]);
   // An encrypted heartbeat has at least 99 bytes, and a plain one of a small mesh far fewer.
   expect(packets.filter((packet) => /\.7946\b.*UDP, length [67]\d$/.test(packet))).toEqual([]);
-  for (const text of [NOTE, 'shoal web', 'HTTP/1']) expect(bytes.includes(text), text).toBe(false);
+  for (const text of [NOTE, 'shoal web', 'GET / HTTP/1']) expect(bytes.includes(text), text).toBe(false);
 }
 
 async function untilSynced(index: number): Promise<void> {
