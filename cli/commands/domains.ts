@@ -6,6 +6,7 @@ import { AUTHORITIES, DEFAULT_PROXY_IMAGE } from '../../protocol/base/formats/do
 import { familiarImage } from '../../protocol/base/formats/image-name.ts';
 import { cleanName } from '../../protocol/base/formats/route.ts';
 import { type Context, show } from '../context.ts';
+import { confirmSelfSigned } from '../domains/self-signed.ts';
 import { certificateText, domainTable } from '../domains/table.ts';
 import { untilServed } from '../domains/wait.ts';
 import { defineZone } from '../domains/zones.ts';
@@ -98,6 +99,7 @@ const cert = async (
   if (isRemoval || chain === undefined || key === undefined)
     throw new UsageError('specify the files of the certificate and its key, or use --rm without files');
   const body = { chain: readPem(context, chain), key: readPem(context, key) };
+  await confirmSelfSigned(context, name, body.chain);
   const answer = await context.call('POST /domains/:name/certificate', { params: { name }, body });
   show(context, answer, (stored) => `certificate of ${name}: ${certificateText(stored)}`);
 };

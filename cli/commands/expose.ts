@@ -3,6 +3,7 @@
 import { readLock } from '../../protocol/base/formats/access.ts';
 import { isWildcard, type Route, readRoutes, routeText } from '../../protocol/base/formats/route.ts';
 import { type Context, show } from '../context.ts';
+import { tellRejected, visitDomains } from '../domains/deployed.ts';
 import { untilServicesLocked } from '../domains/locks.ts';
 import { untilServed } from '../domains/wait.ts';
 import { UsageError } from '../failure.ts';
@@ -73,7 +74,11 @@ const expose = async (
   const served =
     names.length === 0 ? 0 : await untilServed(context, { answer, text, needsHttps: true }, names, options);
   const own = [answer.data.service];
-  return (await untilServicesLocked(context, access === undefined ? [] : own, own)) || served;
+  const code = (await untilServicesLocked(context, access === undefined ? [] : own, own)) || served;
+  if (code !== 0 || options.detach || names.length === 0) return code;
+  const visits = await visitDomains(context, answer.data.service);
+  const ofAdded = visits.filter(({ name }) => names.includes(name));
+  return tellRejected(context, ofAdded);
 };
 
 export const examples: CommandModule['examples'] = [

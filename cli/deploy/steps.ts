@@ -8,8 +8,8 @@ import { wantedOf } from '../../protocol/base/wait/standing.ts';
 import { watchTrials } from '../backup/trials.ts';
 import type { Loaded } from '../compose/load.ts';
 import { type Context, show } from '../context.ts';
+import { checkDeployedDomains, type Deployed } from '../domains/deployed.ts';
 import { untilDeployLocked } from '../domains/locks.ts';
-import { newNameNotes } from '../domains/new-names.ts';
 import { recordNotes } from '../domains/records.ts';
 import { EXIT } from '../failure.ts';
 import { createDetails, type Details } from '../output/details.ts';
@@ -52,6 +52,8 @@ export interface DeployOptions extends ReleaseOptions {
   isEdited?: boolean;
   /** also waits until the containers that were replaced or removed have ended */
   awaitsOld?: boolean;
+  /** does not check that visitors reach the services */
+  skipsDomains?: boolean;
 }
 
 /** Builds images only if the files ask for any. A dry run builds none. */
@@ -124,6 +126,10 @@ async function carryOut(
     tellResults(context, [{ notes: await storeFile(context, stack, loaded.merged(services)) }]);
   };
   const confirm = () => untilDeployLocked(context, services);
+  const visit = (results: readonly Deployed[]) =>
+    options.detach || options.skipsDomains
+      ? EXIT.done
+      : checkDeployedDomains(context, stack, results, options.timeout);
   if (body.prune && !body.alsoInFile) await tellPruned(context, stack, loaded.inactive);
   const hasBackup = services.some(({ Labels }) => Labels?.[BACKUP_LABEL]);
   const untilTried =
@@ -134,7 +140,9 @@ async function carryOut(
       resultTable(context, results),
     );
     if (!options.dryRun && !options.detach) await store();
-    return code || (options.dryRun ? EXIT.done : (await confirm()) || untilTried());
+    if (code !== EXIT.done || options.dryRun) return code;
+    const created = services.map(({ Name }): Deployed => ({ service: Name, result: 'created' }));
+    return (await confirm()) || (await visit(created)) || untilTried();
   }
   if (options.dryRun) return showPlan(context, body);
   if (!options.yes) await confirmUnmounts(context, body);
@@ -156,10 +164,8 @@ async function carryOut(
   const ofOld = options.detach || code !== EXIT.done ? [] : oldTaskNotes(context, wanted);
   if (!options.detach) await tellUnnamed(context, unnamed, envelope.data);
   const ofRecords = options.detach ? [] : await recordNotes(context, services);
-  const ofNames =
-    options.detach || code !== EXIT.done ? [] : await newNameNotes(context, services, envelope.data);
-  tellResults(context, [{ notes: [...(await foreign), ...ofRecords, ...ofNames, ...(await ofOld)] }]);
-  return (await confirm()) || code || untilTried();
+  tellResults(context, [{ notes: [...(await foreign), ...ofRecords, ...(await ofOld)] }]);
+  return (await confirm()) || code || (await visit(envelope.data)) || untilTried();
 }
 
 /** Deploys what `loadFiles` has read, and returns the exit code. */

@@ -27,11 +27,11 @@ const lookAt = async (context: Context, names: readonly string[]): Promise<Domai
 const withoutHttps = (domains: DomainInfo[]): string[] =>
   domains.filter(({ state, failsHttps }) => state === 'ready' && failsHttps).map(({ name }) => name);
 
-const watch = (
+export const watchDomains = (
   context: Context,
   names: readonly string[],
   timeoutMs: number,
-  replaces: string | null,
+  replaces: string | null = null,
 ): Promise<DomainInfo[]> =>
   detachable(
     context,
@@ -69,7 +69,7 @@ export async function untilServed(
 ): Promise<number> {
   if (detach || !context.json) show(context, answer, () => text);
   if (detach) return EXIT.done;
-  let domains = await watch(context, names, timeout, replaces);
+  let domains = await watchDomains(context, names, timeout, replaces);
   const hasHttps = (all: DomainInfo[]): boolean => !needsHttps || withoutHttps(all).length === 0;
   const grace = { timeoutMs: Math.min(timeout, HTTPS_GRACE_MS), everyMs: LOOK_MS };
   if (!hasHttps(domains)) domains = await lookUntil(() => lookAt(context, names), hasHttps, grace);

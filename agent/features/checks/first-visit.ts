@@ -1,52 +1,20 @@
 /** Visits a new version's container by its domains, which a health check at `localhost` does not prove (rule C57). */
 
-import { get, type IncomingMessage } from 'node:http';
 import { IF_INTENDED } from '../../../protocol/base/formats/check.ts';
-import type { FirstVisit, FrontPage } from '../../../protocol/views/queries/first-visit.ts';
+import type { FirstVisit } from '../../../protocol/views/queries/first-visit.ts';
+import type { FrontPage } from '../../../protocol/views/queries/front-pages.ts';
 import type { SignInTarget } from '../../../protocol/views/queries/visits.ts';
 import { delay } from '../../base/waiting.ts';
-import { REJECTIONS } from '../domains/rejections.ts';
+import { askPage, flawOf, works } from '../domains/front-page.ts';
 import { visitSignIn } from '../domains/visit.ts';
 
-const ANSWER_MS = 5_000;
+const AFTER_FAULT_MS = 5_000;
 const TRIES = 4;
 const AGAIN_MS = 1_000;
-/** A working API or a private site may answer so at its front page. */
-const USUAL_REFUSALS = [401, 403, 404];
-
-/** Resolves to null without an answer. */
-function ask(endpoint: string, { url, path }: FrontPage): Promise<IncomingMessage | null> {
-  return new Promise<IncomingMessage>((resolve, reject) => {
-    const { host, protocol } = new URL(url);
-    const headers = {
-      host,
-      'user-agent': 'shoal-check',
-      'x-forwarded-host': host,
-      'x-forwarded-proto': protocol.slice(0, -1),
-    };
-    const options = { headers, agent: false, signal: AbortSignal.timeout(ANSWER_MS) };
-    get(`http://${endpoint}${path}`, options, (answer) => {
-      resolve(answer.on('error', () => undefined).resume());
-    }).on('error', reject);
-  }).catch(() => null);
-}
-
-function flawOf({ statusCode = 0, headers }: IncomingMessage, { url }: FrontPage): string | null {
-  if (REJECTIONS.includes(statusCode)) return `answers with status ${statusCode}`;
-  const isRedirect = statusCode >= 300 && statusCode < 400;
-  // With its cookie, a visitor may get another answer.
-  return isRedirect && headers.location === url && !headers['set-cookie'] ? 'redirects to itself' : null;
-}
-
-async function works(endpoint: string, page: FrontPage): Promise<boolean> {
-  const answer = await ask(endpoint, page);
-  if (!answer?.statusCode || flawOf(answer, page)) return false;
-  return answer.statusCode < 400 || USUAL_REFUSALS.includes(answer.statusCode);
-}
 
 /** Only a change counts, since servers for WebSockets or S3 answer 400 in every version. */
 async function pageFault(address: string, page: FrontPage): Promise<string | null> {
-  const answer = await ask(`${address}:${page.port}`, page);
+  const answer = await askPage(`${address}:${page.port}`, page);
   const flaw = answer && flawOf(answer, page);
   if (!flaw) return null;
   const before = await Promise.all(page.serving.map((endpoint) => works(endpoint, page)));
@@ -80,6 +48,6 @@ export async function visitUntilWell(
     if (signal.aborted) return;
     if (fault === null) return tell(null);
     if (tries === TRIES) tell(`${fault} ${IF_INTENDED}`);
-    await delay(tries < TRIES ? AGAIN_MS : ANSWER_MS, signal, false);
+    await delay(tries < TRIES ? AGAIN_MS : AFTER_FAULT_MS, signal, false);
   }
 }

@@ -1,5 +1,6 @@
 /** Resolves a domain in public DNS, and finds addresses that do not lead to this mesh. */
 import { Resolver } from 'node:dns/promises';
+import { isIPv4 } from 'node:net';
 import { type Findings, judgeAnswers, type Visited } from './in-front.ts';
 import { MESH_PATH } from './proxy/config.ts';
 import { askHttp } from './request.ts';
@@ -20,7 +21,7 @@ export interface Surroundings {
 export async function lookUpName(
   domain: Visited,
   around: Surroundings,
-): Promise<Findings & { addresses: string[] }> {
+): Promise<Findings & { addresses: string[]; pointsHere?: boolean }> {
   const name = domain.name.replace('*', 'any-name');
   const startedAt = performance.now();
   const addresses = await addressesOf(name);
@@ -43,7 +44,15 @@ export async function lookUpName(
   );
   const all = (kind: 'faults' | 'notes'): string[] => [...new Set(found.flatMap((one) => one[kind]))];
   const failsHttps = found.some((one) => one.failsHttps);
-  return { addresses, faults: all('faults'), notes: all('notes'), ...(failsHttps && { failsHttps }) };
+  const pointsHere =
+    failsHttps || found.some(({ faults }, at) => faults.length === 0 && isIPv4(addresses[at]!));
+  return {
+    addresses,
+    pointsHere,
+    faults: all('faults'),
+    notes: all('notes'),
+    ...(failsHttps && { failsHttps }),
+  };
 }
 
 /** Null: DNS does not answer. */

@@ -67,12 +67,14 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
     const state = hasFailed ? 'failed' : isAwaited || lacksRecords ? 'waiting' : 'ready';
     const { addresses = [], faults = [], notes = [], failsHttps } = found[at] ?? {};
     const ofTasks = refused.filter(({ name }) => name === domain.name).map(({ fault }) => fault);
+    const pointsHere = found[at]?.pointsHere || (domain.records && domain.records.state !== 'foreign');
     const hosts = serving.map(({ host }) => host);
     return {
       ...domain,
       state,
       hosts,
       addresses,
+      ...(pointsHere && { pointsHere }),
       ...(failsHttps && { failsHttps }),
       faults: [...new Set([...faults, ...domain.faults]), ...ofTasks, ...ofProxies],
       notes: [...(domain.notes ?? []), ...notes, ...ofImages],

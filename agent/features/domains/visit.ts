@@ -6,7 +6,9 @@ import { fewOf } from '../../../protocol/base/text/few-of.ts';
 import type { VisitAction, VisitResult } from '../../../protocol/control/duties/types/visit.ts';
 import { CLOUDFLARE } from '../../../protocol/network/domains/trusted.ts';
 import { askedHost, askText } from '../../../protocol/network/domains/visits.ts';
+import type { FrontPage } from '../../../protocol/views/queries/front-pages.ts';
 import type { NameTarget, SignInTarget, Vantage } from '../../../protocol/views/queries/visits.ts';
+import { servedPageFault } from './front-page.ts';
 import { type Answers, httpsFault, NO_ROUTE } from './in-front.ts';
 import { addressesOf, askForMesh } from './public-dns.ts';
 import { isIn } from './ranges.ts';
@@ -110,14 +112,24 @@ async function tryName(target: NameTarget, vantage: Vantage): Promise<Fault> {
   return judgeVisit(target, tried, vantage, everReached);
 }
 
-export async function actOnVisit(action: VisitAction): Promise<VisitResult> {
-  if ('signIns' in action) return Promise.all(action.signIns.map(visitSignIn));
+async function tryEach<T extends { name: string }>(
+  targets: readonly T[],
+  tryOne: (target: T) => Promise<Fault>,
+): Promise<VisitResult> {
   const result: VisitResult = [];
-  for (let at = 0; at < action.names.length; at += NAMES_AT_ONCE) {
-    const tries = action.names
+  for (let at = 0; at < targets.length; at += NAMES_AT_ONCE) {
+    const tries = targets
       .slice(at, at + NAMES_AT_ONCE)
-      .map(async (one) => ({ name: one.name, fault: await tryName(one, action.vantage) }));
+      .map(async (one) => ({ name: one.name, fault: await tryOne(one) }));
     result.push(...(await Promise.all(tries)));
   }
   return result;
+}
+
+export const visitPages = (pages: readonly FrontPage[]): Promise<VisitResult> =>
+  tryEach(pages, servedPageFault);
+
+export function actOnVisit(action: VisitAction): Promise<VisitResult> {
+  if ('signIns' in action) return Promise.all(action.signIns.map(visitSignIn));
+  return tryEach(action.names, (one) => tryName(one, action.vantage));
 }

@@ -21,6 +21,8 @@ export interface DomainRoutes {
   'POST /domain-settings': { body: Partial<DomainSettings>; out: DomainSettings };
   /** Lets each host try the domains and published ports of services. Takes some seconds. */
   'GET /entry': { out: EntryInfo };
+  /** Requests the front pages of a stack's or a service's domains from its tasks. Takes up to ten seconds. */
+  'GET /visits/:name': { out: VisitInfo[] };
 }
 
 export interface DomainSettings {
@@ -70,6 +72,8 @@ export interface DomainInfo {
   hosts: string[];
   /** addresses that DNS has for the name */
   addresses: string[];
+  /** one of them leads to this mesh, or the mesh keeps the records itself */
+  pointsHere?: boolean;
   /** a CDN, load balancer or router answers at one of them, but HTTPS fails there; `faults` says why */
   failsHttps?: boolean;
   /** the records of the name, if a zone of the mesh keeps them */
@@ -78,6 +82,15 @@ export interface DomainInfo {
   faults: string[];
   /** advice about a domain that works, one line each; absent in answers of agents before 0.3 */
   notes?: string[];
+}
+
+export interface VisitInfo {
+  service: string;
+  /** one of its domains */
+  name: string;
+  /** why the application rejects this name, and how to fix that */
+  faults: string[];
+  lacksCertificate: boolean;
 }
 
 export interface EntryInfo {

@@ -7,6 +7,7 @@ import { delivery } from './types/delivery.ts';
 import { drill } from './types/drill.ts';
 import { drillRemains } from './types/drill-remains.ts';
 import { expiry } from './types/expiry.ts';
+import { frontPage } from './types/front-page.ts';
 import { imageCheck } from './types/image-check.ts';
 import { imageReturn } from './types/image-return.ts';
 import { publicDns } from './types/public-dns.ts';
@@ -28,4 +29,5 @@ export const DUTIES: AnyDuty[] = [
   publicDns,
   expiry,
   visit,
+  frontPage,
 ];

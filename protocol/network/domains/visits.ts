@@ -14,16 +14,21 @@ const shape = object({ faults: list(faultShape, MAX_VISIT_FAULTS) });
 export type VisitMemory = ReturnType<typeof shape>;
 
 export const VISIT: Remembered<VisitMemory> = { type: 'visit', shape };
+export const FRONT_PAGE: Remembered<VisitMemory> = { type: 'front-page', shape };
 
 type Visited = 'domains' | 'sign-in';
 
-function faultsOf(state: State, subject: Visited, name: string) {
-  const memory = readDuty(state.table, VISIT, { name: subject, id: '' })?.memory;
+function faultsOf(state: State, subject: Visited, name: string, duty = VISIT) {
+  const memory = readDuty(state.table, duty, { name: subject, id: '' })?.memory;
   return memory?.faults.filter((one) => one.name === name) ?? [];
 }
 
 export const visitFault = (state: State, subject: Visited, name: string): string | null =>
   faultsOf(state, subject, name)[0]?.fault ?? null;
+
+/** Says why visitors do not reach a domain, or why its application turns them away. */
+export const domainVisitFault = (state: State, name: string): string | null =>
+  visitFault(state, 'domains', name) ?? faultsOf(state, 'domains', name, FRONT_PAGE)[0]?.fault ?? null;
 
 /** A service that admits strangers only at some names may do so on purpose, and still protects the others. */
 export const admitsEverybody = (state: State, ask: Ask): boolean =>

@@ -24,7 +24,7 @@ import {
   overdueSince,
 } from '../../network/domains/orders.ts';
 import { type Domain, domainsOf, type ServiceRoute } from '../../network/domains/routes.ts';
-import { visitFault } from '../../network/domains/visits.ts';
+import { domainVisitFault } from '../../network/domains/visits.ts';
 import { zoneOf } from '../../network/domains/zones/zone.ts';
 import { backendOf } from '../../network/overlay/backends.ts';
 import { serviceInfo } from './services.ts';
@@ -78,7 +78,7 @@ function describe(state: State, domain: Domain): KnownDomain {
   const order = orderOf(state, orderedName(state, name));
   const { records, faults, notes } = recordsOf(state, name);
   const isRefused = order !== null && (order.fault?.isRefusal || order.limitedUntil > state.wall);
-  const ofVisit = entranceFault(state) ?? visitFault(state, 'domains', name);
+  const ofVisit = entranceFault(state) ?? domainVisitFault(state, name);
   const isExpected = orderer !== undefined && !isRefused;
   return {
     name,

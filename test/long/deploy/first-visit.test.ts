@@ -67,6 +67,24 @@ describe.skipIf(!ready.ok)('a release fails before it gets visitors', () => {
     expect(await deploy(stack, rejecting, on('h2', { watch_requests: false }))).toMatchObject({ code: 0 });
   });
 
+  it('or right afterwards, if there is no running version to compare with', async () => {
+    const only = (name: string) => `case $HTTP_HOST in localhost|${name}) echo 200;; *) echo 400;; esac`;
+    const more = {
+      deploy: { labels: { 'shoal.host': 'http://pr-1.test' }, update_config: { order: 'stop-first' } },
+    };
+    const status = async () => (await cli(bed.host(2), 'status', 'pr-1')).out;
+    const rejected = failing('http://pr-1.test/ answers with status 400');
+    expect(await deploy('pr-1', only('live.test'), more)).toMatchObject(rejected);
+    expect(await deploy('pr-1', only('live.test'), more)).toMatchObject(rejected);
+    await expect.poll(status, { timeout: 90_000, interval: 2_000 }).toContain('cannot reach pr-1.test');
+    expect(await deploy('pr-1', only('pr-1.test'), more)).toMatchObject({ code: 0 });
+    await expect.poll(status, { timeout: 90_000, interval: 2_000 }).not.toContain('cannot reach');
+    expect(await cli(bed.host(2), 'domain', 'add', 'pr-1_web', 'http://new.test')).toMatchObject(
+      failing('http://new.test/ answers with status 400'),
+    );
+    expect(await deploy('pr-1', only('new.test'), more)).toMatchObject(rejected);
+  });
+
   it('if a sign-in service admits everybody', async () => {
     expect(await deploy('auth', 'echo 401')).toMatchObject({ code: 0 });
     await tell(bed.host(1), 'access', 'set', 'staff', '--ask', 'auth_web:80', '--domain', 'office.test');

@@ -1,17 +1,20 @@
-/** The agent compares a new version's front page with that of the running one (rule C57). */
+/** The agent judges a front page, with and without a running version to compare it with (rules C57, E24). */
+
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { firstVisitFault } from '../../../agent/features/checks/first-visit.ts';
+import { servedPageFault } from '../../../agent/features/domains/front-page.ts';
 
 const address = '127.0.0.1';
 const url = 'https://a.test/';
+const page = { service: 'web', name: 'a.test', url, path: '/' };
 
-/** Gives this answer at the name a.test, and 200 at any other. */
-async function serving(status: number, headers = {}): Promise<number> {
+/** Gives this answer at the name a.test, and the status `elsewhere` at any other. */
+async function serving(status: number, headers = {}, text = '', elsewhere = 200): Promise<number> {
   const server = createServer((asked, answer) =>
-    answer.writeHead(asked.headers.host === 'a.test' ? status : 200, headers).end(),
+    answer.writeHead(asked.headers.host === 'a.test' ? status : elsewhere, headers).end(text),
   );
   onTestFinished(() => void server.close());
   await once(server.listen(0, address), 'listening');
@@ -29,8 +32,24 @@ it.each([
   ['a fix', 400, 200, {}, null],
 ])('judges %s', async (_, before, after, headers, fault) => {
   const old = `${address}:${await serving(before)}`;
-  const pages = [{ url, path: '/', port: await serving(after, headers), serving: [old] }];
+  const pages = [{ ...page, port: await serving(after, headers), serving: [old] }];
   expect(await firstVisitFault({ address, pages, signIns: [] })).toEqual(
+    fault && expect.stringContaining(fault),
+  );
+});
+
+it.each([
+  ['a name that works as localhost', 400, {}, '', 200, 'add a.test'],
+  ['Django', 400, {}, '<h1>Bad Request (400)</h1>', 400, 'add a.test'],
+  ['Starlette', 400, {}, 'Invalid host header', 400, 'add a.test'],
+  ['Rails', 403, {}, 'Blocked hosts: a.test', 403, 'add a.test'],
+  ['a loop', 301, { location: url }, '', 200, 'X-Forwarded-Proto'],
+  ['a server for WebSockets', 400, {}, 'Bad Request', 400, null],
+  ['a private page', 403, {}, 'Forbidden', 200, null],
+  ['an article about the error', 200, {}, 'Invalid host header', 200, null],
+])('judges %s in a first deploy', async (_, status, headers, text, elsewhere, fault) => {
+  const port = await serving(status, headers, text, elsewhere);
+  expect(await servedPageFault({ ...page, port, serving: [`${address}:${port}`] })).toEqual(
     fault && expect.stringContaining(fault),
   );
 });

@@ -17,6 +17,7 @@ import { changingSettings, settingsOf, storing } from '../../../../protocol/netw
 import { orderedName } from '../../../../protocol/network/domains/orders.ts';
 import { isNamedRange } from '../../../../protocol/network/domains/trusted.ts';
 import { certificateInfo } from '../../../../protocol/views/queries/domains.ts';
+import { pagesByDomain } from '../../../../protocol/views/queries/front-pages.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { textOf } from '../../../base/system/error-text.ts';
 import { askedOrder } from '../../../features/domains/acme/retry.ts';
@@ -24,6 +25,7 @@ import { certificatesIn, readCertificate } from '../../../features/domains/certi
 import type { Domains } from '../../../features/domains/open.ts';
 import { rangeFault } from '../../../features/domains/ranges.ts';
 import { reportDomains } from '../../../features/domains/report.ts';
+import { visitPages } from '../../../features/domains/visit.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
 
@@ -96,6 +98,15 @@ function requireUpgrade(request: Request, setting: string): void {
 
 export const domains = {
   'GET /domains': async (request) => ({ data: await reportDomains(memberOf(request)) }),
+  'GET /visits/:name': async (request) => {
+    const found = read(request, (state) => pagesByDomain(state, request.params['name'] ?? ''));
+    if ('code' in found) throw new ApiError(found.code, found.message);
+    const visits = found.map(async ({ pages, ...domain }) => {
+      const tried = await visitPages(pages);
+      return { ...domain, faults: tried.flatMap(({ fault }) => fault ?? []) };
+    });
+    return { data: await Promise.all(visits) };
+  },
   'POST /services/:service/expose': (request) => {
     const [service, given] = [request.params['service'] ?? '', readBody(exposeBody, request.body)];
     return command(request, { ...given, command: 'expose', service, routes: routesIn(given) });

@@ -1,0 +1,58 @@
+/** Lists the front pages of a service's domains, and the tasks at which an agent can request them (rules C57, E24). */
+
+import { isWildcard } from '../../base/formats/route.ts';
+import type { State } from '../../base/state.ts';
+import { findServices, isFailure } from '../../model/services/find.ts';
+import type { Service } from '../../model/services/read.ts';
+import { backendsIn } from '../../network/dns/entries.ts';
+import { certificateOf } from '../../network/domains/documents.ts';
+import { optionsOf, routesOf } from '../../network/domains/routes.ts';
+import { watchesRequests } from '../trial/failing-path.ts';
+
+const MAX_PAGES = 10;
+const MAX_TASKS = 3;
+
+export interface FrontPage {
+  service: string;
+  /** as a visitor types it */
+  url: string;
+  /** as the container gets it */
+  path: string;
+  name: string;
+  port: number;
+  /** `address:port` of some tasks that serve it now */
+  serving: string[];
+}
+
+export function frontPages(state: State, service: Service): FrontPage[] {
+  const zone = state.zone.services.get(service.id);
+  const routes = routesOf(service.spec);
+  if (!zone || routes.length === 0 || !watchesRequests(service)) return [];
+  const backends = backendsIn(state, service, zone);
+  const pages = routes.flatMap((route) => {
+    const { name, port, isPlain, redirect } = route;
+    const options = optionsOf(service.spec, route);
+    const serving = backends.find((one) => one.port === port)?.to.slice(0, MAX_TASKS) ?? [];
+    if (redirect !== null || isWildcard(name) || options.includes('https-task')) return [];
+    const url = `${isPlain ? 'http' : 'https'}://${name}${route.path}/`;
+    const path = options.includes('strip-path') ? '/' : `${route.path}/`;
+    return serving.length > 0 ? { service: service.name, url, path, name, port, serving } : [];
+  });
+  return pages.slice(0, MAX_PAGES);
+}
+
+/** Lists each domain of the stack or service of this name. */
+export function pagesByDomain(state: State, wanted: string) {
+  const services = findServices(state, wanted);
+  if (isFailure(services)) return services;
+  return services.flatMap((service) => {
+    const pages = frontPages(state, service);
+    const routesByName = Map.groupBy(routesOf(service.spec), ({ name }) => name);
+    return [...routesByName].map(([name, routes]) => ({
+      service: service.name,
+      name,
+      pages: pages.filter((page) => page.name === name),
+      lacksCertificate: routes.some(({ isPlain }) => !isPlain) && certificateOf(state, name) === null,
+    }));
+  });
+}

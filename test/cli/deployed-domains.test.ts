@@ -1,0 +1,52 @@
+/** A command does not succeed while visitors are turned away at one of its domains, with a fake agent. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
+import type { Context } from '../../cli/context.ts';
+import { checkDeployedDomains } from '../../cli/domains/deployed.ts';
+import { selfSigned } from '../self-signed.ts';
+import { refuse, startFakeAgent } from './fake-agent.ts';
+import { shoal } from './run.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'shoal-deployed-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const waiting = { name: 'a.test', state: 'waiting', hosts: [], faults: [], pointsHere: true };
+const ready = { ...waiting, state: 'ready', hosts: ['alpha'] };
+
+it.each([
+  ['waits for a certificate', {}, [waiting, waiting, ready], 0, /^$/],
+  ['fails if the CA refuses', {}, [waiting, { ...waiting, state: 'failed' }], 1, /cannot reach a.test/],
+  ['only notes a name that points elsewhere', {}, [{ ...waiting, pointsHere: false }], 0, /^note:/],
+  ['fails if the application rejects the name', { faults: ['status 400'] }, [], 1, /status 400/],
+  ['ignores services that it has left out', { service: 'other', faults: ['status 400'] }, [], 0, /^$/],
+])('even an unchanged deploy %s', async (_, more, looks, code, said) => {
+  const visit = { service: 'shop_web', name: 'a.test', faults: [], lacksCertificate: true, ...more };
+  const told: string[] = [];
+  const context = {
+    call: async (route: string) => ({ data: [route === 'GET /domains' ? looks.shift() : visit] }),
+    tell: (line: string) => told.push(line),
+    io: { env: {}, stdout: {}, stderr: { write: () => true } },
+  } as unknown as Context;
+  const results = [{ service: 'shop_web', result: 'unchanged' as const }];
+  expect(await checkDeployedDomains(context, 'shop', results)).toBe(code);
+  expect(told.join()).toMatch(said);
+  expect(looks).toEqual([]);
+});
+
+it.each([
+  ["Let's Encrypt", 'nothing was changed'],
+  ['Test', 'the agent was asked'],
+])('a self-signed certificate in place of one from %s: %s', async (issuer, said) => {
+  const agent = await startFakeAgent({
+    'GET /domains': () => [{ ...ready, certificate: { issuer } }],
+    'POST /domains/:name/certificate': () => refuse('NOT_RUNNING', 'the agent was asked'),
+  });
+  onTestFinished(() => agent.close());
+  const { certFile, keyFile } = selfSigned(folder, 'DNS:a.test');
+  const stdin = Object.assign(Readable.from(['\n']), { isTTY: true });
+  const io = { socket: agent.socket, isTerminal: true, stdin };
+  expect((await shoal(['domain', 'cert', 'a.test', certFile, keyFile], io)).err).toContain(said);
+});
