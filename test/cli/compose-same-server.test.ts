@@ -15,8 +15,8 @@ let cwd: string;
 
 const run = (line: string, io = {}) => shoal(line.split(' '), { socket: agent.socket, cwd, ...io });
 
-function mount(source: string): void {
-  const web = { image: 'web', volumes: [`${source}:/backups:ro`] };
+function mount(source: string, target = '/backups'): void {
+  const web = { image: 'web', volumes: [`${source}:${target}:ro`] };
   writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify({ name: 'shop', services: { web } }));
 }
 
@@ -67,6 +67,18 @@ it('exec refuses only a command that names an outdated copy', async () => {
 it('exec also refuses if the folder has grown too large to be copied', async () => {
   writeFileSync(join(cwd, 'backups/latest.sql'), Buffer.alloc(2_000_000));
   expect((await run(RESTORE)).err).toContain('was not run');
+});
+
+it.each([
+  ['./backups', 'latest.sql.gz', '/backups', false],
+  ['./backups/latest.sql', 'latest.sql', '/latest.sql', false],
+  ['./backups', 'run.sh', '/backups', true],
+  ['./backups', 'first.sql', '/docker-entrypoint-initdb.d', true],
+])('%s with %s at %s is copied: %s', (source, file, target, isCopied) => {
+  writeFileSync(join(cwd, 'backups', file), 'small');
+  mount(source, target);
+  const { files, binds } = loadCompose({ cwd, env: {} });
+  expect([files.length > 0, binds.length > 0]).toEqual([isCopied, !isCopied]);
 });
 
 it('a reload by `kill` gets advice that keeps the service running', async () => {

@@ -15,7 +15,11 @@ it('a deploy that drops a mount asks at a terminal, and gives a script a note', 
   await on(host, 'init');
   function deploy(names: string[], typed?: string, ...flags: string[]) {
     const file = join(host.dir, 'desk.yml');
-    const web = { image: 'x', command: ['sleep', '1000'], volumes: names.map((name) => `${name}:/${name}`) };
+    const web = {
+      image: 'x',
+      command: ['sleep', '1000'],
+      volumes: names.map((name) => (name.includes(':') ? name : `${name}:/${name}`)),
+    };
     writeFileSync(file, JSON.stringify({ services: { web }, volumes: { a: {}, b: {}, c: {} } }));
     const stdin = Object.assign(new PassThrough().end(typed), { isTTY: true });
     const terminal = typed !== undefined && { isTerminal: true, stdin };
@@ -32,6 +36,7 @@ it('a deploy that drops a mount asks at a terminal, and gives a script a note', 
     code: 0,
     err: expect.stringContaining('note: desk_web no longer mounts desk_c'),
   });
+  expect((await deploy(['a', 'b:/typo'], '\n')).err).toMatch(/desk_b at \/b.*nothing was changed/);
   expect(await deploy(['a'], 'y\n')).toMatchObject({ code: 0 });
   expect(await deploy([], '', '--yes')).toMatchObject({ code: 0 });
 });

@@ -1,7 +1,7 @@
 /**
  * Deploys files beside the compose file with their services. A read-only bind mount of a relative path becomes a
  * config, or a secret if only its owner may read it. Larger files stay bind mounts, and only hosts that have them can
- * run the service. So do files that a service writes, since a copy would never change.
+ * run the service. So do dumps and files that a service writes, since a copy would never change.
  */
 
 import { join, resolve } from 'node:path';
@@ -12,13 +12,14 @@ import { isSystemPath } from '../../../protocol/base/formats/folder.ts';
 import type { FileDraft, MountDraft, ProjectDraft } from '../draft.ts';
 import { MAX_FILES, type Packed, packPath, TooLarge } from '../read/folder.ts';
 import { inform, note, type Report } from '../report.ts';
+import { hasDumps } from './dumps.ts';
 import type { BindSource } from './folders.ts';
 import { type Writer, writersOf } from './writers.ts';
 
 /** Size limit for all such files of a stack. The rest of the stack's limit is left for declared configs and secrets. */
 const MAX_BYTES = 1000 * 1024;
 
-/** Returns the files that stay behind only because a service writes there, so that the deploy can look for them on the hosts. */
+/** Returns the files that stay behind only because they change between deploys, so that the deploy can look for them on the hosts. */
 export const takeFilesAlong = (
   project: ProjectDraft,
   writers: readonly Writer[],
@@ -33,9 +34,10 @@ export const takeFilesAlong = (
     const path = resolve(mount.folder, mount.source);
     if (!canTravel(mount) || isSystemPath(path)) return false;
     const isWritten = (one: string): boolean => writersOf(one, writers).length > 0;
-    const inside = writers.length > 0 ? entriesIn(path) : [];
+    const isOfDumps = hasDumps(mount, () => entriesIn(path));
+    const inside = isOfDumps || writers.length > 0 ? entriesIn(path) : [];
     // A symbolic link in the folder may lead to written files.
-    if (isWritten(path) || inside.some((entry) => isWritten(join(path, entry.path)))) {
+    if (isOfDumps || isWritten(path) || inside.some((entry) => isWritten(join(path, entry.path)))) {
       leftBehind.push(...filesAmong(inside, path, mount.source));
       return false;
     }

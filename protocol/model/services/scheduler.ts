@@ -1,4 +1,4 @@
-/** Recognizes cron and similar programs by a service's command. Two of them would start each job twice (rule C58). */
+/** Recognizes cron and similar programs by a service's command or name. Two of them would start each job twice (rule C58). */
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 
 /** Each entry lists words that must all occur. A cron in the background of a web server has no `-f`. */
@@ -12,7 +12,11 @@ const SCHEDULERS = [
   ['artisan', 'schedule:work'],
 ];
 
-export function runsScheduler({ TaskTemplate }: ServiceSpec): boolean {
+/** The command may be in the image or in a script, where no specification shows it. */
+const SCHEDULER_NAME = /(^|[_-])(crond?|scheduler|(celery)?beat)$/;
+
+export function runsScheduler({ Name, TaskTemplate }: ServiceSpec): boolean {
+  if (SCHEDULER_NAME.test(Name)) return true;
   const { Command, Args } = Object(TaskTemplate?.ContainerSpec);
   if (!Command && !Args) return false;
   const words = [Command, Args]

@@ -86,6 +86,13 @@ it.each([
   expect(wasMixed(seen)).toBe(overlaps);
 });
 
+it('two versions of a service named cron do not overlap', () => {
+  const mesh = atWork([service('cron:1')]);
+  const seen = record(mesh, 'cron');
+  expect(deployAndWait(mesh, [service('cron:2')])).toMatchObject({ isGood: true });
+  expect(wasMixed(seen)).toBe(false);
+});
+
 it('a deploy that renews all containers waits for a migration, which is no problem', () => {
   const mesh = atWork(awaited('ok-1'));
   release(mesh, hostOf(mesh, 1), awaited('hung'));

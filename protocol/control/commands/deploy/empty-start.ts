@@ -3,20 +3,21 @@
 import { isOneOff } from '../../../auction/placement/one-off.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { isFolder } from '../../../base/formats/folder.ts';
+import { cleanPath, isFolder } from '../../../base/formats/folder.ts';
 import { repositoryOf } from '../../../base/formats/image-name.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { fewOf } from '../../../base/text/few-of.ts';
 import { isDrillStack } from '../../../base/words/clones.ts';
-import { unmountedNote } from '../../../base/words/unmounted-note.ts';
+import { mountTargets, unmountedNote } from '../../../base/words/unmounted-note.ts';
 import { hostName, sortedNames } from '../../../membership/verdict/view.ts';
+import { filePlans } from '../../../model/files/uses.ts';
 import { serviceNamed } from '../../../model/services/find.ts';
 import { imageIn } from '../../../model/services/image.ts';
 import { isGlobal, type Service, shortName } from '../../../model/services/read.ts';
 import { homeOf, isCreated } from '../../../model/volumes/home.ts';
-import { freeSourcesOf, sourcesByTarget, sourcesOf, usersOf } from '../../../model/volumes/of-slot.ts';
+import { sourcesByTarget, sourcesOf, usersOf } from '../../../model/volumes/of-slot.ts';
 import { filledHosts, specsAfter, type VolumeFindings } from '../../../model/volumes/search.ts';
 import { listVolumes } from '../../../views/queries/volumes.ts';
 import { howToKeep } from '../../guards/other-folder.ts';
@@ -48,14 +49,12 @@ export function formerNameNotes(state: State, command: Command): Map<string, str
   return notes;
 }
 
-/** Tells of each named volume that the service loses, without another one in its place. */
+/** Tells of each path at which the service loses a volume or folder, and gets nothing in its place. */
 function unmountedNotes(state: State, held: Service, spec: ServiceSpec): string[] {
-  const targets = sourcesByTarget(spec);
-  const mounted = [...sourcesOf(spec), ...freeSourcesOf(spec)];
+  const covered = [...mountTargets(spec), ...filePlans(spec).map(({ target }) => cleanPath(target))];
   return [...sourcesByTarget(held.spec)]
-    .filter(([target, old]) => !targets.has(target) && !mounted.includes(old))
-    .filter(([, old]) => !isFolder(old) && isCreated(state, old))
-    .map(([, old]) => unmountedNote(spec.Name, old));
+    .filter(([target, old]) => !covered.includes(cleanPath(target)) && isCreated(state, old))
+    .map(([target, old]) => unmountedNote(spec.Name, old, target));
 }
 
 /** Tells of each path at which a service gets another volume in place of one with data. `told`: paths that have a note already. */

@@ -1,6 +1,7 @@
 /** Runs failed tasks again, and completes the results of commands that make releases. */
 
 import { hasEndedBadly } from '../../../auction/placement/awaited.ts';
+import { isAwaitedJob } from '../../../auction/placement/former-runs.ts';
 import { wantedClaims } from '../../../auction/placement/rollout-rows.ts';
 import { lastingSlots } from '../../../auction/placement/slots.ts';
 import type { DeployResult, Wanted } from '../../../base/contract/results.ts';
@@ -47,10 +48,15 @@ export function isRenewed(
 ): boolean {
   const isNamed = command.named?.includes(spec.Name);
   if (command.renew && (isNamed ?? true)) return true;
-  if (!command.rerun || !hasFinished(state, held)) return false;
-  if (isNamed) return true;
-  // No specification shows a new migration in a host's folder. A deployer may not change such a service.
-  return !limited(command.user) && foldersOf(spec).some(({ path }) => !isSystemPath(path));
+  if (command.rerun && isNamed) return hasFinished(state, held);
+  // A deployer may not change a service with a bind mount.
+  if (limited(command.user)) return false;
+  // No specification shows a new migration in a host's folder.
+  const paths = foldersOf(spec).map(({ path }) => path);
+  const mayHaveNews = command.rerun
+    ? paths.some((path) => !isSystemPath(path))
+    : paths.some((path) => command.checkout?.[path]) && isAwaitedJob(state, held);
+  return mayHaveNews && hasFinished(state, held);
 }
 
 /** True if all tasks of a service without a schedule have ended for good. */
