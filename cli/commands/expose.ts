@@ -3,7 +3,6 @@
 import { readLock } from '../../protocol/base/formats/access.ts';
 import { isWildcard, type Route, readRoutes, routeText } from '../../protocol/base/formats/route.ts';
 import { type Context, show } from '../context.ts';
-import { tellRejected, visitDomains } from '../domains/deployed.ts';
 import { untilServicesLocked } from '../domains/locks.ts';
 import { untilServed } from '../domains/wait.ts';
 import { UsageError } from '../failure.ts';
@@ -72,13 +71,11 @@ const expose = async (
   const [text, names] = [`${answer.data.service} now has ${has.join(', ')}`, routes.map(({ name }) => name)];
   if (names.length === 0) show(context, answer, () => text);
   const served =
-    names.length === 0 ? 0 : await untilServed(context, { answer, text, needsHttps: true }, names, options);
+    names.length === 0
+      ? 0
+      : await untilServed(context, { answer, text, service: answer.data.service }, names, options);
   const own = [answer.data.service];
-  const code = (await untilServicesLocked(context, access === undefined ? [] : own, own)) || served;
-  if (code !== 0 || options.detach || names.length === 0) return code;
-  const visits = await visitDomains(context, answer.data.service);
-  const ofAdded = visits.filter(({ name }) => names.includes(name));
-  return tellRejected(context, ofAdded);
+  return (await untilServicesLocked(context, access === undefined ? [] : own, own)) || served;
 };
 
 export const examples: CommandModule['examples'] = [

@@ -8,7 +8,7 @@ import { wantedOf } from '../../protocol/base/wait/standing.ts';
 import { watchTrials } from '../backup/trials.ts';
 import type { Loaded } from '../compose/load.ts';
 import { type Context, show } from '../context.ts';
-import { checkDeployedDomains, type Deployed } from '../domains/deployed.ts';
+import { type Deployed, domainsAnswer } from '../domains/deployed.ts';
 import { untilDeployLocked } from '../domains/locks.ts';
 import { recordNotes } from '../domains/records.ts';
 import { EXIT } from '../failure.ts';
@@ -126,10 +126,8 @@ async function carryOut(
     tellResults(context, [{ notes: await storeFile(context, stack, loaded.merged(services)) }]);
   };
   const confirm = () => untilDeployLocked(context, services);
-  const visit = (results: readonly Deployed[]) =>
-    options.detach || options.skipsDomains
-      ? EXIT.done
-      : checkDeployedDomains(context, stack, results, options.timeout);
+  const isReachable = async (results: readonly Deployed[]) =>
+    options.detach || options.skipsDomains || domainsAnswer(context, stack, results, options.timeout);
   if (body.prune && !body.alsoInFile) await tellPruned(context, stack, loaded.inactive);
   const hasBackup = services.some(({ Labels }) => Labels?.[BACKUP_LABEL]);
   const untilTried =
@@ -142,7 +140,8 @@ async function carryOut(
     if (!options.dryRun && !options.detach) await store();
     if (code !== EXIT.done || options.dryRun) return code;
     const created = services.map(({ Name }): Deployed => ({ service: Name, result: 'created' }));
-    return (await confirm()) || (await visit(created)) || untilTried();
+    const ofDomains = (await isReachable(created)) ? EXIT.done : EXIT.failed;
+    return (await confirm()) || ofDomains || untilTried();
   }
   if (options.dryRun) return showPlan(context, body);
   if (!options.yes) await confirmUnmounts(context, body);
@@ -154,9 +153,10 @@ async function carryOut(
   await store();
   const foreign = foreignBackupNotes(context, stack, services, envelope.data);
   const wanted = wantedOf(services, envelope.data);
+  const verify = () => isReachable(envelope.data);
   const code = options.detach
     ? EXIT.done
-    : await settle(context, wanted, { ...options, details }, envelope, (causes) =>
+    : await settle(context, wanted, { ...options, details, verify }, envelope, (causes) =>
         wayBack(context, stack, envelope.data, causes),
       );
   const changed = envelope.data.filter(({ result }) => result === 'updated' || result === 'removed');
@@ -165,7 +165,7 @@ async function carryOut(
   if (!options.detach) await tellUnnamed(context, unnamed, envelope.data);
   const ofRecords = options.detach ? [] : await recordNotes(context, services);
   tellResults(context, [{ notes: [...(await foreign), ...ofRecords, ...(await ofOld)] }]);
-  return (await confirm()) || code || (await visit(envelope.data)) || untilTried();
+  return (await confirm()) || code || untilTried();
 }
 
 /** Deploys what `loadFiles` has read, and returns the exit code. */

@@ -1,4 +1,5 @@
 /** Waits until domains are served, and shows the progress. Ctrl-C ends only the wait. */
+
 import type { Envelope } from '../../protocol/base/contract/api.ts';
 import type { DomainInfo } from '../../protocol/base/contract/domains.ts';
 import { faultLines } from '../../protocol/base/formats/domains.ts';
@@ -8,6 +9,7 @@ import { oneLine } from '../output/output.ts';
 import { detachable } from '../wait/detachable.ts';
 import { lookUntil } from '../wait/look.ts';
 import type { WaitOptions } from '../wait/settle.ts';
+import { areAccepted, visitDomains } from './rejected.ts';
 import { domainTable } from './table.ts';
 
 const LOOK_MS = 500;
@@ -27,11 +29,11 @@ const lookAt = async (context: Context, names: readonly string[]): Promise<Domai
 const withoutHttps = (domains: DomainInfo[]): string[] =>
   domains.filter(({ state, failsHttps }) => state === 'ready' && failsHttps).map(({ name }) => name);
 
-export const watchDomains = (
+const watch = (
   context: Context,
   names: readonly string[],
   timeoutMs: number,
-  replaces: string | null = null,
+  replaces: string | null,
 ): Promise<DomainInfo[]> =>
   detachable(
     context,
@@ -51,33 +53,47 @@ export const watchDomains = (
     'shoal domain ls',
   );
 
+/** Also gives HTTPS in front of the hosts a moment to work. */
+export async function watchWithHttps(
+  context: Context,
+  names: readonly string[],
+  timeoutMs: number,
+): Promise<DomainInfo[]> {
+  const domains = await watch(context, names, timeoutMs, null);
+  const hasHttps = (all: DomainInfo[]): boolean => withoutHttps(all).length === 0;
+  const grace = { timeoutMs: Math.min(timeoutMs, HTTPS_GRACE_MS), everyMs: LOOK_MS };
+  return hasHttps(domains) ? domains : lookUntil(() => lookAt(context, names), hasHttps, grace);
+}
+
 interface Answered {
   answer: Envelope<unknown>;
   text: string;
   /** serial number of a certificate that must go */
   replaces?: string | null;
-  /** the command fails if HTTPS does not work in front of the hosts */
-  needsHttps?: boolean;
+  /** the service that got the names: the command fails if it rejects them, or if HTTPS fails in front of the hosts */
+  service?: string;
 }
 
 /** Prints the answer to a command, waits as long as `waitOptions` says, and returns the exit code. */
 export async function untilServed(
   context: Context,
-  { answer, text, replaces = null, needsHttps = false }: Answered,
+  { answer, text, replaces = null, service }: Answered,
   names: readonly string[],
   { detach, timeout }: WaitOptions,
 ): Promise<number> {
   if (detach || !context.json) show(context, answer, () => text);
   if (detach) return EXIT.done;
-  let domains = await watchDomains(context, names, timeout, replaces);
-  const hasHttps = (all: DomainInfo[]): boolean => !needsHttps || withoutHttps(all).length === 0;
-  const grace = { timeoutMs: Math.min(timeout, HTTPS_GRACE_MS), everyMs: LOOK_MS };
-  if (!hasHttps(domains)) domains = await lookUntil(() => lookAt(context, names), hasHttps, grace);
+  const domains = await (service
+    ? watchWithHttps(context, names, timeout)
+    : watch(context, names, timeout, replaces));
+  const hasHttps = !service || withoutHttps(domains).length === 0;
+  const visits = service ? await visitDomains(context, service) : [];
+  const ofNames = visits.filter(({ name }) => names.includes(name));
   const late = domains.filter((one) => one.state !== 'ready' || isOld(one, replaces)).map(({ name }) => name);
-  const converged = late.length === 0 && hasHttps(domains);
+  if (!context.json) context.say(domainTable(domains, context.style));
+  const converged = areAccepted(context, ofNames) && late.length === 0 && hasHttps;
   if (context.json) sayJson(context, { ...answer, converged, domains });
-  else context.say(domainTable(domains, context.style));
-  if (!hasHttps(domains))
+  if (!hasHttps)
     context.tell(
       `shoal: the hosts serve ${withoutHttps(domains).join(', ')}, but HTTPS fails from outside: \`shoal domain ls\` shows how to fix that`,
     );

@@ -13,6 +13,16 @@ export const orLast = async <T>(look: Promise<T>, last: T): Promise<T> => {
   }
 };
 
+/** Returns an empty list if the agent does not answer, or is too old to know the route. */
+export async function orNone<T>(look: Promise<{ data: T[] }>): Promise<T[]> {
+  try {
+    return (await look).data;
+  } catch (error) {
+    if (error instanceof CommandError) return [];
+    throw error;
+  }
+}
+
 /** Returns the first answer that `isOver` accepts, or the one after the timeout. Throws if that last one does not come. */
 export async function lookUntil<T extends object>(
   look: () => Promise<T>,

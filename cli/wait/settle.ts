@@ -32,6 +32,8 @@ export interface ReleaseOptions {
 interface SettleOptions extends ReleaseOptions {
   /** holds back the progress lines of a wait that goes well */
   details?: Details;
+  /** a last check once all tasks run, which itself says why it fails */
+  verify?: () => Promise<boolean>;
 }
 
 /** How to take back a deploy that has failed. */
@@ -125,8 +127,9 @@ export const settle = async (
   const { standings, isDone, waitedMs } = await wait(context, wanted, waitOptions);
   const tasks = standings.flatMap(({ troubled }) => troubled);
   const back = isDone ? null : await wayBack?.(causesOf(standings));
-  if (context.json) sayJson(context, { ...envelope, converged: isDone, tasks });
-  else sayEnd(context, standings, isDone, waitedMs, back?.name);
+  if (!context.json) sayEnd(context, standings, isDone, waitedMs, back?.name);
+  const converged = isDone && ((await waitOptions.verify?.()) ?? true);
+  if (context.json) sayJson(context, { ...envelope, converged, tasks });
   if (back) context.tell(back.lines.join('\n'));
-  return isDone ? EXIT.done : EXIT.failed;
+  return converged ? EXIT.done : EXIT.failed;
 };

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
 import type { Context } from '../../cli/context.ts';
-import { checkDeployedDomains } from '../../cli/domains/deployed.ts';
+import { domainsAnswer } from '../../cli/domains/deployed.ts';
 import { selfSigned } from '../self-signed.ts';
 import { refuse, startFakeAgent } from './fake-agent.ts';
 import { shoal } from './run.ts';
@@ -19,19 +19,22 @@ const ready = { ...waiting, state: 'ready', hosts: ['alpha'] };
 it.each([
   ['waits for a certificate', {}, [waiting, waiting, ready], 0, /^$/],
   ['fails if the CA refuses', {}, [waiting, { ...waiting, state: 'failed' }], 1, /cannot reach a.test/],
-  ['only notes a name that points elsewhere', {}, [{ ...waiting, pointsHere: false }], 0, /^note:/],
+  ['ignores a name that points elsewhere', {}, [{ ...waiting, pointsHere: false }], 0, /^$/],
   ['fails if the application rejects the name', { faults: ['status 400'] }, [], 1, /status 400/],
   ['ignores services that it has left out', { service: 'other', faults: ['status 400'] }, [], 0, /^$/],
 ])('even an unchanged deploy %s', async (_, more, looks, code, said) => {
-  const visit = { service: 'shop_web', name: 'a.test', faults: [], lacksCertificate: true, ...more };
+  const visit = { service: 'shop_web', name: 'a.test', faults: [], ...more };
   const told: string[] = [];
   const context = {
-    call: async (route: string) => ({ data: [route === 'GET /domains' ? looks.shift() : visit] }),
+    call: async (route: string) => ({
+      data: [route === 'GET /domains' ? looks.shift() : visit],
+      freshness: { silent: [] },
+    }),
     tell: (line: string) => told.push(line),
     io: { env: {}, stdout: {}, stderr: { write: () => true } },
   } as unknown as Context;
   const results = [{ service: 'shop_web', result: 'unchanged' as const }];
-  expect(await checkDeployedDomains(context, 'shop', results)).toBe(code);
+  expect(await domainsAnswer(context, 'shop', results)).toBe(code === 0);
   expect(told.join()).toMatch(said);
   expect(looks).toEqual([]);
 });

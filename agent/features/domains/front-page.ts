@@ -6,6 +6,7 @@ import { REJECTIONS } from './rejections.ts';
 import { type Answer, askHttp } from './request.ts';
 
 const ANSWER_MS = 5_000;
+export const MADE_UP_NAME = 'any-name.invalid';
 /** A working API or a private site may answer so at its front page. */
 const USUAL_REFUSALS = [401, 403, 404];
 /** How Django, Starlette, ASP.NET, Flask, Rails, Vite and Nextcloud refuse a `Host` that they do not know. */
@@ -41,6 +42,15 @@ export async function works(endpoint: string, page: FrontPage, name = page.name)
   return answer.status < 400 || USUAL_REFUSALS.includes(answer.status);
 }
 
+/** A gateway in front of a server for WebSockets also works as `localhost`, but treats a made-up name the same way. */
+async function allowsOnlySomeNames(endpoint: string, page: FrontPage): Promise<boolean> {
+  const [worksLocally, ofMadeUp] = await Promise.all([
+    works(endpoint, page, 'localhost'),
+    askPage(endpoint, page, MADE_UP_NAME),
+  ]);
+  return worksLocally && ofMadeUp?.status === 400;
+}
+
 /**
  * Judges a page that has no earlier version to compare with. Servers for WebSockets or S3 always answer 400, so that
  * status counts only if it is about the name. Null: the page is well. Undefined: the task does not answer.
@@ -52,7 +62,7 @@ export async function servedPageFault(page: FrontPage): Promise<string | null | 
   const flaw = flawOf(answer, page);
   if (flaw === null) return null;
   const isUnexplained = answer.status === 400 && !namesUnknownHost(answer);
-  if (isUnexplained && !(await works(endpoint, page, 'localhost'))) return null;
+  if (isUnexplained && !(await allowsOnlySomeNames(endpoint, page))) return null;
   const fix =
     answer.status < 400
       ? `let ${page.service} trust the header X-Forwarded-Proto`

@@ -67,7 +67,8 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
     const state = hasFailed ? 'failed' : isAwaited || lacksRecords ? 'waiting' : 'ready';
     const { addresses = [], faults = [], notes = [], failsHttps } = found[at] ?? {};
     const ofTasks = refused.filter(({ name }) => name === domain.name).map(({ fault }) => fault);
-    const pointsHere = found[at]?.pointsHere || (domain.records && domain.records.state !== 'foreign');
+    const hasOwnRecords = domain.records && !['foreign', 'unchecked'].includes(domain.records.state);
+    const pointsHere = found[at]?.pointsHere || hasOwnRecords;
     const hosts = serving.map(({ host }) => host);
     return {
       ...domain,

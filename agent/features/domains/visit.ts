@@ -8,7 +8,7 @@ import { CLOUDFLARE } from '../../../protocol/network/domains/trusted.ts';
 import { askedHost, askText } from '../../../protocol/network/domains/visits.ts';
 import type { FrontPage } from '../../../protocol/views/queries/front-pages.ts';
 import type { NameTarget, SignInTarget, Vantage } from '../../../protocol/views/queries/visits.ts';
-import { servedPageFault } from './front-page.ts';
+import { MADE_UP_NAME, servedPageFault } from './front-page.ts';
 import { type Answers, httpsFault, NO_ROUTE } from './in-front.ts';
 import { addressesOf, askForMesh } from './public-dns.ts';
 import { isIn } from './ranges.ts';
@@ -17,7 +17,6 @@ import { askHttp } from './request.ts';
 type Fault = VisitResult[number]['fault'];
 
 const SIGN_IN_MS = 1_500;
-const MADE_UP_NAME = 'any-name.invalid';
 const VISIT_MS = 4_000;
 const MAX_ADDRESSES = 16;
 const NAMES_AT_ONCE = 10;

@@ -90,7 +90,6 @@ export interface VisitInfo {
   name: string;
   /** why the application rejects this name, and how to fix that */
   faults: string[];
-  lacksCertificate: boolean;
 }
 
 export interface EntryInfo {

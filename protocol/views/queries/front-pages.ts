@@ -5,7 +5,6 @@ import type { State } from '../../base/state.ts';
 import { findServices, isFailure } from '../../model/services/find.ts';
 import type { Service } from '../../model/services/read.ts';
 import { backendsIn } from '../../network/dns/entries.ts';
-import { certificateOf } from '../../network/domains/documents.ts';
 import { optionsOf, routesOf } from '../../network/domains/routes.ts';
 import { watchesRequests } from '../trial/failing-path.ts';
 
@@ -47,12 +46,11 @@ export function pagesByDomain(state: State, wanted: string) {
   if (isFailure(services)) return services;
   return services.flatMap((service) => {
     const pages = frontPages(state, service);
-    const routesByName = Map.groupBy(routesOf(service.spec), ({ name }) => name);
-    return [...routesByName].map(([name, routes]) => ({
+    const names = new Set(routesOf(service.spec).map(({ name }) => name));
+    return [...names].map((name) => ({
       service: service.name,
       name,
       pages: pages.filter((page) => page.name === name),
-      lacksCertificate: routes.some(({ isPlain }) => !isPlain) && certificateOf(state, name) === null,
     }));
   });
 }

@@ -11,10 +11,10 @@ const address = '127.0.0.1';
 const url = 'https://a.test/';
 const page = { service: 'web', name: 'a.test', url, path: '/' };
 
-/** Gives this answer at the name a.test, and the status `elsewhere` at any other. */
-async function serving(status: number, headers = {}, text = '', elsewhere = 200): Promise<number> {
+/** Gives this answer at any name, except for status 200 at those in `allowed`. */
+async function serving(status: number, headers = {}, text = '', allowed = ['localhost']): Promise<number> {
   const server = createServer((asked, answer) =>
-    answer.writeHead(asked.headers.host === 'a.test' ? status : elsewhere, headers).end(text),
+    answer.writeHead(allowed.includes(asked.headers.host!) ? 200 : status, headers).end(text),
   );
   onTestFinished(() => void server.close());
   await once(server.listen(0, address), 'listening');
@@ -39,16 +39,17 @@ it.each([
 });
 
 it.each([
-  ['a name that works as localhost', 400, {}, '', 200, 'add a.test'],
-  ['Django', 400, {}, '<h1>Bad Request (400)</h1>', 400, 'add a.test'],
-  ['Starlette', 400, {}, 'Invalid host header', 400, 'add a.test'],
-  ['Rails', 403, {}, 'Blocked hosts: a.test', 403, 'add a.test'],
-  ['a loop', 301, { location: url }, '', 200, 'X-Forwarded-Proto'],
-  ['a server for WebSockets', 400, {}, 'Bad Request', 400, null],
-  ['a private page', 403, {}, 'Forbidden', 200, null],
-  ['an article about the error', 200, {}, 'Invalid host header', 200, null],
-])('judges %s in a first deploy', async (_, status, headers, text, elsewhere, fault) => {
-  const port = await serving(status, headers, text, elsewhere);
+  ['a name that works as localhost', 400, {}, '', ['localhost'], 'add a.test'],
+  ['Django', 400, {}, '<h1>Bad Request (400)</h1>', [], 'add a.test'],
+  ['Starlette', 400, {}, 'Invalid host header', [], 'add a.test'],
+  ['Rails', 403, {}, 'Blocked hosts: a.test', [], 'add a.test'],
+  ['a loop', 301, { location: url }, '', ['localhost'], 'X-Forwarded-Proto'],
+  ['a server for WebSockets', 400, {}, 'Bad Request', [], null],
+  ['a gateway in front of one', 400, {}, '', ['localhost', 'any-name.invalid'], null],
+  ['a private page', 403, {}, 'Forbidden', ['localhost'], null],
+  ['an article about the error', 200, {}, 'Invalid host header', ['localhost'], null],
+])('judges %s in a first deploy', async (_, status, headers, text, allowed, fault) => {
+  const port = await serving(status, headers, text, allowed);
   expect(await servedPageFault({ ...page, port, serving: [`${address}:${port}`] })).toEqual(
     fault && expect.stringContaining(fault),
   );

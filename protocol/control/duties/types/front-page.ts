@@ -9,14 +9,16 @@ import type { Duty } from '../duty.ts';
 import { type VisitResult, visit } from './visit.ts';
 
 const LOOK_MS = 10_000;
+/** A task that speaks only gRPC never answers. */
+const MAX_UNANSWERED = 30;
 
 /** `key` changes with the version and the task that serve the page. */
 type Page = FrontPage & { key: string };
 
 interface Notes {
   dueAt: Millis;
-  /** the keys of the pages that work, which are not requested again */
-  passed: Set<string>;
+  /** how often each page may still be requested without an answer; 0 also for a page that works */
+  triesLeft: Map<string, number>;
 }
 
 /** The result has one entry for each page of the action. */
@@ -26,7 +28,7 @@ export const frontPage: Duty<Subject, VisitMemory, Page[], VisitResult, Notes> =
   longestPauseMs: 120_000,
   subjects: (state) => visit.subjects(state).filter(({ name }) => name === 'domains'),
   isAble: visit.isAble,
-  newNotes: () => ({ dueAt: 0, passed: new Set() }),
+  newNotes: () => ({ dueAt: 0, triesLeft: new Map() }),
 
   look(state, { memory, notes }) {
     if (state.now < notes.dueAt) return null;
@@ -37,16 +39,21 @@ export const frontPage: Duty<Subject, VisitMemory, Page[], VisitResult, Notes> =
         key: `${page.url} ${releaseOf(service)} ${page.serving[0]}`,
       })),
     );
-    notes.passed = new Set(pages.flatMap(({ key }) => (notes.passed.has(key) ? key : [])));
-    const action = pages.filter(({ key }) => !notes.passed.has(key));
+    notes.triesLeft = new Map(pages.map(({ key }) => [key, notes.triesLeft.get(key) ?? MAX_UNANSWERED]));
+    const action = pages.filter(({ key }) => notes.triesLeft.get(key));
     return action.length > 0 || memory?.faults.length ? { action } : null;
   },
 
   finish(_, { memory, notes }, pages, result) {
-    for (const [at, { key }] of pages.entries()) if (result[at]?.fault === null) notes.passed.add(key);
-    const faults = result.flatMap(({ name, fault }) =>
-      fault ? { name, fault, isForAnyName: undefined } : [],
-    );
+    for (const [at, { key }] of pages.entries()) {
+      const fault = result[at]?.fault;
+      if (fault === null) notes.triesLeft.set(key, 0);
+      if (fault === undefined) notes.triesLeft.set(key, (notes.triesLeft.get(key) ?? 1) - 1);
+    }
+    const faults = result.flatMap(({ name, fault, isForAnyName }) => {
+      if (fault === undefined) return memory?.faults.find((one) => one.name === name) ?? [];
+      return fault === null ? [] : { name, fault, isForAnyName };
+    });
     return memory || faults.length > 0 ? { faults: faults.slice(0, MAX_VISIT_FAULTS) } : null;
   },
 };
