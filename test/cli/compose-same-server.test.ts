@@ -1,4 +1,5 @@
 /** The habits of a project that moves from Docker Compose to shoal on its own server, with a fake agent. */
+import { execSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -79,6 +80,12 @@ it.each([
   mount(source, target);
   const { files, binds } = loadCompose({ cwd, env: {} });
   expect([files.length > 0, binds.length > 0]).toEqual([isCopied, !isCopied]);
+});
+
+it('a dump that git tracks is copied, so CI can deploy it', () => {
+  writeFileSync(join(cwd, 'backups/seed.sql'), 'small');
+  execSync('git init -q && git add .', { cwd });
+  expect(loadCompose({ cwd, env: {} }).files).toHaveLength(1);
 });
 
 it('a reload by `kill` gets advice that keeps the service running', async () => {

@@ -18,6 +18,8 @@ import { type Writer, writersOf } from './writers.ts';
 
 /** Size limit for all such files of a stack. The rest of the stack's limit is left for declared configs and secrets. */
 const MAX_BYTES = 1000 * 1024;
+const NOT_COPIED =
+  'has dumps, so it is mounted from the host and not copied; to send a fixed dump, list it under `configs:`';
 
 /** Returns the files that stay behind only because they change between deploys, so that the deploy can look for them on the hosts. */
 export const takeFilesAlong = (
@@ -35,6 +37,7 @@ export const takeFilesAlong = (
     if (!canTravel(mount) || isSystemPath(path)) return false;
     const isWritten = (one: string): boolean => writersOf(one, writers).length > 0;
     const isOfDumps = hasDumps(mount, () => entriesIn(path));
+    if (isOfDumps) note(report, mount.at, 'volumes', `${mount.source} ${NOT_COPIED}`);
     const inside = isOfDumps || writers.length > 0 ? entriesIn(path) : [];
     // A symbolic link in the folder may lead to written files.
     if (isOfDumps || isWritten(path) || inside.some((entry) => isWritten(join(path, entry.path)))) {

@@ -1,5 +1,8 @@
 /** Recognizes cron and similar programs by a service's command or name. Two of them would start each job twice (rule C58). */
+
 import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { writtenLabel } from '../../base/formats/access.ts';
+import { DOMAINS_LABEL, EXPOSED_LABEL } from '../../base/formats/labels.ts';
 
 /** Each entry lists words that must all occur. A cron in the background of a web server has no `-f`. */
 const SCHEDULERS = [
@@ -15,9 +18,14 @@ const SCHEDULERS = [
 /** The command may be in the image or in a script, where no specification shows it. */
 const SCHEDULER_NAME = /(^|[_-])(crond?|scheduler|(celery)?beat)$/;
 
-export function runsScheduler({ Name, TaskTemplate }: ServiceSpec): boolean {
-  if (SCHEDULER_NAME.test(Name)) return true;
-  const { Command, Args } = Object(TaskTemplate?.ContainerSpec);
+const getsRequests = (spec: ServiceSpec): boolean =>
+  Boolean(
+    spec.EndpointSpec?.Ports?.length || writtenLabel(spec, DOMAINS_LABEL) || spec.Labels?.[EXPOSED_LABEL],
+  );
+
+export function runsScheduler(spec: ServiceSpec): boolean {
+  if (SCHEDULER_NAME.test(spec.Name) && !getsRequests(spec)) return true;
+  const { Command, Args } = Object(spec.TaskTemplate?.ContainerSpec);
   if (!Command && !Args) return false;
   const words = [Command, Args]
     .flat()

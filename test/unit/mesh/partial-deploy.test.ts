@@ -132,21 +132,21 @@ describe('a partial deploy', () => {
     expect(held('shop_job')!.generation !== generation).toBe(runsAgain);
   });
 
-  it.each([true, false])(
-    'runs a job with a folder of the project again if it is awaited: %s',
-    (isAwaited) => {
-      const Mounts = [{ Type: 'bind', Source: '/srv/migrations', Target: '/in' }];
-      const job = spec('shop_job', { Image: 'job:ok-2', Mounts }, { Mode: { ReplicatedJob: {} } });
-      const Labels = { [DEPENDS_ON_LABEL]: 'shop_job:service_completed_successfully' };
-      const services = [job, spec('shop_web', { Image: 'web:1' }, isAwaited ? { Labels } : {})];
-      const { done, held, containers } = shop(services);
-      const { generation } = held('shop_job')!;
-      const before = containers('shop_web');
-      expect(done(deploying('shop', services, { checkout: { '/srv/migrations': './migrations' } }))).toBe('');
-      expect(held('shop_job')!.generation !== generation).toBe(isAwaited);
-      expect(containers('shop_web')).toEqual(before);
-    },
-  );
+  it.each([
+    ['./migrations', true],
+    ['./seed', false],
+  ])('runs an awaited job with %s again in a plain deploy: %s', (written, runsAgain) => {
+    const Mounts = [{ Type: 'bind', Source: '/srv/migrations', Target: '/in' }];
+    const job = spec('shop_job', { Image: 'job:ok-2', Mounts }, { Mode: { ReplicatedJob: {} } });
+    const Labels = { [DEPENDS_ON_LABEL]: 'shop_job:service_completed_successfully' };
+    const services = [job, spec('shop_web', { Image: 'web:1' }, { Labels })];
+    const { done, held, containers } = shop(services);
+    const { generation } = held('shop_job')!;
+    const before = containers('shop_web');
+    expect(done(deploying('shop', services, { checkout: { '/srv/migrations': written } }))).toBe('');
+    expect(held('shop_job')!.generation !== generation).toBe(runsAgain);
+    expect(containers('shop_web')).toEqual(before);
+  });
 
   it('looks up no tag of a deployed dependency, unless the command or the file asks for that', () => {
     const { state } = shop();

@@ -12,7 +12,7 @@ import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import type { Hlc } from '../../../base/time.ts';
 import { nextReleaseOf } from '../../../model/services/next-release.ts';
-import { GROUPS, readService, releaseOf, type Service } from '../../../model/services/read.ts';
+import { GROUPS, readService, releaseOf, type Service, shortName } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { foldersOf } from '../../../model/volumes/folders.ts';
 import { DROPPED } from '../../change/release.ts';
@@ -39,6 +39,9 @@ export function withRerun(state: State, held: Service | undefined, spec: Service
   return hasFailed ? renewed(state, held, spec) : spec;
 }
 
+/** Migrations skip what they have done already. Any other job, such as one that seeds a database, may do harm a second time. */
+const OF_MIGRATIONS = /migrat|flyway|liquibase|alembic/i;
+
 /** True if a deploy asks for new containers of a service, even if its specification is unchanged. */
 export function isRenewed(
   state: State,
@@ -53,9 +56,13 @@ export function isRenewed(
   if (limited(command.user)) return false;
   // No specification shows a new migration in a host's folder.
   const paths = foldersOf(spec).map(({ path }) => path);
+  const hasMigrations = (path: string): boolean => {
+    const written = command.checkout?.[path];
+    return written !== undefined && OF_MIGRATIONS.test(`${shortName(held)} ${written}`);
+  };
   const mayHaveNews = command.rerun
     ? paths.some((path) => !isSystemPath(path))
-    : paths.some((path) => command.checkout?.[path]) && isAwaitedJob(state, held);
+    : paths.some(hasMigrations) && isAwaitedJob(state, held);
   return mayHaveNews && hasFinished(state, held);
 }
 
