@@ -36,7 +36,7 @@ export async function restartInTurn(
   context: Context,
   tasks: Envelope<TaskInfo[]>,
   timeoutMs: number,
-): Promise<void> {
+): Promise<TaskInfo[]> {
   const restarted: TaskInfo[] = [];
   for (const task of tasks.data) {
     const seen = await restart(context, task, timeoutMs);
@@ -44,6 +44,7 @@ export async function restartInTurn(
     if (!context.json) context.say(`restarted ${seen.name} on ${seen.host}`);
   }
   if (context.json) sayJson(context, { ...tasks, data: restarted });
+  return restarted;
 }
 
 const restartAll = async (

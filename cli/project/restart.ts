@@ -7,6 +7,7 @@ import type { Context } from '../context.ts';
 import { type EditedFile, findEditedFiles, sendingAdvice, UP_ALONE } from '../deploy/edited-files.ts';
 import { badRequest, CommandError, EXIT } from '../failure.ts';
 import { untilOldEnded } from '../wait/old-containers.ts';
+import { monitorRestarted } from '../wait/restarted.ts';
 import { isRestartable } from '../words/restarting.ts';
 import { refuseBesideCompose } from './beside-compose.ts';
 import { type Project, shortNameOf } from './project.ts';
@@ -123,12 +124,13 @@ async function restartNamed(
   // Containers may have been replaced while their dependencies were starting.
   const tasks = await tasksOf(context, services);
   const running = tasks.data.filter((task) => isRestartable(task) && !stopped.includes(task.service));
-  await restartInTurn(context, { ...tasks, data: running }, DEFAULT_TIMEOUT_MS);
+  const restarted = await restartInTurn(context, { ...tasks, data: running }, DEFAULT_TIMEOUT_MS);
   await untilOldEnded(
     context,
     services.map(({ id, name }) => ({ id, service: name })),
   );
-  return startStopped(context, last);
+  const lastCode = await startStopped(context, last);
+  return lastCode === EXIT.done ? monitorRestarted(context, restarted) : lastCode;
 }
 
 export const restart: Subcommand = {
