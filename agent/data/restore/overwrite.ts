@@ -4,6 +4,7 @@ import { isStopping, stopAllowanceMs } from '../../../protocol/auction/placement
 import type { StackItem } from '../../../protocol/base/contract/recover.ts';
 import type { Wanted } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { isFolder } from '../../../protocol/base/formats/folder.ts';
 import { BACKUP_LABEL, STOPPED_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { withExposed, withLockOf } from '../../../protocol/control/change/labels.ts';
@@ -109,8 +110,14 @@ async function startRelease(work: Work, definition: Definition, added: string[])
   return { notes, services: await start(work, namesOf(running)) };
 }
 
-const undoNote = (stack: string): string =>
-  `to undo this restore, run \`shoal stop stack:${stack}\`, run one of the \`shoal volume revert\` commands above, which takes all those volumes back, and deploy the newer version again`;
+function undoNote(stack: string, filled: string[]): string {
+  const folders = filled.filter(isFolder).join(', ');
+  const revert = 'run one of the `shoal volume revert` commands above';
+  const back = folders
+    ? `move the restored ${folders} away and rename the previous files back, ${revert}, which takes back all named volumes but no bind mounts`
+    : `${revert}, which takes all those volumes back`;
+  return `to undo this restore, run \`shoal stop stack:${stack}\`, ${back}, and deploy the newer version again`;
+}
 
 export async function overwriteStack(work: Work, backup: StackBackup, supplies: Supply[]) {
   const { member, routes, dryRun } = work;
@@ -134,7 +141,7 @@ export async function overwriteStack(work: Work, backup: StackBackup, supplies: 
     await stop(work, stack);
     const reported = await restoreVolumes(work, steps, filled);
     const { notes, services } = await startRelease(work, definition, added);
-    if (reported.some(offersRevert)) notes.push(undoNote(stack));
+    if (reported.some(offersRevert)) notes.push(undoNote(stack, filled));
     return { steps, items, notes, services };
   } catch (error) {
     if (filled.length > 0 || steps.length === 0 || members.every(isAtStop) || error instanceof Unsure) {

@@ -72,6 +72,7 @@ export async function newMesh(hosts: number) {
     return data;
   }
   return {
+    root,
     bed,
     started,
     order,

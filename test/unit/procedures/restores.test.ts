@@ -1,6 +1,6 @@
 /** Restores of stacks and of whole meshes: which data and which release come back, and where (rules D35 to D39). */
 
-import { rmSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { ServiceInfo } from '../../../protocol/base/contract/api.ts';
@@ -109,6 +109,18 @@ describe('a stack in its own mesh', () => {
     for (const volume of CRM) rmSync(join(folderOf(mesh.homeOf(volume).docker, volume), 'a'));
     expect(await notesOfRestore()).not.toContain('shoal volume revert');
     expect(await notesOfRestore()).toContain('shoal volume revert');
+  });
+
+  it('names the bind mounts that a revert would not take back', async () => {
+    const mesh = await withCrm();
+    const Source = join(mesh.root, 'uploads');
+    mkdirSync(Source);
+    writeFileSync(join(Source, 'a'), 'first');
+    const ContainerSpec = { Image: 'app:1', Mounts: [{ Type: 'bind', Source, Target: '/uploads' }] };
+    await mesh.deploy('crm', [...crm('v1'), service('crm_web', 'v1', [], { ContainerSpec })]);
+    await mesh.backUp('crm');
+    const { notes } = await mesh.restore('crm', { overwrite: true });
+    expect(notes.join()).toContain(`move the restored ${Source} away`);
   });
 
   it('plans with the moment of the data, which is later than the start of the backup', async () => {
