@@ -217,16 +217,6 @@ describe.skipIf(!ready.ok)('a server at home', () => {
     await at(RENTED, 'stack', 'rm', 'files');
   });
 
-  it('returns with a new address after both sides have given each other up (rule X7)', async () => {
-    await sites.cutLine();
-    const verdicts = () => Promise.all([stateOf(HOME, RENTED), stateOf(RENTED, HOME)]);
-    await expect.poll(verdicts, POLL).toEqual(['failed', 'failed']);
-    await sites.changeAddress();
-    await failuresDuring('the line is back', sites.healLine);
-    await scene.untilAllAlive(bed);
-    await untilServed(THIRD);
-  });
-
   it('keeps its containers while its agent is down', async () => {
     const before = await tasksAtHome();
     const failures = await failuresDuring('the agent at home is down', async () => {
@@ -277,6 +267,16 @@ describe.skipIf(!ready.ok)('a server at home', () => {
     await withNobodyFailed(() => withNothingPlain(blocked)).finally(sites.healLine);
     await failuresDuring('the port is open again', async () => undefined);
     await expect.poll(() => faults(RENTED), POLL).toEqual([]);
+  });
+
+  it('returns with a new address after both sides have given each other up (rule X7)', async () => {
+    await sites.cutLine();
+    const verdicts = () => Promise.all([stateOf(HOME, RENTED), stateOf(RENTED, HOME)]);
+    await expect.poll(verdicts, POLL).toEqual(['failed', 'failed']);
+    await sites.changeAddress();
+    await failuresDuring('the line is back', sites.healLine);
+    await scene.untilAllAlive(bed);
+    await untilServed(THIRD);
   });
 
   it('is reached again after the rented host has lost its WireGuard device, and after its reboot (rule X7)', async () => {
