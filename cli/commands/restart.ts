@@ -9,6 +9,7 @@ import { type Context, sayJson, show } from '../context.ts';
 import { tellEditedFiles } from '../deploy/edited-files.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { orLast } from '../wait/look.ts';
+import { monitorRestarted } from '../wait/restarted.ts';
 import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
 import { hasRestarted, isRestartable, notRestartedText } from '../words/restarting.ts';
 import { type CommandModule, NAMES } from './command.ts';
@@ -72,8 +73,8 @@ const restartAll = async (
     );
     return EXIT.done;
   }
-  await restartInTurn(context, { ...envelope, data: running }, waitOptions.timeout);
-  return EXIT.done;
+  const restarted = await restartInTurn(context, { ...envelope, data: running }, waitOptions.timeout);
+  return monitorRestarted(context, restarted);
 };
 
 export const examples: CommandModule['examples'] = [

@@ -1,4 +1,4 @@
-/** `shoal compose restart` after an edit of a file that the program reads from its host. */
+/** A restart after an edit of a file that the program reads from its host. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
@@ -7,25 +7,28 @@ import { shoal } from './run.ts';
 
 afterAll(endAll);
 
-it('fails for a task that keeps crashing, but not for one that recovers or exits with code 0', async () => {
-  const host = await createHost('h1');
-  await startAgent(host);
-  await on(host, 'init');
-  const run = (line: string) => shoal(line.split(' '), { socket: host.socket, cwd: host.dir });
-  const write = (name: string, text: string) => writeFileSync(join(host.dir, name), text);
-  const edits = {
-    broken: 'sleep 2; exit 3',
-    once: 'echo exec sleep 1000 >$0; sleep 2; exit 4',
-    clean: 'sleep 2',
-  };
-  const names = Object.keys(edits);
-  const services = names.map((name) => [name, { image: 'x', command: ['sh', join(host.dir, name)] }]);
-  write('compose.yaml', JSON.stringify({ name: 'shop', services: Object.fromEntries(services) }));
-  for (const name of names) write(name, 'exec sleep 1000');
-  expect(await run('deploy --monitor 0')).toMatchObject({ code: 0 });
+it.concurrent.each(['compose restart', 'restart shop'])(
+  '`%s` fails for a task that keeps crashing, but not for one that recovers or exits with code 0',
+  async (command) => {
+    const host = await createHost('h1');
+    await startAgent(host);
+    await on(host, 'init');
+    const run = (line: string) => shoal(line.split(' '), { socket: host.socket, cwd: host.dir });
+    const write = (name: string, text: string) => writeFileSync(join(host.dir, name), text);
+    const edits = {
+      broken: 'sleep 2; exit 3',
+      once: 'echo exec sleep 1000 >$0; sleep 2; exit 4',
+      clean: 'sleep 2',
+    };
+    const names = Object.keys(edits);
+    const services = names.map((name) => [name, { image: 'x', command: ['sh', join(host.dir, name)] }]);
+    write('compose.yaml', JSON.stringify({ name: 'shop', services: Object.fromEntries(services) }));
+    for (const name of names) write(name, 'exec sleep 1000');
+    expect(await run('deploy --monitor 0')).toMatchObject({ code: 0 });
 
-  for (const [name, text] of Object.entries(edits)) write(name, text);
-  const { code, err } = await run('compose restart');
-  expect(code).toBe(1);
-  expect(err.match(/^shoal: .*/gm)).toEqual([expect.stringMatching(/shop_broken\.1 has crashed.*code 3/)]);
-});
+    for (const [name, text] of Object.entries(edits)) write(name, text);
+    const { code, err } = await run(command);
+    expect(code).toBe(1);
+    expect(err.match(/^shoal: .*/gm)).toEqual([expect.stringMatching(/shop_broken\.1 has crashed.*code 3/)]);
+  },
+);
