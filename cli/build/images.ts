@@ -17,6 +17,7 @@ import { oneLine } from '../output/output.ts';
 import { imageArchive, mustDocker, NoDocker, runDocker } from './docker.ts';
 import { askedPlatform, askFit, otherPlatform } from './platform.ts';
 import { shownAsSent } from './sent.ts';
+import { refuseSetAside } from './set-aside.ts';
 
 /** `missing`: build only images that this machine does not have, as `docker compose up` does. */
 type BuildMode = 'missing' | 'always' | 'never';
@@ -83,6 +84,7 @@ const SAME_ID = { BUILDX_NO_DEFAULT_ATTESTATIONS: '1' };
 
 const build = async (context: Context, wanted: ImageBuild, users: ServiceSpec[]): Promise<void> => {
   const { image, dockerfile, inline } = wanted;
+  refuseSetAside(wanted.context);
   const { flags, env } = hidden(wanted.flags, context.io);
   const platform = askedPlatform(context, wanted) ? undefined : await otherPlatform(context, users);
   if (platform) context.tell(`building ${image} for ${platform}, the platform of its hosts`);
