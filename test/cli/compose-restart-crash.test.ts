@@ -10,7 +10,7 @@ afterAll(endAll);
 it.concurrent.each(['compose restart', 'restart shop'])(
   '`%s` fails for a task that keeps crashing, but not for one that recovers or exits with code 0',
   async (command) => {
-    const host = await createHost('h1');
+    const host = await createHost(command.replace(' ', '-'));
     await startAgent(host);
     await on(host, 'init');
     const run = (line: string) => shoal(line.split(' '), { socket: host.socket, cwd: host.dir });
