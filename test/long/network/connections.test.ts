@@ -167,6 +167,8 @@ describe.skipIf(!ready.ok)('connections', () => {
       await poll(() => led.map(({ notes }) => notes()[0]?.[0])).toEqual(led.map(() => 'open'));
       await poll(() => direct.notes()[0]?.[0]).toBe('ECONNREFUSED');
       expect((await Promise.all(visits)).map(({ status }) => status)).toEqual([200, 200]);
+      // A version that is killed twice fails its trial, and with it the next test's deploy.
+      await tell(bed.host(1), 'update', '--force', 'shop_two');
     });
 
     it('that only wait end when the host of their server loses power', async () => {
