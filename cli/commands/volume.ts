@@ -8,7 +8,7 @@ import { bytes } from '../../protocol/base/text/bytes.ts';
 import { copyText, pauseWarning, secondText, standbyLines } from '../../protocol/base/words/volume-info.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { bandwidthOption } from '../copy/moving.ts';
-import { untilTasksRun } from '../copy/restored.ts';
+import { untilTasksRun, withRestartOptions } from '../copy/restored.ts';
 import { backupVolume, type MoveOptions, moveVolume } from '../copy/volume.ts';
 import { tellResults } from '../deploy/results.ts';
 import { CommandError, EXIT } from '../failure.ts';
@@ -217,7 +217,7 @@ const agreesToRevert = async (context: Context, volume: string): Promise<boolean
   return ask(context, what, `This ${what}. The later writes are set aside. Continue?`);
 };
 
-type RevertOptions = WaitOptions & { yes?: boolean };
+type RevertOptions = Partial<WaitOptions> & { yes?: boolean };
 
 const revert = async (context: Context, volume: string, options: RevertOptions): Promise<number> => {
   // Scripts have no terminal, and need no --yes.
@@ -287,10 +287,7 @@ const defineSaving = (command: Command, act: Act): void => {
     .action((volume: string, options: RestoreOptions) =>
       act((context) => restoreAnyVolume(context, volume, options)),
     );
-  withWaitOptions(
-    onVolume(command, 'move', 'move a volume to another host, with the tasks that need it'),
-    ' for the tasks after the move',
-  )
+  withRestartOptions(onVolume(command, 'move', 'move a volume to another host, with the tasks that need it'))
     .requiredOption('--to <host>', 'the new host')
     .addOption(bandwidthOption())
     .action((volume: string, options: MoveOptions) => act((context) => moveVolume(context, volume, options)));
@@ -322,7 +319,7 @@ export const define: CommandModule['define'] = (command, act) => {
   )
     .option('--host <host>', 'for a bind mount: only on this host')
     .action((volume: string, { host }: { host?: string }) => act((context) => accept(context, volume, host)));
-  withWaitOptions(
+  withRestartOptions(
     onVolume(command, 'revert', 'go back to the data of a set-aside volume, and set the current data aside', {
       hidden: true,
     }),

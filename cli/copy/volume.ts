@@ -55,7 +55,7 @@ export const restoreVolume = async (
   return untilTasksRun(context, { volume, answer, text, tasks }, options);
 };
 
-export type MoveOptions = WaitOptions & { to: string; bwlimit?: number };
+export type MoveOptions = Partial<WaitOptions> & { to: string; bwlimit?: number };
 
 /** Ctrl-C gives the move up. Once the data has moved, it only ends the wait. */
 export const moveVolume = async (

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
 import { freshness, startFakeAgent, task, WRITTEN } from './fake-agent.ts';
 import { createHost, endAll, on, startAgent } from './hosts.ts';
 import { shoal } from './run.ts';
@@ -72,4 +72,22 @@ it('a revert fails while its task still has the previous container', async () =>
     code: 1,
     err: expect.stringContaining('data is reverted, but not all its tasks are running'),
   });
+});
+
+it('a revert waits for as long as its task may take to start', async () => {
+  let now = performance.now();
+  const healthyAt = now + 150_000;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => now);
+  onTestFinished(() => clock.mockRestore());
+  const agent = await startFakeAgent({
+    'POST /volumes/:volume/revert': () => ({ volumes: ['data'], host: 'alpha', restarting: [task()] }),
+    'GET /tasks': () => {
+      now += 40_000;
+      return [
+        task({ containerId: 'new', state: now < healthyAt ? 'starting' : 'running', startLimitMs: 180_000 }),
+      ];
+    },
+  });
+  onTestFinished(agent.close);
+  expect(await shoal(['volume', 'revert', 'old'], { socket: agent.socket })).toMatchObject({ code: 0 });
 });
