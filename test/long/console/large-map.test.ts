@@ -128,6 +128,7 @@ test.skipIf(why)('the search finds one of 100 hosts', async () => {
   await measure('three keys in the search', () => page.keyboard.type('h77'));
   await page.keyboard.press('Enter');
   await page.getByRole('heading', { level: 1, name: 'h77' }).waitFor();
+  await page.goBack();
 });
 
 test.skipIf(why)('groups the hosts by site, and says how each is reached', async () => {
