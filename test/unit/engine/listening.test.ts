@@ -1,8 +1,11 @@
 /** The agent finds out which ports a container listens on (rule C57). */
 import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
-import { expect, it, onTestFinished } from 'vitest';
-import { listeningIn } from '../../../agent/drivers/engine/docker/listening.ts';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { listeningIn, tableReader } from '../../../agent/drivers/engine/docker/listening.ts';
 import { type Ports, watchPorts } from '../../../agent/features/checks/ports.ts';
 import type { ObservedContainer } from '../../../protocol/base/engine.ts';
 import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
@@ -28,6 +31,25 @@ it('takes from any table of sockets just those that listen beyond loopback', () 
       expected,
     );
   }
+});
+
+it('reads the table again only if the number of sockets has changed, or after some seconds', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'shoal-sockets-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  mkdirSync(join(folder, 'net'));
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
+  onTestFinished(() => clock.mockRestore());
+  const read = tableReader(folder, '');
+  function readWith(count: number, table: string): Promise<string> {
+    writeFileSync(join(folder, 'net/sockstat'), `sockets: used 9\nTCP: inuse ${count} orphan 0\n`);
+    writeFileSync(join(folder, 'net/tcp'), table);
+    return read();
+  }
+  expect(await readWith(1, 'first')).toBe('first');
+  expect(await readWith(1, 'second')).toBe('first');
+  expect(await readWith(2, 'second')).toBe('second');
+  clock.mockReturnValue(6_000);
+  expect(await readWith(2, 'third')).toBe('third');
 });
 
 function watching(open: Parameters<typeof watchPorts>[1], namedPorts: number[] = []): Ports[] {
