@@ -21,9 +21,6 @@ interface Entry {
 /** These file systems make up the numbers of inodes at each mount. */
 const WITHOUT_INODES = /^(fuse.*|cifs|smb3?|vfat|exfat|9p|virtiofs|vboxsf)$/;
 
-/** People often mount such files without `:ro`, and git and editors replace a file when they change it. */
-const SETTINGS_OR_CODE = /(\.(conf|cnf|cfg|ini|toml|ya?ml|env|sh|py|php|rb|js|html)|\/(Caddyfile|crontab))$/;
-
 /** Null if the path is missing, or if this agent may not look at it. `id` is empty if nothing identifies it. */
 export const lookAt = (path: string): { point: string; type: string; id: string } | null =>
   tryOr(null, () => {
@@ -97,7 +94,6 @@ export class FolderBook {
     if (isMissing(path)) return 'gone';
     const now = lookAt(path)?.id;
     if (!id || !now || id === now) return null;
-    if (now.startsWith('file') && SETTINGS_OR_CODE.test(path)) return 'accepted';
     return this.entries.get(path)?.accepted === now ? 'accepted' : 'replaced';
   }
 

@@ -105,6 +105,21 @@ describe.skipIf(!available().ok)('the folders of hosts', () => {
     expect((await deploy(kind, text)).result).toBe('unchanged');
   });
 
+  it('accept a replaced file of settings, unless the task has written to the old one', async () => {
+    const path = join(folder('settings'), 'app.ini');
+    await sh(`echo first >${path}`);
+    const text = file({ volumes: [`${path}:/data/id`] });
+    await scene.deploy(bed, 1, 'settings', text);
+    await sh(`sed -i s/first/second/ ${path}`);
+    expect((await deploy('settings', text)).result).toBe('updated');
+    await expect.poll(() => inTask('settings'), POLL).toContain('second');
+
+    await tell(bed.host(1), 'exec', 'settings_app', 'sh', '-c', 'echo secret >>/data/id');
+    await sh(`rm ${path}; echo third >${path}`);
+    expect(await refusal('settings', text)).toMatchObject(about(path));
+    expect(await inTask('settings')).toContain('secret');
+  });
+
   it.each([
     ['replaced', cloneAnew, 'cloned'],
     ['gone', (path: string) => sh(`rm -r ${path}`), 'new'],

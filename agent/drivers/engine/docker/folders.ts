@@ -1,10 +1,12 @@
 /** Labels a container with the files and folders that it gets, and finds those that were replaced since (rule D25). */
+
 import type { FolderFindings, FolderPlan, StaleFolder } from '../../../../protocol/base/engine.ts';
 import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import { FOLDERS_LABEL, SERVICE_ID_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { answers } from '../../../base/system/mounts.ts';
 import { lookAt } from '../folder-book.ts';
 import { claimOf, isOurs, type Labels } from '../owner.ts';
+import { hasUnchangedSettings } from './settings-file.ts';
 import type { Starter } from './start.ts';
 
 type Noted = { path: string; id: string; isWritten: boolean }[];
@@ -24,24 +26,27 @@ export function foldersLabel(
 
 /** Containers of older agents have no label, and are not judged. */
 export async function findFolders(
-  { connection, owner, timing, book }: Starter,
+  starter: Starter,
   paths: readonly string[],
   services: readonly string[],
 ): Promise<FolderFindings> {
-  const listed = await connection.call<{ Labels: Labels | null }[]>(
+  const { connection, owner, timing, book } = starter;
+  const listed = await connection.call<{ Id: string; Labels: Labels | null }[]>(
     'list containers',
     timing.callMs,
     (docker) => docker.listContainers({ filters: JSON.stringify({ label: [FOLDERS_LABEL] }) }),
   );
   const stale: StaleFolder[] = [];
-  for (const { Labels } of listed) {
+  for (const { Id, Labels } of listed) {
     const service = Labels?.[SERVICE_ID_LABEL] ?? '';
     if (!Labels || !isOurs(owner, Labels) || !services.includes(service)) continue;
     for (const { path, id, isWritten } of tryOr<Noted>([], () => [
       ...JSON.parse(Labels[FOLDERS_LABEL] ?? ''),
     ])) {
       const change = (await answers(path)) && book.changeOf(path, id);
-      if (change) stale.push({ claim: claimOf(Labels), path, isWritten, change });
+      if (!change) continue;
+      const isHarmless = change === 'replaced' && (await hasUnchangedSettings(starter, Id, path));
+      stale.push({ claim: claimOf(Labels), path, isWritten, change: isHarmless ? 'accepted' : change });
     }
   }
   const mounts: FolderFindings['mounts'] = [];
