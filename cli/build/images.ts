@@ -84,7 +84,7 @@ const SAME_ID = { BUILDX_NO_DEFAULT_ATTESTATIONS: '1' };
 
 const build = async (context: Context, wanted: ImageBuild, users: ServiceSpec[]): Promise<void> => {
   const { image, dockerfile, inline } = wanted;
-  refuseSetAside(wanted.context);
+  refuseSetAside(wanted.context, dockerfile);
   const { flags, env } = hidden(wanted.flags, context.io);
   const platform = askedPlatform(context, wanted) ? undefined : await otherPlatform(context, users);
   if (platform) context.tell(`building ${image} for ${platform}, the platform of its hosts`);

@@ -1,5 +1,5 @@
 /** Keeps data out of an image. A restore renames `uploads` to `uploads-aside-DATE-TIME`, which `.dockerignore` no longer matches. */
-import { globSync } from 'node:fs';
+import { existsSync, globSync } from 'node:fs';
 import { join, matchesGlob } from 'node:path';
 import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { isSetAside } from '../../protocol/base/formats/standby.ts';
@@ -14,11 +14,12 @@ function ignoredPaths(file: string): string[] {
   return paths.filter((path) => /^[^#!]/.test(path));
 }
 
-export function refuseSetAside(folder: string): void {
-  const file = join(folder, '.dockerignore');
+export function refuseSetAside(folder: string, dockerfile = join(folder, 'Dockerfile')): void {
+  const own = `${dockerfile}.dockerignore`;
+  const file = existsSync(own) ? own : join(folder, '.dockerignore');
   const ignored = ignoredPaths(file);
-  // A search of all subfolders would slow down every build.
-  const patterns = ignored.map((path) => `${path.replaceAll('**/', '')}-aside-*`);
+  // A search of all subfolders would slow down every build, so `**` stands for two levels at most.
+  const patterns = ignored.map((path) => `${path.replaceAll('**/', '{,*/,*/*/}')}-aside-*`);
   // Unlike Docker's, the `*` of Node matches no leading dot.
   const undotted = (path: string): string => path.replaceAll('.', '_');
   const isIgnored = (found: string): boolean =>
