@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Envelope, TaskInfo } from '../../protocol/base/contract/api.ts';
-import { type Context, sayJson, show } from '../context.ts';
+import { type Context, show } from '../context.ts';
 import { tellEditedFiles } from '../deploy/edited-files.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { orLast } from '../wait/look.ts';
@@ -37,15 +37,14 @@ export async function restartInTurn(
   context: Context,
   tasks: Envelope<TaskInfo[]>,
   timeoutMs: number,
-): Promise<TaskInfo[]> {
+): Promise<Envelope<TaskInfo[]>> {
   const restarted: TaskInfo[] = [];
   for (const task of tasks.data) {
     const seen = await restart(context, task, timeoutMs);
     restarted.push(seen);
     if (!context.json) context.say(`restarted ${seen.name} on ${seen.host}`);
   }
-  if (context.json) sayJson(context, { ...tasks, data: restarted });
-  return restarted;
+  return { ...tasks, data: restarted };
 }
 
 const restartAll = async (

@@ -3,7 +3,7 @@ import type { ServiceInfo, TaskInfo } from '../../protocol/base/contract/api.ts'
 import { DEFAULT_TIMEOUT_MS } from '../../protocol/base/wait/waiting.ts';
 import { restartInTurn } from '../commands/restart.ts';
 import { startAll } from '../commands/start.ts';
-import type { Context } from '../context.ts';
+import { type Context, sayJson } from '../context.ts';
 import { type EditedFile, findEditedFiles, sendingAdvice, UP_ALONE } from '../deploy/edited-files.ts';
 import { badRequest, CommandError, EXIT } from '../failure.ts';
 import { untilOldEnded } from '../wait/old-containers.ts';
@@ -130,7 +130,9 @@ async function restartNamed(
     services.map(({ id, name }) => ({ id, service: name })),
   );
   const lastCode = await startStopped(context, last);
-  return lastCode === EXIT.done ? monitorRestarted(context, restarted) : lastCode;
+  if (lastCode === EXIT.done) return monitorRestarted(context, restarted);
+  if (context.json) sayJson(context, { ...restarted, converged: false });
+  return lastCode;
 }
 
 export const restart: Subcommand = {

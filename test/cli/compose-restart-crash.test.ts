@@ -1,7 +1,9 @@
 /** A restart after an edit of a file that the program reads from its host. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { startFakeAgent, task } from './fake-agent.ts';
 import { createHost, endAll, on, startAgent } from './hosts.ts';
 import { shoal } from './run.ts';
 
@@ -32,3 +34,16 @@ it.concurrent.each(['compose restart', 'restart shop'])(
     expect(err.match(/^shoal: .*/gm)).toEqual([expect.stringMatching(/shop_broken\.1 has crashed.*code 3/)]);
   },
 );
+
+it('a restart fails if the task keeps crashing on another host', async () => {
+  const looks = [task(), task({ containerId: 'new' })];
+  let crashes = 0;
+  const moved = () => task({ hostId: 'other', lastExit: { at: `${crashes++}`, text: 'exited with code 3' } });
+  const agent = await startFakeAgent({
+    'POST /tasks/:task/restart': () => ({}),
+    'GET /tasks': () => [looks.shift() ?? moved()],
+  });
+  onTestFinished(agent.close);
+  const { code, out } = await shoal(['restart', 'web', '--json'], { socket: agent.socket });
+  expect([code, JSON.parse(out).converged]).toEqual([1, false]);
+});
