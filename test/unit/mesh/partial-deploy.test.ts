@@ -133,11 +133,12 @@ describe('a partial deploy', () => {
   });
 
   it.each([
-    ['./migrations', true],
-    ['./seed', false],
-  ])('runs an awaited job with %s again in a plain deploy: %s', (written, runsAgain) => {
+    ['./migrations', [], true],
+    ['.', ['manage.py', 'migrate'], true],
+    ['./seed', [], false],
+  ])('runs an awaited job with %s and %j again in a plain deploy: %s', (written, Args, runsAgain) => {
     const Mounts = [{ Type: 'bind', Source: '/srv/migrations', Target: '/in' }];
-    const job = spec('shop_job', { Image: 'job:ok-2', Mounts }, { Mode: { ReplicatedJob: {} } });
+    const job = spec('shop_job', { Image: 'job:ok-2', Args, Mounts }, { Mode: { ReplicatedJob: {} } });
     const Labels = { [DEPENDS_ON_LABEL]: 'shop_job:service_completed_successfully' };
     const services = [job, spec('shop_web', { Image: 'web:1' }, { Labels })];
     const { done, held, containers } = shop(services);

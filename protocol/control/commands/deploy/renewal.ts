@@ -56,9 +56,11 @@ export function isRenewed(
   if (limited(command.user)) return false;
   // No specification shows a new migration in a host's folder.
   const paths = foldersOf(spec).map(({ path }) => path);
+  const { Image, Command, Args } = spec.TaskTemplate.ContainerSpec;
+  const description = [shortName(held), Image, Command, Args].join(' ');
   const hasMigrations = (path: string): boolean => {
     const written = command.checkout?.[path];
-    return written !== undefined && OF_MIGRATIONS.test(`${shortName(held)} ${written}`);
+    return written !== undefined && OF_MIGRATIONS.test(`${description} ${written}`);
   };
   const mayHaveNews = command.rerun
     ? paths.some((path) => !isSystemPath(path))
