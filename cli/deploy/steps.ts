@@ -153,7 +153,8 @@ async function carryOut(
   await store();
   const foreign = foreignBackupNotes(context, stack, services, envelope.data);
   const wanted = wantedOf(services, envelope.data);
-  const verify = () => isReachable(envelope.data);
+  // A new name counts as pointing to the hosts only once its zone has been read.
+  const verify = () => recordNotes(context, services).then(() => isReachable(envelope.data));
   const code = options.detach
     ? EXIT.done
     : await settle(context, wanted, { ...options, details, verify }, envelope, (causes) =>

@@ -24,12 +24,13 @@ const isDark = ({ state, hosts, failsHttps = false }: DomainInfo): boolean =>
 async function namesToAwait(context: Context, names: string[], newNames: string[]): Promise<string[]> {
   const answer = await orLast(context.call('GET /domains', {}), null);
   if (!answer) return [];
-  // Hosts beyond a partition may well serve a name that they know already.
-  const hearsAll = answer.freshness.silent.length === 0;
+  // Hosts beyond a partition may well serve a name that has its certificate already.
+  const isSurelyDark = (one: DomainInfo): boolean =>
+    isDark(one) && (answer.freshness.silent.length === 0 || (!one.isPlain && !one.certificate));
   const late = answer.data.filter((one) =>
     newNames.includes(one.name)
       ? one.state !== 'ready' || isDark(one)
-      : hearsAll && one.pointsHere && names.includes(one.name) && isDark(one),
+      : one.pointsHere && names.includes(one.name) && isSurelyDark(one),
   );
   const elsewhere = namesOf(late.filter(({ pointsHere }) => !pointsHere));
   if (elsewhere.length > 0)

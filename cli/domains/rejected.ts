@@ -12,6 +12,6 @@ export const visitDomains = (context: Context, name: string): Promise<VisitInfo[
 /** Returns false, and says why, if an application turns visitors away. */
 export function areAccepted(context: Context, visits: readonly VisitInfo[]): boolean {
   const faults = visits.flatMap(({ faults }) => faults);
-  for (const fault of faults) context.tell(`shoal: the change was made, but ${oneLine(fault)}`);
+  for (const fault of faults) context.tell(`shoal: the service is deployed, but ${oneLine(fault)}`);
   return faults.length === 0;
 }

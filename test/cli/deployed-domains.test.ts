@@ -20,15 +20,16 @@ it.each([
   ['waits for a certificate', {}, [waiting, waiting, ready], 0, /^$/],
   ['fails if the CA refuses', {}, [waiting, { ...waiting, state: 'failed' }], 1, /cannot reach a.test/],
   ['ignores a name that points elsewhere', {}, [{ ...waiting, pointsHere: false }], 0, /^$/],
+  ['ignores a name that the silent host may serve', {}, [{ ...waiting, certificate: {} }], 0, /^$/],
   ['fails if the application rejects the name', { faults: ['status 400'] }, [], 1, /status 400/],
   ['ignores services that it has left out', { service: 'other', faults: ['status 400'] }, [], 0, /^$/],
-])('even an unchanged deploy %s', async (_, more, looks, code, said) => {
+])('even an unchanged deploy beside a silent host %s', async (_, more, looks, code, said) => {
   const visit = { service: 'shop_web', name: 'a.test', faults: [], ...more };
   const told: string[] = [];
   const context = {
     call: async (route: string) => ({
       data: [route === 'GET /domains' ? looks.shift() : visit],
-      freshness: { silent: [] },
+      freshness: { silent: ['beta'] },
     }),
     tell: (line: string) => told.push(line),
     io: { env: {}, stdout: {}, stderr: { write: () => true } },

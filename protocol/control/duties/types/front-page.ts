@@ -9,16 +9,18 @@ import type { Duty } from '../duty.ts';
 import { type VisitResult, visit } from './visit.ts';
 
 const LOOK_MS = 10_000;
-/** A task that speaks only gRPC never answers. */
+/** A task that speaks only gRPC never answers, so after this many requests a page is only tried every `RETRY_MS`. */
 const MAX_UNANSWERED = 30;
+const RETRY_MS = 300_000;
 
 /** `key` changes with the version and the task that serve the page. */
 type Page = FrontPage & { key: string };
 
 interface Notes {
   dueAt: Millis;
-  /** how often each page may still be requested without an answer; 0 also for a page that works */
-  triesLeft: Map<string, number>;
+  retryAt: Millis;
+  /** how often each page was requested without an answer, until it works */
+  unanswered: Map<string, number | 'works'>;
 }
 
 /** The result has one entry for each page of the action. */
@@ -28,7 +30,7 @@ export const frontPage: Duty<Subject, VisitMemory, Page[], VisitResult, Notes> =
   longestPauseMs: 120_000,
   subjects: (state) => visit.subjects(state).filter(({ name }) => name === 'domains'),
   isAble: visit.isAble,
-  newNotes: () => ({ dueAt: 0, triesLeft: new Map() }),
+  newNotes: () => ({ dueAt: 0, retryAt: 0, unanswered: new Map() }),
 
   look(state, { memory, notes }) {
     if (state.now < notes.dueAt) return null;
@@ -39,16 +41,21 @@ export const frontPage: Duty<Subject, VisitMemory, Page[], VisitResult, Notes> =
         key: `${page.url} ${releaseOf(service)} ${page.serving[0]}`,
       })),
     );
-    notes.triesLeft = new Map(pages.map(({ key }) => [key, notes.triesLeft.get(key) ?? MAX_UNANSWERED]));
-    const action = pages.filter(({ key }) => notes.triesLeft.get(key));
+    notes.unanswered = new Map(pages.map(({ key }) => [key, notes.unanswered.get(key) ?? 0]));
+    const isRetry = state.now >= notes.retryAt;
+    if (isRetry) notes.retryAt = state.now + RETRY_MS;
+    const action = pages.filter(({ key }) => {
+      const count = notes.unanswered.get(key)!;
+      return count !== 'works' && (isRetry || count < MAX_UNANSWERED);
+    });
     return action.length > 0 || memory?.faults.length ? { action } : null;
   },
 
   finish(_, { memory, notes }, pages, result) {
     for (const [at, { key }] of pages.entries()) {
       const fault = result[at]?.fault;
-      if (fault === null) notes.triesLeft.set(key, 0);
-      if (fault === undefined) notes.triesLeft.set(key, (notes.triesLeft.get(key) ?? 1) - 1);
+      const count = fault === undefined ? Number(notes.unanswered.get(key) ?? 0) + 1 : 0;
+      notes.unanswered.set(key, fault === null ? 'works' : count);
     }
     const faults = result.flatMap(({ name, fault, isForAnyName }) => {
       if (fault === undefined) return memory?.faults.find((one) => one.name === name) ?? [];
