@@ -40,7 +40,7 @@ async function clientsOf(bed: Pick<Hosts, 'name' | 'status'>): Promise<string[]>
   const script = `id=$(docker create ${IMAGE}); mkdir -p "$0.new"
     docker export $id | tar -x -C "$0.new" --exclude usr/share; docker rm --volumes $id; mv "$0.new" "$0"`;
   const env = { DOCKER_HOST: `unix://${hostsWithPower(bed)[0]?.dockerSocket}` };
-  if (!existsSync(root)) await must(['sh', '-ec', script, root], { env });
+  if (!existsSync(root)) await must(['sh', '-ec', script, root], { env, timeoutMs: 900_000 });
   return ['chroot', root];
 }
 

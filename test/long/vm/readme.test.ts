@@ -295,7 +295,7 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     await untilServed();
     await untilHttps();
     await untilSound();
-    expect([await lastStart(1), await lastStart(2)]).toEqual(['reboot', 'reboot']);
+    for (const index of [1, 2]) await poll(() => lastStart(index)).toBe('reboot');
     const lines = (await done(`shoal events --since ${since}`)).split('\n');
     const events = lines.map((line): EventInfo => JSON.parse(line));
     const started = events.filter(
@@ -310,7 +310,7 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     const load = db.load({ rate: 1 });
     try {
       for (const { index } of bed.hosts()) await inside(index, LAZY_DISK);
-      await load.more(20);
+      await poll(async () => load.rows.length).toBeGreaterThan(20);
       await done('echo kept | shoal config set last-word -');
       await inside(1, 'echo lost >~/unsynced');
       await load.more(5);
@@ -323,7 +323,7 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     await untilServed();
     await untilHttps();
     await poll(() => db.check(load.rows)).toBeUndefined();
-    expect([await lastStart(1), await lastStart(2)]).toEqual(['power-cut', 'power-cut']);
+    for (const index of [1, 2]) await poll(() => lastStart(index)).toBe('power-cut');
     expect(await done('shoal config ls')).toContain('last-word');
     await untilSound();
   });
@@ -357,7 +357,7 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     );
     expect(await containers()).toEqual(before);
     expect(await inside(2, 'ls /opt/shoal')).toMatch(new RegExp(`^${VERSION}\\S+\\ncurrent$`));
-    expect(await lastStart(2)).toBe('upgrade');
+    await poll(() => lastStart(2)).toBe('upgrade');
     await survivesPowerCut();
     await poll(async () => (await typed(asDeployer(2, 'ps'))).stdout).toContain('shop_db');
     await untilServed();

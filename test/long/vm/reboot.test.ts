@@ -19,6 +19,7 @@ const noting = (name: string, seconds: number) => ({
     '-c',
     `trap 'sleep ${seconds}; echo ${name} ends >>/data/log; exit' TERM; echo starts >>/data/log; sleep 9999 & wait`,
   ],
+  stop_grace_period: '1m',
   volumes: ['data:/data'],
   'x-shoal': { allow_other_writers: true },
 });

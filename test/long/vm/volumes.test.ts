@@ -147,8 +147,8 @@ describe.skipIf(!ready.ok)('volumes on two servers', () => {
         },
       });
     };
-    const plan = await typed(`echo '${file()}' | shoal deploy --dry-run -f - nas`);
-    expect(plan.stdout + plan.stderr).toMatch(/nfs4.*shared: true/);
+    const plan = () => typed(`echo '${file()}' | shoal deploy --dry-run -f - nas 2>&1`);
+    await poll(async () => (await plan()).stdout).toMatch(/nfs4.*shared: true/);
     await deploy('nas', file({ 'x-shoal': { shared: true } }));
     expect((await running(bed, 'nas_web')).map(({ host }) => host).sort()).toEqual([1, 2]);
     await inside(
