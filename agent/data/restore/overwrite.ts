@@ -17,7 +17,7 @@ import { until } from '../../base/waiting.ts';
 import { withOutcome } from '../../between/operations/operation.ts';
 import { commandAt } from '../../loop/core.ts';
 import { declares, writes } from '../mesh-backup/volumes.ts';
-import { offersRevert } from '../tar/former.ts';
+import { offersRename, offersRevert } from '../tar/former.ts';
 import type { Definition } from './definition.ts';
 import { secondOf } from './find.ts';
 import { replaceRelease } from './release.ts';
@@ -110,8 +110,9 @@ async function startRelease(work: Work, definition: Definition, added: string[])
   return { notes, services: await start(work, namesOf(running)) };
 }
 
-function undoNote(stack: string, filled: string[]): string {
-  const folders = filled.filter(isFolder).join(', ');
+function undoNote(stack: string, filled: string[], reported: string[]): string {
+  const isKept = (folder: string): boolean => reported.some((note) => offersRename(note, folder));
+  const folders = filled.filter(isFolder).filter(isKept).join(', ');
   const revert = 'run one of the `shoal volume revert` commands above';
   const back = folders
     ? `move the restored ${folders} away and rename the previous files back, ${revert}, which takes back all named volumes but no bind mounts`
@@ -141,7 +142,7 @@ export async function overwriteStack(work: Work, backup: StackBackup, supplies: 
     await stop(work, stack);
     const reported = await restoreVolumes(work, steps, filled);
     const { notes, services } = await startRelease(work, definition, added);
-    if (reported.some(offersRevert)) notes.push(undoNote(stack, filled));
+    if (reported.some(offersRevert)) notes.push(undoNote(stack, filled, reported));
     return { steps, items, notes, services };
   } catch (error) {
     if (filled.length > 0 || steps.length === 0 || members.every(isAtStop) || error instanceof Unsure) {

@@ -115,12 +115,16 @@ describe('a stack in its own mesh', () => {
     const mesh = await withCrm();
     const Source = join(mesh.root, 'uploads');
     mkdirSync(Source);
-    writeFileSync(join(Source, 'a'), 'first');
     const ContainerSpec = { Image: 'app:1', Mounts: [{ Type: 'bind', Source, Target: '/uploads' }] };
     await mesh.deploy('crm', [...crm('v1'), service('crm_web', 'v1', [], { ContainerSpec })]);
+    writeFileSync(join(folderOf(mesh.homeOf(Source).docker, Source), 'a'), 'first');
     await mesh.backUp('crm');
     const { notes } = await mesh.restore('crm', { overwrite: true });
     expect(notes.join()).toContain(`move the restored ${Source} away`);
+    const volume = allAside(mesh.state())[0]!.name;
+    expect(await mesh.order('POST /volumes/:volume/revert', undefined, { volume })).toMatchObject({
+      notes: expect.arrayContaining([expect.stringContaining(`${Source} does not go back`)]),
+    });
   });
 
   it('plans with the moment of the data, which is later than the start of the backup', async () => {

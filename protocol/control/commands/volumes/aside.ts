@@ -25,7 +25,7 @@ import { isOnEachHost } from '../../../model/volumes/known.ts';
 import { usersOf } from '../../../model/volumes/of-slot.ts';
 import { standbyRow } from '../../../model/volumes/standbys.ts';
 import { mustInstall } from '../../../model/volumes/takeover.ts';
-import { asideWith, dataIn } from '../../../model/volumes/way-back.ts';
+import { asideWith, dataIn, mismatchWarnings } from '../../../model/volumes/way-back.ts';
 import { volumeId } from '../../../rows/records/volume.ts';
 import { writeRow } from '../../../rows/records/write.ts';
 import { lostWorkWarnings } from '../../../views/queries/lost-jobs.ts';
@@ -97,6 +97,7 @@ export function revertTo(
   if (why !== undefined) return failure('BUSY', why);
   const notes = [
     `the data with the writes since ${secondText(first.at)} is now set aside as a separate volume, which \`shoal volume ls\` shows`,
+    ...mismatchWarnings(state, all),
     ...lostWorkWarnings(state, all.map(dataIn)),
   ];
   const volumes = all.map(({ of }) => of).sort();
