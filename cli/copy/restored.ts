@@ -31,7 +31,7 @@ export const withRestartOptions = (command: Command): Command =>
   command
     .option(
       '--timeout <duration>',
-      'longest wait for the tasks (default: their startup limit plus 60s)',
+      'longest wait for the tasks (default: 60s longer than their health checks allow)',
       parseTimeout,
     )
     .option('-d, --detach', 'do not wait for the tasks');

@@ -11,7 +11,7 @@ const POLL_MS = 250;
 
 /** Jobs and some workers exit with code 0 on purpose. A host hands a task that keeps crashing to another one. */
 function hasCrashed(before: TaskInfo, { hostId, exitCode, lastExit }: TaskInfo): boolean {
-  if (hostId !== before.hostId) return true;
+  if (before.hostId !== null && hostId !== before.hostId) return true;
   if (typeof exitCode === 'number') return exitCode !== 0;
   if (!lastExit || lastExit.at === before.lastExit?.at) return false;
   return !lastExit.text.startsWith('exited with code 0');

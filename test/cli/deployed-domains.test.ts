@@ -23,7 +23,7 @@ it.each([
   ['ignores a name that the silent host may serve', {}, [{ ...waiting, certificate: {} }], 0, /^$/],
   ['fails if the application rejects the name', { faults: ['status 400'] }, [], 1, /status 400/],
   ['ignores services that it has left out', { service: 'other', faults: ['status 400'] }, [], 0, /^$/],
-])('even an unchanged deploy beside a silent host %s', async (_, more, looks, code, said) => {
+])('while a host is unreachable, even an unchanged deploy %s', async (_, more, looks, code, said) => {
   const visit = { service: 'shop_web', name: 'a.test', faults: [], ...more };
   const told: string[] = [];
   const context = {

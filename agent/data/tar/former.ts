@@ -20,10 +20,9 @@ const SPARE_BYTES = 5 * 1024 ** 3;
 /** False for the note on a bind mount, on the volume of a global service, or on files that were not kept. */
 export const offersRevert = (note: string): boolean => note.includes('`shoal volume revert ');
 
-const movedText = (volume: string): string => `the previous files of ${volume} are now at`;
-
-/** True for the note on a bind mount whose files were kept. */
-export const offersRename = (note: string, folder: string): boolean => note.includes(movedText(folder));
+/** True for the note on a bind mount whose files were kept, also from a host of 0.4. */
+export const offersRename = (note: string, folder: string): boolean =>
+  note.includes(` files of ${folder} are now `);
 
 /** A disk with less than a tenth of its room, and less than 5 GiB, keeps only files that would not give it a quarter more. */
 async function expectRoom(path: string): Promise<void> {
@@ -68,7 +67,7 @@ export async function prepareAside(
     } catch (error) {
       return notKept(error);
     }
-    const where = `${movedText(volume)} ${shellWord(path)} on that host`;
+    const where = `the previous files of ${volume} are now at ${shellWord(path)} on that host`;
     if (name === null)
       return `${where}: to revert, stop the tasks that use it and rename the previous files back`;
     const back = loop.read((state) =>

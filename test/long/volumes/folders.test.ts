@@ -105,7 +105,7 @@ describe.skipIf(!available().ok)('the folders of hosts', () => {
     expect((await deploy(kind, text)).result).toBe('unchanged');
   });
 
-  it('accept a replaced file of settings, unless the task has written to the old one', async () => {
+  it('accept a replaced configuration file, unless the task has written to the old one', async () => {
     const path = join(folder('settings'), 'app.ini');
     await sh(`echo first >${path}`);
     const text = file({ volumes: [`${path}:/data/id`] });

@@ -136,6 +136,7 @@ describe('a partial deploy', () => {
     ['./migrations', [], true],
     ['.', ['manage.py', 'migrate'], true],
     ['./seed', [], false],
+    ['./migrations', ['artisan', 'migrate:fresh'], false],
   ])('runs an awaited job with %s and %j again in a plain deploy: %s', (written, Args, runsAgain) => {
     const Mounts = [{ Type: 'bind', Source: '/srv/migrations', Target: '/in' }];
     const job = spec('shop_job', { Image: 'job:ok-2', Args, Mounts }, { Mode: { ReplicatedJob: {} } });

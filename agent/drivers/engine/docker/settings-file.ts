@@ -1,4 +1,4 @@
-/** Recognizes a replaced file that a container can give up without losing data (rule D25). */
+/** Recognizes a replaced file that a container can discard without losing data (rule D25). */
 import { statSync } from 'node:fs';
 import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import type { Starter } from './start.ts';

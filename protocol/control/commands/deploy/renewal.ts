@@ -41,6 +41,17 @@ export function withRerun(state: State, held: Service | undefined, spec: Service
 
 /** Migrations skip what they have done already. Any other job, such as one that seeds a database, may do harm a second time. */
 const OF_MIGRATIONS = /migrat|flyway|liquibase|alembic/i;
+/** as in `artisan migrate:fresh --seed` */
+const OF_RESETS =
+  /seed|\b((re)?fresh|reset|clean|drop(all)?|rollback|redo|down(grade)?|loaddata|fixtures?)\b/i;
+
+/** `written`: a bind mount of the job, as the compose file has it. */
+function isMigration(name: string, spec: ServiceSpec, written: string): boolean {
+  const { Image, Command, Args } = spec.TaskTemplate.ContainerSpec;
+  const action = [name, Command, Args].join(' ');
+  const program = Image.replace(/^.*\/|[:@].*$/g, '');
+  return OF_MIGRATIONS.test(`${action} ${program} ${written}`) && !OF_RESETS.test(action);
+}
 
 /** True if a deploy asks for new containers of a service, even if its specification is unchanged. */
 export function isRenewed(
@@ -56,11 +67,9 @@ export function isRenewed(
   if (limited(command.user)) return false;
   // No specification shows a new migration in a host's folder.
   const paths = foldersOf(spec).map(({ path }) => path);
-  const { Image, Command, Args } = spec.TaskTemplate.ContainerSpec;
-  const description = [shortName(held), Image, Command, Args].join(' ');
   const hasMigrations = (path: string): boolean => {
     const written = command.checkout?.[path];
-    return written !== undefined && OF_MIGRATIONS.test(`${description} ${written}`);
+    return written !== undefined && isMigration(shortName(held), spec, written);
   };
   const mayHaveNews = command.rerun
     ? paths.some((path) => !isSystemPath(path))
