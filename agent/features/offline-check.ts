@@ -10,7 +10,7 @@ import type { FileInput } from '../../protocol/base/contract/files.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { lockOf } from '../../protocol/base/formats/access.ts';
 import { ENCRYPTED_LABEL, STACK_SITE_LABEL } from '../../protocol/base/formats/labels.ts';
-import type { Command } from '../../protocol/base/input.ts';
+import type { Deploy } from '../../protocol/base/input.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { copyOf } from '../../protocol/control/commands/copy-state.ts';
 import { defaultPortNotes, withDefaultPort } from '../../protocol/control/commands/deploy/default-port.ts';
@@ -35,8 +35,6 @@ import { createSealing } from '../base/keys/sealing.ts';
 import { calendar } from '../base/system/calendar.ts';
 import { contentOf } from './inputs/file-input.ts';
 import { orFail } from './inputs/or-fail.ts';
-
-type Deploy = Extract<Command, { command: 'deploy' }>;
 
 interface Checked {
   notes: string[];

@@ -39,6 +39,7 @@ export type ProbeOutcome = 'open' | 'refused' | 'timeout' | 'unreachable';
 
 /** A command of an operator. The answer is a `reply` effect with the same request id. `caller`: the name that events give. `user` limits the command (rule A7). */
 export type Command = Order & { caller?: string | null; user?: User | undefined };
+export type Deploy = Extract<Command, { command: 'deploy' }>;
 
 /**
  * `tags`: the digests that registries have just reported for the command's images (see commands/pin.ts). `volumes`: which hosts

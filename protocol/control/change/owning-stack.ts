@@ -2,12 +2,12 @@
 
 import { isOneOff } from '../../auction/placement/one-off.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
-import type { Command } from '../../base/input.ts';
+import type { Deploy } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { specsAfter } from '../../model/volumes/search.ts';
 
 /** The deploy of a one-off command names no stack, since it is no step of a stack's history. Its files still end with it. */
-export function owningStack(state: State, command: Extract<Command, { command: 'deploy' }>): string | null {
+export function owningStack(state: State, command: Deploy): string | null {
   if (command.stack !== null || command.services.length !== 1) return command.stack;
   const [spec] = specsAfter(state, command);
   return spec && isOneOff({ spec }) ? (spec.Labels?.[STACK_LABEL] ?? null) : null;

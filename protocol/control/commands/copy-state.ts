@@ -13,7 +13,10 @@ export const copyOf = (state: State): State => ({
   membership: { ...state.membership },
   services: new Map(state.services),
   atRest: new Map(),
-  order: createOrder(),
+  order: {
+    ...createOrder(),
+    dependants: new Map([...state.order.dependants].map(([name, ids]) => [name, new Set(ids)])),
+  },
   openSlots: new Map(state.openSlots),
   standby: new Map(),
   dirty: { services: new Set(), slots: new Set(), objects: [], all: false, view: false, works: false },

@@ -14,7 +14,7 @@ import type { DeployPlan, DeployResult, PlannedTask } from '../../base/contract/
 import type { Requirement } from '../../base/engine.ts';
 import { isBelow, isFolder } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
-import type { Command } from '../../base/input.ts';
+import type { Deploy } from '../../base/input.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostBody, hostName } from '../../membership/verdict/view.ts';
@@ -34,8 +34,6 @@ import { putInPlace } from '../change/release.ts';
 import { copyOf } from './copy-state.ts';
 import { carryOut } from './execute.ts';
 import { readOnlyRefusal } from './state.ts';
-
-type Deploy = Extract<Command, { command: 'deploy' }>;
 
 /** What each host lacks of `requirementsToCheck`. Null: it has not answered. */
 export type Lacks = ReadonlyMap<HostId, readonly Requirement[] | null>;

@@ -87,8 +87,6 @@ function lossOf(state: State, source: Source, step: Step): string | null {
   const isOnSeveral = change !== 'bare' && lost.some((one) => one.path === path && one.host !== host);
   const accept = `shoal volume accept ${shellWord(path)}${isOnSeveral ? '' : ` --host ${shellWord(hostWord(state, host))}`}`;
   const back =
-    change === 'bare'
-      ? 'mount its disk again'
-      : `put the old folder back, or copy its files out with \`shoal cp\``;
-  return `${path} on ${hostName(state, host)} ${HAPPENED[change]}, and the task is still writing to the old folder, which may have its data: ${back}. To continue with what is there now, run \`${accept}\``;
+    change === 'bare' ? 'mount its disk again' : `put the old one back, or copy it out with \`shoal cp\``;
+  return `${path} on ${hostName(state, host)} ${HAPPENED[change]}, and the task is still writing to the old one, which may have its data: ${back}. To continue with what is there now, run \`${accept}\``;
 }

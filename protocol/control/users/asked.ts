@@ -10,7 +10,7 @@ import { lockText, writtenLabel } from '../../base/formats/access.ts';
 import { ACCESS_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import { hasStack } from '../../base/formats/rights.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
-import type { Command } from '../../base/input.ts';
+import type { Command, Deploy } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { declaringStack } from '../../model/objects/files/versions.ts';
 import { backupSecretsOf } from '../../model/services/backups.ts';
@@ -26,8 +26,6 @@ import { hostAccess, refusal, refuseService, refuseStack, specsOf, whyBarred } f
 import { asRoot, refuseObstacles, ungranted } from './obstacles.ts';
 import { protectionOf } from './reach.ts';
 import { isGranted, ownsFile, usersOfFile } from './shared-things.ts';
-
-type Deploy = Extract<Command, { command: 'deploy' }>;
 
 export const firstOf = <T>(all: Iterable<T>, refuse: (one: T) => Failure | null): Failure | null => {
   for (const one of all) {

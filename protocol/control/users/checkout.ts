@@ -5,7 +5,7 @@ import { tryOr } from '../../base/failures/try-or.ts';
 import { cleanPath } from '../../base/formats/folder.ts';
 import { READS_FOLDERS_LABEL, SELINUX_LABEL } from '../../base/formats/labels.ts';
 import { hasStack } from '../../base/formats/rights.ts';
-import type { Command } from '../../base/input.ts';
+import type { Command, Deploy } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { unpackFolder } from '../../model/files/folder.ts';
@@ -18,7 +18,6 @@ import { specsAfter } from '../../model/volumes/search.ts';
 import { wantedSpec } from './grants.ts';
 import { whyBarred } from './host-access.ts';
 
-type Deploy = Extract<Command, { command: 'deploy' }>;
 type Checkout = ReadonlyMap<string, string>;
 type Bytes = Pick<Content, 'bytes' | 'isFolder'>;
 

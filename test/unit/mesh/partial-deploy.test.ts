@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { BACKUP_LABEL, DEPENDS_ON_LABEL, PULL_POLICY_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { planDeploy } from '../../../protocol/control/commands/dry-run.ts';
 import { LEVEL } from '../../../protocol/membership/verdict/level.ts';
 import { hostBody } from '../../../protocol/membership/verdict/view.ts';
 import { read } from '../../../protocol/model/objects/store.ts';
@@ -32,6 +33,13 @@ const part = (services: ServiceSpec[], more = {}) =>
     alsoInFile: FILE.filter((name) => services.every(({ Name }) => Name !== name)),
     ...more,
   });
+
+function withAwaitedJob(Args: string[]): ServiceSpec[] {
+  const Mounts = [{ Type: 'bind', Source: '/srv/migrations', Target: '/in' }];
+  const job = spec('shop_job', { Image: 'job:ok-2', Args, Mounts }, { Mode: { ReplicatedJob: {} } });
+  const Labels = { [DEPENDS_ON_LABEL]: 'shop_job:service_completed_successfully' };
+  return [job, spec('shop_web', { Image: 'web:1' }, { Labels })];
+}
 
 function shop(services = [db, web(), mailer()], more = {}) {
   const world = usersMesh(2);
@@ -138,16 +146,30 @@ describe('a partial deploy', () => {
     ['./seed', [], false],
     ['./migrations', ['artisan', 'migrate:fresh'], false],
   ])('runs an awaited job with %s and %j again in a plain deploy: %s', (written, Args, runsAgain) => {
-    const Mounts = [{ Type: 'bind', Source: '/srv/migrations', Target: '/in' }];
-    const job = spec('shop_job', { Image: 'job:ok-2', Args, Mounts }, { Mode: { ReplicatedJob: {} } });
-    const Labels = { [DEPENDS_ON_LABEL]: 'shop_job:service_completed_successfully' };
-    const services = [job, spec('shop_web', { Image: 'web:1' }, { Labels })];
-    const { done, held, containers } = shop(services);
+    const services = withAwaitedJob(Args);
+    const { done, held, containers, state } = shop(services);
     const { generation } = held('shop_job')!;
     const before = containers('shop_web');
-    expect(done(deploying('shop', services, { checkout: { '/srv/migrations': written } }))).toBe('');
+    const command = deploying('shop', services, { checkout: { '/srv/migrations': written } });
+    expect(planDeploy(state(), command as never)).toMatchObject([
+      { result: runsAgain ? 'updated' : 'unchanged' },
+      { result: 'unchanged' },
+    ]);
+    expect(done(command)).toBe('');
     expect(held('shop_job')!.generation !== generation).toBe(runsAgain);
     expect(containers('shop_web')).toEqual(before);
+  });
+
+  it('says so if it does not run a migration that also seeds', () => {
+    const services = withAwaitedJob(['artisan', 'migrate', '--seed']);
+    const { state } = shop(services);
+    const answerTo = (more: object) => {
+      const command = deploying('shop', services, { checkout: { '/srv/migrations': '.' }, ...more });
+      return JSON.stringify(planDeploy(state(), command as never));
+    };
+    expect(answerTo({})).toMatch(/not run again.*`shoal update --force shop_job`/);
+    expect(answerTo({ rerun: true })).toContain('updated');
+    expect(answerTo({ rerun: true })).not.toContain('not run again');
   });
 
   it('looks up no tag of a deployed dependency, unless the command or the file asks for that', () => {

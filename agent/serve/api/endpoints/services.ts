@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { isOneOff } from '../../../../protocol/auction/placement/one-off.ts';
 import type { DeployResult, ServiceInfo } from '../../../../protocol/base/contract/api.ts';
 import { PULL_CHOICES } from '../../../../protocol/base/contract/spec.ts';
-import type { Command } from '../../../../protocol/base/input.ts';
+import type { Command, Deploy } from '../../../../protocol/base/input.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { planDeploy, requirementsToCheck } from '../../../../protocol/control/commands/dry-run.ts';
 import { findStack } from '../../../../protocol/model/services/find.ts';
@@ -128,7 +128,6 @@ export const services = {
     command(request, { command: 'removeServices', services: [request.params['service'] ?? ''] }),
 } satisfies Partial<Handlers<Parts>>;
 
-type Deploy = Extract<Command, { command: 'deploy' }>;
 type Informed = Extract<Command, { command: 'deploy' | 'scale' | 'update' }>;
 
 /** Asks registries and other hosts about the images and volumes of a command. */

@@ -2,7 +2,7 @@
 
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { digestOf, pinnedText } from '../../../base/formats/image-name.ts';
-import type { Command } from '../../../base/input.ts';
+import type { Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { checksOf } from '../../../model/autoupdate/checks.ts';
 import { refusalOf } from '../../../model/autoupdate/refused.ts';
@@ -10,8 +10,6 @@ import { imageOf, updateSets } from '../../../model/autoupdate/sets.ts';
 import { REFUSED_GROUP } from '../../../model/services/auto-release.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
-
-type Deploy = Extract<Command, { command: 'deploy' }>;
 
 /** Stores the digests that a restored service had refused (rule I4). */
 export function restoreRefused(

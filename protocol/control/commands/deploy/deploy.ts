@@ -8,7 +8,7 @@ import { failure } from '../../../base/failures/errors.ts';
 import { lockText } from '../../../base/formats/access.ts';
 import { limited } from '../../../base/formats/rights.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
-import type { Command } from '../../../base/input.ts';
+import type { Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { checkSpec, checkStored } from '../../../model/services/check.ts';
@@ -42,11 +42,9 @@ import { keptBy, refusePartial, shareAsInFile } from './partial.ts';
 import { settleTag } from './pin.ts';
 import { storePlatforms } from './platforms.ts';
 import { settlePorts } from './ports.ts';
-import { isRenewed, pruneNotes, withRerun } from './renewal.ts';
+import { isRenewed, pruneNotes, skippedMigrationNotes, withRerun } from './renewal.ts';
 import { withHeldForms, withHeldPlatforms, withHeldPorts } from './same-file.ts';
 import { leftOver, noteSuccession, writerNotes } from './writers.ts';
-
-type Deploy = Extract<Command, { command: 'deploy' }>;
 
 interface Checked extends Step {
   /** The lines for the operator that came up while the specification was completed. */
@@ -183,6 +181,7 @@ function asStored(state: State, given: ServiceSpec, command: Deploy, source: Sou
   if (source.origin !== 'file') return { held, spec, pin: settled.pin, notes };
   const last =
     held && isRenewed(state, command, held, spec) ? renewed(state, held, spec) : withRerun(state, held, spec);
+  if (held) notes.push(...skippedMigrationNotes(state, command, held, last));
   // Docker's clients add the digest to each tag themselves, so only a file has a written image.
   return { held, spec: last, pin: settled.pin, writtenImage: imageIn(given), notes };
 }

@@ -2,7 +2,7 @@
 import type { DeployResult } from '../../../base/contract/api.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { PortConfig, ServiceSpec } from '../../../base/contract/spec.ts';
-import type { Command } from '../../../base/input.ts';
+import type { Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { FIRST_PORT, withPorts } from '../../../model/services/chosen-ports.ts';
 import { isFailure } from '../../../model/services/find.ts';
@@ -16,11 +16,7 @@ import { settlePorts } from './ports.ts';
 /** The service that a client has read; `new`: no service may have the name. */
 export type Edit = 'new' | { id: string; version: number; isRollback: boolean };
 
-export function editService(
-  state: State,
-  command: Extract<Command, { command: 'deploy' }>,
-  edit: Edit,
-): DeployResult[] | Failure {
+export function editService(state: State, command: Deploy, edit: Edit): DeployResult[] | Failure {
   const held = edit === 'new' ? undefined : readService(state.table, edit.id);
   if (edit !== 'new' && held?.version !== edit.version) return STALE;
   const taken = command.services.find(({ Name }) => idOfName(state.table, Name) !== held?.id);

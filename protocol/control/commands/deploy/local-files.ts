@@ -9,7 +9,7 @@ import type { DeployResult } from '../../../base/contract/results.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { isBelow } from '../../../base/formats/folder.ts';
 import type { HostId } from '../../../base/identity.ts';
-import type { Command } from '../../../base/input.ts';
+import type { Deploy } from '../../../base/input.ts';
 import { slotIndex } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
 import { fewOf } from '../../../base/text/few-of.ts';
@@ -47,7 +47,7 @@ interface Use {
 /** Returns the notes for the operator, or refuses. A deploy that is refused for another reason gets no notes, and gives that reason itself. */
 export function checkLocalFiles(
   before: State,
-  command: Extract<Command, { command: 'deploy' }>,
+  command: Deploy,
   files: readonly Compared[],
 ): string[] | Failure {
   const after = copyOf(before);

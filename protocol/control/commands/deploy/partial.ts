@@ -6,7 +6,7 @@ import { failure } from '../../../base/failures/errors.ts';
 import { readDependsOn } from '../../../base/formats/depends-on.ts';
 import { DEPENDS_ON_LABEL } from '../../../base/formats/labels.ts';
 import { hasTemplate } from '../../../base/formats/templates.ts';
-import type { Command } from '../../../base/input.ts';
+import type { Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { refuseUntilUpgraded } from '../../../membership/verdict/level.ts';
 import { backupSettingsOf } from '../../../model/services/backups.ts';
@@ -16,8 +16,6 @@ import { heldSharing, ownVolumesOf, sourcesOf } from '../../../model/volumes/of-
 import { sharedText } from '../../../views/backups/plans.ts';
 import { membersOf } from '../../../views/queries/stacks.ts';
 import type { Step } from '../../guards/change.ts';
-
-type Deploy = Extract<Command, { command: 'deploy' }>;
 
 /** Lists the deployed services that the file still has, although the command does not send them. */
 export function keptBy(state: State, { stack, alsoInFile, services }: Deploy): Service[] {

@@ -1,22 +1,24 @@
 /** Runs failed tasks again, and completes the results of commands that make releases. */
 
 import { hasEndedBadly } from '../../../auction/placement/awaited.ts';
-import { isAwaitedJob } from '../../../auction/placement/former-runs.ts';
 import { wantedClaims } from '../../../auction/placement/rollout-rows.ts';
 import { lastingSlots } from '../../../auction/placement/slots.ts';
 import type { DeployResult, Wanted } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { isSystemPath } from '../../../base/formats/folder.ts';
 import { limited } from '../../../base/formats/rights.ts';
-import type { Command } from '../../../base/input.ts';
+import type { Command, Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import type { Hlc } from '../../../base/time.ts';
+import { makesVersion } from '../../../base/wait/standing.ts';
 import { nextReleaseOf } from '../../../model/services/next-release.ts';
-import { GROUPS, readService, releaseOf, type Service, shortName } from '../../../model/services/read.ts';
+import { GROUPS, readService, releaseOf, type Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { foldersOf } from '../../../model/volumes/folders.ts';
 import { DROPPED } from '../../change/release.ts';
 import { renewed } from '../../change/renewal.ts';
+import { groupsToWrite } from '../../change/spec-rows.ts';
+import { migrationKind } from './migrations.ts';
 
 /** Warns that a removed service is gone before its successor, or the release that does without it, has begun. */
 export function pruneNotes(state: State, results: readonly DeployResult[], since: Hlc): string[] {
@@ -39,42 +41,31 @@ export function withRerun(state: State, held: Service | undefined, spec: Service
   return hasFailed ? renewed(state, held, spec) : spec;
 }
 
-/** Migrations skip what they have done already. Any other job, such as one that seeds a database, may do harm a second time. */
-const OF_MIGRATIONS = /migrat|flyway|liquibase|alembic/i;
-/** as in `artisan migrate:fresh --seed` */
-const OF_RESETS =
-  /seed|\b((re)?fresh|reset|clean|drop(all)?|rollback|redo|down(grade)?|loaddata|fixtures?)\b/i;
-
-/** `written`: a bind mount of the job, as the compose file has it. */
-function isMigration(name: string, spec: ServiceSpec, written: string): boolean {
-  const { Image, Command, Args } = spec.TaskTemplate.ContainerSpec;
-  const action = [name, Command, Args].join(' ');
-  const program = Image.replace(/^.*\/|[:@].*$/g, '');
-  return OF_MIGRATIONS.test(`${action} ${program} ${written}`) && !OF_RESETS.test(action);
-}
-
 /** True if a deploy asks for new containers of a service, even if its specification is unchanged. */
-export function isRenewed(
-  state: State,
-  command: Extract<Command, { command: 'deploy' }>,
-  held: Service,
-  spec: ServiceSpec,
-): boolean {
+export function isRenewed(state: State, command: Deploy, held: Service, spec: ServiceSpec): boolean {
   const isNamed = command.named?.includes(spec.Name);
   if (command.renew && (isNamed ?? true)) return true;
   if (command.rerun && isNamed) return hasFinished(state, held);
   // A deployer may not change a service with a bind mount.
   if (limited(command.user)) return false;
-  // No specification shows a new migration in a host's folder.
-  const paths = foldersOf(spec).map(({ path }) => path);
-  const hasMigrations = (path: string): boolean => {
-    const written = command.checkout?.[path];
-    return written !== undefined && isMigration(shortName(held), spec, written);
-  };
   const mayHaveNews = command.rerun
-    ? paths.some((path) => !isSystemPath(path))
-    : paths.some(hasMigrations) && isAwaitedJob(state, held);
+    ? foldersOf(spec).some(({ path }) => !isSystemPath(path))
+    : migrationKind(state, held, spec, command.checkout) === 'repeatable';
   return mayHaveNews && hasFinished(state, held);
+}
+
+/** Warns that new migrations are not applied, since their job does more than migrate. `spec`: as it will be stored. */
+export function skippedMigrationNotes(
+  state: State,
+  command: Deploy,
+  held: Service,
+  spec: ServiceSpec,
+): string[] {
+  if (limited(command.user) || migrationKind(state, held, spec, command.checkout) !== 'resetting') return [];
+  if (makesVersion(groupsToWrite(state, held.id, spec)) || !hasFinished(state, held)) return [];
+  return [
+    `${held.name} is not run again, since it may seed or reset data, so new migrations are not applied: to run it anyway, use \`shoal update --force ${held.name}\``,
+  ];
 }
 
 /** True if all tasks of a service without a schedule have ended for good. */

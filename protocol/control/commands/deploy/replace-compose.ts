@@ -8,7 +8,7 @@ import { failure } from '../../../base/failures/errors.ts';
 import { readDependsOn } from '../../../base/formats/depends-on.ts';
 import { isFolder, isSystemPath } from '../../../base/formats/folder.ts';
 import { DEPENDS_ON_LABEL } from '../../../base/formats/labels.ts';
-import type { Command } from '../../../base/input.ts';
+import type { Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { readStored } from '../../../base/wire/shape.ts';
 import { hostName } from '../../../membership/verdict/view.ts';
@@ -22,7 +22,7 @@ import { specsAfter, type VolumeFindings } from '../../../model/volumes/search.t
 import { isScratchPath } from '../../../model/volumes/unnamed.ts';
 import { planDeploy } from '../dry-run.ts';
 
-export type StackDeploy = Extract<Command, { command: 'deploy' }> & { stack: string };
+export type StackDeploy = Deploy & { stack: string };
 
 /** A Compose project on this host. */
 interface Project {

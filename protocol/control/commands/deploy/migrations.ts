@@ -1,0 +1,29 @@
+/** Recognizes jobs that apply migrations from a bind mount, where no specification shows that there are new ones. */
+
+import { isAwaitedJob } from '../../../auction/placement/former-runs.ts';
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import type { State } from '../../../base/state.ts';
+import { type Service, shortName } from '../../../model/services/read.ts';
+import { foldersOf } from '../../../model/volumes/folders.ts';
+
+/** Migrations skip what they have done already. Any other job, such as one that seeds a database, may do harm a second time. */
+const OF_MIGRATIONS = /migrat|flyway|liquibase|alembic/i;
+/** as in `artisan migrate:fresh --seed` */
+const OF_RESETS =
+  /seed|\b((re)?fresh|reset|clean|drop(all)?|rollback|redo|down(grade)?|loaddata|fixtures?)\b/i;
+
+/** `checkout`: the bind mounts in the project's folder, each with its path as the compose file has it. */
+export function migrationKind(
+  state: State,
+  held: Service,
+  spec: ServiceSpec,
+  checkout: Readonly<Record<string, string>> = {},
+): 'repeatable' | 'resetting' | null {
+  const written = foldersOf(spec).flatMap(({ path }) => checkout[path] ?? []);
+  if (written.length === 0 || !isAwaitedJob(state, held)) return null;
+  const { Image, Command, Args } = spec.TaskTemplate.ContainerSpec;
+  const action = [shortName(held), Command, Args].join(' ');
+  const program = Image.replace(/^.*\/|[:@].*$/g, '');
+  if (!OF_MIGRATIONS.test([action, program, ...written].join(' '))) return null;
+  return OF_RESETS.test(action) ? 'resetting' : 'repeatable';
+}
