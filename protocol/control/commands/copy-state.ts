@@ -1,5 +1,4 @@
 /** Copies the state, so that a command can be tried on it. */
-import { createOrder } from '../../auction/placement/order.ts';
 import type { State } from '../../base/state.ts';
 import { copyTable } from '../../rows/records/table.ts';
 
@@ -14,7 +13,8 @@ export const copyOf = (state: State): State => ({
   services: new Map(state.services),
   atRest: new Map(),
   order: {
-    ...createOrder(),
+    standings: new Map(state.order.standings),
+    releases: new Map(state.order.releases),
     dependants: new Map([...state.order.dependants].map(([name, ids]) => [name, new Set(ids)])),
   },
   openSlots: new Map(state.openSlots),

@@ -22,7 +22,7 @@ export const NOBODY: HostId = '';
 /** Copies the state, so that the real one may change while trials run. Hosts that are not heard yet count as failed. */
 export function snapshotOf(state: State): State {
   viewOf(state);
-  const { membership, order, self } = state;
+  const { membership, self } = state;
   const peers = new Map(
     [...membership.peers].map(([host, peer]) => [host, { ...peer, endpoints: new Map(peer.endpoints) }]),
   );
@@ -32,7 +32,6 @@ export function snapshotOf(state: State): State {
     crypto: { ...state.crypto, sign: () => new Uint8Array(64) },
     commands: { ...state.commands, readOnly: null },
     local: createLocal(),
-    order: { ...order, standings: new Map(order.standings), releases: new Map(order.releases) },
     membership: {
       ...membership,
       peers: peers.set(self, ownPeer(state)),

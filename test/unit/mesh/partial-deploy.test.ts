@@ -172,6 +172,17 @@ describe('a partial deploy', () => {
     expect(answerTo({ rerun: true })).not.toContain('not run again');
   });
 
+  it('does not say so if the job restarts with its database', () => {
+    const [job, site] = withAwaitedJob(['artisan', 'migrate', '--seed']);
+    const follower = { ...job!, Labels: { [DEPENDS_ON_LABEL]: 'shop_db:service_started:restart' } };
+    const services = (Image: string) => [follower, site!, spec('shop_db', { Image })];
+    const { state } = shop(services('db:1'));
+    const command = deploying('shop', services('db:2'), { checkout: { '/srv/migrations': '.' } });
+    const plan = planDeploy(state(), command as never);
+    expect(plan).toMatchObject([{ result: 'updated' }, {}, {}]);
+    expect(JSON.stringify(plan)).not.toContain('not run again');
+  });
+
   it('looks up no tag of a deployed dependency, unless the command or the file asks for that', () => {
     const { state } = shop();
     const tags = (services: ServiceSpec[], more = {}) =>

@@ -42,7 +42,7 @@ import { keptBy, refusePartial, shareAsInFile } from './partial.ts';
 import { settleTag } from './pin.ts';
 import { storePlatforms } from './platforms.ts';
 import { settlePorts } from './ports.ts';
-import { isRenewed, pruneNotes, skippedMigrationNotes, withRerun } from './renewal.ts';
+import { isRenewed, noteSkippedMigrations, pruneNotes, withRerun } from './renewal.ts';
 import { withHeldForms, withHeldPlatforms, withHeldPorts } from './same-file.ts';
 import { leftOver, noteSuccession, writerNotes } from './writers.ts';
 
@@ -85,13 +85,15 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
   const results = applied.results.map((result, at) => {
     const step = services[at]!;
     const ofVolumes = result.result === 'unchanged' ? [] : (notes.ofVolumes[at] ?? []);
-    const all = [...(result.notes ?? []), ...step.notes, ...(notes.ofEach[at] ?? []), ...ofVolumes];
-    return { ...result, notes: all };
+    const ofService = [...(result.notes ?? []), ...step.notes, ...(notes.ofEach[at] ?? []), ...ofVolumes];
+    return { ...result, notes: ofService };
   });
   recordDeploy(state, command, change, results);
   results[0]?.notes?.push(...notes.ofAll, ...opened, ...addressNotes(state, services));
   if (source.origin === 'file') ended[0]?.notes?.push(...pruneNotes(state, results, since));
-  return withRestarted({ results: [...results, ...ended], restarted: applied.restarted });
+  const all = withRestarted({ results: [...results, ...ended], restarted: applied.restarted });
+  noteSkippedMigrations(state, command, services, all);
+  return all;
 }
 
 function sourceOf(state: State, command: Deploy): Source {
@@ -181,7 +183,6 @@ function asStored(state: State, given: ServiceSpec, command: Deploy, source: Sou
   if (source.origin !== 'file') return { held, spec, pin: settled.pin, notes };
   const last =
     held && isRenewed(state, command, held, spec) ? renewed(state, held, spec) : withRerun(state, held, spec);
-  if (held) notes.push(...skippedMigrationNotes(state, command, held, last));
   // Docker's clients add the digest to each tag themselves, so only a file has a written image.
   return { held, spec: last, pin: settled.pin, writtenImage: imageIn(given), notes };
 }

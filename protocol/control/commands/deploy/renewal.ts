@@ -17,7 +17,7 @@ import { writeGroup } from '../../../model/services/write.ts';
 import { foldersOf } from '../../../model/volumes/folders.ts';
 import { DROPPED } from '../../change/release.ts';
 import { renewed } from '../../change/renewal.ts';
-import { groupsToWrite } from '../../change/spec-rows.ts';
+import type { Step } from '../../guards/change.ts';
 import { migrationKind } from './migrations.ts';
 
 /** Warns that a removed service is gone before its successor, or the release that does without it, has begun. */
@@ -54,18 +54,22 @@ export function isRenewed(state: State, command: Deploy, held: Service, spec: Se
   return mayHaveNews && hasFinished(state, held);
 }
 
-/** Warns that new migrations are not applied, since their job does more than migrate. `spec`: as it will be stored. */
-export function skippedMigrationNotes(
+/** Warns if no job applies new migrations, since those that could do more than migrate. `results` begin with those of `steps`. */
+export function noteSkippedMigrations(
   state: State,
   command: Deploy,
-  held: Service,
-  spec: ServiceSpec,
-): string[] {
-  if (limited(command.user) || migrationKind(state, held, spec, command.checkout) !== 'resetting') return [];
-  if (makesVersion(groupsToWrite(state, held.id, spec)) || !hasFinished(state, held)) return [];
-  return [
-    `${held.name} is not run again, since it may seed or reset data, so new migrations are not applied: to run it anyway, use \`shoal update --force ${held.name}\``,
-  ];
+  steps: readonly Step[],
+  results: DeployResult[],
+): void {
+  const kinds = steps.map(({ held, spec }) => held && migrationKind(state, held, spec, command.checkout));
+  if (limited(command.user) || kinds.includes('repeatable')) return;
+  for (const [at, { held }] of steps.entries()) {
+    const { service, changed, notes } = results[at]!;
+    if (!held || kinds[at] !== 'resetting' || makesVersion(changed) || !hasFinished(state, held)) continue;
+    notes?.push(
+      `${service} may seed or reset data, so it is not run again and applies no new migrations: to run it anyway, use \`shoal update --force ${service}\``,
+    );
+  }
 }
 
 /** True if all tasks of a service without a schedule have ended for good. */
