@@ -61,26 +61,25 @@ async function tryProxy(host: Target, names: EntryTargets['names']): Promise<str
     await Promise.all(ports.map((port) => tryPort(host, port, 'its proxy is not running')))
   ).flat();
   if (blocked.length > 0) return blocked;
-  const shown = await Promise.all(secure.map(({ name }) => serialAt(host, name)));
-  return secure
-    .filter(({ serial }, at) => shown[at] !== serial)
-    .map(
-      ({ name }) => `port 443 of ${host.name} does not serve the certificate that the mesh has for ${name}`,
-    );
+  const faults = await Promise.all(secure.map((one) => tryCertificate(host, one)));
+  return faults.flat();
 }
 
-/**
- * Returns the serial number of the certificate that a proxy serves. The caller compares it with the mesh's
- * certificate, so this host need not trust the CA.
- */
-async function serialAt({ address }: Target, name: string): Promise<string | undefined> {
+/** Compares serial numbers with the mesh's certificate, so this host need not trust the CA. */
+async function tryCertificate(
+  host: Target,
+  { name, serial }: EntryTargets['names'][number],
+): Promise<string[]> {
+  const wrong = `port 443 of ${host.name} does not serve the certificate that the mesh has for ${name}`;
+  const slow = `port 443 of ${host.name} did not finish a TLS handshake within ${TRY_MS / 1000} s: check the host's load and the network's MTU`;
+  const signal = AbortSignal.timeout(TRY_MS);
   const servername = name.replace('*', 'any-name');
-  const socket = connect({ host: address, port: 443, servername, rejectUnauthorized: false });
+  const socket = connect({ host: host.address, port: 443, servername, rejectUnauthorized: false });
   try {
-    await once(socket, 'secureConnect', { signal: AbortSignal.timeout(TRY_MS) });
-    return socket.getPeerX509Certificate()?.serialNumber;
+    await once(socket, 'secureConnect', { signal });
+    return socket.getPeerX509Certificate()?.serialNumber === serial ? [] : [wrong];
   } catch {
-    return undefined;
+    return [signal.aborted ? slow : wrong];
   } finally {
     socket.on('error', () => undefined).destroy();
   }
