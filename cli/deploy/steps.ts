@@ -27,6 +27,7 @@ import { refuseOldAgent, withKnownLabels } from './old-agent.ts';
 import { oldTaskNotes } from './old-task-notes.ts';
 import { confirmCopies, replaceCompose } from './replace-compose.ts';
 import { resultTable, tellDeployed, tellResults } from './results.ts';
+import { tellServerErrors } from './server-errors.ts';
 import { confirmUnmounts } from './unmounted.ts';
 import { listUnnamed, tellUnnamed } from './unnamed-notes.ts';
 
@@ -166,6 +167,7 @@ async function carryOut(
   if (!options.detach) await tellUnnamed(context, unnamed, envelope.data);
   const ofRecords = options.detach ? [] : await recordNotes(context, services);
   tellResults(context, [{ notes: [...(await foreign), ...ofRecords, ...(await ofOld)] }]);
+  if (!options.detach && code === EXIT.done) await tellServerErrors(context, stack, envelope.data);
   return (await confirm()) || code || untilTried();
 }
 

@@ -6,6 +6,8 @@ import { REJECTIONS } from './rejections.ts';
 import { type Answer, askHttp } from './request.ts';
 
 const ANSWER_MS = 5_000;
+/** A port that speaks another protocol may never answer, and would delay each update. */
+const ERROR_MS = 2_000;
 export const MADE_UP_NAME = 'any-name.invalid';
 /** A working API or a private site may answer so at its front page. */
 const USUAL_REFUSALS = [401, 403, 404];
@@ -14,7 +16,12 @@ const UNKNOWN_HOST =
   /Bad Request \(400\)|DisallowedHost|Invalid host|Host \S+ is not trusted|Blocked host|allowedHosts|(un)?trusted domain/i;
 
 /** Resolves to null without an answer. */
-export function askPage(endpoint: string, page: FrontPage, name = page.name): Promise<Answer | null> {
+export function askPage(
+  endpoint: string,
+  page: FrontPage,
+  name = page.name,
+  ms = ANSWER_MS,
+): Promise<Answer | null> {
   const [host, port] = endpoint.split(':');
   const headers = {
     host: name,
@@ -22,7 +29,7 @@ export function askPage(endpoint: string, page: FrontPage, name = page.name): Pr
     'x-forwarded-host': name,
     'x-forwarded-proto': new URL(page.url).protocol.slice(0, -1),
   };
-  return askHttp({ host, port, path: page.path, headers }, ANSWER_MS).catch(() => null);
+  return askHttp({ host, port, path: page.path, headers }, ms).catch(() => null);
 }
 
 const namesUnknownHost = ({ status, text }: Answer): boolean =>
@@ -68,4 +75,13 @@ export async function servedPageFault(page: FrontPage): Promise<string | null | 
       ? `let ${page.service} trust the header X-Forwarded-Proto`
       : `add ${page.name} to the host names that ${page.service} allows`;
   return `${page.url} ${flaw}: ${fix} ${IF_INTENDED}`;
+}
+
+/** Only status 500 counts, since 502 and 503 are usual while a backend starts, or during maintenance. */
+export async function serverErrors(pages: readonly FrontPage[]): Promise<string[]> {
+  const answers = await Promise.all(
+    pages.map((page) => askPage(page.serving[0] ?? '', page, page.name, ERROR_MS)),
+  );
+  const failing = pages.filter((_, at) => answers[at]?.status === 500);
+  return failing.map(({ service, url }) => `${service} answers ${url} with status 500`);
 }

@@ -23,6 +23,8 @@ export interface DomainRoutes {
   'GET /entry': { out: EntryInfo };
   /** Requests the front pages of a stack's or a service's domains from its tasks. Takes up to ten seconds. */
   'GET /visits/:name': { out: VisitInfo[] };
+  /** Returns a line for each front page of a stack or a service that answers with status 500, also at published web ports. */
+  'GET /visits/:name/errors': { out: string[] };
 }
 
 export interface DomainSettings {

@@ -200,6 +200,7 @@ export const ROUTE_TABLE = {
   'GET /network': { needs: 'read', kind: 'json' },
   'GET /entry': { needs: 'read', kind: 'json' },
   'GET /visits/:name': { needs: 'read', kind: 'json' },
+  'GET /visits/:name/errors': { needs: 'read', kind: 'json' },
   'GET /inspect/:name': { needs: 'read', kind: 'json' },
   'GET /targets/:names': { needs: 'read', kind: 'json' },
   'GET /why/:target': { needs: 'read', kind: 'json', inConsole: true },

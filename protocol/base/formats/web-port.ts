@@ -7,3 +7,7 @@ const OTHER_PORTS = new Set([
 ]);
 
 export const mayServeHttp = (port: number): boolean => !OTHER_PORTS.has(port);
+
+/** True for the default ports of web servers and frameworks. */
+export const usuallyServesHttp = (port: number): boolean =>
+  [80, 3000, 4000, 5000].includes(port) || (port >= 8000 && port <= 8099);

@@ -1,9 +1,10 @@
 /** Lists the front pages of a service's domains, and the tasks at which an agent can request them (rules C57, E24). */
 
 import { isWildcard } from '../../base/formats/route.ts';
+import { usuallyServesHttp } from '../../base/formats/web-port.ts';
 import type { State } from '../../base/state.ts';
 import { findServices, isFailure } from '../../model/services/find.ts';
-import type { Service } from '../../model/services/read.ts';
+import { portsOf, type Service } from '../../model/services/read.ts';
 import { backendsIn } from '../../network/dns/entries.ts';
 import { optionsOf, routesOf } from '../../network/domains/routes.ts';
 import { watchesRequests } from '../trial/failing-path.ts';
@@ -53,4 +54,26 @@ export function pagesByDomain(state: State, wanted: string) {
       pages: pages.filter((page) => page.name === name),
     }));
   });
+}
+
+function portPages(state: State, service: Service): FrontPage[] {
+  const zone = state.zone.services.get(service.id);
+  if (!zone || !watchesRequests(service)) return [];
+  const pages = portsOf(service.spec).flatMap(({ Protocol, TargetPort: port, PublishedPort }) => {
+    if (Protocol === 'udp' || !usuallyServesHttp(port)) return [];
+    const serving = backendsIn(state, service, zone, [port]).find((one) => one.port === port)?.to ?? [];
+    const name = `localhost:${PublishedPort || port}`;
+    const url = `http://${name}/`;
+    return serving.length > 0 ? { service: service.name, url, path: '/', name, port, serving } : [];
+  });
+  return pages.slice(0, MAX_PAGES);
+}
+
+/** Lists the front pages of the stack or service of this name. A service without a domain has them at its published ports. */
+export function pagesWithPorts(state: State, wanted: string) {
+  const services = findServices(state, wanted);
+  if (isFailure(services)) return services;
+  return services.flatMap((service) =>
+    routesOf(service.spec).length > 0 ? frontPages(state, service) : portPages(state, service),
+  );
 }

@@ -85,6 +85,17 @@ describe.skipIf(!ready.ok)('a release fails before it gets visitors', () => {
     expect(await deploy('pr-1', only('new.test'), more)).toMatchObject(rejected);
   });
 
+  it('or gets a warning, if it answers 500 without a check or a domain', async () => {
+    const more = { ports: ['8088:80'], deploy: { update_config: { order: 'stop-first' } } };
+    const warning = 'warning: links_web answers http://localhost:8088/ with status 500';
+    expect(await deploy('links', 'echo 200', more)).toMatchObject({ code: 0 });
+    const broken = await deploy('links', 'echo 500', more);
+    expect(broken).toMatchObject({ code: 0, err: expect.stringContaining(warning) });
+    const advised = /status 500: see `shoal (.+)`/.exec(broken.err)![1]!;
+    expect(await cli(bed.host(1), ...advised.split(' '))).toMatchObject({ code: 0 });
+    expect((await deploy('links', 'echo 404', more)).err).not.toContain('status 500');
+  });
+
   it('if a sign-in service admits everybody', async () => {
     expect(await deploy('auth', 'echo 401')).toMatchObject({ code: 0 });
     await tell(bed.host(1), 'access', 'set', 'staff', '--ask', 'auth_web:80', '--domain', 'office.test');

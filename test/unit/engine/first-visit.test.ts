@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { firstVisitFault } from '../../../agent/features/checks/first-visit.ts';
-import { servedPageFault } from '../../../agent/features/domains/front-page.ts';
+import { servedPageFault, serverErrors } from '../../../agent/features/domains/front-page.ts';
 
 const address = '127.0.0.1';
 const url = 'https://a.test/';
@@ -59,4 +59,13 @@ it('finds a sign-in service that admits everybody', async () => {
   const ask = { service: 'auth', port: await serving(200), path: '', mustRefuse: true };
   const signIns = [{ ask, endpoints: [], names: ['a.test'] }];
   expect(await firstVisitFault({ address, pages: [], signIns })).toContain('admits everybody');
+});
+
+it.each([
+  [500, ['web answers https://a.test/ with status 500']],
+  [503, []],
+  [404, []],
+])('reports status %i after an update as %j', async (status, errors) => {
+  const port = await serving(status);
+  expect(await serverErrors([{ ...page, port, serving: [`${address}:${port}`] }])).toEqual(errors);
 });
