@@ -83,5 +83,8 @@ export async function serverErrors(pages: readonly FrontPage[]): Promise<string[
     pages.map((page) => askPage(page.serving[0] ?? '', page, page.name, ERROR_MS)),
   );
   const failing = pages.filter((_, at) => answers[at]?.status === 500);
-  return failing.map(({ service, url }) => `${service} answers ${url} with status 500`);
+  const lines = failing.map(
+    ({ service, path, port }) => `${service} answers GET ${path} on its port ${port} with status 500`,
+  );
+  return [...new Set(lines)];
 }

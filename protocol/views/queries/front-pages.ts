@@ -11,6 +11,7 @@ import { watchesRequests } from '../trial/failing-path.ts';
 
 const MAX_PAGES = 10;
 const MAX_TASKS = 3;
+const LOCAL_PAGE = { url: 'http://localhost/', path: '/', name: 'localhost' };
 
 export interface FrontPage {
   service: string;
@@ -59,12 +60,10 @@ export function pagesByDomain(state: State, wanted: string) {
 function portPages(state: State, service: Service): FrontPage[] {
   const zone = state.zone.services.get(service.id);
   if (!zone || !watchesRequests(service)) return [];
-  const pages = portsOf(service.spec).flatMap(({ Protocol, TargetPort: port, PublishedPort }) => {
+  const pages = portsOf(service.spec).flatMap(({ Protocol, TargetPort: port }) => {
     if (Protocol === 'udp' || !usuallyServesHttp(port)) return [];
     const serving = backendsIn(state, service, zone, [port]).find((one) => one.port === port)?.to ?? [];
-    const name = `localhost:${PublishedPort || port}`;
-    const url = `http://${name}/`;
-    return serving.length > 0 ? { service: service.name, url, path: '/', name, port, serving } : [];
+    return serving.length > 0 ? { ...LOCAL_PAGE, service: service.name, port, serving } : [];
   });
   return pages.slice(0, MAX_PAGES);
 }
@@ -73,7 +72,8 @@ function portPages(state: State, service: Service): FrontPage[] {
 export function pagesWithPorts(state: State, wanted: string) {
   const services = findServices(state, wanted);
   if (isFailure(services)) return services;
-  return services.flatMap((service) =>
-    routesOf(service.spec).length > 0 ? frontPages(state, service) : portPages(state, service),
-  );
+  return services.flatMap((service) => {
+    const pages = frontPages(state, service);
+    return pages.length > 0 ? pages : portPages(state, service);
+  });
 }

@@ -87,7 +87,7 @@ describe.skipIf(!ready.ok)('a release fails before it gets visitors', () => {
 
   it('or gets a warning, if it answers 500 without a check or a domain', async () => {
     const more = { ports: ['8088:80'], deploy: { update_config: { order: 'stop-first' } } };
-    const warning = 'warning: links_web answers http://localhost:8088/ with status 500';
+    const warning = 'warning: links_web answers GET / on its port 80 with status 500';
     expect(await deploy('links', 'echo 200', more)).toMatchObject({ code: 0 });
     const broken = await deploy('links', 'echo 500', more);
     expect(broken).toMatchObject({ code: 0, err: expect.stringContaining(warning) });

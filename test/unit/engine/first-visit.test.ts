@@ -62,10 +62,10 @@ it('finds a sign-in service that admits everybody', async () => {
 });
 
 it.each([
-  [500, ['web answers https://a.test/ with status 500']],
+  [500, [expect.stringMatching(/^web answers GET \/ .* status 500$/)]],
   [503, []],
   [404, []],
-])('reports status %i after an update as %j', async (status, errors) => {
+])('judges status %i after an update', async (status, errors) => {
   const port = await serving(status);
   expect(await serverErrors([{ ...page, port, serving: [`${address}:${port}`] }])).toEqual(errors);
 });

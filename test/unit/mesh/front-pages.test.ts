@@ -20,7 +20,7 @@ it('finds that an application rejects its domain after ten minutes without an an
 });
 
 it.each([
-  [80, {}, ['http://localhost:8088/']],
+  [80, {}, ['http://localhost/']],
   [5432, {}, []],
   [80, { 'shoal.host': 'a.test' }, ['https://a.test/']],
   [80, { [WATCH_REQUESTS_LABEL]: 'false' }, []],

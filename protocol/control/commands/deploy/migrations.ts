@@ -24,6 +24,7 @@ export function migrationKind(
   const { Image, Command, Args } = spec.TaskTemplate.ContainerSpec;
   const action = [shortName(held), Command, Args].join(' ');
   const program = Image.replace(/^.*\/|[:@].*$/g, '');
-  if (!OF_MIGRATIONS.test([action, program, ...written].join(' '))) return null;
-  return OF_RESETS.test(action) ? 'resetting' : 'repeatable';
+  // A job that only seeds may share its image and mounts with the migration.
+  if (OF_RESETS.test(action)) return OF_MIGRATIONS.test(action) ? 'resetting' : null;
+  return OF_MIGRATIONS.test([action, program, ...written].join(' ')) ? 'repeatable' : null;
 }

@@ -54,18 +54,18 @@ export function isRenewed(state: State, command: Deploy, held: Service, spec: Se
   return mayHaveNews && hasFinished(state, held);
 }
 
-/** Warns if no job applies new migrations, since those that could do more than migrate. `results` begin with those of `steps`. */
+/** Warns about each migration that is not run again, because its job also seeds or resets. `results` begin with those of `steps`. */
 export function noteSkippedMigrations(
   state: State,
   command: Deploy,
   steps: readonly Step[],
   results: DeployResult[],
 ): void {
-  const kinds = steps.map(({ held, spec }) => held && migrationKind(state, held, spec, command.checkout));
-  if (limited(command.user) || kinds.includes('repeatable')) return;
-  for (const [at, { held }] of steps.entries()) {
+  if (limited(command.user)) return;
+  for (const [at, { held, spec }] of steps.entries()) {
     const { service, changed, notes } = results[at]!;
-    if (!held || kinds[at] !== 'resetting' || makesVersion(changed) || !hasFinished(state, held)) continue;
+    if (!held || migrationKind(state, held, spec, command.checkout) !== 'resetting') continue;
+    if (makesVersion(changed) || !hasFinished(state, held)) continue;
     notes?.push(
       `${service} may seed or reset data, so it is not run again and applies no new migrations: to run it anyway, use \`shoal update --force ${service}\``,
     );
