@@ -166,10 +166,11 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
     });
 
     it('tells the release of hosts that have not come back', async () => {
-      const { out } = await on(ant, 'version');
-      expect(/agents differ in version: [\d.]+ \(\S+\): ant; (.*): bee, cat/.exec(out)?.[1], out).toBe(
-        prints,
-      );
+      // The command gives a busy agent only a second.
+      await until('the agent has told the versions', async () => {
+        const { out } = await on(ant, 'version');
+        return /agents differ in version: [\d.]+ \(\S+\): ant; (.*): bee, cat/.exec(out)?.[1] === prints;
+      });
     });
 
     it.runIf(isRich)('has secrets, configs, a network, a registry login, domains and their certificate', () =>
