@@ -1,5 +1,15 @@
 /** Checks the folders of this host's state: they must be writable and used by one agent alone. */
-import { accessSync, chmodSync, constants, existsSync, mkdirSync, realpathSync, statSync } from 'node:fs';
+import {
+  accessSync,
+  chmodSync,
+  constants,
+  existsSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  realpathSync,
+  statSync,
+} from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { claim } from '../base/system/claim.ts';
 import { SettingsError } from './settings.ts';
@@ -60,8 +70,8 @@ export function makePrivate(dir: string): string | null {
 export async function claimDataDir(dir: string): Promise<void> {
   if (process.platform !== 'linux') return;
   // Name the lock by the inode: containers may see one folder under several paths, or several folders under one
-  // path.
-  const { dev, ino } = statSync(dir);
+  // path. The folder stays open, or after its deletion the kernel could give its inode, and this lock, to another one.
+  const { dev, ino } = fstatSync(openSync(dir, 'r'));
   const { holder } = await claim(`shoal-data-${dev}-${ino}`);
   if (holder !== null)
     throw new Error(

@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { claimDataDir, makePrivate } from '../../agent/startup/data-dir.ts';
 
-// Delete the folder only at the end, since the kernel reuses the inode numbers of deleted folders.
 const folder = mkdtempSync(join(tmpdir(), 'shoal-claim-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
@@ -25,6 +24,11 @@ it('the lock belongs to the folder and not to its path, which containers may use
   await expect(claimDataDir(moved)).rejects.toThrow(`another agent (process ${process.pid}) is running on`);
   mkdirSync(data);
   await claimDataDir(data);
+});
+
+it('the lock of a deleted folder does not pass to a new one, although ext4 reuses inode numbers', async () => {
+  rmSync(await claimed('deleted'), { recursive: true });
+  await expect(claimed('new')).resolves.toBe(join(folder, 'new'));
 });
 
 it('the lock closes connections at once, since too many would end the agent', async () => {
