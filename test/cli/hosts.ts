@@ -75,8 +75,17 @@ export const startAgent = async (
   stdout: 'ignore' | number = 'ignore',
 ): Promise<ChildProcess> => {
   const child = spawnAgent(host, where, extra, stdout);
+  let errors = '';
+  let end: string | undefined;
+  child.stderr?.on('data', (chunk) => {
+    errors += chunk;
+  });
+  child.once('close', (code, signal) => {
+    end = signal ?? `code ${code}`;
+  });
   const answers = async (): Promise<boolean> => !!(await createClient(host.socket).call('GET /ping', {}));
-  await until(`${host.name} answers`, answers);
+  await until(`${host.name} answers`, async () => end !== undefined || answers());
+  if (end !== undefined) throw new Error(`the agent of ${host.name} ended with ${end}: ${errors}`);
   return child;
 };
 
