@@ -18,6 +18,7 @@ import type { BackingUp } from '../data/backups/request.ts';
 import type { Cloning } from '../data/clone/steps.ts';
 import type { Keeping } from '../data/standby/open.ts';
 import { askWhatIf, type Supposing } from '../data/standby/whatif.ts';
+import { statusesOf } from '../features/domains/front-page.ts';
 import { actOnVisit, visitPages } from '../features/domains/visit.ts';
 import { checkTag } from '../features/images/check-tag.ts';
 import type { Drivers } from '../loop/loop.ts';
@@ -54,6 +55,7 @@ const ACTS: Record<string, Act> = {
   }),
   visit: async (_, action: VisitAction) => ({ ok: true, result: await actOnVisit(action) }),
   'front-page': async (_, pages: FrontPage[]) => ({ ok: true, result: await visitPages(pages) }),
+  'server-errors': async (_, pages: FrontPage[]) => ({ ok: true, result: await statusesOf(pages) }),
   standby: async (member, action: StandbyAction) => ({
     ok: true,
     result: await (await import('../data/standby/act.ts')).act(member, action),

@@ -1,17 +1,10 @@
-/** Warns after an update if a front page answers with status 500, which no check may have noticed (rule E24). */
-import type { DeployResult } from '../../protocol/base/contract/results.ts';
-import { makesVersion } from '../../protocol/base/wait/standing.ts';
+/** Warns after a deploy if a front page answers with status 500, which no check may have noticed (rule E24). */
 import type { Context } from '../context.ts';
 import { oneLine } from '../output/output.ts';
 import { orNone } from '../wait/look.ts';
 
 /** This fails no deploy, since many scripts run their migrations only after it. */
-export async function tellServerErrors(
-  context: Context,
-  stack: string,
-  results: readonly DeployResult[],
-): Promise<void> {
-  if (!results.some(({ result, changed }) => result === 'updated' && makesVersion(changed))) return;
+export async function tellServerErrors(context: Context, stack: string): Promise<void> {
   const name = `stack:${stack}`;
   const errors = await orNone(context.call('GET /visits/:name/errors', { params: { name } }));
   for (const error of errors) context.tell(`warning: ${oneLine(error)}: see \`shoal logs ${name}\``);

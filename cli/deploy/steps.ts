@@ -127,8 +127,9 @@ async function carryOut(
     tellResults(context, [{ notes: await storeFile(context, stack, loaded.merged(services)) }]);
   };
   const confirm = () => untilDeployLocked(context, services);
+  const isVisited = !options.detach && !options.skipsDomains;
   const isReachable = async (results: readonly Deployed[]) =>
-    options.detach || options.skipsDomains || domainsAnswer(context, stack, results, options.timeout);
+    !isVisited || domainsAnswer(context, stack, results, options.timeout);
   if (body.prune && !body.alsoInFile) await tellPruned(context, stack, loaded.inactive);
   const hasBackup = services.some(({ Labels }) => Labels?.[BACKUP_LABEL]);
   const untilTried =
@@ -142,6 +143,7 @@ async function carryOut(
     if (code !== EXIT.done || options.dryRun) return code;
     const created = services.map(({ Name }): Deployed => ({ service: Name, result: 'created' }));
     const ofDomains = (await isReachable(created)) ? EXIT.done : EXIT.failed;
+    if (isVisited) await tellServerErrors(context, stack);
     return (await confirm()) || ofDomains || untilTried();
   }
   if (options.dryRun) return showPlan(context, body);
@@ -167,7 +169,7 @@ async function carryOut(
   if (!options.detach) await tellUnnamed(context, unnamed, envelope.data);
   const ofRecords = options.detach ? [] : await recordNotes(context, services);
   tellResults(context, [{ notes: [...(await foreign), ...ofRecords, ...(await ofOld)] }]);
-  if (!options.detach && code === EXIT.done) await tellServerErrors(context, stack, envelope.data);
+  if (isVisited && code === EXIT.done) await tellServerErrors(context, stack);
   return (await confirm()) || code || untilTried();
 }
 

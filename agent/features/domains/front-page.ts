@@ -6,7 +6,7 @@ import { REJECTIONS } from './rejections.ts';
 import { type Answer, askHttp } from './request.ts';
 
 const ANSWER_MS = 5_000;
-/** A port that speaks another protocol may never answer, and would delay each update. */
+/** A port that speaks another protocol may never answer, and would delay each deploy. */
 const ERROR_MS = 2_000;
 export const MADE_UP_NAME = 'any-name.invalid';
 /** A working API or a private site may answer so at its front page. */
@@ -77,14 +77,10 @@ export async function servedPageFault(page: FrontPage): Promise<string | null | 
   return `${page.url} ${flaw}: ${fix} ${IF_INTENDED}`;
 }
 
-/** Only status 500 counts, since 502 and 503 are usual while a backend starts, or during maintenance. */
-export async function serverErrors(pages: readonly FrontPage[]): Promise<string[]> {
+/** Returns the status of each page, or null without an answer. */
+export async function statusesOf(pages: readonly FrontPage[]): Promise<(number | null)[]> {
   const answers = await Promise.all(
     pages.map((page) => askPage(page.serving[0] ?? '', page, page.name, ERROR_MS)),
   );
-  const failing = pages.filter((_, at) => answers[at]?.status === 500);
-  const lines = failing.map(
-    ({ service, path, port }) => `${service} answers GET ${path} on its port ${port} with status 500`,
-  );
-  return [...new Set(lines)];
+  return answers.map((answer) => answer?.status ?? null);
 }

@@ -24,6 +24,7 @@ export type TroubleKind =
   | 'not-listening'
   | 'slow-crashes'
   | 'path-fails'
+  | 'server-error'
   | 'out-of-memory'
   | 'waits-for-data'
   | 'standby-late'

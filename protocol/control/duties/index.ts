@@ -13,6 +13,7 @@ import { imageReturn } from './types/image-return.ts';
 import { publicDns } from './types/public-dns.ts';
 import { repository } from './types/repository.ts';
 import { room } from './types/room.ts';
+import { serverErrors } from './types/server-errors.ts';
 import { visit } from './types/visit.ts';
 
 // biome-ignore format: one line for each duty
@@ -30,4 +31,5 @@ export const DUTIES: AnyDuty[] = [
   expiry,
   visit,
   frontPage,
+  serverErrors,
 ];

@@ -15,8 +15,11 @@ export type VisitMemory = ReturnType<typeof shape>;
 
 export const VISIT: Remembered<VisitMemory> = { type: 'visit', shape };
 export const FRONT_PAGE: Remembered<VisitMemory> = { type: 'front-page', shape };
+/** Its faults are named by the id of their service. */
+export const SERVER_ERRORS: Remembered<VisitMemory> = { type: 'server-errors', shape };
+export const PAGES = { name: 'pages', id: '' } as const;
 
-type Visited = 'domains' | 'sign-in';
+type Visited = 'domains' | 'sign-in' | 'pages';
 
 function faultsOf(state: State, subject: Visited, name: string, duty = VISIT) {
   const memory = readDuty(state.table, duty, { name: subject, id: '' })?.memory;
@@ -29,6 +32,9 @@ export const visitFault = (state: State, subject: Visited, name: string): string
 /** Says why visitors do not reach a domain, or why its application turns them away. */
 export const domainVisitFault = (state: State, name: string): string | null =>
   visitFault(state, 'domains', name) ?? faultsOf(state, 'domains', name, FRONT_PAGE)[0]?.fault ?? null;
+
+export const serverErrorOf = (state: State, serviceId: string): string | null =>
+  faultsOf(state, PAGES.name, serviceId, SERVER_ERRORS)[0]?.fault ?? null;
 
 /** A service that admits strangers only at some names may do so on purpose, and still protects the others. */
 export const admitsEverybody = (state: State, ask: Ask): boolean =>

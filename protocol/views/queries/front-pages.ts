@@ -25,16 +25,21 @@ export interface FrontPage {
   serving: string[];
 }
 
+const pageRoutesOf = ({ spec }: Service) =>
+  routesOf(spec).filter(
+    (route) =>
+      route.redirect === null && !isWildcard(route.name) && !optionsOf(spec, route).includes('https-task'),
+  );
+
 export function frontPages(state: State, service: Service): FrontPage[] {
   const zone = state.zone.services.get(service.id);
-  const routes = routesOf(service.spec);
+  const routes = pageRoutesOf(service);
   if (!zone || routes.length === 0 || !watchesRequests(service)) return [];
   const backends = backendsIn(state, service, zone);
   const pages = routes.flatMap((route) => {
-    const { name, port, isPlain, redirect } = route;
+    const { name, port, isPlain } = route;
     const options = optionsOf(service.spec, route);
     const serving = backends.find((one) => one.port === port)?.to.slice(0, MAX_TASKS) ?? [];
-    if (redirect !== null || isWildcard(name) || options.includes('https-task')) return [];
     const url = `${isPlain ? 'http' : 'https'}://${name}${route.path}/`;
     const path = options.includes('strip-path') ? '/' : `${route.path}/`;
     return serving.length > 0 ? { service: service.name, url, path, name, port, serving } : [];
@@ -57,23 +62,42 @@ export function pagesByDomain(state: State, wanted: string) {
   });
 }
 
+const webPortsOf = ({ spec }: Service): number[] =>
+  portsOf(spec).flatMap(({ Protocol, TargetPort }) =>
+    Protocol !== 'udp' && usuallyServesHttp(TargetPort) ? TargetPort : [],
+  );
+
 function portPages(state: State, service: Service): FrontPage[] {
   const zone = state.zone.services.get(service.id);
   if (!zone || !watchesRequests(service)) return [];
-  const pages = portsOf(service.spec).flatMap(({ Protocol, TargetPort: port }) => {
-    if (Protocol === 'udp' || !usuallyServesHttp(port)) return [];
+  const pages = webPortsOf(service).flatMap((port) => {
     const serving = backendsIn(state, service, zone, [port]).find((one) => one.port === port)?.to ?? [];
     return serving.length > 0 ? { ...LOCAL_PAGE, service: service.name, port, serving } : [];
   });
   return pages.slice(0, MAX_PAGES);
 }
 
-/** Lists the front pages of the stack or service of this name. A service without a domain has them at its published ports. */
+/** True if the service has front pages while its tasks run. */
+export const hasPages = (service: Service): boolean =>
+  watchesRequests(service) && (webPortsOf(service).length > 0 || pageRoutesOf(service).length > 0);
+
+/** A service without a domain has its front pages at its published ports. */
+export function pagesOf(state: State, service: Service): FrontPage[] {
+  const pages = frontPages(state, service);
+  return pages.length > 0 ? pages : portPages(state, service);
+}
+
+/** Lists the front pages of the stack or service of this name. */
 export function pagesWithPorts(state: State, wanted: string) {
   const services = findServices(state, wanted);
-  if (isFailure(services)) return services;
-  return services.flatMap((service) => {
-    const pages = frontPages(state, service);
-    return pages.length > 0 ? pages : portPages(state, service);
-  });
+  return isFailure(services) ? services : services.flatMap((service) => pagesOf(state, service));
 }
+
+/** Only status 500 counts, since 502 and 503 are usual while a backend starts, or during maintenance. */
+export const serverErrorsIn = (pages: readonly FrontPage[], statuses: readonly (number | null)[]) =>
+  pages
+    .filter((_, at) => statuses[at] === 500)
+    .map(({ service, path, port }) => ({
+      service,
+      text: `${service} answers GET ${path} on its port ${port} with status 500`,
+    }));

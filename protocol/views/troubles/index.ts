@@ -49,6 +49,7 @@ import { requestsFail } from './requests-fail.ts';
 import { dispute } from './revocation.ts';
 import { rolledBack } from './rolled-back.ts';
 import { runFailed, runStuck } from './run-failed.ts';
+import { serverError } from './server-error.ts';
 import { serviceFault } from './service-fault.ts';
 import { stackExpires } from './stack-expires.ts';
 import { standbyLate } from './standby-late.ts';
@@ -96,7 +97,7 @@ const OF_SERVICES = {
   undone: [jobUndone],
   listening: [notListening],
   crashes: [slowCrashes],
-  paths: [pathFails],
+  paths: [pathFails, serverError],
   memory: [outOfMemory],
   update: [rolledBack, updateStopped],
   service: [serviceFault],

@@ -10,6 +10,8 @@ const TROUBLES: Record<TroubleKind, string> = {
   'slow-crashes': 'A service keeps crashing, and the last container that crashed had run for 30 s or more.',
   'path-fails':
     'A path that worked before a new version has mostly hung or returned a status of 500 or more during its trial.',
+  'server-error':
+    'The front page of a service, at a domain or a published web port, answers with status 500.',
   'not-listening':
     'A task without a check has refused connections at the ports of its service since its start, 45 s ago or more.',
   'out-of-memory':

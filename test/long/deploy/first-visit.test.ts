@@ -85,7 +85,7 @@ describe.skipIf(!ready.ok)('a release fails before it gets visitors', () => {
     expect(await deploy('pr-1', only('new.test'), more)).toMatchObject(rejected);
   });
 
-  it('or gets a warning, if it answers 500 without a check or a domain', async () => {
+  it('or gets a warning and a problem, if it answers 500 without a check or a domain', async () => {
     const more = { ports: ['8088:80'], deploy: { update_config: { order: 'stop-first' } } };
     const warning = 'warning: links_web answers GET / on its port 80 with status 500';
     expect(await deploy('links', 'echo 200', more)).toMatchObject({ code: 0 });
@@ -93,7 +93,11 @@ describe.skipIf(!ready.ok)('a release fails before it gets visitors', () => {
     expect(broken).toMatchObject({ code: 0, err: expect.stringContaining(warning) });
     const advised = /status 500: see `shoal (.+)`/.exec(broken.err)![1]!;
     expect(await cli(bed.host(1), ...advised.split(' '))).toMatchObject({ code: 0 });
+    const status = () => cli(bed.host(2), 'status', 'links');
+    await expect.poll(status).toMatchObject({ code: 1, out: expect.stringContaining('status 500') });
+    expect((await deploy('links', 'echo 500', more)).err).toContain(warning);
     expect((await deploy('links', 'echo 404', more)).err).not.toContain('status 500');
+    await expect.poll(status).toMatchObject({ code: 0 });
   });
 
   it('if a sign-in service admits everybody', async () => {

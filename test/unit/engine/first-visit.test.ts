@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { firstVisitFault } from '../../../agent/features/checks/first-visit.ts';
-import { servedPageFault, serverErrors } from '../../../agent/features/domains/front-page.ts';
+import { servedPageFault, statusesOf } from '../../../agent/features/domains/front-page.ts';
 
 const address = '127.0.0.1';
 const url = 'https://a.test/';
@@ -61,11 +61,11 @@ it('finds a sign-in service that admits everybody', async () => {
   expect(await firstVisitFault({ address, pages: [], signIns })).toContain('admits everybody');
 });
 
-it.each([
-  [500, [expect.stringMatching(/^web answers GET \/ .* status 500$/)]],
-  [503, []],
-  [404, []],
-])('judges status %i after an update', async (status, errors) => {
-  const port = await serving(status);
-  expect(await serverErrors([{ ...page, port, serving: [`${address}:${port}`] }])).toEqual(errors);
+it('reads the status of each page', async () => {
+  const pages = [await serving(500), await serving(404)].map((port) => ({
+    ...page,
+    port,
+    serving: [`${address}:${port}`],
+  }));
+  expect(await statusesOf(pages)).toEqual([500, 404]);
 });

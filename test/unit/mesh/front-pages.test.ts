@@ -1,8 +1,10 @@
 /** The mesh requests the front page of each domain until it works (rule E24). */
-import { expect, it } from 'vitest';
+
+import { describe, expect, it } from 'vitest';
 import { WATCH_REQUESTS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { domainVisitFault } from '../../../protocol/network/domains/visits.ts';
 import { pagesWithPorts } from '../../../protocol/views/queries/front-pages.ts';
+import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { runFor } from '../../../sim/mesh/mesh.ts';
 import { deploying, spec, usersMesh } from './users.ts';
 
@@ -30,4 +32,77 @@ it.each([
   expect(tell(deploying('www', [spec('www_web', {}, { Labels, EndpointSpec })]))).toBe('');
   runFor(mesh, 20_000);
   expect(pagesWithPorts(state(), 'stack:www')).toMatchObject(urls.map((url) => ({ url })));
+});
+
+describe('a front page behind a published proxy', () => {
+  const EndpointSpec = { Ports: [{ TargetPort: 80, PublishedPort: 8088 }] };
+
+  function settled() {
+    const { mesh, tell, state } = usersMesh(2);
+    const page = { requests: 0, statuses: [200] };
+    mesh.world.outside.acts['server-errors'] = () => {
+      page.requests += 1;
+      return { ok: true, result: [page.statuses.length > 1 ? page.statuses.shift() : page.statuses[0]] };
+    };
+    function release(web: object, Labels = {}): void {
+      const services = [spec('www_nginx', {}, { EndpointSpec, Labels }), spec('www_web', web)];
+      expect(tell(deploying('www', services))).toBe('');
+    }
+    function troublesAfter(seconds: number) {
+      runFor(mesh, seconds * 1_000);
+      return listTroubles(state(2));
+    }
+    release({});
+    expect(troublesAfter(400)).toEqual([]);
+    return { page, release, troublesAfter, tell };
+  }
+
+  it('is a problem while it answers 500 after a release of its backend', () => {
+    const { page, release, troublesAfter } = settled();
+    page.statuses = [200, 502, 500];
+    release({ Image: 'web:2' });
+    expect(troublesAfter(3_600)).toMatchObject([
+      {
+        kind: 'server-error',
+        subject: { name: 'www_nginx' },
+        done: expect.stringContaining('rollback www_web'),
+      },
+    ]);
+    page.statuses = [200];
+    expect(troublesAfter(40)).toEqual([]);
+  });
+
+  it.each([[[503]], [[404]], [[500, 200]]])('is no problem with the statuses %j', (statuses) => {
+    const { page, release, troublesAfter } = settled();
+    page.statuses = statuses;
+    release({ Image: 'web:2' });
+    for (let second = 0; second < 30; second++) expect(troublesAfter(1)).toEqual([]);
+  });
+
+  it('is no problem once the file says that the status is intended', () => {
+    const { page, release, troublesAfter } = settled();
+    page.statuses = [500];
+    release({ Image: 'web:2' });
+    expect(troublesAfter(30)).toHaveLength(1);
+    release({ Image: 'web:2' }, { [WATCH_REQUESTS_LABEL]: 'false' });
+    expect(troublesAfter(1)).toEqual([]);
+  });
+
+  it('is no second problem while a backend is down', () => {
+    const { page, tell, troublesAfter } = settled();
+    page.statuses = [500];
+    const TaskTemplate = {
+      ContainerSpec: { Image: 'web:1' },
+      Placement: { Constraints: ['node.labels.db==1'] },
+    };
+    expect(tell(deploying('www', [{ Name: 'www_db', TaskTemplate }]))).toBe('');
+    expect(troublesAfter(120)).toMatchObject([{ subject: { name: 'www_db' } }]);
+  });
+
+  it('gets no requests while nothing changes', () => {
+    const { page, troublesAfter } = settled();
+    page.requests = 0;
+    troublesAfter(600);
+    expect(page.requests).toBe(0);
+  });
 });

@@ -17,12 +17,16 @@ import { changingSettings, settingsOf, storing } from '../../../../protocol/netw
 import { orderedName } from '../../../../protocol/network/domains/orders.ts';
 import { isNamedRange } from '../../../../protocol/network/domains/trusted.ts';
 import { certificateInfo } from '../../../../protocol/views/queries/domains.ts';
-import { pagesByDomain, pagesWithPorts } from '../../../../protocol/views/queries/front-pages.ts';
+import {
+  pagesByDomain,
+  pagesWithPorts,
+  serverErrorsIn,
+} from '../../../../protocol/views/queries/front-pages.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { textOf } from '../../../base/system/error-text.ts';
 import { askedOrder } from '../../../features/domains/acme/retry.ts';
 import { certificatesIn, readCertificate } from '../../../features/domains/certificate.ts';
-import { serverErrors } from '../../../features/domains/front-page.ts';
+import { statusesOf } from '../../../features/domains/front-page.ts';
 import type { Domains } from '../../../features/domains/open.ts';
 import { rangeFault } from '../../../features/domains/ranges.ts';
 import { reportDomains } from '../../../features/domains/report.ts';
@@ -111,7 +115,8 @@ export const domains = {
   'GET /visits/:name/errors': async (request) => {
     const pages = read(request, (state) => pagesWithPorts(state, request.params['name'] ?? ''));
     if ('code' in pages) throw new ApiError(pages.code, pages.message);
-    return { data: await serverErrors(pages) };
+    const errors = serverErrorsIn(pages, await statusesOf(pages));
+    return { data: [...new Set(errors.map(({ text }) => text))] };
   },
   'POST /services/:service/expose': (request) => {
     const [service, given] = [request.params['service'] ?? '', readBody(exposeBody, request.body)];

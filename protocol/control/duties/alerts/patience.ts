@@ -33,6 +33,8 @@ const WAITS: Partial<Record<TroubleKind, Millis>> = {
   'domain-fault': 30_000,
   'requests-fail': 30_000,
   'host-silent': 30_000,
+  // A script may still run its migrations.
+  'server-error': 60_000,
   // Some programs take minutes to start.
   'not-listening': 180_000,
 };

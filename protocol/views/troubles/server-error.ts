@@ -1,0 +1,49 @@
+/** The front page of a service answers with status 500 (rule E24). */
+
+import { runsToEnd } from '../../auction/placement/former-runs.ts';
+import { IF_INTENDED } from '../../base/formats/check.ts';
+import type { State } from '../../base/state.ts';
+import { isAtStop, releaseOf, type Service } from '../../model/services/read.ts';
+import { domainsOf } from '../../network/domains/routes.ts';
+import { serverErrorOf } from '../../network/domains/visits.ts';
+import { hasPages } from '../queries/front-pages.ts';
+import { type ServiceReport, serviceReport } from '../queries/services.ts';
+import { latestRelease } from '../trial/failing-path.ts';
+import { type Check, shoal } from './finding.ts';
+import { requestsFail } from './requests-fail.ts';
+import { tasksMissing } from './tasks-missing.ts';
+import { waitsForData } from './waits-for-data.ts';
+import { withWayBack } from './way-back.ts';
+
+/** Lists the service, and the others of its stack that may be its backends. */
+const withBackends = (state: State, { id, stack }: Service): Service[] =>
+  [...state.services.values()]
+    .filter((one) => (stack === null ? one.id === id : one.stack === stack))
+    .filter((one) => !isAtStop(one) && !runsToEnd(state, one));
+
+function isDown(state: State, service: Service): boolean {
+  const report = serviceReport(state, service);
+  return report.info.running === 0 && Boolean(waitsForData(state, report) ?? tasksMissing(state, report));
+}
+
+const hasFailingDomain = (state: State, { id }: Service): boolean =>
+  domainsOf(state).some(
+    (one) => one.routes.some(({ service }) => service.id === id) && requestsFail(state, one),
+  );
+
+export const serverError: Check<ServiceReport> = (state, { service, info }) => {
+  const error = serverErrorOf(state, service.id);
+  if (error === null || info.running === 0 || !hasPages(service)) return null;
+  const stack = withBackends(state, service);
+  // These have troubles of their own, and one outage should not raise two alerts.
+  if (stack.some((one) => isDown(state, one)) || hasFailingDomain(state, service)) return null;
+  const latest = stack.find((one) => releaseOf(one) === latestRelease(stack));
+  return {
+    kind: 'server-error',
+    severity: 'critical',
+    text: `${info.name} is running, but its front page fails`,
+    cause: `${error} ${IF_INTENDED}`,
+    done: withWayBack(state, latest ?? service, null),
+    command: shoal('logs', service.stack === null ? service.name : `stack:${service.stack}`),
+  };
+};
