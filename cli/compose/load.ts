@@ -64,6 +64,8 @@ export interface Loaded {
   files: FileInput[];
   /** paths of those that were read from disk, as the compose file has them, by `KIND NAME` */
   filePaths: Map<string, string>;
+  /** absolute paths of the folders among them */
+  folderPaths: Map<string, string>;
   /** images to build first */
   builds: ImageBuild[];
   binds: BindSource[];
@@ -177,7 +179,7 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
     alsoInFile: otherNames(project, chosen).map((name) => `${stack}_${name}`),
     sharedVolumes: volumesSharedWithOthers(project, chosen, stack),
     files: contents,
-    filePaths: pathsOfFiles(part, stack),
+    ...pathsOfFiles(part, stack),
     builds: buildsFor(project, chosen, stack),
     binds: [...new Map([...leftBehind, ...mounted].map((source) => [source.path, source])).values()],
     externalNetworks: [...(project.networks ?? [])].flatMap(([key, { external, name }]) =>

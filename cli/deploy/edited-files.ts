@@ -1,4 +1,5 @@
 /** Finds the files that were edited since a deploy copied them to the hosts. A restart gives tasks the deployed content again. */
+
 import type { TaskInfo } from '../../protocol/base/contract/api.ts';
 import { BUILT_ID_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { Loaded } from '../compose/load.ts';
@@ -6,6 +7,7 @@ import { ComposeError } from '../compose/report.ts';
 import type { Context } from '../context.ts';
 import { CommandError, UsageError } from '../failure.ts';
 import { copiesOf, readOnlyBindsOf } from './copied-paths.ts';
+import { seenFolders } from './live-folders.ts';
 
 export interface EditedFile {
   stack: string;
@@ -22,7 +24,7 @@ export interface EditedFile {
  */
 export async function findEditedFiles(
   context: Context,
-  { stack, services, files, filePaths }: Loaded,
+  { stack, services, files, filePaths, folderPaths }: Loaded,
   names: readonly string[],
   abandon?: AbortSignal,
 ): Promise<EditedFile[]> {
@@ -38,11 +40,13 @@ export async function findEditedFiles(
   const built = specs.filter(({ TaskTemplate }) => TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL]);
   const body = { stack, services: specs, files: fromDisk, pull: 'missing' as const };
   const { data: plans } = await context.call('POST /deploy/plan', { body, abandon });
+  const seen = await seenFolders(context, folderPaths, abandon);
   return plans.flatMap(({ service, changes = [] }) =>
     changes.flatMap((change) => {
       // A change of content reads `config shop_a, shop_b`.
       const [kind, ...changed] = change.split(/,? /);
-      const paths = changed.flatMap((name) => filePaths.get(`${kind} ${name}`) ?? []);
+      const keys = changed.map((name) => `${kind} ${name}`).filter((key) => !seen.includes(key));
+      const paths = keys.flatMap((key) => filePaths.get(key) ?? []);
       const isBuilt = built.some(({ Name }) => Name === service);
       return paths.map((path) => ({ stack, service, isBuilt, path }));
     }),
@@ -68,8 +72,10 @@ export async function outdatedAt(
     const service = named[0]!;
     const { spec } = (await context.call('GET /services/:service', { params: { service } })).data;
     const isBuilt = Boolean(spec.TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL]);
-    if (copiesOf(spec).some(({ target }) => target === place))
-      outdated.push({ stack, service, isBuilt, path: Source });
+    const copy = copiesOf(spec).find(({ target }) => target === place);
+    if (!copy) continue;
+    const seen = await seenFolders(context, new Map([[copy.key, Source]]));
+    if (seen.length === 0) outdated.push({ stack, service, isBuilt, path: Source });
   }
   return outdated;
 }

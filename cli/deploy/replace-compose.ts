@@ -11,10 +11,11 @@ import { planText } from './dry-run.ts';
 /** Compose's containers see what the server writes to a read-only folder, such as dumps or certificates. A copy would hide that. */
 export async function confirmCopies(
   context: Context,
-  { files, filePaths }: Loaded,
+  { folderPaths, filePaths }: Loaded,
+  liveFolders: ReplaceRequest['liveFolders'],
   { yes, dryRun }: { yes?: boolean; dryRun?: boolean },
 ): Promise<void> {
-  const paths = files.flatMap(({ kind, name, folder }) => (folder && filePaths.get(`${kind} ${name}`)) || []);
+  const paths = [...folderPaths.keys()].filter((key) => !liveFolders?.[key]).map((key) => filePaths.get(key));
   if (paths.length === 0 || yes) return;
   const what = `gives the containers a copy of ${paths.join(', ')}, which only a deploy updates (if a folder changes between deploys, write its absolute path in the compose file)`;
   if (dryRun || context.json || !context.io.stdin?.isTTY) context.tell(`note: this ${what}`);

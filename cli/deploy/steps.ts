@@ -22,6 +22,7 @@ import { checkExternalNetworks } from './external-networks.ts';
 import { tellFileNotes } from './file-notes.ts';
 import { foreignBackupNotes } from './foreign-backups.ts';
 import { tellLeftovers, tellPruned } from './left-out.ts';
+import { chooseLiveFolders } from './live-folders.ts';
 import { checkLocalFiles } from './local-files.ts';
 import { refuseOldAgent, withKnownLabels } from './old-agent.ts';
 import { oldTaskNotes } from './old-task-notes.ts';
@@ -47,6 +48,8 @@ export interface DeployOptions extends ReleaseOptions {
   verbose?: boolean;
   expires?: number | 'never';
   replaceCompose?: boolean;
+  /** the command is one of `shoal compose` */
+  isCompose?: boolean;
   /** false: `--no-build` */
   build?: boolean;
   /** the services differ from their files, so these are not stored */
@@ -119,8 +122,10 @@ async function carryOut(
   options: DeployOptions,
 ): Promise<number> {
   tellFileNotes(context, details, loaded.notes);
-  if (options.replaceCompose) await confirmCopies(context, loaded, options);
-  const body = await prepareRequest(context, loaded, options);
+  const isLikeCompose = Boolean(options.isCompose || options.replaceCompose);
+  const liveFolders = await chooseLiveFolders(context, details, loaded, isLikeCompose);
+  if (options.replaceCompose) await confirmCopies(context, loaded, liveFolders, options);
+  const body = { ...(await prepareRequest(context, loaded, options)), liveFolders };
   const { stack, services } = body;
   const store = async () => {
     if (body.named || options.isEdited) return;

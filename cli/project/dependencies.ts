@@ -43,7 +43,9 @@ export async function startIdle(
   const context = { ...given, json: false, say: given.tell, style: given.tellStyle };
   // Wait for neither group before both are on their way, since each may depend on the other.
   const started = stopped.length > 0 ? await context.call('POST /start', { body: { names: stopped } }) : null;
-  const code = missing ? await deployFiles(context, missing, { ...options, skipsDomains: true }) : EXIT.done;
+  const code = missing
+    ? await deployFiles(context, missing, { ...options, isCompose: true, skipsDomains: true })
+    : EXIT.done;
   return code === EXIT.done && started ? followAll(context, started.data, {}, started) : code;
 }
 

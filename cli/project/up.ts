@@ -82,6 +82,7 @@ async function bringUp(
       timeout: options.waitTimeout,
       isEdited: scale.length > 0,
       awaitsOld: true,
+      isCompose: true,
     },
   );
   if (code !== EXIT.done || options.detach || options.wait) return code;

@@ -162,6 +162,8 @@ export interface FilePlan {
   uid: number;
   gid: number;
   mode: number;
+  /** a folder of this host that is mounted in place of the content, as long as it exists (rule D6) */
+  livePath?: string;
 }
 
 /** Part of the body of Docker's container-create call. The named keys are those that other engines read too. */

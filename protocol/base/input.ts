@@ -56,13 +56,14 @@ type Order =
       services: ServiceSpec[];
       prune?: boolean;
       exact?: boolean;
-      /** these six are those of `PartialDeploy` */
+      /** these seven are those of `PartialDeploy` */
       alsoInFile?: string[];
       sharedVolumes?: string[];
       named?: string[];
       renew?: boolean;
       rerun?: boolean;
       checkout?: Record<string, string>;
+      liveFolders?: Record<string, string>;
       /** names of services that each service succeeds, for a restore */
       succeeds?: Record<string, string[]>;
       /** digests that the automatic updates of each service refuse, for a restore */

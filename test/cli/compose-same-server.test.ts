@@ -58,6 +58,32 @@ it('the takeover asks a person before a folder becomes a copy, and tells a scrip
   expect((await run('deploy --replace-compose', declining())).err).toContain(REACHED);
 });
 
+it.each([
+  ['deploy --replace-compose', false, true],
+  ['compose up -d', false, true],
+  ['deploy', false, false],
+  ['deploy', true, true],
+])(
+  '`%s` with a folder that is live so far (%s) asks for a direct mount: %s',
+  async (line, isLive, isAsked) => {
+    const key = 'config shop_backups';
+    agent.answers['POST /deploy/live-folders'] = () => [{ key, path: cwd, isLive }];
+    agent.answers['POST /deploy'] = agent.answers['POST /deploy/replace-compose'];
+    expect((await run(line)).err).not.toContain('a copy of');
+    expect(Object(agent.asked.at(-1)?.body).liveFolders).toEqual(isAsked ? { [key]: cwd } : undefined);
+  },
+);
+
+it.each([1, 2_000_000])(
+  'exec accepts a new file of %i bytes in a folder that the tasks mount directly',
+  async (bytes) => {
+    writeFileSync(join(cwd, 'backups/notes.txt'), Buffer.alloc(bytes));
+    agent.answers['POST /deploy/plan'] = () => [{ service: 'shop_web', changes: ['config shop_backups'] }];
+    agent.answers['POST /deploy/live-folders'] = () => [{ key: 'config shop_backups', isSeenByAll: true }];
+    expect((await run(RESTORE)).err).toContain(REACHED);
+  },
+);
+
 it('exec refuses only a command that names an outdated copy', async () => {
   expect((await run(RESTORE)).err).toContain(REACHED);
   agent.answers['POST /deploy/plan'] = () => [{ service: 'shop_web', changes: ['config shop_backups'] }];

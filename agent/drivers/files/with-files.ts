@@ -3,9 +3,18 @@
  * container. Secret files are kept in memory, and are deleted when the container ends.
  */
 
-import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  realpathSync,
+  renameSync,
+  rmdirSync,
+  rmSync,
+  statSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Confinement, ContainerPlan, EngineEvent } from '../../../protocol/base/engine.ts';
+import type { Confinement, ContainerPlan, EngineEvent, FilePlan } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { rootOf, snapText } from '../engine/docker/confinement.ts';
@@ -83,7 +92,7 @@ function withMounts(plan: ContainerPlan, places: FilePlaces, confinement: Confin
     });
     return own.map(({ file, name }) => ({
       Type: 'bind',
-      Source: join(folder, name),
+      Source: liveFolderOf(file, confinement) ?? join(folder, name),
       Target: file.target,
       ReadOnly: true,
     }));
@@ -91,6 +100,13 @@ function withMounts(plan: ContainerPlan, places: FilePlaces, confinement: Confin
   const given = options.HostConfig?.['Mounts'];
   const HostConfig = { ...options.HostConfig, Mounts: [...(Array.isArray(given) ? given : []), ...Mounts] };
   return { ...plan, options: { ...options, HostConfig } };
+}
+
+/** The copy stands in for a folder that is gone, that has become a link to another place, or that SELinux would relabel. */
+function liveFolderOf({ livePath }: FilePlan, { hasSelinux }: Confinement): string | undefined {
+  if (livePath === undefined || hasSelinux) return undefined;
+  const isThere = tryOr(false, () => realpathSync(livePath) === livePath && statSync(livePath).isDirectory());
+  return isThere ? livePath : undefined;
 }
 
 /**

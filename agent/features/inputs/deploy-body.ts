@@ -25,6 +25,7 @@ export const deployBody = z.strictObject({
   renew: z.boolean().optional(),
   rerun: z.boolean().optional(),
   checkout: z.record(z.string(), z.string().max(4_096)).optional(),
+  liveFolders: z.record(z.string(), z.string().startsWith('/').max(4_096)).optional(),
   exact: z.boolean().optional(),
   pull: z.enum(PULL_CHOICES).optional(),
   succeeds: z.record(z.string(), z.array(z.string()).max(100)).optional(),

@@ -1,6 +1,6 @@
 /** Reads the content of configs and secrets that services use, and names them for the mesh. */
 import { readFileSync, statSync } from 'node:fs';
-import { relative } from 'node:path';
+import { relative, resolve } from 'node:path';
 import type { FileInput } from '../../../protocol/base/contract/files.ts';
 import { MAX_BYTES } from '../../../protocol/base/formats/files.ts';
 import type { FileDraft, FileUseDraft, ProjectDraft } from '../draft.ts';
@@ -46,13 +46,17 @@ export const readFiles = (project: ProjectDraft, stack: string, caller: Caller):
 };
 
 /** Returns the paths of the configs and secrets that services get from disk, by `KIND NAME`. */
-export const pathsOfFiles = (project: ProjectDraft, stack: string): Map<string, string> => {
-  const paths = new Map<string, string>();
+export const pathsOfFiles = (project: ProjectDraft, stack: string) => {
+  const filePaths = new Map<string, string>();
+  const folderPaths = new Map<string, string>();
   for (const use of [...project.services.values()].flatMap(({ files = [] }) => files)) {
-    const file = declaredIn(project, use)?.file;
-    if (file !== undefined) paths.set(`${use.kind} ${fileName(stack, use, project)}`, file);
+    const declared = declaredIn(project, use);
+    if (declared?.file === undefined) continue;
+    const key = `${use.kind} ${fileName(stack, use, project)}`;
+    filePaths.set(key, declared.file);
+    if (declared.taken?.folder) folderPaths.set(key, resolve(declared.folder, declared.file));
   }
-  return paths;
+  return { filePaths, folderPaths };
 };
 
 const contentOf = (

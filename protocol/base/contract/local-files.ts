@@ -18,6 +18,21 @@ export interface LocalFileRoutes {
     } & PartialDeploy;
     out: { notes: string[] };
   };
+  /** Lists those of the client's folders that this host can mount directly, in place of a copy. Changes nothing. */
+  'POST /deploy/live-folders': {
+    body: { folders: { key: string; path: string; inode: string }[] };
+    out: LiveFolder[];
+  };
+}
+
+export interface LiveFolder {
+  /** `KIND NAME` of the config or secret with the copy */
+  key: string;
+  path: string;
+  /** this host already mounts a folder in place of that copy */
+  isLive: boolean;
+  /** all tasks that use the copy mount this very folder */
+  isSeenByAll: boolean;
 }
 
 /** The source of a bind mount that is a file, or a folder with files, on the client's machine. */

@@ -61,6 +61,8 @@ export interface ReplaceRequest {
   stack: string;
   services: ServiceSpec[];
   files?: FileInput[];
+  /** as in `POST /deploy` */
+  liveFolders?: Record<string, string>;
   prune?: boolean;
   pull?: PullChoice;
   timeoutMs?: number;

@@ -15,6 +15,8 @@ export interface PartialDeploy {
   rerun?: boolean;
   /** the sources of bind mounts that depend on the client's folder, each as the file has it; a service that the caller may not change keeps its stored ones */
   checkout?: Record<string, string>;
+  /** folders that the agent's host mounts in place of their copies in `files`, by `KIND NAME`; ignored for a deployer */
+  liveFolders?: Record<string, string>;
 }
 
 export interface TagRoutes {

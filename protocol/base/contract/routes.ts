@@ -67,6 +67,8 @@ export const ROUTE_TABLE = {
   'POST /deploy/plan': { needs: 'deploy', scope: 'command', kind: 'json' },
   'POST /deploy/tags': { needs: 'deploy', scope: 'command', kind: 'json' },
   'POST /deploy/local-files': { needs: 'deploy', scope: 'command', kind: 'json' },
+  // It answers only admins, but a refusal would be recorded for each deploy of a deployer.
+  'POST /deploy/live-folders': { needs: 'read', kind: 'json' },
   'POST /deploy/replace-compose': { needs: 'admin', kind: 'operation' },
   'GET /services': { needs: 'read', kind: 'json' },
   'GET /services/:service': { needs: 'read', kind: 'json', inConsole: true },

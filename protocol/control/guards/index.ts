@@ -17,6 +17,7 @@ import { expiry } from './expiry.ts';
 import { folders } from './folders.ts';
 import { imageName } from './image-name.ts';
 import { isolation } from './isolation.ts';
+import { keptFolders } from './kept-folders.ts';
 import { lostFiles } from './lost-files.ts';
 import { otherFolder } from './other-folder.ts';
 import { otherStack } from './other-stack.ts';
@@ -54,7 +55,7 @@ type Line = [Guard, ...OneForEach<typeof ORIGINS>];
  * - `wayBack` only warns, because the update that it concerns may be the very repair.
  * - Nothing may keep an operator from taking a domain off the internet.
  * - Docker's clients may move a service to another stack.
- * - A release waits in one row only after a deploy, and `lostFiles` concerns only earlier versions.
+ * - A release waits in one row only after a deploy, and `lostFiles` and `keptFolders` concern only earlier versions.
  * - An operator may pin an image by hand although it has automatic updates, and those check their services themselves.
  */
 // biome-ignore format: the columns stay aligned
@@ -91,6 +92,7 @@ export const GUARDS: readonly Line[] = [
   [bypass,            REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [encryptedNetworks, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [lostFiles,         SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   REFUSE,  SKIP,   SKIP,     SKIP],
+  [keptFolders,       SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   WARN,    SKIP,   SKIP,     SKIP],
 ];
 
 /** Returns the first refusal of a change, or else its warnings. It writes nothing. */

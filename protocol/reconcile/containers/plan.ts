@@ -5,6 +5,7 @@ import { dueTaskIn } from '../../auction/placement/slots.ts';
 import type {
   ContainerOptions,
   ContainerPlan,
+  FilePlan,
   ObservedContainer,
   PortPlan,
   VolumePlan,
@@ -25,6 +26,7 @@ import { taskIdOf } from '../../base/task-id.ts';
 import { fromNanos, isoText, type Millis } from '../../base/time.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { filePlans } from '../../model/files/uses.ts';
+import { livePathOf } from '../../model/objects/files/versions.ts';
 import { ownRun } from '../../model/schedules/runs.ts';
 import { dnsOf } from '../../model/services/options/dns.ts';
 import { containerOptions } from '../../model/services/options/index.ts';
@@ -55,7 +57,7 @@ export function containerPlan(
   const unnamed = unnamedPlan(state, service, work);
   const kept = unnamed.inherited.flatMap(({ volume, isKept }) => (isKept ? volume : []));
   const soleWriter = soleWriterOf(state, service, work.slot, work.inherited, kept);
-  const files = filePlans(service.spec);
+  const files = filePlans(service.spec).map((file) => withLivePath(state, file));
   const own = {
     ...ownLabels(state, service, work),
     ...checkLabel(service.spec),
@@ -91,6 +93,11 @@ export function containerPlan(
     options: joined.length > 0 ? withJoined(options, joined) : options,
     ...(hasResolver ? resolving(state, service) : { dns: [], dnsSearch: [] }),
   };
+}
+
+function withLivePath(state: State, file: FilePlan): FilePlan {
+  const livePath = livePathOf(state, file.version);
+  return livePath === undefined ? file : { ...file, livePath };
 }
 
 /** A command of `shoal run` gets `z` for `Z`. Otherwise it would lock the service's running task out of its files. */

@@ -1,4 +1,4 @@
-/** The endpoint that compares the client's sources of bind mounts with the hosts', before a deploy. */
+/** The endpoints that compare the client's sources of bind mounts with the hosts', before a deploy. */
 
 import { stat } from 'node:fs/promises';
 import { z } from 'zod';
@@ -6,6 +6,7 @@ import type { LocalFile } from '../../../../protocol/base/contract/local-files.t
 import { isBelow } from '../../../../protocol/base/formats/folder.ts';
 import { inodeOf } from '../../../../protocol/base/formats/local-files.ts';
 import { limited } from '../../../../protocol/base/formats/rights.ts';
+import { judgeFolders } from '../../../../protocol/control/commands/deploy/live-folders.ts';
 import { type Compared, checkLocalFiles } from '../../../../protocol/control/commands/deploy/local-files.ts';
 import { isVolumeName } from '../../../../protocol/rows/records/volume.ts';
 import { presentHosts } from '../../../between/calls/ask-hosts.ts';
@@ -28,6 +29,12 @@ const localFile = z.strictObject({
   inode: z.string(),
 });
 const localBody = deployBody.required({ stack: true }).extend({ local: z.array(localFile) });
+const foldersBody = z.strictObject({
+  folders: z.array(localFile.pick({ path: true, inode: true }).extend({ key: z.string() })),
+});
+
+const isHere = async ({ path, inode }: Pick<LocalFile, 'path' | 'inode'>): Promise<boolean> =>
+  (await stat(path).then(inodeOf, () => null)) === inode;
 
 export const localFiles = {
   'POST /deploy/local-files': async (request) => {
@@ -48,6 +55,13 @@ export const localFiles = {
     const compared = [...whole, ...inner];
     const notes = orFail(read(request, (state) => checkLocalFiles(state, { ...wanted, volumes }, compared)));
     return { data: { notes } };
+  },
+  'POST /deploy/live-folders': async (request) => {
+    const { folders } = readBody(foldersBody, request.body);
+    if (request.caller.right !== 'admin') return { data: [] };
+    const found = await Promise.all(folders.map(isHere));
+    const here = folders.filter((_, at) => found[at]);
+    return { data: read(request, (state) => judgeFolders(state, here)) };
   },
 } satisfies Partial<Handlers<Looking>>;
 
@@ -88,7 +102,7 @@ async function compare(member: Looking, local: readonly LocalFile[]): Promise<Co
       filled: hostsWith(file.path, false),
       empty: hostsWith(file.path, true),
       silent: asked.flatMap((one) => ('reason' in one ? one.host : [])),
-      isHere: (await stat(file.path).then(inodeOf, () => null)) === file.inode,
+      isHere: await isHere(file),
     })),
   );
 }

@@ -18,6 +18,7 @@ import { backupNotes } from './backups.ts';
 import { defaultPortNotes } from './default-port.ts';
 import { emptiedNotes } from './emptied-variables.ts';
 import { folderNotes } from './folders.ts';
+import { liveFolderNotes } from './live-folders.ts';
 import { placementNotes } from './placement-notes.ts';
 import { setByHandNotes } from './set-by-hand.ts';
 import { socketNotes } from './socket-rights.ts';
@@ -47,6 +48,7 @@ export function notesBefore(
     ...(byHand[at] ?? []),
     ...emptiedNotes(step),
     ...folderNotes(state, change, step),
+    ...liveFolderNotes(state, files, step),
   ]);
   const others = untouchedBy(state, change).map(({ spec }) => spec);
   return {

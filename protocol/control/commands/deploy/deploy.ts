@@ -38,6 +38,7 @@ import { restoreRefused } from './auto-updates.ts';
 import { withDefaultPort } from './default-port.ts';
 import { notesBefore } from './deploy-notes.ts';
 import { withFolders } from './folders.ts';
+import { withOrigins } from './live-folders.ts';
 import { keptBy, refusePartial, shareAsInFile } from './partial.ts';
 import { settleTag } from './pin.ts';
 import { storePlatforms } from './platforms.ts';
@@ -53,7 +54,8 @@ interface Checked extends Step {
 
 /** Deploys all services or none. */
 export function deploy(state: State, command: Deploy): DeployResult[] | Failure {
-  const { stack, prune = false, files = [] } = command;
+  const { stack, prune = false } = command;
+  const files = withOrigins(state, command);
   if (prune && stack === null) return failure('BAD_REQUEST', 'only a stack can be pruned: specify its name');
   const prepared = prepareFiles(state, files, owningStack(state, command));
   if ('code' in prepared) return prepared;

@@ -94,7 +94,9 @@ function inMb(bytes: number): string {
   return `${Math.round(bytes / 1024 / 1024)} MB`;
 }
 
-function isSame(state: State, { id }: Version, { bytes, isFolder }: Content): boolean {
-  const held = readContent(state, id);
+/** Equal content replaces no container, unless the containers are to mount another folder in its place. */
+function isSame(state: State, version: Version, { bytes, isFolder, origin }: Content): boolean {
+  if (origin && !sameValue(version.origin, origin)) return false;
+  const held = readContent(state, version.id);
   return held !== null && held.isFolder === isFolder && sameValue(held.bytes, bytes);
 }

@@ -1,0 +1,64 @@
+// nginx shows a maintenance page while a file exists in the project's folder, under the real Compose and then under shoal.
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { shoal } from '../../cli/run.ts';
+import { compose, composeAvailable } from '../../hosts/compose.ts';
+import { mesh } from '../../hosts/scenario.ts';
+
+const ready = await composeAvailable();
+
+const SITE = 'server { listen 80; root /public; if (-f /public/maintenance) { return 503; } }';
+const nginx = {
+  image: 'nginx',
+  pull_policy: 'never',
+  ports: ['8088:80'],
+  volumes: ['./site.conf:/etc/nginx/conf.d/default.conf:ro', './public:/public:ro'],
+};
+
+it.skipIf(!ready.ok)('`touch public/maintenance` works as it did with Compose', async () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'shoal-live-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const bed = await mesh('e2e-live', 1, { apps: ['nginx'] });
+  onTestFinished(() => bed.down());
+  mkdirSync(join(cwd, 'public'));
+  writeFileSync(join(cwd, 'public/index.html'), 'one');
+  writeFileSync(join(cwd, 'site.conf'), SITE);
+  writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify({ name: 'site', services: { nginx } }));
+  const flag = join(cwd, 'public/maintenance');
+
+  async function run(line: string): Promise<string> {
+    const ran = await shoal(line.split(' '), { socket: bed.host(1).shoalSocket, cwd });
+    expect(ran).toMatchObject({ code: 0 });
+    return ran.out + ran.err;
+  }
+  const visit = () => fetch(`http://${bed.host(1).address}:8088/`, { headers: { connection: 'close' } });
+  const status = async () => (await visit()).status;
+  async function maintain(...lines: string[]): Promise<void> {
+    await expect.poll(status).toBe(200);
+    writeFileSync(flag, '');
+    expect(await status()).toBe(503);
+    for (const line of lines) await run(line);
+    await expect.poll(status).toBe(503);
+    rmSync(flag);
+    await expect.poll(status).toBe(200);
+  }
+
+  await compose(bed, 1, cwd, 'up', '--detach');
+  await maintain();
+  expect(await run('deploy --replace-compose')).not.toContain('a copy of');
+  await maintain('compose exec -T nginx ls /public/maintenance', 'compose restart', 'deploy');
+  await compose(bed, 1, cwd, 'down');
+  await maintain('compose down', 'compose up -d');
+
+  writeFileSync(join(cwd, 'public/index.html'), 'two');
+  await run('compose up -d');
+  expect(await run('rollback site')).toContain('does not restore its files');
+
+  // The copy stands in for a folder that is gone.
+  await run('compose up -d');
+  rmSync(join(cwd, 'public'), { recursive: true });
+  await run('restart site_nginx');
+  await expect.poll(async () => (await visit()).text()).toBe('two');
+});
