@@ -1,12 +1,11 @@
 /** Asks the agent which of the project's copied folders its host can mount directly, as Compose does (rule D6). */
 
 import { realpathSync, statSync } from 'node:fs';
-import type { LiveFolder } from '../../protocol/base/contract/local-files.ts';
+import type { LiveFolder, ProjectFolder } from '../../protocol/base/contract/local-files.ts';
 import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { inodeOf } from '../../protocol/base/formats/local-files.ts';
 import type { Loaded } from '../compose/load.ts';
 import type { Context } from '../context.ts';
-import type { Details } from '../output/details.ts';
 import { orNone } from '../wait/look.ts';
 
 /** An agent of 0.4 does not know the route, and has no such folders. */
@@ -23,22 +22,26 @@ async function askLiveFolders(
 }
 
 /**
- * Returns the paths for a deploy, by `KIND NAME`. Only a command that stands in for Compose makes a folder live, since
- * scripts that call `shoal deploy` may delete their checkout afterwards.
+ * Only a command that stands in for Compose mounts a new path, since scripts that call `shoal deploy` may delete their
+ * checkout afterwards.
  */
 export async function chooseLiveFolders(
   context: Context,
-  details: Details,
-  { folderPaths, filePaths }: Loaded,
+  { folderPaths }: Loaded,
   isLikeCompose: boolean,
-): Promise<Record<string, string> | undefined> {
+): Promise<ProjectFolder[]> {
   const offered = await askLiveFolders(context, folderPaths);
-  const chosen = offered.filter(({ isLive }) => isLive || isLikeCompose);
-  if (chosen.length === 0) return undefined;
-  const paths = chosen.map(({ key }) => filePaths.get(key)).join(', ');
-  details.tell(`note: containers on this host mount ${paths} directly, and the copy is only for other hosts`);
-  return Object.fromEntries(chosen.map(({ key, path }) => [key, path]));
+  return offered.filter(({ isLive }) => isLive || isLikeCompose).map(({ folder }) => folder);
 }
+
+/** Drops the notes which say that a change to one of these folders needs a deploy. */
+export const withoutCopyNotes = (
+  { notes, filePaths }: Loaded,
+  live: readonly ProjectFolder[],
+): Loaded['notes'] =>
+  notes.filter(
+    ({ message }) => !live.some(({ key }) => message.startsWith(`${filePaths.get(key)} is copied`)),
+  );
 
 /** Returns the keys of the folders whose changes all tasks already see. */
 export async function seenFolders(
@@ -47,5 +50,5 @@ export async function seenFolders(
   abandon?: AbortSignal,
 ): Promise<string[]> {
   const offered = await askLiveFolders(context, folderPaths, abandon);
-  return offered.filter(({ isSeenByAll }) => isSeenByAll).map(({ key }) => key);
+  return offered.filter(({ isSeenByAll }) => isSeenByAll).map(({ folder }) => folder.key);
 }

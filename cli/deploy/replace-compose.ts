@@ -1,5 +1,7 @@
 /** `shoal deploy --replace-compose`: asks the agent to replace a Compose project, and shows what it does. */
+
 import type { DeployPlan, DeployResult } from '../../protocol/base/contract/api.ts';
+import type { ProjectFolder } from '../../protocol/base/contract/local-files.ts';
 import type { Replacement, ReplaceRequest } from '../../protocol/base/contract/operations.ts';
 import type { Loaded } from '../compose/load.ts';
 import { type Context, sayJson } from '../context.ts';
@@ -12,10 +14,11 @@ import { planText } from './dry-run.ts';
 export async function confirmCopies(
   context: Context,
   { folderPaths, filePaths }: Loaded,
-  liveFolders: ReplaceRequest['liveFolders'],
+  live: readonly ProjectFolder[],
   { yes, dryRun }: { yes?: boolean; dryRun?: boolean },
 ): Promise<void> {
-  const paths = [...folderPaths.keys()].filter((key) => !liveFolders?.[key]).map((key) => filePaths.get(key));
+  const copied = [...folderPaths.keys()].filter((key) => !live.some((folder) => folder.key === key));
+  const paths = copied.map((key) => filePaths.get(key));
   if (paths.length === 0 || yes) return;
   const what = `gives the containers a copy of ${paths.join(', ')}, which only a deploy updates (if a folder changes between deploys, write its absolute path in the compose file)`;
   if (dryRun || context.json || !context.io.stdin?.isTTY) context.tell(`note: this ${what}`);

@@ -22,7 +22,7 @@ import { checkExternalNetworks } from './external-networks.ts';
 import { tellFileNotes } from './file-notes.ts';
 import { foreignBackupNotes } from './foreign-backups.ts';
 import { tellLeftovers, tellPruned } from './left-out.ts';
-import { chooseLiveFolders } from './live-folders.ts';
+import { chooseLiveFolders, withoutCopyNotes } from './live-folders.ts';
 import { checkLocalFiles } from './local-files.ts';
 import { refuseOldAgent, withKnownLabels } from './old-agent.ts';
 import { oldTaskNotes } from './old-task-notes.ts';
@@ -121,11 +121,12 @@ async function carryOut(
   loaded: Loaded,
   options: DeployOptions,
 ): Promise<number> {
-  tellFileNotes(context, details, loaded.notes);
   const isLikeCompose = Boolean(options.isCompose || options.replaceCompose);
-  const liveFolders = await chooseLiveFolders(context, details, loaded, isLikeCompose);
+  const liveFolders = await chooseLiveFolders(context, loaded, isLikeCompose);
+  tellFileNotes(context, details, withoutCopyNotes(loaded, liveFolders));
   if (options.replaceCompose) await confirmCopies(context, loaded, liveFolders, options);
-  const body = { ...(await prepareRequest(context, loaded, options)), liveFolders };
+  const prepared = await prepareRequest(context, loaded, options);
+  const body = liveFolders.length > 0 ? { ...prepared, liveFolders } : prepared;
   const { stack, services } = body;
   const store = async () => {
     if (body.named || options.isEdited) return;

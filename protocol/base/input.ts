@@ -21,6 +21,7 @@ import type { SwarmFileKind } from '../views/swarm/files.ts';
 import type { NodeSpec } from '../views/swarm/nodes.ts';
 import type { NetworkInput } from './contract/backup.ts';
 import type { FileKind } from './contract/files.ts';
+import type { ProjectFolder } from './contract/local-files.ts';
 import type { User } from './contract/rights.ts';
 import type { PullChoice, ServiceChange, ServiceSpec } from './contract/spec.ts';
 import type { HeldCopy } from './contract/standby.ts';
@@ -63,7 +64,7 @@ type Order =
       renew?: boolean;
       rerun?: boolean;
       checkout?: Record<string, string>;
-      liveFolders?: Record<string, string>;
+      liveFolders?: ProjectFolder[];
       /** names of services that each service succeeds, for a restore */
       succeeds?: Record<string, string[]>;
       /** digests that the automatic updates of each service refuse, for a restore */

@@ -66,11 +66,11 @@ it.each([
 ])(
   '`%s` with a folder that is live so far (%s) asks for a direct mount: %s',
   async (line, isLive, isAsked) => {
-    const key = 'config shop_backups';
-    agent.answers['POST /deploy/live-folders'] = () => [{ key, path: cwd, isLive }];
+    const folder = { key: 'config shop_backups' };
+    agent.answers['POST /deploy/live-folders'] = () => [{ folder, isLive }];
     agent.answers['POST /deploy'] = agent.answers['POST /deploy/replace-compose'];
-    expect((await run(line)).err).not.toContain('a copy of');
-    expect(Object(agent.asked.at(-1)?.body).liveFolders).toEqual(isAsked ? { [key]: cwd } : undefined);
+    expect(/a copy of|is copied/.test((await run(line)).err)).toBe(!isAsked);
+    expect(Object(agent.asked.at(-1)?.body).liveFolders).toEqual(isAsked ? [folder] : undefined);
   },
 );
 
@@ -79,7 +79,9 @@ it.each([1, 2_000_000])(
   async (bytes) => {
     writeFileSync(join(cwd, 'backups/notes.txt'), Buffer.alloc(bytes));
     agent.answers['POST /deploy/plan'] = () => [{ service: 'shop_web', changes: ['config shop_backups'] }];
-    agent.answers['POST /deploy/live-folders'] = () => [{ key: 'config shop_backups', isSeenByAll: true }];
+    agent.answers['POST /deploy/live-folders'] = () => [
+      { folder: { key: 'config shop_backups' }, isSeenByAll: true },
+    ];
     expect((await run(RESTORE)).err).toContain(REACHED);
   },
 );

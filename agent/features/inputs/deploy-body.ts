@@ -11,6 +11,12 @@ export const lifetime = z
   .min(1, 'use a time in the future')
   .max(3_650 * 86_400_000, 'use at most 3650 days');
 
+export const projectFolder = z.strictObject({
+  key: z.string(),
+  path: z.string().startsWith('/').max(4_096),
+  inode: z.string().max(100),
+});
+
 /** The core checks each specification; this schema only requires at least one. */
 export const deployBody = z.strictObject({
   stack: z
@@ -25,7 +31,7 @@ export const deployBody = z.strictObject({
   renew: z.boolean().optional(),
   rerun: z.boolean().optional(),
   checkout: z.record(z.string(), z.string().max(4_096)).optional(),
-  liveFolders: z.record(z.string(), z.string().startsWith('/').max(4_096)).optional(),
+  liveFolders: z.array(projectFolder).optional(),
   exact: z.boolean().optional(),
   pull: z.enum(PULL_CHOICES).optional(),
   succeeds: z.record(z.string(), z.array(z.string()).max(100)).optional(),

@@ -89,7 +89,7 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
     },
   },
   watch_requests: flag(
-    '`false`: [failed requests](../guides/updates.md#failed-requests) do not fail an update of this service. Crashes still do.',
+    '`false`: [failed requests](../guides/updates.md#failed-requests) do not fail an update of this service, and shoal does not request its front page. Crashes still fail an update.',
     (draft, isOn) => {
       draft.watchesRequests = isOn;
     },

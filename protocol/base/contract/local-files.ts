@@ -20,16 +20,23 @@ export interface LocalFileRoutes {
   };
   /** Lists those of the client's folders that this host can mount directly, in place of a copy. Changes nothing. */
   'POST /deploy/live-folders': {
-    body: { folders: { key: string; path: string; inode: string }[] };
+    body: { folders: ProjectFolder[] };
     out: LiveFolder[];
   };
 }
 
-export interface LiveFolder {
+/** A folder on the client's machine that is sent as a copy. */
+export interface ProjectFolder {
   /** `KIND NAME` of the config or secret with the copy */
   key: string;
   path: string;
-  /** this host already mounts a folder in place of that copy */
+  /** as in `LocalFile` */
+  inode: string;
+}
+
+export interface LiveFolder {
+  folder: ProjectFolder;
+  /** an earlier deploy has mounted this path directly */
   isLive: boolean;
   /** all tasks that use the copy mount this very folder */
   isSeenByAll: boolean;

@@ -3,6 +3,7 @@
 import type { Envelope } from './api.ts';
 import type { Failure } from './errors.ts';
 import type { FileInput } from './files.ts';
+import type { ProjectFolder } from './local-files.ts';
 import type { DeployPlan, DeployResult } from './results.ts';
 import type { PullChoice, ServiceSpec } from './spec.ts';
 
@@ -62,7 +63,7 @@ export interface ReplaceRequest {
   services: ServiceSpec[];
   files?: FileInput[];
   /** as in `POST /deploy` */
-  liveFolders?: Record<string, string>;
+  liveFolders?: ProjectFolder[];
   prune?: boolean;
   pull?: PullChoice;
   timeoutMs?: number;

@@ -1,4 +1,5 @@
 /** The API for deploying only a part of a compose file (rule C56). */
+import type { ProjectFolder } from './local-files.ts';
 import type { ServiceSpec } from './spec.ts';
 
 /** Further keys of a deploy. All names are full names, such as `shop_web`. */
@@ -15,8 +16,8 @@ export interface PartialDeploy {
   rerun?: boolean;
   /** the sources of bind mounts that depend on the client's folder, each as the file has it; a service that the caller may not change keeps its stored ones */
   checkout?: Record<string, string>;
-  /** folders that the agent's host mounts in place of their copies in `files`, by `KIND NAME`; ignored for a deployer */
-  liveFolders?: Record<string, string>;
+  /** folders that the agent's host mounts in place of their copies in `files`; ignored for a deployer */
+  liveFolders?: ProjectFolder[];
 }
 
 export interface TagRoutes {

@@ -1,6 +1,5 @@
 /** Finds folders whose files a rollback cannot take back, since the containers mount them directly (rule D6). */
 
-import { sameValue } from '../../base/wire/same.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { usesOf } from '../../model/files/uses.ts';
 import { readVersion } from '../../model/objects/files/versions.ts';
@@ -8,11 +7,9 @@ import { type Guard, namedFaultsOfEach } from './change.ts';
 
 export const keptFolders: Guard = (state, change) =>
   namedFaultsOfEach(change, ({ held, spec }) =>
-    usesOf(spec).map(({ id, name }) => {
+    usesOf(spec).map(({ id }) => {
       const origin = readVersion(state.table, id)?.origin;
-      const present = held && usesOf(held.spec).find((use) => use.name === name);
-      if (!origin || !present || present.id === id) return null;
-      if (!sameValue(readVersion(state.table, present.id)?.origin, origin)) return null;
-      return `${origin.path} on ${hostName(state, origin.host)} has changed since that version, and a rollback does not restore its files: restore them yourself`;
+      if (!origin || !held || usesOf(held.spec).some((use) => use.id === id)) return null;
+      return `that version mounts ${origin.path} on ${hostName(state, origin.host)} as it is now, since a rollback does not restore its files: restore them yourself`;
     }),
   );

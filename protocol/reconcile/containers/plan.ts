@@ -26,7 +26,7 @@ import { taskIdOf } from '../../base/task-id.ts';
 import { fromNanos, isoText, type Millis } from '../../base/time.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { filePlans } from '../../model/files/uses.ts';
-import { livePathOf } from '../../model/objects/files/versions.ts';
+import { livePathOf } from '../../model/objects/files/live-path.ts';
 import { ownRun } from '../../model/schedules/runs.ts';
 import { dnsOf } from '../../model/services/options/dns.ts';
 import { containerOptions } from '../../model/services/options/index.ts';
@@ -57,7 +57,7 @@ export function containerPlan(
   const unnamed = unnamedPlan(state, service, work);
   const kept = unnamed.inherited.flatMap(({ volume, isKept }) => (isKept ? volume : []));
   const soleWriter = soleWriterOf(state, service, work.slot, work.inherited, kept);
-  const files = filePlans(service.spec).map((file) => withLivePath(state, file));
+  const files = filePlans(service.spec).map((file) => withLivePath(state, service, file));
   const own = {
     ...ownLabels(state, service, work),
     ...checkLabel(service.spec),
@@ -95,8 +95,8 @@ export function containerPlan(
   };
 }
 
-function withLivePath(state: State, file: FilePlan): FilePlan {
-  const livePath = livePathOf(state, file.version);
+function withLivePath(state: State, service: Service, file: FilePlan): FilePlan {
+  const livePath = livePathOf(state, service, file.version);
   return livePath === undefined ? file : { ...file, livePath };
 }
 

@@ -19,9 +19,10 @@ import { withWayBack } from './way-back.ts';
 const withBackends = (state: State, { id, stack }: Service): Service[] =>
   [...state.services.values()]
     .filter((one) => (stack === null ? one.id === id : one.stack === stack))
-    .filter((one) => !isAtStop(one) && !runsToEnd(state, one));
+    .filter((one) => !runsToEnd(state, one));
 
 function isDown(state: State, service: Service): boolean {
+  if (isAtStop(service)) return false;
   const report = serviceReport(state, service);
   return report.info.running === 0 && Boolean(waitsForData(state, report) ?? tasksMissing(state, report));
 }
@@ -31,19 +32,25 @@ const hasFailingDomain = (state: State, { id }: Service): boolean =>
     (one) => one.routes.some(({ service }) => service.id === id) && requestsFail(state, one),
   );
 
+function likelyCause(state: State, stack: readonly Service[]): string | null {
+  const stopped = stack.find(isAtStop);
+  if (stopped) return `${stopped.name} is stopped, and \`${shoal('start', stopped.name)}\` starts it`;
+  const latest = stack.find((one) => releaseOf(one) === latestRelease(stack));
+  return latest ? withWayBack(state, latest, null, latest.name) : null;
+}
+
 export const serverError: Check<ServiceReport> = (state, { service, info }) => {
   const error = serverErrorOf(state, service.id);
   if (error === null || info.running === 0 || !hasPages(service)) return null;
   const stack = withBackends(state, service);
   // These have troubles of their own, and one outage should not raise two alerts.
   if (stack.some((one) => isDown(state, one)) || hasFailingDomain(state, service)) return null;
-  const latest = stack.find((one) => releaseOf(one) === latestRelease(stack));
   return {
     kind: 'server-error',
     severity: 'critical',
     text: `${info.name} is running, but its front page fails`,
     cause: `${error} ${IF_INTENDED}`,
-    done: withWayBack(state, latest ?? service, null),
+    done: likelyCause(state, stack),
     command: shoal('logs', service.stack === null ? service.name : `stack:${service.stack}`),
   };
 };

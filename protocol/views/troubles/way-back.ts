@@ -36,10 +36,15 @@ export function rollbackOffer(state: State, service: Service): string | null {
 }
 
 /** Adds the offer to what shoal has done, if the version is new. */
-export function withWayBack(state: State, service: Service, done: string | null): string | null {
+export function withWayBack(
+  state: State,
+  service: Service,
+  done: string | null,
+  subject = 'the service',
+): string | null {
   const since = versionsOf(state, service.id).at(-1)?.at;
   const rollback = since && state.wall - since <= NEW_MS ? rollbackOffer(state, service) : null;
   if (rollback === null) return done;
-  const offer = `the service was updated recently, and ${rollback}`;
+  const offer = `${subject} was updated recently, and ${rollback}`;
   return done === null ? offer : `${done}; ${offer}`;
 }

@@ -14,7 +14,7 @@ const nginx = {
   image: 'nginx',
   pull_policy: 'never',
   ports: ['8088:80'],
-  volumes: ['./site.conf:/etc/nginx/conf.d/default.conf:ro', './public:/public:ro'],
+  volumes: ['./conf:/etc/nginx/conf.d:ro', './public:/public:ro', 'cache:/cache'],
 };
 
 it.skipIf(!ready.ok)('`touch public/maintenance` works as it did with Compose', async () => {
@@ -24,13 +24,17 @@ it.skipIf(!ready.ok)('`touch public/maintenance` works as it did with Compose', 
   onTestFinished(() => bed.down());
   mkdirSync(join(cwd, 'public'));
   writeFileSync(join(cwd, 'public/index.html'), 'one');
-  writeFileSync(join(cwd, 'site.conf'), SITE);
-  writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify({ name: 'site', services: { nginx } }));
+  mkdirSync(join(cwd, 'conf'));
+  writeFileSync(join(cwd, 'conf/site.conf'), SITE);
+  writeFileSync(
+    join(cwd, 'compose.yaml'),
+    JSON.stringify({ name: 'site', services: { nginx }, volumes: { cache: {} } }),
+  );
   const flag = join(cwd, 'public/maintenance');
 
-  async function run(line: string): Promise<string> {
+  async function run(line: string, code = 0): Promise<string> {
     const ran = await shoal(line.split(' '), { socket: bed.host(1).shoalSocket, cwd });
-    expect(ran).toMatchObject({ code: 0 });
+    expect(ran).toMatchObject({ code });
     return ran.out + ran.err;
   }
   const visit = () => fetch(`http://${bed.host(1).address}:8088/`, { headers: { connection: 'close' } });
@@ -52,9 +56,17 @@ it.skipIf(!ready.ok)('`touch public/maintenance` works as it did with Compose', 
   await compose(bed, 1, cwd, 'down');
   await maintain('compose down', 'compose up -d');
 
+  // After a failed update, the old version starts with the files that it had.
+  writeFileSync(join(cwd, 'conf/site.conf'), 'broken');
+  await run('compose up -d', 1);
+  await expect.poll(status).toBe(200);
+  writeFileSync(join(cwd, 'conf/site.conf'), SITE);
+  await run('compose up -d');
+  await maintain();
+
   writeFileSync(join(cwd, 'public/index.html'), 'two');
   await run('compose up -d');
-  expect(await run('rollback site')).toContain('does not restore its files');
+  expect(await run('rollback site --yes')).toContain('does not restore its files');
 
   // The copy stands in for a folder that is gone.
   await run('compose up -d');

@@ -39,7 +39,7 @@ describe('a front page behind a published proxy', () => {
 
   function settled() {
     const { mesh, tell, state } = usersMesh(2);
-    const page = { requests: 0, statuses: [200] };
+    const page = { requests: 0, statuses: [200] as (number | null)[] };
     mesh.world.outside.acts['server-errors'] = () => {
       page.requests += 1;
       return { ok: true, result: [page.statuses.length > 1 ? page.statuses.shift() : page.statuses[0]] };
@@ -68,6 +68,8 @@ describe('a front page behind a published proxy', () => {
         done: expect.stringContaining('rollback www_web'),
       },
     ]);
+    page.statuses = [502, null];
+    expect(troublesAfter(100)).toHaveLength(1);
     page.statuses = [200];
     expect(troublesAfter(40)).toEqual([]);
   });
@@ -99,10 +101,19 @@ describe('a front page behind a published proxy', () => {
     expect(troublesAfter(120)).toMatchObject([{ subject: { name: 'www_db' } }]);
   });
 
-  it('gets no requests while nothing changes', () => {
+  it('names a stopped backend instead of a rollback', () => {
+    const { page, tell, troublesAfter } = settled();
+    page.statuses = [500];
+    expect(tell({ command: 'stop', names: ['www_web'] })).toBe('');
+    expect(troublesAfter(60)).toMatchObject([{ done: expect.stringContaining('shoal start www_web') }]);
+  });
+
+  it('gets a request every five minutes while nothing changes', () => {
     const { page, troublesAfter } = settled();
     page.requests = 0;
     troublesAfter(600);
-    expect(page.requests).toBe(0);
+    expect(page.requests).toBe(2);
+    page.statuses = [500];
+    expect(troublesAfter(310)).toHaveLength(1);
   });
 });

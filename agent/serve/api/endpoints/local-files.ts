@@ -14,7 +14,7 @@ import { presentFilesCall } from '../../../data/volumes/call-files.ts';
 import { askVolumes, type Looking } from '../../../data/volumes/call-volumes.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import { deployBody } from '../../../features/inputs/deploy-body.ts';
+import { deployBody, projectFolder } from '../../../features/inputs/deploy-body.ts';
 import { contentOf } from '../../../features/inputs/file-input.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { allowed, type Handlers, memberOf, read } from '../../requests/handler.ts';
@@ -29,9 +29,7 @@ const localFile = z.strictObject({
   inode: z.string(),
 });
 const localBody = deployBody.required({ stack: true }).extend({ local: z.array(localFile) });
-const foldersBody = z.strictObject({
-  folders: z.array(localFile.pick({ path: true, inode: true }).extend({ key: z.string() })),
-});
+const foldersBody = z.strictObject({ folders: z.array(projectFolder) });
 
 const isHere = async ({ path, inode }: Pick<LocalFile, 'path' | 'inode'>): Promise<boolean> =>
   (await stat(path).then(inodeOf, () => null)) === inode;

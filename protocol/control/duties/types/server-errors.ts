@@ -1,4 +1,4 @@
-/** Requests the front pages of a stack after it has changed, and remembers those that answer with status 500 (rule E24). */
+/** Requests the front pages of all services, and remembers those that answer with status 500 (rule E24). */
 
 import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
@@ -9,8 +9,9 @@ import { type FrontPage, hasPages, pagesOf, serverErrorsIn } from '../../../view
 import type { Duty } from '../duty.ts';
 import { visit } from './visit.ts';
 
-/** The pauses after good answers. A proxy may reach the new version of its backend only later. After the last one, requests end. */
-const PAUSES_MS = [5_000, 15_000, 60_000, 240_000];
+/** The first pauses after a change are short, since a proxy may reach the new version of its backend only later. */
+const FIRST_PAUSES_MS = [5_000, 15_000, 60_000];
+const REST_MS = 300_000;
 /** The pause after status 500 grows by this much, since each request may add a stack trace to the logs. */
 const FAILING_STEP_MS = 500;
 const MAX_FAILING_PAUSE_MS = 30_000;
@@ -49,8 +50,8 @@ function countAnswer(watch: Watch, hasFailed: boolean, now: Millis): void {
   watch.good = hasFailed ? 0 : watch.good + 1;
   const pauseMs = hasFailed
     ? Math.min(watch.failed * FAILING_STEP_MS, MAX_FAILING_PAUSE_MS)
-    : PAUSES_MS[watch.good - 1];
-  watch.dueAt = now + (pauseMs ?? Number.POSITIVE_INFINITY);
+    : FIRST_PAUSES_MS[watch.good - 1];
+  watch.dueAt = now + (pauseMs ?? REST_MS);
 }
 
 interface Notes {
@@ -81,11 +82,16 @@ export const serverErrors: Duty<Subject, VisitMemory, FrontPage[], (number | nul
     const faults = [...state.services.values()].flatMap(({ id, name }) => {
       const watch = notes.watches.get(name);
       if (!watch) return [];
-      const fault = errors.find(({ service }) => service === name)?.text;
-      if (pages.some(({ service }) => service === name)) countAnswer(watch, fault !== undefined, state.now);
-      if (fault !== undefined && watch.failed >= MIN_FAILURES)
-        return { name: id, fault, isForAnyName: undefined };
-      return watch.good > 0 ? [] : (memory?.faults.find((one) => one.name === id) ?? []);
+      const known = memory?.faults.find((one) => one.name === id);
+      const own = statuses.filter((_, at) => pages[at]?.service === name);
+      if (!pages.some(({ service }) => service === name)) return known ?? [];
+      // Silence or status 502 begins no fault, but does not end one either.
+      const works = own.every((status) => status !== null && status < 500);
+      const fault =
+        errors.find(({ service }) => service === name)?.text ?? (works ? undefined : known?.fault);
+      countAnswer(watch, fault !== undefined, state.now);
+      if (fault === undefined || (!known && watch.failed < MIN_FAILURES)) return [];
+      return { name: id, fault, isForAnyName: undefined };
     });
     return memory || faults.length > 0 ? { faults: faults.slice(0, MAX_VISIT_FAULTS) } : null;
   },

@@ -2,7 +2,6 @@
 
 import { FILE_KINDS, type FileKind } from '../../../base/contract/files.ts';
 import { tryOr } from '../../../base/failures/try-or.ts';
-import type { State } from '../../../base/state.ts';
 import { stampedAt } from '../../../base/time.ts';
 import { flag, integer, nullable, object, oneOf, optional, text } from '../../../base/wire/shape.ts';
 import { FILE_GROUPS } from '../../../rows/records/object.ts';
@@ -26,7 +25,7 @@ const shape = object({
   /** the content is a packed folder (`files/folder.ts`) */
   isFolder: flag,
   /** the folder that was packed, if its host mounts it in place of this copy (rule D6) */
-  origin: optional(object({ host: text(100), path: text(4_096) })),
+  origin: optional(object({ host: text(100), path: text(4_096), inode: text(100) })),
 });
 
 export interface Version extends ReturnType<typeof shape> {
@@ -55,12 +54,6 @@ export function readVersion(table: Table, id: string): Version | undefined {
   const about = latest(table, 'service', id, FILE_GROUPS.about);
   if (!about || hasEntry(table, 'service', id, REMOVED)) return undefined;
   return tryOr(undefined, () => ({ id, ...shape(about.body.value, '') }));
-}
-
-/** Returns the folder that this host mounts in place of a version's content. */
-export function livePathOf({ table, self }: State, id: string): string | undefined {
-  const origin = readVersion(table, id)?.origin;
-  return origin?.host === self ? origin.path : undefined;
 }
 
 /** Returns the stack whose compose file declares this file, also after commands have set its content. */
