@@ -57,6 +57,7 @@ it.skipIf(!ready.ok)('`touch public/maintenance` works as it did with Compose', 
   await maintain('compose down', 'compose up -d');
 
   // After a failed update, the old version starts with the files that it had.
+  await run('compose up -d');
   writeFileSync(join(cwd, 'conf/site.conf'), 'broken');
   await run('compose up -d', 1);
   await expect.poll(status).toBe(200);
