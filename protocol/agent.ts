@@ -37,7 +37,7 @@ import { metNeeds } from './model/services/needs.ts';
 import { NO_CALENDAR } from './model/services/schedule.ts';
 import { createZoneState } from './network/dns/state.ts';
 import { createNetwork } from './network/overlay/state.ts';
-import { noteNews, planTick } from './pace.ts';
+import { endRest, noteNews, planTick } from './pace.ts';
 import { stepReadOnly } from './read-only.ts';
 import { onEngineEvent } from './reconcile/containers/engine-events.ts';
 import { createLocal } from './reconcile/containers/local.ts';
@@ -195,8 +195,9 @@ function handle(state: State, input: Input): void {
     case 'command':
       return onCommand(state, input.request, input.command);
     case 'duty':
-      if (state.standbys.actions.has(input.token)) return onActionEnded(state, input);
-      return onOutcome(state, input.token, input.outcome);
+      if (!state.standbys.actions.has(input.token)) return onOutcome(state, input.token, input.outcome);
+      endRest(state);
+      return onActionEnded(state, input);
     case 'storeFailed':
       state.commands.readOnly = input.reason;
       return notice(state, 'store-failed', { reason: input.reason });

@@ -11,6 +11,7 @@ import { untilRoundMs } from './base/time.ts';
 import { isFloodTimer } from './gossip/spread.ts';
 import { isUnsettled } from './membership/verdict/doubtful.ts';
 import { isServiceRow } from './model/services/rows.ts';
+import { SERVER_ERRORS } from './network/domains/visits.ts';
 
 /**
  * The core goes idle after this time without news. Waits that must be exact are shorter, or have timers of
@@ -33,9 +34,13 @@ export function planTick(state: State): void {
 export function noteNews(state: State, input: Input): void {
   if (isOfTasks(input)) return;
   const hasActed = state.out.effects.some(
-    (effect) => effect.kind !== 'timer' && effect.kind !== 'heartbeat' && !isOfLease(effect),
+    (effect) =>
+      effect.kind !== 'timer' && effect.kind !== 'heartbeat' && !isOfLease(effect) && !isPageRequest(effect),
   );
-  if (!hasActed && isRoutine(state, input)) return;
+  if (hasActed || !isRoutine(state, input)) endRest(state);
+}
+
+export function endRest(state: State): void {
   state.pace.newsAt = state.now;
   if (state.pace.isResting) planTick(state);
 }
@@ -66,10 +71,17 @@ function isOfTasks(input: Input): boolean {
 const isOfLease = (one: Input | Effect): boolean =>
   'message' in one && (one.message.type === 'lease' || one.message.type === 'granted');
 
+/** Front pages are requested also in a mesh at rest. */
+const isPageRequest = (effect: Effect): boolean =>
+  effect.kind === 'duty' && effect.type === SERVER_ERRORS.type;
+
 function isRoutine(state: State, input: Input): boolean {
   switch (input.kind) {
     case 'timer':
       return input.timer === 'tick';
+    // Duties get their turn once a second at any pace.
+    case 'duty':
+      return true;
     case 'heartbeat':
       if (input.report.report === 'load-sent') return true;
       return input.report.report === 'heard' && !isRepairNear(state, input.report.host);

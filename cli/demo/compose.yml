@@ -24,6 +24,8 @@ services:
     <<: *server
     command: [node, server.mjs, count]
     volumes: ["visits:/visits"]
+    # Otherwise it would count shoal's own requests too.
+    x-shoal: {watch_requests: false}
     deploy:
       replicas: 1
 

@@ -15,6 +15,13 @@ export function copiesOf({
   }));
 }
 
+/** Returns `KIND NAME` of the files with new content. Such a change of a deploy reads `config shop_a, shop_b`. */
+export const changedFilesIn = (changes: readonly string[]): string[] =>
+  changes.flatMap((change) => {
+    const [kind, ...names] = change.split(/,? /);
+    return names.map((name) => `${kind} ${name}`);
+  });
+
 export const readOnlyBindsOf = ({ TaskTemplate }: ServiceSpec): Mount[] =>
   ((TaskTemplate.ContainerSpec['Mounts'] ?? []) as Mount[]).filter(
     ({ Type, ReadOnly }) => Type === 'bind' && ReadOnly,

@@ -6,7 +6,7 @@ import type { Loaded } from '../compose/load.ts';
 import { ComposeError } from '../compose/report.ts';
 import type { Context } from '../context.ts';
 import { CommandError, UsageError } from '../failure.ts';
-import { copiesOf, readOnlyBindsOf } from './copied-paths.ts';
+import { changedFilesIn, copiesOf, readOnlyBindsOf } from './copied-paths.ts';
 import { seenFolders } from './live-folders.ts';
 
 export interface EditedFile {
@@ -41,16 +41,12 @@ export async function findEditedFiles(
   const body = { stack, services: specs, files: fromDisk, pull: 'missing' as const };
   const { data: plans } = await context.call('POST /deploy/plan', { body, abandon });
   const seen = await seenFolders(context, folderPaths, abandon);
-  return plans.flatMap(({ service, changes = [] }) =>
-    changes.flatMap((change) => {
-      // A change of content reads `config shop_a, shop_b`.
-      const [kind, ...changed] = change.split(/,? /);
-      const keys = changed.map((name) => `${kind} ${name}`).filter((key) => !seen.includes(key));
-      const paths = keys.flatMap((key) => filePaths.get(key) ?? []);
-      const isBuilt = built.some(({ Name }) => Name === service);
-      return paths.map((path) => ({ stack, service, isBuilt, path }));
-    }),
-  );
+  return plans.flatMap(({ service, changes = [] }) => {
+    const keys = changedFilesIn(changes).filter((key) => !seen.includes(key));
+    const paths = keys.flatMap((key) => filePaths.get(key) ?? []);
+    const isBuilt = built.some(({ Name }) => Name === service);
+    return paths.map((path) => ({ stack, service, isBuilt, path }));
+  });
 }
 
 /** Returns the paths of a service's outdated copies whose place in the container `isMeant` accepts. `loaded` has only that service. */

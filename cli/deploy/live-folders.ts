@@ -2,11 +2,13 @@
 
 import { realpathSync, statSync } from 'node:fs';
 import type { LiveFolder, ProjectFolder } from '../../protocol/base/contract/local-files.ts';
+import type { DeployResult } from '../../protocol/base/contract/results.ts';
 import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { inodeOf } from '../../protocol/base/formats/local-files.ts';
 import type { Loaded } from '../compose/load.ts';
 import type { Context } from '../context.ts';
 import { orNone } from '../wait/look.ts';
+import { changedFilesIn } from './copied-paths.ts';
 
 /** An agent of 0.4 does not know the route, and has no such folders. */
 async function askLiveFolders(
@@ -42,6 +44,21 @@ export const withoutCopyNotes = (
   notes.filter(
     ({ message }) => !live.some(({ key }) => message.startsWith(`${filePaths.get(key)} is copied`)),
   );
+
+/** Says after a failed deploy that the advised rollback will not undo an edit in these folders. */
+export function tellKeptEdits(
+  context: Context,
+  { filePaths }: Loaded,
+  live: readonly ProjectFolder[],
+  results: readonly DeployResult[],
+): void {
+  const changed = results.flatMap(({ changes = [] }) => changedFilesIn(changes));
+  const paths = live.filter(({ key }) => changed.includes(key)).map(({ key }) => filePaths.get(key));
+  if (paths.length > 0)
+    context.tell(
+      `note: the previous version also sees your changes in ${paths.join(', ')}: if they are the cause, a rollback does not help, so fix the files and deploy again`,
+    );
+}
 
 /** Returns the keys of the folders whose changes all tasks already see. */
 export async function seenFolders(

@@ -22,7 +22,7 @@ import { checkExternalNetworks } from './external-networks.ts';
 import { tellFileNotes } from './file-notes.ts';
 import { foreignBackupNotes } from './foreign-backups.ts';
 import { tellLeftovers, tellPruned } from './left-out.ts';
-import { chooseLiveFolders, withoutCopyNotes } from './live-folders.ts';
+import { chooseLiveFolders, tellKeptEdits, withoutCopyNotes } from './live-folders.ts';
 import { checkLocalFiles } from './local-files.ts';
 import { refuseOldAgent, withKnownLabels } from './old-agent.ts';
 import { oldTaskNotes } from './old-task-notes.ts';
@@ -169,6 +169,7 @@ async function carryOut(
     : await settle(context, wanted, { ...options, details, verify }, envelope, (causes) =>
         wayBack(context, stack, envelope.data, causes),
       );
+  if (code !== EXIT.done) tellKeptEdits(context, loaded, liveFolders, envelope.data);
   const changed = envelope.data.filter(({ result }) => result === 'updated' || result === 'removed');
   if (options.awaitsOld && code === EXIT.done) await untilOldEnded(context, changed);
   const ofOld = options.detach || code !== EXIT.done ? [] : oldTaskNotes(context, wanted);

@@ -162,7 +162,7 @@ export interface FilePlan {
   uid: number;
   gid: number;
   mode: number;
-  /** a folder of this host that is mounted in place of the content, as long as it exists (rule D6) */
+  /** a folder of this host that is mounted in place of the content (rule D6) */
   livePath?: string;
 }
 

@@ -102,11 +102,18 @@ function withMounts(plan: ContainerPlan, places: FilePlaces, confinement: Confin
   return { ...plan, options: { ...options, HostConfig } };
 }
 
-/** The copy stands in for a folder that is gone, that has become a link to another place, or that SELinux would relabel. */
+/**
+ * Throws one line if the folder is gone, or has become a link to another place. The copy must not stand in for it, since
+ * the container would then miss all later changes. With SELinux, Docker would relabel the user's files.
+ */
 function liveFolderOf({ livePath }: FilePlan, { hasSelinux }: Confinement): string | undefined {
   if (livePath === undefined || hasSelinux) return undefined;
   const isThere = tryOr(false, () => realpathSync(livePath) === livePath && statSync(livePath).isDirectory());
-  return isThere ? livePath : undefined;
+  if (!isThere)
+    throw new Error(
+      `the folder ${livePath} is missing or has become a link: put it back, or run \`shoal compose up -d\` where the project is now`,
+    );
+  return livePath;
 }
 
 /**

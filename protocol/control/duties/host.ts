@@ -21,16 +21,16 @@ export const doesDuties = (state: State, host: HostId): boolean =>
  * since one host may be unable to reach the outside.
  */
 export function hostOfDuty(state: State, duty: AnyDuty, subject: Subject): HostId | undefined {
+  const isAble = (host: HostId): boolean =>
+    doesDuties(state, host) && (duty.isAble?.(state, subject, host) ?? true);
+  if (duty.isForFirstHost) return liveHosts(state).find(isAble);
   const [last] = turnsOf(state.table, duty.type, subject);
   const failure = last?.body.failure;
   // A host that gets no rows would never learn that it is next, so the larger side chooses among its own (rule V30).
   const apart = duty.isForEachSide || !last || failure ? hostsApart(state) : [];
   const isOnSmallerSide = apart.length > 0 && isOutnumbered(state, (host) => !apart.includes(host));
   if (isOnSmallerSide && !duty.isForEachSide) return undefined;
-  const able = liveHosts(state).filter(
-    (host) =>
-      doesDuties(state, host) && !apart.includes(host) && (duty.isAble?.(state, subject, host) ?? true),
-  );
+  const able = liveHosts(state).filter((host) => !apart.includes(host) && isAble(host));
   return responsibleFor(
     dutyId(duty.type, subject),
     able,

@@ -93,11 +93,11 @@ export function pagesWithPorts(state: State, wanted: string) {
   return isFailure(services) ? services : services.flatMap((service) => pagesOf(state, service));
 }
 
-/** Only status 500 counts, since 502 and 503 are usual while a backend starts, or during maintenance. */
-export const serverErrorsIn = (pages: readonly FrontPage[], statuses: readonly (number | null)[]) =>
-  pages
-    .filter((_, at) => statuses[at] === 500)
-    .map(({ service, path, port }) => ({
-      service,
-      text: `${service} answers GET ${path} on its port ${port} with status 500`,
-    }));
+export const answerText = ({ service, path, port }: FrontPage, status: number): string =>
+  `${service} answers GET ${path} on its port ${port} with status ${status}`;
+
+/** Judges single answers. Only status 500 counts, since 502 and 503 are usual while a backend starts, or during maintenance. */
+export function serverErrorsIn(pages: readonly FrontPage[], statuses: readonly (number | null)[]): string[] {
+  const failing = pages.filter((_, at) => statuses[at] === 500);
+  return [...new Set(failing.map((page) => answerText(page, 500)))];
+}

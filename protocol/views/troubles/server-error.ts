@@ -1,4 +1,4 @@
-/** The front page of a service answers with status 500 (rule E24). */
+/** The front page of a service answers with status 500 or 502 (rule E24). */
 
 import { runsToEnd } from '../../auction/placement/former-runs.ts';
 import { IF_INTENDED } from '../../base/formats/check.ts';

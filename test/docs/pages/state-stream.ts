@@ -11,7 +11,7 @@ const TROUBLES: Record<TroubleKind, string> = {
   'path-fails':
     'A path that worked before a new version has mostly hung or returned a status of 500 or more during its trial.',
   'server-error':
-    'The front page of a service, at a domain or a published web port, answers with status 500.',
+    'The front page of a service, at a domain or a published web port, answers with status 500, or with 502 for half a minute.',
   'not-listening':
     'A task without a check has refused connections at the ports of its service since its start, 45 s ago or more.',
   'out-of-memory':

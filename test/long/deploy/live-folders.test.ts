@@ -1,5 +1,5 @@
 // nginx shows a maintenance page while a file exists in the project's folder, under the real Compose and then under shoal.
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -56,22 +56,19 @@ it.skipIf(!ready.ok)('`touch public/maintenance` works as it did with Compose', 
   await compose(bed, 1, cwd, 'down');
   await maintain('compose down', 'compose up -d');
 
-  // After a failed update, the old version starts with the files that it had.
-  await run('compose up -d');
+  // The stored copy has the maintenance flag, so it must not stand in after a failed update, or for a missing folder.
   writeFileSync(join(cwd, 'conf/site.conf'), 'broken');
-  await run('compose up -d', 1);
-  await expect.poll(status).toBe(200);
+  expect(await run('compose up -d', 1)).toContain('a rollback does not help');
   writeFileSync(join(cwd, 'conf/site.conf'), SITE);
-  await run('compose up -d');
+  await maintain('compose up -d');
+
+  renameSync(join(cwd, 'public'), join(cwd, 'aside'));
+  expect(await run('restart site_nginx --timeout 20s', 1)).toContain('is missing');
+  renameSync(join(cwd, 'aside'), join(cwd, 'public'));
   await maintain();
 
   writeFileSync(join(cwd, 'public/index.html'), 'two');
   await run('compose up -d');
   expect(await run('rollback site --yes')).toContain('does not restore its files');
-
-  // The copy stands in for a folder that is gone.
-  await run('compose up -d');
-  rmSync(join(cwd, 'public'), { recursive: true });
-  await run('restart site_nginx');
-  await expect.poll(async () => (await visit()).text()).toBe('two');
+  await maintain();
 });

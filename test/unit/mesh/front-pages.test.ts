@@ -74,11 +74,30 @@ describe('a front page behind a published proxy', () => {
     expect(troublesAfter(40)).toEqual([]);
   });
 
-  it.each([[[503]], [[404]], [[500, 200]]])('is no problem with the statuses %j', (statuses) => {
+  it.each([[[503]], [[404]], [[500, 200]], [[502, 502, 502, 502, 200]]])(
+    'is no problem with the statuses %j',
+    (statuses) => {
+      const { page, release, troublesAfter } = settled();
+      page.statuses = statuses;
+      release({ Image: 'web:2' });
+      for (let second = 0; second < 30; second++) expect(troublesAfter(1)).toEqual([]);
+    },
+  );
+
+  it('is a problem if the proxy goes on answering 502', () => {
     const { page, release, troublesAfter } = settled();
-    page.statuses = statuses;
+    page.statuses = [502];
     release({ Image: 'web:2' });
-    for (let second = 0; second < 30; second++) expect(troublesAfter(1)).toEqual([]);
+    expect(troublesAfter(60)).toMatchObject([{ cause: expect.stringContaining('status 502') }]);
+  });
+
+  it('is a problem soon after a maintenance page has hidden its failure', () => {
+    const { page, release, troublesAfter } = settled();
+    page.statuses = [503];
+    release({ Image: 'web:2' });
+    expect(troublesAfter(35)).toEqual([]);
+    page.statuses = [500];
+    expect(troublesAfter(10)).toHaveLength(1);
   });
 
   it('is no problem once the file says that the status is intended', () => {

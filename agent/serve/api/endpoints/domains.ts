@@ -115,8 +115,7 @@ export const domains = {
   'GET /visits/:name/errors': async (request) => {
     const pages = read(request, (state) => pagesWithPorts(state, request.params['name'] ?? ''));
     if ('code' in pages) throw new ApiError(pages.code, pages.message);
-    const errors = serverErrorsIn(pages, await statusesOf(pages));
-    return { data: [...new Set(errors.map(({ text }) => text))] };
+    return { data: serverErrorsIn(pages, await statusesOf(pages)) };
   },
   'POST /services/:service/expose': (request) => {
     const [service, given] = [request.params['service'] ?? '', readBody(exposeBody, request.body)];

@@ -8,7 +8,6 @@ import { sameValue } from '../../../base/wire/same.ts';
 import { hostName, isOnlyMember } from '../../../membership/verdict/view.ts';
 import { usesOf } from '../../../model/files/uses.ts';
 import type { Content } from '../../../model/objects/files/content.ts';
-import { livePathOf } from '../../../model/objects/files/live-path.ts';
 import { readVersion, versions } from '../../../model/objects/files/versions.ts';
 import { cloneOf } from '../../../model/services/options/clone.ts';
 import { tasksOf } from '../../../views/queries/tasks.ts';
@@ -39,7 +38,7 @@ function judge(state: State, folder: ProjectFolder): LiveFolder | null {
   const isSeenByAll = users.every(({ service, id }) => {
     const isSame = sameValue(readVersion(state.table, id)?.origin, originOf(state, folder));
     const runsHere = tasksOf(state, service).every(({ hostId }) => !hostId || hostId === state.self);
-    return isSame && runsHere && livePathOf(state, service, id) !== undefined;
+    return isSame && runsHere;
   });
   return { folder, isLive: last.origin?.path === folder.path, isSeenByAll };
 }

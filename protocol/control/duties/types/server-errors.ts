@@ -1,28 +1,35 @@
-/** Requests the front pages of all services, and remembers those that answer with status 500 (rule E24). */
+/** Requests the front pages of all services, and remembers those that answer with status 500 or 502 (rule E24). */
 
 import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
 import { isJob, releaseOf, type Service } from '../../../model/services/read.ts';
 import { MAX_VISIT_FAULTS, PAGES, SERVER_ERRORS, type VisitMemory } from '../../../network/domains/visits.ts';
 import type { Subject } from '../../../rows/records/duty.ts';
-import { type FrontPage, hasPages, pagesOf, serverErrorsIn } from '../../../views/queries/front-pages.ts';
+import { answerText, type FrontPage, hasPages, pagesOf } from '../../../views/queries/front-pages.ts';
 import type { Duty } from '../duty.ts';
 import { visit } from './visit.ts';
 
 /** The first pauses after a change are short, since a proxy may reach the new version of its backend only later. */
 const FIRST_PAUSES_MS = [5_000, 15_000, 60_000];
 const REST_MS = 300_000;
-/** The pause after status 500 grows by this much, since each request may add a stack trace to the logs. */
+/** The pause after any 5xx grows by this much, since each request may add a stack trace to the logs. */
 const FAILING_STEP_MS = 500;
 const MAX_FAILING_PAUSE_MS = 30_000;
-const MIN_FAILURES = 2;
+/** The answers in a row that make a fault. A proxy answers 502 while its backend starts, so that gets half a minute. */
+const MIN_ANSWERS: Record<number, number> = { 500: 2, 502: 11 };
 
-/** The requests to one service since the last change of its stack. Both counts are of answers in a row. */
+/** The requests to one service since the last change of its stack. */
 interface Watch {
   key: string;
   dueAt: Millis;
-  good: number;
-  failed: number;
+  /** the last status, and how often in a row it has come */
+  status: number | null;
+  count: number;
+}
+
+interface Answer {
+  page: FrontPage;
+  status: number | null;
 }
 
 /** Returns a text that changes with the versions and the tasks of a stack, since a page also fails through its backends. */
@@ -39,19 +46,29 @@ function renewWatches(state: State, former: Map<string, Watch>): Map<string, Wat
     const key = keyOf(state, stack);
     for (const { name } of stack.filter(hasPages)) {
       const watch = former.get(name);
-      watches.set(name, watch?.key === key ? watch : { key, dueAt: 0, good: 0, failed: 0 });
+      watches.set(name, watch?.key === key ? watch : { key, dueAt: 0, status: null, count: 0 });
     }
   }
   return watches;
 }
 
-function countAnswer(watch: Watch, hasFailed: boolean, now: Millis): void {
-  watch.failed = hasFailed ? watch.failed + 1 : 0;
-  watch.good = hasFailed ? 0 : watch.good + 1;
-  const pauseMs = hasFailed
-    ? Math.min(watch.failed * FAILING_STEP_MS, MAX_FAILING_PAUSE_MS)
-    : FIRST_PAUSES_MS[watch.good - 1];
-  watch.dueAt = now + (pauseMs ?? REST_MS);
+const works = ({ status }: Answer): boolean => status !== null && status < 500;
+
+const worstOf = (answers: readonly Answer[]): Answer | undefined =>
+  answers.find(({ status }) => status !== null && status in MIN_ANSWERS) ?? answers.find(works) ?? answers[0];
+
+/** Counts an answer, plans the next request, and returns the service's fault. Silence and status 503 neither begin nor end one. */
+function judge(now: Millis, watch: Watch, answer: Answer, known: string | undefined): string | undefined {
+  const { page, status } = answer;
+  watch.count = status === watch.status ? watch.count + 1 : 1;
+  watch.status = status;
+  if (works(answer) || (status === null && known === undefined)) {
+    watch.dueAt = now + (FIRST_PAUSES_MS[watch.count - 1] ?? REST_MS);
+    return undefined;
+  }
+  watch.dueAt = now + Math.min(watch.count * FAILING_STEP_MS, MAX_FAILING_PAUSE_MS);
+  const isFault = status !== null && watch.count >= (MIN_ANSWERS[status] ?? Number.POSITIVE_INFINITY);
+  return isFault ? answerText(page, status) : known;
 }
 
 interface Notes {
@@ -66,6 +83,7 @@ export const serverErrors: Duty<Subject, VisitMemory, FrontPage[], (number | nul
   longestPauseMs: 120_000,
   subjects: (state) => ([...state.services.values()].some(hasPages) ? [PAGES] : []),
   isAble: visit.isAble,
+  isForFirstHost: true,
   newNotes: () => ({ watches: new Map() }),
 
   look(state, { notes }) {
@@ -78,20 +96,14 @@ export const serverErrors: Duty<Subject, VisitMemory, FrontPage[], (number | nul
   },
 
   finish(state, { memory, notes }, pages, statuses) {
-    const errors = serverErrorsIn(pages, statuses);
+    const answers = pages.map((page, at) => ({ page, status: statuses[at] ?? null }));
     const faults = [...state.services.values()].flatMap(({ id, name }) => {
       const watch = notes.watches.get(name);
       if (!watch) return [];
-      const known = memory?.faults.find((one) => one.name === id);
-      const own = statuses.filter((_, at) => pages[at]?.service === name);
-      if (!pages.some(({ service }) => service === name)) return known ?? [];
-      // Silence or status 502 begins no fault, but does not end one either.
-      const works = own.every((status) => status !== null && status < 500);
-      const fault =
-        errors.find(({ service }) => service === name)?.text ?? (works ? undefined : known?.fault);
-      countAnswer(watch, fault !== undefined, state.now);
-      if (fault === undefined || (!known && watch.failed < MIN_FAILURES)) return [];
-      return { name: id, fault, isForAnyName: undefined };
+      const known = memory?.faults.find((one) => one.name === id)?.fault;
+      const answer = worstOf(answers.filter(({ page }) => page.service === name));
+      const fault = answer ? judge(state.now, watch, answer, known) : known;
+      return fault === undefined ? [] : { name: id, fault, isForAnyName: undefined };
     });
     return memory || faults.length > 0 ? { faults: faults.slice(0, MAX_VISIT_FAULTS) } : null;
   },
