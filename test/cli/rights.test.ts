@@ -105,9 +105,13 @@ const expectHarmless = (answer: string): void => {
   for (const secret of [SECRET, CONTENT]) expect(answer).not.toContain(secret);
 };
 
-it('one route that a reader may use is no GET or HEAD', () => {
+it('a reader may use only these routes besides GET and HEAD', () => {
   const open = [...needing('read', ROUTE_TABLE), ...needing('read', ROUTES)];
-  expect(open.filter((route) => !/^(GET|HEAD) /.test(route))).toEqual(['POST /images/fit', 'POST /whatif']);
+  expect(open.filter((route) => !/^(GET|HEAD) /.test(route))).toEqual([
+    'POST /deploy/live-folders',
+    'POST /images/fit',
+    'POST /whatif',
+  ]);
 });
 
 describe("a reader of shoal's API", () => {

@@ -63,7 +63,8 @@ it.skipIf(!ready.ok)('`touch public/maintenance` works as it did with Compose', 
   await maintain('compose up -d');
 
   renameSync(join(cwd, 'public'), join(cwd, 'aside'));
-  expect(await run('restart site_nginx --timeout 20s', 1)).toContain('is missing');
+  await run('restart site_nginx --timeout 5s', 1);
+  await expect.poll(() => run('why site_nginx.1')).toContain('is missing');
   renameSync(join(cwd, 'aside'), join(cwd, 'public'));
   await maintain();
 
