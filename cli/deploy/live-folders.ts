@@ -31,9 +31,9 @@ export async function chooseLiveFolders(
   context: Context,
   { folderPaths }: Loaded,
   isLikeCompose: boolean,
-): Promise<ProjectFolder[]> {
+): Promise<LiveFolder[]> {
   const offered = await askLiveFolders(context, folderPaths);
-  return offered.filter(({ isLive }) => isLive || isLikeCompose).map(({ folder }) => folder);
+  return offered.filter(({ isLive }) => isLive || isLikeCompose);
 }
 
 /** Drops the notes which say that a change to one of these folders needs a deploy. */
@@ -49,11 +49,12 @@ export const withoutCopyNotes = (
 export function tellKeptEdits(
   context: Context,
   { filePaths }: Loaded,
-  live: readonly ProjectFolder[],
+  chosen: readonly LiveFolder[],
   results: readonly DeployResult[],
 ): void {
   const changed = results.flatMap(({ changes = [] }) => changedFilesIn(changes));
-  const paths = live.filter(({ key }) => changed.includes(key)).map(({ key }) => filePaths.get(key));
+  const edited = chosen.filter(({ folder, isLive }) => isLive && changed.includes(folder.key));
+  const paths = edited.map(({ folder }) => filePaths.get(folder.key));
   if (paths.length > 0)
     context.tell(
       `note: the previous version also sees your changes in ${paths.join(', ')}: if they are the cause, a rollback does not help, so fix the files and deploy again`,

@@ -122,7 +122,8 @@ async function carryOut(
   options: DeployOptions,
 ): Promise<number> {
   const isLikeCompose = Boolean(options.isCompose || options.replaceCompose);
-  const liveFolders = await chooseLiveFolders(context, loaded, isLikeCompose);
+  const chosen = await chooseLiveFolders(context, loaded, isLikeCompose);
+  const liveFolders = chosen.map(({ folder }) => folder);
   tellFileNotes(context, details, withoutCopyNotes(loaded, liveFolders));
   if (options.replaceCompose) await confirmCopies(context, loaded, liveFolders, options);
   const prepared = await prepareRequest(context, loaded, options);
@@ -169,7 +170,7 @@ async function carryOut(
     : await settle(context, wanted, { ...options, details, verify }, envelope, (causes) =>
         wayBack(context, stack, envelope.data, causes),
       );
-  if (code !== EXIT.done) tellKeptEdits(context, loaded, liveFolders, envelope.data);
+  if (code !== EXIT.done) tellKeptEdits(context, loaded, chosen, envelope.data);
   const changed = envelope.data.filter(({ result }) => result === 'updated' || result === 'removed');
   if (options.awaitsOld && code === EXIT.done) await untilOldEnded(context, changed);
   const ofOld = options.detach || code !== EXIT.done ? [] : oldTaskNotes(context, wanted);

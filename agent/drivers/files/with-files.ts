@@ -16,6 +16,7 @@ import {
 import { dirname, join } from 'node:path';
 import type { Confinement, ContainerPlan, EngineEvent, FilePlan } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { rootOf, snapText } from '../engine/docker/confinement.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -92,7 +93,7 @@ function withMounts(plan: ContainerPlan, places: FilePlaces, confinement: Confin
     });
     return own.map(({ file, name }) => ({
       Type: 'bind',
-      Source: liveFolderOf(file, confinement) ?? join(folder, name),
+      Source: liveFolderOf(plan, file, confinement) ?? join(folder, name),
       Target: file.target,
       ReadOnly: true,
     }));
@@ -102,18 +103,22 @@ function withMounts(plan: ContainerPlan, places: FilePlaces, confinement: Confin
   return { ...plan, options: { ...options, HostConfig } };
 }
 
-/**
- * Throws one line if the folder is gone, or has become a link to another place. The copy must not stand in for it, since
- * the container would then miss all later changes. With SELinux, Docker would relabel the user's files.
- */
-function liveFolderOf({ livePath }: FilePlan, { hasSelinux }: Confinement): string | undefined {
-  if (livePath === undefined || hasSelinux) return undefined;
+/** Throws one line if the folder cannot be mounted. The copy must not stand in for it, since the container would then miss all later changes. */
+function liveFolderOf(
+  { labels }: ContainerPlan,
+  { livePath }: FilePlan,
+  { hasSelinux }: Confinement,
+): string | undefined {
+  if (livePath === undefined) return undefined;
+  // Docker would relabel the user's files.
+  if (hasSelinux)
+    throw new Error(`this host now has SELinux: mount ${livePath} by its absolute path, with :ro,z`);
   const isThere = tryOr(false, () => realpathSync(livePath) === livePath && statSync(livePath).isDirectory());
-  if (!isThere)
-    throw new Error(
-      `the folder ${livePath} is missing or has become a link: put it back, or run \`shoal compose up -d\` where the project is now`,
-    );
-  return livePath;
+  if (isThere) return livePath;
+  const up = `shoal compose -p ${labels[STACK_LABEL]} up -d`;
+  throw new Error(
+    `the folder ${livePath} is missing or has become a link: put it back, or run \`${up}\` where the project is now`,
+  );
 }
 
 /**

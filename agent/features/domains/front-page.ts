@@ -6,8 +6,8 @@ import { REJECTIONS } from './rejections.ts';
 import { type Answer, askHttp } from './request.ts';
 
 const ANSWER_MS = 5_000;
-/** A port that speaks another protocol may never answer, and would delay each deploy. */
-const ERROR_MS = 2_000;
+/** A page that waits for its database in vain fails late. */
+const STATUS_MS = 15_000;
 export const MADE_UP_NAME = 'any-name.invalid';
 /** A working API or a private site may answer so at its front page. */
 const USUAL_REFUSALS = [401, 403, 404];
@@ -78,9 +78,7 @@ export async function servedPageFault(page: FrontPage): Promise<string | null | 
 }
 
 /** Returns the status of each page, or null without an answer. */
-export async function statusesOf(pages: readonly FrontPage[]): Promise<(number | null)[]> {
-  const answers = await Promise.all(
-    pages.map((page) => askPage(page.serving[0] ?? '', page, page.name, ERROR_MS)),
-  );
+export async function statusesOf(pages: readonly FrontPage[], ms = STATUS_MS): Promise<(number | null)[]> {
+  const answers = await Promise.all(pages.map((page) => askPage(page.serving[0] ?? '', page, page.name, ms)));
   return answers.map((answer) => answer?.status ?? null);
 }

@@ -1,5 +1,6 @@
 /** The front page of a service answers with status 500 or 502 (rule E24). */
 
+import { stackMates } from '../../auction/placement/dependency-down.ts';
 import { runsToEnd } from '../../auction/placement/former-runs.ts';
 import { IF_INTENDED } from '../../base/formats/check.ts';
 import type { State } from '../../base/state.ts';
@@ -11,20 +12,11 @@ import { type ServiceReport, serviceReport } from '../queries/services.ts';
 import { latestRelease } from '../trial/failing-path.ts';
 import { type Check, shoal } from './finding.ts';
 import { requestsFail } from './requests-fail.ts';
-import { tasksMissing } from './tasks-missing.ts';
-import { waitsForData } from './waits-for-data.ts';
 import { withWayBack } from './way-back.ts';
 
-/** Lists the service, and the others of its stack that may be its backends. */
-const withBackends = (state: State, { id, stack }: Service): Service[] =>
-  [...state.services.values()]
-    .filter((one) => (stack === null ? one.id === id : one.stack === stack))
-    .filter((one) => !runsToEnd(state, one));
-
 function isDown(state: State, service: Service): boolean {
-  if (isAtStop(service)) return false;
-  const report = serviceReport(state, service);
-  return report.info.running === 0 && Boolean(waitsForData(state, report) ?? tasksMissing(state, report));
+  const { running, desired } = serviceReport(state, service).info;
+  return !isAtStop(service) && running === 0 && desired > 0;
 }
 
 const hasFailingDomain = (state: State, { id }: Service): boolean =>
@@ -34,16 +26,18 @@ const hasFailingDomain = (state: State, { id }: Service): boolean =>
 
 function likelyCause(state: State, stack: readonly Service[]): string | null {
   const stopped = stack.find(isAtStop);
-  if (stopped) return `${stopped.name} is stopped, and \`${shoal('start', stopped.name)}\` starts it`;
+  const start = stopped
+    ? `${stopped.name} is stopped, and \`${shoal('start', stopped.name)}\` starts it`
+    : null;
   const latest = stack.find((one) => releaseOf(one) === latestRelease(stack));
-  return latest ? withWayBack(state, latest, null, latest.name) : null;
+  return latest ? withWayBack(state, latest, start, latest.name) : start;
 }
 
 export const serverError: Check<ServiceReport> = (state, { service, info }) => {
   const error = serverErrorOf(state, service.id);
   if (error === null || info.running === 0 || !hasPages(service)) return null;
-  const stack = withBackends(state, service);
-  // These have troubles of their own, and one outage should not raise two alerts.
+  const stack = stackMates(state, service).filter((one) => !runsToEnd(state, one));
+  // These are still starting or have troubles of their own, and one outage should not raise two alerts.
   if (stack.some((one) => isDown(state, one)) || hasFailingDomain(state, service)) return null;
   return {
     kind: 'server-error',

@@ -64,7 +64,7 @@ it.skipIf(!ready.ok)('`touch public/maintenance` works as it did with Compose', 
 
   renameSync(join(cwd, 'public'), join(cwd, 'aside'));
   await run('restart site_nginx --timeout 5s', 1);
-  await expect.poll(() => run('why site_nginx.1')).toContain('is missing');
+  await expect.poll(() => run('why site_nginx.1')).toContain('`shoal compose -p site up -d`');
   renameSync(join(cwd, 'aside'), join(cwd, 'public'));
   await maintain();
 

@@ -120,7 +120,7 @@ describe('a front page behind a published proxy', () => {
     expect(troublesAfter(120)).toMatchObject([{ subject: { name: 'www_db' } }]);
   });
 
-  it('names a stopped backend instead of a rollback', () => {
+  it('names a stopped backend', () => {
     const { page, tell, troublesAfter } = settled();
     page.statuses = [500];
     expect(tell({ command: 'stop', names: ['www_web'] })).toBe('');

@@ -101,6 +101,9 @@ function requireUpgrade(request: Request, setting: string): void {
   if (refusal) throw new ApiError(refusal.code, refusal.message);
 }
 
+/** A port that speaks another protocol may never answer, and would delay each deploy. */
+const ERROR_MS = 2_000;
+
 export const domains = {
   'GET /domains': async (request) => ({ data: await reportDomains(memberOf(request)) }),
   'GET /visits/:name': async (request) => {
@@ -115,7 +118,7 @@ export const domains = {
   'GET /visits/:name/errors': async (request) => {
     const pages = read(request, (state) => pagesWithPorts(state, request.params['name'] ?? ''));
     if ('code' in pages) throw new ApiError(pages.code, pages.message);
-    return { data: serverErrorsIn(pages, await statusesOf(pages)) };
+    return { data: serverErrorsIn(pages, await statusesOf(pages, ERROR_MS)) };
   },
   'POST /services/:service/expose': (request) => {
     const [service, given] = [request.params['service'] ?? '', readBody(exposeBody, request.body)];
