@@ -84,7 +84,10 @@ export function createMesh(options: MeshOptions): Mesh {
   };
   world.outside.acts['visit'] = () => ({ ok: true, result: [] });
   world.outside.acts['front-page'] = () => ({ ok: true, result: [] });
-  world.outside.acts['server-errors'] = () => ({ ok: true, result: [] });
+  world.outside.acts['server-errors'] = ({ agent }) => {
+    if (agent) agent.process.pageRequests += 1;
+    return { ok: true, result: [] };
+  };
   world.outside.acts['standby'] = (host, action) => doStandbyAction(mesh, host, action);
   for (let i = 1; i <= options.hosts; i++) addHost(mesh);
   return mesh;
