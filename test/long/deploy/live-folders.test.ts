@@ -18,7 +18,7 @@ const nginx = {
 };
 
 it.skipIf(!ready.ok)('`touch public/maintenance` works as it did with Compose', async () => {
-  const cwd = mkdtempSync(join(tmpdir(), 'shoal-live-'));
+  let cwd = mkdtempSync(join(tmpdir(), 'shoal-live-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   const bed = await mesh('e2e-live', 1, { apps: ['nginx'] });
   onTestFinished(() => bed.down());
@@ -30,7 +30,6 @@ it.skipIf(!ready.ok)('`touch public/maintenance` works as it did with Compose', 
     join(cwd, 'compose.yaml'),
     JSON.stringify({ name: 'site', services: { nginx }, volumes: { cache: {} } }),
   );
-  const flag = join(cwd, 'public/maintenance');
 
   async function run(line: string, code = 0): Promise<string> {
     const ran = await shoal(line.split(' '), { socket: bed.host(1).shoalSocket, cwd });
@@ -40,6 +39,7 @@ it.skipIf(!ready.ok)('`touch public/maintenance` works as it did with Compose', 
   const visit = () => fetch(`http://${bed.host(1).address}:8088/`, { headers: { connection: 'close' } });
   const status = async () => (await visit()).status;
   async function maintain(...lines: string[]): Promise<void> {
+    const flag = join(cwd, 'public/maintenance');
     await expect.poll(status).toBe(200);
     writeFileSync(flag, '');
     expect(await status()).toBe(503);
@@ -71,5 +71,12 @@ it.skipIf(!ready.ok)('`touch public/maintenance` works as it did with Compose', 
   writeFileSync(join(cwd, 'public/index.html'), 'two');
   await run('compose up -d');
   expect(await run('rollback site --yes')).toContain('does not restore its files');
+  await maintain();
+
+  // The advice for a missing folder also works after the project has moved.
+  renameSync(cwd, `${cwd}-moved`);
+  cwd = `${cwd}-moved`;
+  await run('restart site_nginx --timeout 5s', 1);
+  await run('compose -p site up -d');
   await maintain();
 });
