@@ -2,19 +2,25 @@
 
 import { Command, CommanderError, Help } from 'commander';
 import { wordHint } from '../protocol/base/text/nearest.ts';
-import { firstHelp, fullHelp } from './arguments/first-help.ts';
-import { addSynonyms, OTHER_WORDS, withGuess } from './arguments/other-words.ts';
-import { settleNames } from './arguments/service-names.ts';
-import { usageText } from './arguments/usage.ts';
+import { agentTooOld, CommandError, EXIT, isUnknownRoute, UsageError } from './base/failure.ts';
+import { escaped } from './base/output/harmless.ts';
+import { endNow } from './base/process/ending.ts';
+import { warnOnInterrupt } from './base/process/interrupt.ts';
+import { OWN, versionText } from './base/process/own-version.ts';
+import { writeWhole } from './base/process/whole-writes.ts';
+import { firstHelp, fullHelp } from './commands/arguments/first-help.ts';
+import { addSynonyms, OTHER_WORDS, withGuess } from './commands/arguments/other-words.ts';
+import { settleNames } from './commands/arguments/service-names.ts';
+import { usageText } from './commands/arguments/usage.ts';
 import { type CommandEntry, exampleText, type Job } from './commands/command.ts';
 import { COMMANDS } from './commands/index.ts';
-import { type Context, createContext, type GlobalOptions, type Io, type Reach } from './context.ts';
-import { agentTooOld, CommandError, EXIT, isUnknownRoute, UsageError } from './failure.ts';
-import { escaped } from './output/harmless.ts';
-import { endNow } from './process/ending.ts';
-import { warnOnInterrupt } from './process/interrupt.ts';
-import { OWN, versionText } from './process/own-version.ts';
-import { writeWhole } from './process/whole-writes.ts';
+import {
+  type Context,
+  createContext,
+  type GlobalOptions,
+  type Io,
+  type Reach,
+} from './connection/context.ts';
 
 let unheardCode: CommandEntry['whenUnheard'];
 

@@ -11,15 +11,20 @@ const VOLUMES = [
   'agent/data/mirror/',
   'agent/data/move/',
   'agent/data/tar/',
-  'cli/backup/',
-  'cli/copy/',
+  'cli/actions/backup/',
+  'cli/actions/copy/',
 ];
-const BACKUPS = ['agent/data/backups/', 'agent/data/restore/', 'cli/recover/', 'protocol/views/backups/'];
+const BACKUPS = [
+  'agent/data/backups/',
+  'agent/data/restore/',
+  'cli/actions/recover/',
+  'protocol/views/backups/',
+];
 const STANDBYS = ['agent/data/standby/', 'protocol/auction/standby/'];
-const DOMAINS = ['agent/features/domains/', 'cli/domains/', 'protocol/network/domains/'];
-const IMAGES = ['agent/features/images/', 'cli/build/', 'protocol/reconcile/images/'];
+const DOMAINS = ['agent/features/domains/', 'cli/follow/domains/', 'protocol/network/domains/'];
+const IMAGES = ['agent/features/images/', 'cli/actions/build/', 'protocol/reconcile/images/'];
 const NETWORK = ['agent/drivers/network/', 'protocol/network/overlay/'];
-const INSTALL = ['cli/bundle/', 'cli/install/', 'cli/provision/', 'cli/ssh/'];
+const INSTALL = ['cli/setup/bundle/', 'cli/install/', 'cli/setup/provision/', 'cli/connection/ssh/'];
 
 export const TOPICS: Readonly<Record<string, readonly string[]>> = {
   apps: ['examples/', ...VOLUMES, ...DOMAINS, ...IMAGES, ...NETWORK],
@@ -27,7 +32,7 @@ export const TOPICS: Readonly<Record<string, readonly string[]>> = {
   console: [
     'cli/console/',
     'cli/demo/',
-    'cli/ssh/',
+    'cli/connection/ssh/',
     'agent/features/history/',
     'protocol/control/whatif/',
     'protocol/model/autoupdate/',

@@ -1,13 +1,13 @@
 /** `shoal access [ls|set|rm]`: the rules for who may visit a domain. */
 import type { AccessInfo, LockInfo } from '../../protocol/base/contract/access.ts';
 import { unconfirmedText } from '../../protocol/base/formats/domains.ts';
-import { type Context, show } from '../context.ts';
-import { untilLocked } from '../domains/locks.ts';
-import { badRequest, UsageError } from '../failure.ts';
-import { askHidden, readContent } from '../files/read.ts';
-import { oneLine, type Style } from '../output/output.ts';
-import { table } from '../output/table.ts';
-import { decodeText, TextFileError } from '../text/text-file.ts';
+import { askHidden, readContent } from '../actions/files/read.ts';
+import { badRequest, UsageError } from '../base/failure.ts';
+import { oneLine, type Style } from '../base/output/output.ts';
+import { table } from '../base/output/table.ts';
+import { decodeText, TextFileError } from '../base/text/text-file.ts';
+import { type Context, show } from '../connection/context.ts';
+import { untilLocked } from '../follow/domains/locks.ts';
 import { type CommandModule, collect } from './command.ts';
 
 type Flags = Partial<

@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { DEFAULT_SOCKET } from '../client/client.ts';
-import { badRequest, CommandError } from '../failure.ts';
-import { agentProgram, agentVariables, NODE_FLAGS } from '../process/agent-process.ts';
+import { badRequest, CommandError } from '../base/failure.ts';
+import { agentProgram, agentVariables, NODE_FLAGS } from '../base/process/agent-process.ts';
+import { DEFAULT_SOCKET } from '../connection/client/client.ts';
 import type { CommandModule } from './command.ts';
 
 /** Every package has `native.json`, and those for hosts also have the libraries that it lists. */

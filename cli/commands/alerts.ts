@@ -1,8 +1,8 @@
 /** `shoal alerts`: shows what is wrong now, whether or not a target is told, and mutes known troubles. */
 import { MAX_PAUSE_MS } from '../../protocol/base/contract/notify.ts';
 import type { Trouble } from '../../protocol/base/contract/troubles.ts';
-import { type Context, show } from '../context.ts';
-import { oneLine, type Style, span } from '../output/output.ts';
+import { oneLine, type Style, span } from '../base/output/output.ts';
+import { type Context, show } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
 import { duration } from './notify.ts';
 

@@ -5,10 +5,10 @@ import type { Backup } from '../../protocol/base/contract/api.ts';
 import { titleOf } from '../../protocol/base/formats/files.ts';
 import { STACK_LABEL } from '../../protocol/base/formats/spec.ts';
 import { bytes } from '../../protocol/base/text/bytes.ts';
-import { type Context, sayJson, tellFreshness } from '../context.ts';
-import { UsageError } from '../failure.ts';
-import { escaped } from '../output/harmless.ts';
-import { count } from '../output/output.ts';
+import { UsageError } from '../base/failure.ts';
+import { escaped } from '../base/output/harmless.ts';
+import { count } from '../base/output/output.ts';
+import { type Context, sayJson, tellFreshness } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
 
 /** longer than usual: the agent reads and sends thousands of rows */
@@ -26,7 +26,7 @@ const backup = async (context: Context, [file, ...more]: readonly string[], keys
       `did you mean \`shoal backups ${file}\`? \`shoal backup\` saves the mesh's configuration to a file, without volume data: write ./${file} if you meant a file name`,
     );
   if (more.length > 0) throw new UsageError('too many arguments: specify one file');
-  const { backupText, writeBackup } = await import('../backup/file.ts');
+  const { backupText, writeBackup } = await import('../actions/backup/file.ts');
   const { data, freshness } = await context.call('GET /backup', { query: { keys }, deadlineMs: DEADLINE_MS });
   for (const { name, unnamed = [] } of data.services)
     for (const path of unnamed)

@@ -3,14 +3,14 @@ import { calendar } from '../../agent/base/system/calendar.ts';
 import type { BackupInfo } from '../../protocol/base/contract/backups.ts';
 import { deletedText, keepText, secondOf } from '../../protocol/base/formats/backups.ts';
 import { bytes } from '../../protocol/base/text/bytes.ts';
-import { type SetOptions, setBackups, unsetBackups, withSetOptions } from '../backup/set.ts';
-import { type Context, show } from '../context.ts';
-import { badRequest, CommandError } from '../failure.ts';
-import { showOperation } from '../output/operation.ts';
-import { count, oneLine, type Style, since, span } from '../output/output.ts';
-import { type Cell, table } from '../output/table.ts';
-import { type ChoiceOptions, readChoice, withRepositoryOptions } from '../recover/choice.ts';
-import { listRepository } from '../recover/list.ts';
+import { type SetOptions, setBackups, unsetBackups, withSetOptions } from '../actions/backup/set.ts';
+import { type ChoiceOptions, readChoice, withRepositoryOptions } from '../actions/recover/choice.ts';
+import { listRepository } from '../actions/recover/list.ts';
+import { badRequest, CommandError } from '../base/failure.ts';
+import { count, oneLine, type Style, since, span } from '../base/output/output.ts';
+import { type Cell, table } from '../base/output/table.ts';
+import { type Context, show } from '../connection/context.ts';
+import { showOperation } from '../follow/operation.ts';
 
 import type { CommandModule } from './command.ts';
 

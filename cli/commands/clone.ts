@@ -1,11 +1,11 @@
 /** `shoal clone STACK NAME`: starts an isolated copy of a stack with its data, and waits until it runs. */
 import { type Command, Option } from 'commander';
 import { type CloneChoice, DATA_SOURCES } from '../../protocol/base/contract/clones.ts';
-import { type Context, sayJson, tellFreshness } from '../context.ts';
-import { EXIT } from '../failure.ts';
-import { tellClone } from '../output/clone.ts';
-import { showOperation } from '../output/operation.ts';
-import { type ReleaseOptions, settle, withScaleOptions } from '../wait/settle.ts';
+import { EXIT } from '../base/failure.ts';
+import { type Context, sayJson, tellFreshness } from '../connection/context.ts';
+import { tellClone } from '../follow/clone.ts';
+import { showOperation } from '../follow/operation.ts';
+import { type ReleaseOptions, settle, withScaleOptions } from '../follow/wait/settle.ts';
 import { type CommandModule, collect } from './command.ts';
 
 type Options = CloneChoice & ReleaseOptions;

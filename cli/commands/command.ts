@@ -1,7 +1,7 @@
 /** The interface of a command's module, and parts that several commands share. */
 import type { Command } from 'commander';
-import type { Context } from '../context.ts';
-import { CommandError } from '../failure.ts';
+import { CommandError } from '../base/failure.ts';
+import type { Context } from '../connection/context.ts';
 
 /** Does the work of a command and returns its exit code; nothing means 0. */
 export type Job = (context: Context) => Promise<number | undefined> | Promise<void>;

@@ -1,6 +1,7 @@
 /** `shoal __complete -- WORDS`: prints one completion a line. The scripts of `shoal completion` run it. */
-import { complete } from '../arguments/complete.ts';
-import { EXIT } from '../failure.ts';
+
+import { EXIT } from '../base/failure.ts';
+import { complete } from './arguments/complete.ts';
 import type { CommandModule } from './command.ts';
 
 export const examples: CommandModule['examples'] = [];

@@ -1,9 +1,9 @@
 /** `shoal compose`: the grammar of Docker Compose over the functions of the other commands. The subcommands are in `project/`. */
 import { type Command, Option } from 'commander';
-import { type Refusals, refuse } from '../arguments/refusals.ts';
-import { REFUSED_COMMANDS, SUBCOMMANDS } from '../project/index.ts';
-import { openProject } from '../project/project.ts';
+import { type Refusals, refuse } from './arguments/refusals.ts';
 import { type CommandModule, collect } from './command.ts';
+import { REFUSED_COMMANDS, SUBCOMMANDS } from './compose/index.ts';
+import { openProject } from './compose/project.ts';
 
 const DRY_RUN: Refusals = { '--dry-run': '`shoal deploy --dry-run` shows what a deploy would change' };
 

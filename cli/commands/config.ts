@@ -1,4 +1,4 @@
 /** `shoal config set|ls|rm`: files that services read, on whatever host they run. */
-import { fileCommands } from '../files/commands.ts';
+import { fileCommands } from './files.ts';
 
 export const { define, examples } = fileCommands('config');

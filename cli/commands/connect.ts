@@ -3,10 +3,10 @@ import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
-import { connectionFault } from '../client/client.ts';
-import type { Context } from '../context.ts';
-import { badRequest, unreachable } from '../failure.ts';
-import { CONNECT, JOINED } from '../ssh/connection.ts';
+import { badRequest, unreachable } from '../base/failure.ts';
+import { connectionFault } from '../connection/client/client.ts';
+import type { Context } from '../connection/context.ts';
+import { CONNECT, JOINED } from '../connection/ssh/connection.ts';
 import type { CommandModule } from './command.ts';
 
 /** Tells the agent which key sshd has checked, before any byte of the client. */

@@ -2,12 +2,12 @@
 
 import { InvalidArgumentError } from 'commander';
 import { limited } from '../../protocol/base/formats/rights.ts';
+import { type Context, sayJson, show, userOf } from '../connection/context.ts';
 import { checkOthers, chooseAgents, type Named } from '../console/server/choose.ts';
 import { serveConsole, USUAL_PORT } from '../console/server/serve.ts';
-import { type Context, sayJson, show, userOf } from '../context.ts';
-import { untilLocked } from '../domains/locks.ts';
-import { untilServed } from '../domains/wait.ts';
-import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
+import { untilLocked } from '../follow/domains/locks.ts';
+import { untilServed } from '../follow/domains/wait.ts';
+import { type WaitOptions, withWaitOptions } from '../follow/wait/settle.ts';
 import type { CommandModule } from './command.ts';
 
 interface Options {

@@ -1,20 +1,20 @@
 /** `shoal context ls|add|use|rm`: the meshes that this machine remembers, so that commands need no -H. */
 
 import { existsSync } from 'node:fs';
-import { createClient } from '../client/client.ts';
-import type { Way } from '../client/way.ts';
-import { type Context, sayJson } from '../context.ts';
+import { badRequest, CommandError } from '../base/failure.ts';
+import { table } from '../base/output/table.ts';
+import { createClient } from '../connection/client/client.ts';
+import type { Way } from '../connection/client/way.ts';
+import { type Context, sayJson } from '../connection/context.ts';
 import {
   type Contexts,
   changeContexts,
   type Remembered,
   readContexts,
   rememberHost,
-} from '../contexts/store.ts';
-import { badRequest, CommandError } from '../failure.ts';
-import { table } from '../output/table.ts';
-import { readSshAddress } from '../ssh/address.ts';
-import { bySsh } from '../ssh/way.ts';
+} from '../connection/contexts/store.ts';
+import { readSshAddress } from '../connection/ssh/address.ts';
+import { bySsh } from '../connection/ssh/way.ts';
 import type { CommandModule } from './command.ts';
 
 const NONE = 'there are no contexts yet: `shoal host add USER@HOST` creates one';

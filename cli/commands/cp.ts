@@ -1,13 +1,13 @@
 /** `shoal cp FROM TO`: copies files between this machine and a task on any host, by the rules of `docker cp`. */
 import { PassThrough } from 'node:stream';
 import { stoppedText } from '../../protocol/base/words/stopped.ts';
-import { type Context, type Sink, sayJson } from '../context.ts';
-import { packHere, sourceHere, targetHere, unpackHere } from '../copy/here.ts';
-import { isContents, placeFor } from '../copy/place.ts';
-import { rebase } from '../copy/rebase.ts';
-import { stoppedError } from '../copy/stopped.ts';
-import { copyThere, lookThere, pathThere, targetThere } from '../copy/there.ts';
-import { badRequest, CommandError, messageOf, UsageError } from '../failure.ts';
+import { packHere, sourceHere, targetHere, unpackHere } from '../actions/copy/here.ts';
+import { isContents, placeFor } from '../actions/copy/place.ts';
+import { rebase } from '../actions/copy/rebase.ts';
+import { stoppedError } from '../actions/copy/stopped.ts';
+import { copyThere, lookThere, pathThere, targetThere } from '../actions/copy/there.ts';
+import { badRequest, CommandError, messageOf, UsageError } from '../base/failure.ts';
+import { type Context, type Sink, sayJson } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
 
 interface InTask {

@@ -2,14 +2,14 @@
 
 import { Option } from 'commander';
 import { stackFault } from '../../protocol/base/formats/stack-name.ts';
-import { parseExpiry } from '../arguments/expiry.ts';
-import { pullOption } from '../arguments/pull-option.ts';
+import { loadFiles } from '../actions/deploy/load-files.ts';
+import { type DeployOptions, deployFiles } from '../actions/deploy/steps.ts';
+import { UsageError } from '../base/failure.ts';
 import type { ProjectNames } from '../compose/names.ts';
-import type { Context } from '../context.ts';
-import { loadFiles } from '../deploy/load-files.ts';
-import { type DeployOptions, deployFiles } from '../deploy/steps.ts';
-import { UsageError } from '../failure.ts';
-import { withReleaseOptions } from '../wait/settle.ts';
+import type { Context } from '../connection/context.ts';
+import { withReleaseOptions } from '../follow/wait/settle.ts';
+import { parseExpiry } from './arguments/expiry.ts';
+import { pullOption } from './arguments/pull-option.ts';
 import { type CommandModule, collect, sameAs } from './command.ts';
 
 interface Options extends DeployOptions {
@@ -49,7 +49,7 @@ async function refuseServiceName(context: Context, name: string, options: Option
   const { data: services } = await context.call('GET /services', {});
   const stacks = services.map(({ stack }) => stack);
   if (stacks.includes(name) || !stacks.includes(project.stack)) return;
-  const { composeCommand } = await import('../project/project.ts');
+  const { composeCommand } = await import('./compose/project.ts');
   const one = composeCommand(options, `up -d ${name}`);
   const whole = composeCommand(options, `-p ${name} up -d`);
   throw new UsageError(
@@ -70,7 +70,7 @@ async function deploy(context: Context, options: Options): Promise<number> {
   const loaded = await loadFiles({ stack, only, files, envFiles, profiles, cwd, env });
   if (!options.check) return deployFiles(context, loaded, options);
   // The check loads the core, which would slow down every deploy.
-  const { checkFiles } = await import('../deploy/check.ts');
+  const { checkFiles } = await import('../actions/deploy/check.ts');
   return checkFiles(context, loaded, options, await serviceNameNotes(context, options));
 }
 

@@ -1,10 +1,10 @@
 /** `shoal dns NAME [--type TYPE]` asks the mesh's DNS and fails if the name does not exist. Also `shoal dns setup`. */
 import type { DnsAnswer, ServiceAddresses } from '../../protocol/base/contract/names.ts';
 import { hint } from '../../protocol/base/text/nearest.ts';
-import { type Context, show } from '../context.ts';
-import { EXIT } from '../failure.ts';
-import { table } from '../output/table.ts';
-import type { SetupOptions } from '../resolver/setup.ts';
+import { EXIT } from '../base/failure.ts';
+import { table } from '../base/output/table.ts';
+import { type Context, show } from '../connection/context.ts';
+import type { SetupOptions } from '../setup/resolver/setup.ts';
 import type { CommandModule } from './command.ts';
 
 const HEAD = ['name', 'type', 'ttl', 'data'];
@@ -80,7 +80,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--root <dir>', 'change the files under this folder, such as a disk image of a host')
     .action((options: SetupOptions) =>
       act(async (context) => {
-        const { setUp } = await import('../resolver/setup.ts');
+        const { setUp } = await import('../setup/resolver/setup.ts');
         await setUp(context, options);
       }, true),
     );

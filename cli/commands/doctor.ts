@@ -2,11 +2,11 @@
 
 import type { Envelope, Freshness, NetworkInfo } from '../../protocol/base/contract/api.ts';
 import type { EntryInfo } from '../../protocol/base/contract/domains.ts';
-import { type Context, show } from '../context.ts';
-import { EXIT } from '../failure.ts';
-import { count, oneLine } from '../output/output.ts';
-import { encryptionLines } from '../output/pairs.ts';
-import { type Cell, table } from '../output/table.ts';
+import { EXIT } from '../base/failure.ts';
+import { count, oneLine } from '../base/output/output.ts';
+import { encryptionLines } from '../base/output/pairs.ts';
+import { type Cell, table } from '../base/output/table.ts';
+import { type Context, show } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
 
 /** longer than usual: hosts have five seconds for each of two checks */

@@ -5,17 +5,17 @@ import type { DomainSettings } from '../../protocol/base/contract/domains.ts';
 import { AUTHORITIES, DEFAULT_PROXY_IMAGE } from '../../protocol/base/formats/domains.ts';
 import { familiarImage } from '../../protocol/base/formats/image-name.ts';
 import { cleanName } from '../../protocol/base/formats/route.ts';
-import { type Context, show } from '../context.ts';
-import { confirmSelfSigned } from '../domains/self-signed.ts';
-import { certificateText, domainTable } from '../domains/table.ts';
-import { untilServed } from '../domains/wait.ts';
-import { defineZone } from '../domains/zones.ts';
-import { badRequest, UsageError } from '../failure.ts';
-import { withInspect } from '../output/inspect.ts';
-import { tree } from '../output/output.ts';
-import { readTextFile, TextFileError } from '../text/text-file.ts';
-import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
+import { badRequest, UsageError } from '../base/failure.ts';
+import { tree } from '../base/output/output.ts';
+import { readTextFile, TextFileError } from '../base/text/text-file.ts';
+import { type Context, show } from '../connection/context.ts';
+import { confirmSelfSigned } from '../follow/domains/self-signed.ts';
+import { certificateText, domainTable } from '../follow/domains/table.ts';
+import { untilServed } from '../follow/domains/wait.ts';
+import { type WaitOptions, withWaitOptions } from '../follow/wait/settle.ts';
+import { withInspect } from './arguments/inspect.ts';
 import type { CommandModule } from './command.ts';
+import { defineZone } from './zones.ts';
 
 type Flags = Partial<Record<Exclude<keyof DomainSettings, 'keptHeaders'> | 'keepHeaders', string>>;
 

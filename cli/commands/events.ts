@@ -1,14 +1,14 @@
 /** `shoal events [-f]`: prints what happened in the mesh and why, as seen by all hosts that answer. */
 
 import type { EventGap, EventInfo } from '../../protocol/base/contract/api.ts';
-import { type Context, writeTo } from '../context.ts';
-import { UsageError } from '../failure.ts';
-import { escaped } from '../output/harmless.ts';
-import { oneLine, type Style } from '../output/output.ts';
-import { wrap } from '../output/table.ts';
-import { endOnInterrupt } from '../process/interrupt.ts';
-import { parseMoment } from '../text/moment.ts';
-import { toneOfEvent } from '../words/event-tone.ts';
+import { UsageError } from '../base/failure.ts';
+import { escaped } from '../base/output/harmless.ts';
+import { oneLine, type Style } from '../base/output/output.ts';
+import { wrap } from '../base/output/table.ts';
+import { endOnInterrupt } from '../base/process/interrupt.ts';
+import { parseMoment } from '../base/text/moment.ts';
+import { toneOfEvent } from '../base/words/event-tone.ts';
+import { type Context, writeTo } from '../connection/context.ts';
 import { type CommandModule, STACKS } from './command.ts';
 
 interface Options {

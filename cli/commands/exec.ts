@@ -1,9 +1,9 @@
 /** `shoal exec [-it] TARGET COMMAND...`: runs a command in a task on any host, and ends with the command's exit code. */
 import type { ExecRequest } from '../../protocol/base/contract/api.ts';
-import type { Context } from '../context.ts';
-import { UsageError } from '../failure.ts';
-import { joinExec } from '../process/exec-session.ts';
-import { addInputOptions, type InputOptions, readMode, sizeFor } from '../process/input.ts';
+import { addInputOptions, type InputOptions, readMode, sizeFor } from '../actions/tasks/input.ts';
+import { UsageError } from '../base/failure.ts';
+import { joinExec } from '../base/process/exec-session.ts';
+import type { Context } from '../connection/context.ts';
 import { type CommandModule, collect } from './command.ts';
 
 interface Options extends InputOptions {

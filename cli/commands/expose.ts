@@ -2,11 +2,11 @@
 
 import { readLock } from '../../protocol/base/formats/access.ts';
 import { isWildcard, type Route, readRoutes, routeText } from '../../protocol/base/formats/route.ts';
-import { type Context, show } from '../context.ts';
-import { untilServicesLocked } from '../domains/locks.ts';
-import { untilServed } from '../domains/wait.ts';
-import { UsageError } from '../failure.ts';
-import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
+import { UsageError } from '../base/failure.ts';
+import { type Context, show } from '../connection/context.ts';
+import { untilServicesLocked } from '../follow/domains/locks.ts';
+import { untilServed } from '../follow/domains/wait.ts';
+import { type WaitOptions, withWaitOptions } from '../follow/wait/settle.ts';
 import { type CommandModule, collect } from './command.ts';
 
 type Options = { port?: string; path?: string; access?: string; except?: string[] } & Partial<

@@ -3,12 +3,12 @@ import { Option } from 'commander';
 import type { Envelope } from '../../protocol/base/contract/api.ts';
 import type { FailoverPlan } from '../../protocol/base/contract/failovers.ts';
 import { shellWord } from '../../protocol/base/text/shell-word.ts';
-import { type Context, sayJson, show } from '../context.ts';
-import { CommandError, EXIT, UsageError } from '../failure.ts';
-import { ask, confirm } from '../output/confirm.ts';
-import { detachable } from '../wait/detachable.ts';
-import { lookUntil } from '../wait/look.ts';
-import { parseTimeout } from '../wait/settle.ts';
+import { CommandError, EXIT, UsageError } from '../base/failure.ts';
+import { ask, confirm } from '../connection/confirm.ts';
+import { type Context, sayJson, show } from '../connection/context.ts';
+import { detachable } from '../follow/wait/detachable.ts';
+import { lookUntil } from '../follow/wait/look.ts';
+import { parseTimeout } from '../follow/wait/settle.ts';
 import type { CommandModule } from './command.ts';
 import { deleteVolumes } from './volume.ts';
 

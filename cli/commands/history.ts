@@ -3,11 +3,11 @@
 import type { VersionInfo } from '../../protocol/base/contract/api.ts';
 import type { StackDeploy } from '../../protocol/base/contract/stacks.ts';
 import { pinnedText } from '../../protocol/base/formats/image-name.ts';
-import { type Context, show } from '../context.ts';
-import { CommandError } from '../failure.ts';
-import { since } from '../output/output.ts';
-import { table } from '../output/table.ts';
-import { isImageGone } from '../words/images.ts';
+import { CommandError } from '../base/failure.ts';
+import { since } from '../base/output/output.ts';
+import { table } from '../base/output/table.ts';
+import { isImageGone } from '../base/words/images.ts';
+import { type Context, show } from '../connection/context.ts';
 import { type CommandModule, STACKS, stackNamed } from './command.ts';
 
 /** The history is shown without news of images if a host is slow. */

@@ -1,17 +1,17 @@
 /** `shoal host ls|ps|add|upgrade|volumes|inspect|drain|pause|activate|label|remove`: commands for single hosts. */
 
 import { type Command, Option } from 'commander';
-import { siteOption } from '../arguments/site.ts';
-import { type Context, show } from '../context.ts';
-import { bandwidthOption } from '../copy/moving.ts';
-import { tellResults } from '../deploy/results.ts';
-import { UsageError } from '../failure.ts';
-import { tree } from '../output/output.ts';
-import type { AddOptions } from '../provision/addition.ts';
-import type { UpgradeOptions } from '../provision/upgrade.ts';
-import type { VolumesOptions } from '../provision/volumes.ts';
-import { type DrainOptions, drain } from '../wait/drain.ts';
-import { parseTimeout, withWaitOptions } from '../wait/settle.ts';
+import { tellResults } from '../actions/deploy/results.ts';
+import { UsageError } from '../base/failure.ts';
+import { tree } from '../base/output/output.ts';
+import { type Context, show } from '../connection/context.ts';
+import { bandwidthOption } from '../follow/moving.ts';
+import { type DrainOptions, drain } from '../follow/wait/drain.ts';
+import { parseTimeout, withWaitOptions } from '../follow/wait/settle.ts';
+import type { AddOptions } from '../setup/provision/addition.ts';
+import type { UpgradeOptions } from '../setup/provision/upgrade.ts';
+import type { VolumesOptions } from '../setup/provision/volumes.ts';
+import { siteOption } from './arguments/site.ts';
 import { type Act, type CommandModule, collect, spelling, subcommand } from './command.ts';
 import * as hosts from './hosts.ts';
 import * as ps from './ps.ts';
@@ -132,7 +132,9 @@ const defineAdd = (command: Command, act: Act): void => {
     .option('--encrypt', 'encrypt the network of a new mesh (the default if the host has a public address)')
     .option('--no-encrypt', 'leave the network of a new mesh unencrypted')
     .action((address: string, flags: string[], options: AddOptions) =>
-      act(async (context) => (await import('../provision/add.ts')).addHost(context, address, flags, options)),
+      act(async (context) =>
+        (await import('../setup/provision/add.ts')).addHost(context, address, flags, options),
+      ),
     );
 };
 
@@ -144,7 +146,9 @@ const defineUpgrade = (command: Command, act: Act): void => {
     .option(...USER)
     .option('--timeout <duration>', 'longest time to wait for each host (default: 90s)', parseTimeout)
     .action((hosts: string[], options: UpgradeOptions) =>
-      act(async (context) => (await import('../provision/upgrade.ts')).upgradeHosts(context, hosts, options)),
+      act(async (context) =>
+        (await import('../setup/provision/upgrade.ts')).upgradeHosts(context, hosts, options),
+      ),
     );
 };
 
@@ -165,7 +169,7 @@ const defineVolumes = (command: Command, act: Act): void => {
     .option(...SUDO)
     .action((name: string, room: string, options: VolumesOptions) =>
       act(async (context) =>
-        (await import('../provision/volumes.ts')).moveHostVolumes(context, name, room, options),
+        (await import('../setup/provision/volumes.ts')).moveHostVolumes(context, name, room, options),
       ),
     );
 };

@@ -4,9 +4,9 @@ import type { HostInfo } from '../../protocol/base/contract/api.ts';
 import { bytes } from '../../protocol/base/text/bytes.ts';
 import { SHUTDOWN_WORDS } from '../../protocol/base/words/shutdown.ts';
 import { reachedText } from '../../protocol/base/words/sites.ts';
-import { type Context, show } from '../context.ts';
-import { mille, span } from '../output/output.ts';
-import { type Cell, table } from '../output/table.ts';
+import { mille, span } from '../base/output/output.ts';
+import { type Cell, table } from '../base/output/table.ts';
+import { type Context, show } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
 
 const HEAD = ['name', 'state', 'tasks', 'cpu', 'memory', 'disk', 'address', 'heard'];

@@ -5,10 +5,10 @@ import type { AutoUpdateInfo } from '../../protocol/base/contract/auto-update.ts
 import type { ImageInfo, ImageList } from '../../protocol/base/contract/images.ts';
 import { timeWord } from '../../protocol/base/formats/auto-update.ts';
 import { bytes } from '../../protocol/base/text/bytes.ts';
-import { type Context, show } from '../context.ts';
-import { EXIT } from '../failure.ts';
-import { oneLine, since } from '../output/output.ts';
-import { table } from '../output/table.ts';
+import { EXIT } from '../base/failure.ts';
+import { oneLine, since } from '../base/output/output.ts';
+import { table } from '../base/output/table.ts';
+import { type Context, show } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
 
 /** Longer than the agent waits for other hosts. */

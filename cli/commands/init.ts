@@ -1,12 +1,12 @@
 /** `shoal init`: makes this host the first of a new mesh. */
 
 import { DEFAULT_TIMEOUT_MS } from '../../protocol/base/wait/waiting.ts';
-import { publicAddressOption } from '../arguments/public-address.ts';
-import { siteOption } from '../arguments/site.ts';
-import { awaitAgent } from '../client/await-agent.ts';
-import { type Context, show } from '../context.ts';
-import { EXIT } from '../failure.ts';
-import { awaitChangeover, tellShortfall, tellSlowHosts } from '../wait/encryption.ts';
+import { EXIT } from '../base/failure.ts';
+import { awaitAgent } from '../connection/client/await-agent.ts';
+import { type Context, show } from '../connection/context.ts';
+import { awaitChangeover, tellShortfall, tellSlowHosts } from '../follow/wait/encryption.ts';
+import { publicAddressOption } from './arguments/public-address.ts';
+import { siteOption } from './arguments/site.ts';
 import type { CommandModule } from './command.ts';
 
 export const examples: CommandModule['examples'] = [

@@ -1,6 +1,7 @@
 /** `shoal inspect NAME`: shows all details of a service, stack, host or task. */
-import { show } from '../context.ts';
-import { tree } from '../output/output.ts';
+
+import { tree } from '../base/output/output.ts';
+import { show } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
 
 export const examples: CommandModule['examples'] = [

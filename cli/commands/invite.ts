@@ -3,11 +3,11 @@
 import { text as readText } from 'node:stream/consumers';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { InviteInfo } from '../../protocol/base/contract/invites.ts';
-import { parseExpiry } from '../arguments/expiry.ts';
-import { type Context, sayJson, show, tellFreshness } from '../context.ts';
-import { UsageError } from '../failure.ts';
-import { oneLine, span } from '../output/output.ts';
-import { table } from '../output/table.ts';
+import { UsageError } from '../base/failure.ts';
+import { oneLine, span } from '../base/output/output.ts';
+import { table } from '../base/output/table.ts';
+import { type Context, sayJson, show, tellFreshness } from '../connection/context.ts';
+import { parseExpiry } from './arguments/expiry.ts';
 import type { CommandModule } from './command.ts';
 
 interface Options {

@@ -3,12 +3,12 @@
 import { calendar } from '../../agent/base/system/calendar.ts';
 import type { JobInfo, JobRun } from '../../protocol/base/contract/jobs.ts';
 import { isFailed, jobFault, lastEnded, resultText } from '../../protocol/base/words/job-words.ts';
-import { type Context, show } from '../context.ts';
-import { EXIT } from '../failure.ts';
-import { withInspect } from '../output/inspect.ts';
-import { type Style, span } from '../output/output.ts';
-import { type Cell, table } from '../output/table.ts';
-import { followRun } from '../wait/job-run.ts';
+import { EXIT } from '../base/failure.ts';
+import { type Style, span } from '../base/output/output.ts';
+import { type Cell, table } from '../base/output/table.ts';
+import { type Context, show } from '../connection/context.ts';
+import { followRun } from '../follow/wait/job-run.ts';
+import { withInspect } from './arguments/inspect.ts';
 import type { CommandModule } from './command.ts';
 
 const { localTime } = calendar;

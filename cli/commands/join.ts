@@ -1,12 +1,12 @@
 /** `shoal join INVITE`: makes this host a member of a mesh. */
 
 import { text } from 'node:stream/consumers';
-import { publicAddressOption } from '../arguments/public-address.ts';
-import { siteOption } from '../arguments/site.ts';
-import { awaitAgent } from '../client/await-agent.ts';
-import { type Context, show } from '../context.ts';
-import { UsageError } from '../failure.ts';
-import { oneLine } from '../output/output.ts';
+import { UsageError } from '../base/failure.ts';
+import { oneLine } from '../base/output/output.ts';
+import { awaitAgent } from '../connection/client/await-agent.ts';
+import { type Context, show } from '../connection/context.ts';
+import { publicAddressOption } from './arguments/public-address.ts';
+import { siteOption } from './arguments/site.ts';
 import type { CommandModule } from './command.ts';
 
 /** longer than usual: the agent waits up to three minutes for a busy member */

@@ -1,6 +1,7 @@
 /** `shoal leave [--keep] [--force]`: takes this host out of its mesh. */
-import { show } from '../context.ts';
-import { oneLine } from '../output/output.ts';
+
+import { oneLine } from '../base/output/output.ts';
+import { show } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
 
 /** longer than usual: the agent first stops the host's containers, which takes up to two minutes */

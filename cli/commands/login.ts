@@ -1,11 +1,11 @@
 /** `shoal login [REGISTRY]`: stores the login for a private registry, encrypted, for the pulls of all hosts. */
 import { buffer } from 'node:stream/consumers';
-import { type Context, show } from '../context.ts';
-import { UsageError } from '../failure.ts';
-import { tellIfExposed } from '../files/commands.ts';
-import { expiryWarning } from '../files/login-expiry.ts';
-import { ask, askHidden } from '../files/read.ts';
+import { expiryWarning } from '../actions/files/login-expiry.ts';
+import { ask, askHidden } from '../actions/files/read.ts';
+import { UsageError } from '../base/failure.ts';
+import { type Context, show } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
+import { tellIfExposed } from './files.ts';
 
 /** Docker's own registry, as with `docker login`. */
 export const DEFAULT_REGISTRY = 'docker.io';

@@ -1,5 +1,5 @@
 /** `shoal logout [REGISTRY]`: removes the login for a registry from all hosts. */
-import { show } from '../context.ts';
+import { show } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
 import { DEFAULT_REGISTRY, registryName } from './login.ts';
 

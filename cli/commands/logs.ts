@@ -5,12 +5,12 @@
 
 import { InvalidArgumentError } from 'commander';
 import type { LogLine } from '../../protocol/base/contract/api.ts';
-import type { Context } from '../context.ts';
-import { UsageError } from '../failure.ts';
-import { logPrinter } from '../output/log-printer.ts';
-import { oneLine } from '../output/output.ts';
-import { endOnInterrupt } from '../process/interrupt.ts';
-import { parseMoment } from '../text/moment.ts';
+import { UsageError } from '../base/failure.ts';
+import { oneLine } from '../base/output/output.ts';
+import { endOnInterrupt } from '../base/process/interrupt.ts';
+import { parseMoment } from '../base/text/moment.ts';
+import type { Context } from '../connection/context.ts';
+import { logPrinter } from '../follow/log-printer.ts';
 import { type CommandModule, NAMES } from './command.ts';
 
 interface Options {

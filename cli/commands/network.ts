@@ -3,13 +3,13 @@
 import { Argument } from 'commander';
 import type { ListedNetwork, Traffic } from '../../protocol/base/contract/encryption.ts';
 import { mixedText } from '../../protocol/base/words/encryption.ts';
-import { type Context, show } from '../context.ts';
-import { EXIT } from '../failure.ts';
-import { withInspect } from '../output/inspect.ts';
-import { oneLine } from '../output/output.ts';
-import { table } from '../output/table.ts';
-import { awaitChangeover, tellShortfall, tellSlowHosts, trafficText } from '../wait/encryption.ts';
-import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
+import { EXIT } from '../base/failure.ts';
+import { oneLine } from '../base/output/output.ts';
+import { table } from '../base/output/table.ts';
+import { type Context, show } from '../connection/context.ts';
+import { awaitChangeover, tellShortfall, tellSlowHosts, trafficText } from '../follow/wait/encryption.ts';
+import { type WaitOptions, withWaitOptions } from '../follow/wait/settle.ts';
+import { withInspect } from './arguments/inspect.ts';
 import type { CommandModule } from './command.ts';
 
 /** longer than usual: the agent waits for hosts on which WireGuard was just installed */

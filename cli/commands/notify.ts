@@ -8,12 +8,12 @@ import {
   type TargetKind,
 } from '../../protocol/base/contract/notify.ts';
 import { FILE_NAME } from '../../protocol/base/formats/files.ts';
-import { type Context, show } from '../context.ts';
-import { EXIT, UsageError } from '../failure.ts';
-import { askHidden } from '../files/read.ts';
-import { oneLine, type Style, span } from '../output/output.ts';
-import { type Cell, table } from '../output/table.ts';
-import { parseMillis } from '../text/duration.ts';
+import { askHidden } from '../actions/files/read.ts';
+import { EXIT, UsageError } from '../base/failure.ts';
+import { oneLine, type Style, span } from '../base/output/output.ts';
+import { type Cell, table } from '../base/output/table.ts';
+import { parseMillis } from '../base/text/duration.ts';
+import { type Context, show } from '../connection/context.ts';
 import { type Act, type CommandModule, collect } from './command.ts';
 
 const PAUSE_MS = 3_600_000;

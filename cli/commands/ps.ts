@@ -2,11 +2,11 @@
 
 import type { TaskInfo, TaskState } from '../../protocol/base/contract/api.ts';
 import { imageText } from '../../protocol/base/formats/image-name.ts';
-import { type Context, show } from '../context.ts';
-import { type Style, since } from '../output/output.ts';
-import { tellIfScheduled } from '../output/schedule-hint.ts';
-import { type Cell, table } from '../output/table.ts';
-import { pastOf } from '../words/restarts.ts';
+import { type Style, since } from '../base/output/output.ts';
+import { type Cell, table } from '../base/output/table.ts';
+import { pastOf } from '../base/words/restarts.ts';
+import { type Context, show } from '../connection/context.ts';
+import { tellIfScheduled } from '../follow/schedule-hint.ts';
 import { type CommandModule, NAMES } from './command.ts';
 
 const HEAD = ['task', 'host', 'state', 'since', 'image', 'ports', 'message'];

@@ -5,13 +5,13 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Envelope, TaskInfo } from '../../protocol/base/contract/api.ts';
-import { type Context, show } from '../context.ts';
-import { tellEditedFiles } from '../deploy/edited-files.ts';
-import { CommandError, EXIT, UsageError } from '../failure.ts';
-import { orLast } from '../wait/look.ts';
-import { monitorRestarted } from '../wait/restarted.ts';
-import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
-import { hasRestarted, isRestartable, notRestartedText } from '../words/restarting.ts';
+import { tellEditedFiles } from '../actions/deploy/edited-files.ts';
+import { CommandError, EXIT, UsageError } from '../base/failure.ts';
+import { hasRestarted, isRestartable, notRestartedText } from '../base/words/restarting.ts';
+import { type Context, show } from '../connection/context.ts';
+import { orLast } from '../follow/wait/look.ts';
+import { monitorRestarted } from '../follow/wait/restarted.ts';
+import { type WaitOptions, withWaitOptions } from '../follow/wait/settle.ts';
 import { type CommandModule, NAMES } from './command.ts';
 
 const POLL_MS = 250;

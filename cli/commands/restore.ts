@@ -1,13 +1,13 @@
 /** `shoal restore`: chooses between the restore of a stack, of a whole mesh, and of a file. */
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { Context } from '../context.ts';
-import { UsageError } from '../failure.ts';
-import { withChoiceOptions } from '../recover/choice.ts';
-import { restoreFile } from '../recover/file.ts';
-import { type MeshOptions, restoreMesh } from '../recover/mesh.ts';
-import { restoreStack, type StackOptions } from '../recover/stack.ts';
-import { withScaleOptions } from '../wait/settle.ts';
+import { withChoiceOptions } from '../actions/recover/choice.ts';
+import { restoreFile } from '../actions/recover/file.ts';
+import { type MeshOptions, restoreMesh } from '../actions/recover/mesh.ts';
+import { restoreStack, type StackOptions } from '../actions/recover/stack.ts';
+import { UsageError } from '../base/failure.ts';
+import type { Context } from '../connection/context.ts';
+import { withScaleOptions } from '../follow/wait/settle.ts';
 import { type CommandModule, collect } from './command.ts';
 
 type Options = MeshOptions & StackOptions;

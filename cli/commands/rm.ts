@@ -2,8 +2,8 @@
 import { Option } from 'commander';
 import type { Envelope } from '../../protocol/base/contract/api.ts';
 import { isFolder } from '../../protocol/base/formats/folder.ts';
-import { type Context, show } from '../context.ts';
-import { UsageError } from '../failure.ts';
+import { UsageError } from '../base/failure.ts';
+import { type Context, show } from '../connection/context.ts';
 import { type CommandModule, sameAs } from './command.ts';
 
 interface Removed {

@@ -1,11 +1,11 @@
 /** `shoal rollback NAME`: returns a service to an earlier version, or takes back the last deploy of a stack. */
 
 import { InvalidArgumentError } from 'commander';
-import type { Context } from '../context.ts';
-import { CommandError, EXIT, UsageError } from '../failure.ts';
-import { ask } from '../output/confirm.ts';
-import { oneLine } from '../output/output.ts';
-import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../wait/settle.ts';
+import { CommandError, EXIT, UsageError } from '../base/failure.ts';
+import { oneLine } from '../base/output/output.ts';
+import { ask } from '../connection/confirm.ts';
+import type { Context } from '../connection/context.ts';
+import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../follow/wait/settle.ts';
 import { type CommandModule, STACKS, stackNamed } from './command.ts';
 import { withGoneImages } from './history.ts';
 import { follow, followAll } from './update.ts';

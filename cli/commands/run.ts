@@ -4,11 +4,11 @@
  */
 
 import type { RunSettings } from '../../protocol/base/contract/run.ts';
+import { addInputOptions, type InputOptions, readMode } from '../actions/tasks/input.ts';
+import { UsageError } from '../base/failure.ts';
 import { splitWords, WordsError } from '../compose/read/words.ts';
-import type { Context } from '../context.ts';
-import { UsageError } from '../failure.ts';
-import { showRun } from '../output/run.ts';
-import { addInputOptions, type InputOptions, readMode } from '../process/input.ts';
+import type { Context } from '../connection/context.ts';
+import { showRun } from '../follow/run.ts';
 import { type CommandModule, collect } from './command.ts';
 import { readEnv } from './exec.ts';
 

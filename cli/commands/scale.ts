@@ -1,10 +1,10 @@
 /** `shoal scale SERVICE=N ...`: sets the number of tasks and waits until they run. */
 import type { Envelope, Routes, ServiceInfo } from '../../protocol/base/contract/api.ts';
 import type { Wanted } from '../../protocol/base/contract/results.ts';
-import { type Context, show } from '../context.ts';
-import { tellResults } from '../deploy/results.ts';
-import { EXIT, UsageError } from '../failure.ts';
-import { type ReleaseOptions, settle, withScaleOptions } from '../wait/settle.ts';
+import { tellResults } from '../actions/deploy/results.ts';
+import { EXIT, UsageError } from '../base/failure.ts';
+import { type Context, show } from '../connection/context.ts';
+import { type ReleaseOptions, settle, withScaleOptions } from '../follow/wait/settle.ts';
 import type { CommandModule } from './command.ts';
 
 interface Target {

@@ -1,4 +1,4 @@
 /** `shoal secret set|ls|rm`: like configs, but never stored unencrypted on a disk. */
-import { fileCommands } from '../files/commands.ts';
+import { fileCommands } from './files.ts';
 
 export const { define, examples } = fileCommands('secret');

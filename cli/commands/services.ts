@@ -3,9 +3,9 @@
 import type { ServiceInfo } from '../../protocol/base/contract/api.ts';
 import { imageText } from '../../protocol/base/formats/image-name.ts';
 import { isFailed } from '../../protocol/base/words/job-words.ts';
-import { type Context, show } from '../context.ts';
-import { span } from '../output/output.ts';
-import { type Cell, table } from '../output/table.ts';
+import { span } from '../base/output/output.ts';
+import { type Cell, table } from '../base/output/table.ts';
+import { type Context, show } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
 
 const HEAD = ['name', 'stack', 'mode', 'running', 'image', 'ports', 'remark'];

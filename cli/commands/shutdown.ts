@@ -1,7 +1,7 @@
 /** `shoal __shutdown`: prepares this host for going down. systemd runs it while the agent, Docker and the network still work. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Context, show } from '../context.ts';
-import { CommandError } from '../failure.ts';
+import { CommandError } from '../base/failure.ts';
+import { type Context, show } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
 
 /** systemd ends the step after 180 s. */

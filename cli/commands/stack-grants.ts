@@ -1,10 +1,10 @@
 /** `shoal stack grant`, `grants` and `revoke`: what the deployers of a stack may use beyond the stack itself. */
 import { GRANT_KINDS, type GrantInfo, type GrantKind } from '../../protocol/base/contract/users.ts';
 import { grantText } from '../../protocol/base/formats/grants.ts';
-import { type Context, show } from '../context.ts';
-import { UsageError } from '../failure.ts';
-import { oneLine } from '../output/output.ts';
-import { table } from '../output/table.ts';
+import { UsageError } from '../base/failure.ts';
+import { oneLine } from '../base/output/output.ts';
+import { table } from '../base/output/table.ts';
+import { type Context, show } from '../connection/context.ts';
 import { type CommandModule, collect } from './command.ts';
 
 type Flags = Partial<Record<GrantKind, string[]>>;

@@ -1,11 +1,11 @@
 /** `shoal stack`: the compose file of a stack, its restore from a scheduled backup, and the spellings of `docker stack`. */
 
 import type { Command } from 'commander';
-import { type Context, sayJson, tellFreshness } from '../context.ts';
-import { CommandError, UsageError } from '../failure.ts';
-import { withChoiceOptions } from '../recover/choice.ts';
-import { restoreStack, type StackOptions } from '../recover/stack.ts';
-import { withScaleOptions } from '../wait/settle.ts';
+import { withChoiceOptions } from '../actions/recover/choice.ts';
+import { restoreStack, type StackOptions } from '../actions/recover/stack.ts';
+import { CommandError, UsageError } from '../base/failure.ts';
+import { type Context, sayJson, tellFreshness } from '../connection/context.ts';
+import { withScaleOptions } from '../follow/wait/settle.ts';
 import { type CommandModule, collect, sameAs, spelling, subcommand } from './command.ts';
 import * as deploy from './deploy.ts';
 import * as history from './history.ts';

@@ -2,9 +2,9 @@
 
 import type { Envelope, ServiceInfo } from '../../protocol/base/contract/api.ts';
 import { isFailed } from '../../protocol/base/words/job-words.ts';
-import { type Context, show } from '../context.ts';
-import { count } from '../output/output.ts';
-import { table } from '../output/table.ts';
+import { count } from '../base/output/output.ts';
+import { table } from '../base/output/table.ts';
+import { type Context, show } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
 
 interface Stack {

@@ -1,6 +1,6 @@
 /** `shoal start NAME...`: starts what `shoal stop` has stopped, and waits until it runs. */
-import type { Context } from '../context.ts';
-import { type ReleaseOptions, withScaleOptions } from '../wait/settle.ts';
+import type { Context } from '../connection/context.ts';
+import { type ReleaseOptions, withScaleOptions } from '../follow/wait/settle.ts';
 import { type CommandModule, STACKS } from './command.ts';
 import { followAll } from './update.ts';
 

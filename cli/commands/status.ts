@@ -3,10 +3,10 @@
 import { Option } from 'commander';
 import type { Risk, StatusInfo } from '../../protocol/base/contract/status.ts';
 import { fewOf } from '../../protocol/base/text/few-of.ts';
-import { type Context, show } from '../context.ts';
-import { EXIT } from '../failure.ts';
-import { count, oneLine, type Style } from '../output/output.ts';
-import { statusAfterTrial } from '../wait/trial.ts';
+import { EXIT } from '../base/failure.ts';
+import { count, oneLine, type Style } from '../base/output/output.ts';
+import { type Context, show } from '../connection/context.ts';
+import { statusAfterTrial } from '../follow/wait/trial.ts';
 import { describe } from './alerts.ts';
 import type { CommandModule } from './command.ts';
 

@@ -1,12 +1,12 @@
 /** `shoal stop NAME...`: ends the tasks of stacks or services, and keeps everything else. */
 import type { ServiceInfo } from '../../protocol/base/contract/api.ts';
 import { endedText } from '../../protocol/base/words/stopped.ts';
-import { type Context, sayJson, show } from '../context.ts';
-import { resultTable, tellResults } from '../deploy/results.ts';
-import { EXIT } from '../failure.ts';
-import { detachable } from '../wait/detachable.ts';
-import { lookUntil } from '../wait/look.ts';
-import { parseTimeout, type ReleaseOptions } from '../wait/settle.ts';
+import { resultTable, tellResults } from '../actions/deploy/results.ts';
+import { EXIT } from '../base/failure.ts';
+import { type Context, sayJson, show } from '../connection/context.ts';
+import { detachable } from '../follow/wait/detachable.ts';
+import { lookUntil } from '../follow/wait/look.ts';
+import { parseTimeout, type ReleaseOptions } from '../follow/wait/settle.ts';
 import { type CommandModule, STACKS } from './command.ts';
 
 /** Longer than the grace periods of most stacks together. */

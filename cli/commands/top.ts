@@ -8,12 +8,12 @@ import { Option } from 'commander';
 import type { Envelope, UsageInfo } from '../../protocol/base/contract/api.ts';
 import type { HistoryInfo } from '../../protocol/base/contract/history.ts';
 import { bytes } from '../../protocol/base/text/bytes.ts';
-import { type Context, show } from '../context.ts';
-import { drawHistory } from '../output/history.ts';
-import { freshnessLine, mille, oneLine } from '../output/output.ts';
-import { type Cell, table } from '../output/table.ts';
-import { enterRawMode } from '../process/raw-mode.ts';
-import { parseMoment } from '../text/moment.ts';
+import { drawHistory } from '../base/output/history.ts';
+import { freshnessLine, mille, oneLine } from '../base/output/output.ts';
+import { type Cell, table } from '../base/output/table.ts';
+import { enterRawMode } from '../base/process/raw-mode.ts';
+import { parseMoment } from '../base/text/moment.ts';
+import { type Context, show } from '../connection/context.ts';
 import { type CommandModule, NAMES, sameAs } from './command.ts';
 
 const EVERY_MS = 2_000;

@@ -1,5 +1,5 @@
 /** `shoal unexpose NAME...`: takes away domains that `shoal expose` has given. */
-import { show } from '../context.ts';
+import { show } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
 
 export const examples: CommandModule['examples'] = [

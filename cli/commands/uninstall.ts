@@ -1,8 +1,8 @@
 /** `shoal uninstall [--keep] [--yes]`: replaces this process by the installer's script, which deletes the program. */
 import { fileURLToPath } from 'node:url';
-import type { Context } from '../context.ts';
-import { badRequest, CommandError, EXIT } from '../failure.ts';
-import { confirm } from '../output/confirm.ts';
+import { badRequest, CommandError, EXIT } from '../base/failure.ts';
+import { confirm } from '../connection/confirm.ts';
+import type { Context } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
 
 interface Options {

@@ -7,11 +7,11 @@ import { InvalidArgumentError, Option } from 'commander';
 import type { DeployResult, Envelope } from '../../protocol/base/contract/api.ts';
 import type { Wanted } from '../../protocol/base/contract/results.ts';
 import type { PullChoice } from '../../protocol/base/contract/spec.ts';
-import { pullOption } from '../arguments/pull-option.ts';
-import { type Context, show } from '../context.ts';
-import { resultTable, tellResults } from '../deploy/results.ts';
-import { EXIT, UsageError } from '../failure.ts';
-import { monitorQuery, type ReleaseOptions, settle, withReleaseOptions } from '../wait/settle.ts';
+import { resultTable, tellResults } from '../actions/deploy/results.ts';
+import { EXIT, UsageError } from '../base/failure.ts';
+import { type Context, show } from '../connection/context.ts';
+import { monitorQuery, type ReleaseOptions, settle, withReleaseOptions } from '../follow/wait/settle.ts';
+import { pullOption } from './arguments/pull-option.ts';
 import { type CommandModule, collect, sameAs } from './command.ts';
 
 interface Options extends ReleaseOptions {

@@ -4,12 +4,12 @@ import { Option } from 'commander';
 import { RIGHTS, type Right } from '../../protocol/base/contract/rights.ts';
 import type { UserChange, UserInfo } from '../../protocol/base/contract/users.ts';
 import { readKeys } from '../../protocol/base/formats/ssh-keys.ts';
-import { parseExpiry } from '../arguments/expiry.ts';
-import { type Context, show } from '../context.ts';
-import { badRequest, EXIT, UsageError } from '../failure.ts';
-import { oneLine } from '../output/output.ts';
-import { table } from '../output/table.ts';
-import { readTextFile, STDIN, TextFileError } from '../text/text-file.ts';
+import { badRequest, EXIT, UsageError } from '../base/failure.ts';
+import { oneLine } from '../base/output/output.ts';
+import { table } from '../base/output/table.ts';
+import { readTextFile, STDIN, TextFileError } from '../base/text/text-file.ts';
+import { type Context, show } from '../connection/context.ts';
+import { parseExpiry } from './arguments/expiry.ts';
 import { type CommandModule, collect } from './command.ts';
 
 type Flags = Partial<Record<'stack' | 'domain' | 'mount', string[]>> & {

@@ -3,9 +3,9 @@
  * Works without an agent.
  */
 import type { HostInfo, Ping } from '../../protocol/base/contract/api.ts';
-import { type Context, sayJson } from '../context.ts';
-import { CommandError } from '../failure.ts';
-import { OWN, type Versioned, versionText } from '../process/own-version.ts';
+import { CommandError } from '../base/failure.ts';
+import { OWN, type Versioned, versionText } from '../base/process/own-version.ts';
+import { type Context, sayJson } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
 
 const DEADLINE_MS = 1_000;

@@ -6,17 +6,17 @@ import { isFolder } from '../../protocol/base/formats/folder.ts';
 import { isSetAside } from '../../protocol/base/formats/standby.ts';
 import { bytes } from '../../protocol/base/text/bytes.ts';
 import { copyText, pauseWarning, secondText, standbyLines } from '../../protocol/base/words/volume-info.ts';
-import { type Context, sayJson, show } from '../context.ts';
-import { bandwidthOption } from '../copy/moving.ts';
-import { untilTasksRun, withRestartOptions } from '../copy/restored.ts';
-import { backupVolume, type MoveOptions, moveVolume } from '../copy/volume.ts';
-import { tellResults } from '../deploy/results.ts';
-import { CommandError, EXIT } from '../failure.ts';
-import { ask, confirm } from '../output/confirm.ts';
-import { since, span, tree } from '../output/output.ts';
-import { type Cell, table } from '../output/table.ts';
-import { type RestoreOptions, restoreAnyVolume, withBackupOptions } from '../recover/volume.ts';
-import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
+import { untilTasksRun, withRestartOptions } from '../actions/copy/restored.ts';
+import { backupVolume, type MoveOptions, moveVolume } from '../actions/copy/volume.ts';
+import { tellResults } from '../actions/deploy/results.ts';
+import { type RestoreOptions, restoreAnyVolume, withBackupOptions } from '../actions/recover/volume.ts';
+import { CommandError, EXIT } from '../base/failure.ts';
+import { since, span, tree } from '../base/output/output.ts';
+import { type Cell, table } from '../base/output/table.ts';
+import { ask, confirm } from '../connection/confirm.ts';
+import { type Context, sayJson, show } from '../connection/context.ts';
+import { bandwidthOption } from '../follow/moving.ts';
+import { type WaitOptions, withWaitOptions } from '../follow/wait/settle.ts';
 import type { Act, CommandModule } from './command.ts';
 
 /** An engine reads all files of its volumes to measure them, and deletes a large volume file by file. */

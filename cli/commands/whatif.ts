@@ -1,7 +1,8 @@
 /** `shoal whatif`: tells what the loss or the drain of hosts would do, and changes nothing. */
-import { show } from '../context.ts';
-import { EXIT, UsageError } from '../failure.ts';
-import { caseText, summaryText } from '../output/whatif.ts';
+
+import { EXIT, UsageError } from '../base/failure.ts';
+import { caseText, summaryText } from '../base/output/whatif.ts';
+import { show } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
 
 export const examples: CommandModule['examples'] = [

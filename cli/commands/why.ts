@@ -1,10 +1,10 @@
 /** `shoal why SERVICE[.SLOT]`: explains where each task runs, with the bids, refusals and loads that decided it. */
 
 import type { WhyInfo } from '../../protocol/base/contract/api.ts';
-import { type Context, show } from '../context.ts';
-import { mille, oneLine, type Style, span } from '../output/output.ts';
-import { tellIfScheduled } from '../output/schedule-hint.ts';
-import { type Cell, table } from '../output/table.ts';
+import { mille, oneLine, type Style, span } from '../base/output/output.ts';
+import { type Cell, table } from '../base/output/table.ts';
+import { type Context, show } from '../connection/context.ts';
+import { tellIfScheduled } from '../follow/schedule-hint.ts';
 import type { CommandModule } from './command.ts';
 
 const headline = ({ task, holder, state, message }: WhyInfo, context: Context): string => {

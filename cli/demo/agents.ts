@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { createClient } from '../client/client.ts';
+import { createClient } from '../connection/client/client.ts';
 import { freePorts } from './ports.ts';
 import { type Host, NAMES, noteRun, type Run } from './run.ts';
 import { releasePort } from './silence.ts';

@@ -1,8 +1,9 @@
 /** Serves the console for the demo's hosts, with a plug for each. */
+
+import { userOf } from '../connection/context.ts';
 import { agentAt } from '../console/server/agents.ts';
 import { type Served, serveConsole } from '../console/server/serve.ts';
 import type { Plugs } from '../console/server/uplink.ts';
-import { userOf } from '../context.ts';
 import { type OnEnd, powerOn } from './agents.ts';
 import { cutPower } from './power.ts';
 import type { Run } from './run.ts';

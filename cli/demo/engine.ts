@@ -1,6 +1,6 @@
 /** Chooses the engine of the demo: the Docker engine of this machine, else the built-in one. */
 
-import { messageOf } from '../failure.ts';
+import { messageOf } from '../base/failure.ts';
 import { callDocker, type Docker, dockerAt } from './docker.ts';
 
 const DEFAULT_URL = 'unix:///var/run/docker.sock';

@@ -1,7 +1,7 @@
 /** The demo: starts three agents, deploys, plays the story or stays until Ctrl-C, and removes everything. */
 import { join } from 'node:path';
-import { EXIT, messageOf } from '../failure.ts';
-import { span } from '../output/output.ts';
+import { EXIT, messageOf } from '../base/failure.ts';
+import { span } from '../base/output/output.ts';
 import { formMesh, lastWarnings, ROOT, startAgents } from './agents.ts';
 import { shoalOn } from './command.ts';
 import { serveDemoConsole } from './console.ts';

@@ -1,5 +1,5 @@
 /** Prints one line for each step with its time. On a terminal the time runs while the step does. */
-import { span } from '../output/output.ts';
+import { span } from '../base/output/output.ts';
 
 export interface Out {
   write(text: string): boolean;

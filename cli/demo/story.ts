@@ -1,6 +1,7 @@
 /** `npm start -- --once`: plays a story by itself: resolve, fetch, restart, lose a host, heal. */
-import { createClient } from '../client/client.ts';
-import { span } from '../output/output.ts';
+
+import { span } from '../base/output/output.ts';
+import { createClient } from '../connection/client/client.ts';
 import { keepCount } from './count.ts';
 import { cutPower } from './power.ts';
 import type { Host, Run } from './run.ts';

@@ -1,6 +1,6 @@
 /** Waits for conditions, with a deadline and a signal that ends the wait. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from '../failure.ts';
+import { messageOf } from '../base/failure.ts';
 
 const LOOK_EVERY_MS = 50;
 

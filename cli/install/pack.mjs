@@ -33,7 +33,7 @@ const PACKED_NODE = `${NODE}.v24`;
 /** parts of the project whose manuals and other files a host gets; their code is in the bundle */
 const SHIPPED = ['README.md', 'CHANGELOG.md', 'SECURITY.md', 'LICENSE', 'docs', 'agent', 'cli', 'protocol'];
 const NOT_SHIPPED =
-  /^cli\/(demo|bundle|console\/page|install\/((action|get|image)\.sh|runtime))(\/|$)|\.(ts|mjs)$|tsconfig\.json$/;
+  /^cli\/(demo|setup\/bundle|console\/page|install\/((action|get|image)\.sh|runtime))(\/|$)|\.(ts|mjs)$|tsconfig\.json$/;
 
 /** files that are never loaded at run time, mostly headers, maps and code for other platforms */
 const NOT_LOADED = [
@@ -77,8 +77,8 @@ async function pack() {
   if (!hasNode && process.platform === 'linux')
     throw new Error('node_modules does not include Node: run npm ci');
   if (!process.features.typescript) throw new Error(`Node 24 is needed, this is ${process.versions.node}`);
-  const { bundle, NATIVE } = await import('../bundle/bundle.ts');
-  const { licencesOf } = await import('../bundle/licences.ts');
+  const { bundle, NATIVE } = await import('../setup/bundle/bundle.ts');
+  const { licencesOf } = await import('../setup/bundle/licences.ts');
   clean();
   for (const part of SHIPPED) copy(part, (path) => !NOT_SHIPPED.test(path));
   writeFileSync(join(DIST, 'LICENSES-OF-LIBRARIES'), licencesOf(await bundle(DIST)));

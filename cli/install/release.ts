@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { type Versioned, versionText } from '../process/own-version.ts';
+import { type Versioned, versionText } from '../base/process/own-version.ts';
 import { checksumOf, packageName, TARGETS, type Target } from './archive.ts';
 import { getScript, readReleases } from './get-script.ts';
 import { makeTarget, programOf } from './make.ts';

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import type { Page, Response } from 'playwright-core';
-import { createClient } from '../../cli/client/client.ts';
+import { createClient } from '../../cli/connection/client/client.ts';
 import { launchBrowser, openLink, servingHost, startConsole } from '../console/harness.ts';
 import type { Bed } from '../hosts/bed.ts';
 import { untilAllAlive } from '../hosts/scenario.ts';

@@ -1,5 +1,5 @@
 /** Measures how a mesh of five agents handles lost hosts and links. */
-import { createClient } from '../../cli/client/client.ts';
+import { createClient } from '../../cli/connection/client/client.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { type Bed, type Host, until, WEB_IMAGE } from '../hosts/bed.ts';
 import { endpointsAt } from '../hosts/names.ts';

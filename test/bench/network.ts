@@ -4,7 +4,7 @@
  * speed drifts. Then measures how soon containers are on either network.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createClient } from '../../cli/client/client.ts';
+import { createClient } from '../../cli/connection/client/client.ts';
 import { type Bed, type Host, ok, until } from '../hosts/bed.ts';
 import { tell } from '../hosts/mesh.ts';
 import { untilAllAlive } from '../hosts/scenario.ts';

@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createClient } from '../../cli/client/client.ts';
+import { createClient } from '../../cli/connection/client/client.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { SwarmNode } from '../../protocol/views/swarm/nodes.ts';
 import { send } from '../hosts/swarm/send.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { contextsFile, readContexts, rememberHost } from '../../cli/contexts/store.ts';
+import { contextsFile, readContexts, rememberHost } from '../../cli/connection/contexts/store.ts';
 import { freePorts } from '../../cli/demo/ports.ts';
 import { createHost, endAll, type Host, LAUNCHER, on, startAgent } from './hosts.ts';
 import { shoal } from './run.ts';

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createClient } from '../../cli/client/client.ts';
+import { createClient } from '../../cli/connection/client/client.ts';
 import { freePorts } from '../../cli/demo/ports.ts';
 import { containedIn, killHard } from '../../cli/demo/processes.ts';
 import { type Ran, shoal } from './run.ts';

@@ -1,7 +1,7 @@
 /** A command gets the end of its input only if the input was not cut off by Ctrl-C. */
 import { Duplex, PassThrough, Readable } from 'node:stream';
 import { expect, it } from 'vitest';
-import { joinExec } from '../../cli/process/exec-session.ts';
+import { joinExec } from '../../cli/base/process/exec-session.ts';
 import { EXEC_FRAME, execFrameReader } from '../../protocol/base/formats/exec-frames.ts';
 
 it.each([

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
-import { MAY_HAVE_ACTED } from '../../cli/process/interrupt.ts';
+import { MAY_HAVE_ACTED } from '../../cli/base/process/interrupt.ts';
 import { type Answers, SILENCE, startFakeAgent } from './fake-agent.ts';
 import { LAUNCHER } from './hosts.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { expiryWarning } from '../../cli/files/login-expiry.ts';
+import { expiryWarning } from '../../cli/actions/files/login-expiry.ts';
 
 const jwt = (claims: object): string => `e30.${Buffer.from(JSON.stringify(claims)).toString('base64url')}.x`;
 

@@ -1,7 +1,7 @@
 /** Logs and events can be read at any pace, but an agent that stops sending in the middle is given up. */
 import type { ServerResponse } from 'node:http';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { createClient } from '../../cli/client/client.ts';
+import { createClient } from '../../cli/connection/client/client.ts';
 import { type FakeAgent, startFakeAgent, WRITTEN } from './fake-agent.ts';
 
 /** far longer than any deadline of the client */

@@ -2,13 +2,13 @@
 
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { publicAddressOf } from '../../cli/provision/encrypt.ts';
-import type { Facts } from '../../cli/provision/facts.ts';
-import { mergeFlags, natAddress } from '../../cli/provision/flags.ts';
-import { checkMachine, checkNeighbours, firewallAdvice, lackOf } from '../../cli/provision/needs.ts';
-import { showProgress } from '../../cli/provision/progress.ts';
-import { labelPublicAddress } from '../../cli/provision/public-address.ts';
-import { quote } from '../../cli/provision/shell.ts';
+import { publicAddressOf } from '../../cli/setup/provision/encrypt.ts';
+import type { Facts } from '../../cli/setup/provision/facts.ts';
+import { mergeFlags, natAddress } from '../../cli/setup/provision/flags.ts';
+import { checkMachine, checkNeighbours, firewallAdvice, lackOf } from '../../cli/setup/provision/needs.ts';
+import { showProgress } from '../../cli/setup/provision/progress.ts';
+import { labelPublicAddress } from '../../cli/setup/provision/public-address.ts';
+import { quote } from '../../cli/setup/provision/shell.ts';
 import { shoal } from './run.ts';
 
 const TOOLS = ['tar', 'gzip', 'ip', 'nft', 'iptables'];

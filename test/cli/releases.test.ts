@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { checkMix } from '../../cli/provision/mix.ts';
+import { checkMix } from '../../cli/setup/provision/mix.ts';
 import { host, startFakeAgent } from './fake-agent.ts';
 import { shoal } from './run.ts';
 

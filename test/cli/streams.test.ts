@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createClient } from '../../cli/client/client.ts';
+import { createClient } from '../../cli/connection/client/client.ts';
 import type { EventInfo, LogLine } from '../../protocol/base/contract/api.ts';
 import {
   createHost,

@@ -2,8 +2,8 @@
 import { Readable } from 'node:stream';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { wholeLines } from '../../agent/features/gather/whole-lines.ts';
-import { harmlessChunks } from '../../cli/output/harmless.ts';
-import { tree } from '../../cli/output/output.ts';
+import { harmlessChunks } from '../../cli/base/output/harmless.ts';
+import { tree } from '../../cli/base/output/output.ts';
 import { type FakeAgent, host, refuse, startFakeAgent, WRITTEN } from './fake-agent.ts';
 import { shoal } from './run.ts';
 

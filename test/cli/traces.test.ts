@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { initMesh, makeInvite } from '../../agent/base/keys/membership-files.ts';
 import { createNodeCrypto } from '../../agent/base/keys/node-crypto.ts';
-import { createClient } from '../../cli/client/client.ts';
+import { createClient } from '../../cli/connection/client/client.ts';
 import { createHost, endAgent, endAll, LAUNCHER, on, until } from './hosts.ts';
 
 const ALONE = ['--net', 'sh', '-c', 'ip link set lo up && exec "$0" "$@"'];

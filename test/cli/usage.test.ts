@@ -6,8 +6,8 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { createClient } from '../../cli/client/client.ts';
 import { COMMANDS, TAUGHT } from '../../cli/commands/index.ts';
+import { createClient } from '../../cli/connection/client/client.ts';
 import { type FakeAgent, SILENCE, startFakeAgent, WRITTEN } from './fake-agent.ts';
 import { shoal } from './run.ts';
 

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createClient } from '../../cli/client/client.ts';
+import { createClient } from '../../cli/connection/client/client.ts';
 import { endAll, type Host, on, twoHosts, until, volumeFolder } from './hosts.ts';
 import { type Ran, shoal } from './run.ts';
 

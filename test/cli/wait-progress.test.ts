@@ -1,6 +1,6 @@
 /** The progress lines of a deploy in a log, and its timeout while an image is pulled. */
 import { expect, it } from 'vitest';
-import { plainLines, reminders } from '../../cli/wait/wait-display.ts';
+import { plainLines, reminders } from '../../cli/follow/wait/wait-display.ts';
 import type { WaitRow } from '../../protocol/base/contract/operations.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { createWait, type WaitLimits } from '../../protocol/base/wait/waiting.ts';

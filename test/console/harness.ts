@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import axe from 'axe-core';
 import { type Browser, chromium, type Page } from 'playwright-core';
-import { createClient } from '../../cli/client/client.ts';
+import { createClient } from '../../cli/connection/client/client.ts';
 import { containedIn, killHard } from '../../cli/demo/processes.ts';
 import {
   createHost,

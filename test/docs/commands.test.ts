@@ -1,7 +1,7 @@
 /** Each `shoal` line in a code block of the manual names a real command, and only flags that this command has. */
 import { Command } from 'commander';
 import { expect, test } from 'vitest';
-import { addSynonyms, subcommandNamed } from '../../cli/arguments/other-words.ts';
+import { addSynonyms, subcommandNamed } from '../../cli/commands/arguments/other-words.ts';
 import { COMMANDS } from '../../cli/commands/index.ts';
 import { addGlobals } from '../../cli/main.ts';
 import { readTree } from '../style/tree.ts';

@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
-import { type Client, createClient } from '../../cli/client/client.ts';
+import { type Client, createClient } from '../../cli/connection/client/client.ts';
 import { freePorts } from '../../cli/demo/ports.ts';
 import type { HostState } from '../../protocol/base/contract/api.ts';
 import { createHost, type Host, inviteOf, on, spawnAgent, until } from '../cli/hosts.ts';

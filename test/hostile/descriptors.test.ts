@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { createClient } from '../../cli/client/client.ts';
+import { createClient } from '../../cli/connection/client/client.ts';
 import { createHost, endAgent, endAll, LAUNCHER, until } from '../cli/hosts.ts';
 import { crowd } from './crowd.ts';
 

@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Client, createClient } from '../../cli/client/client.ts';
+import { type Client, createClient } from '../../cli/connection/client/client.ts';
 import type { HostInfo, ServiceInfo, TaskInfo } from '../../protocol/base/contract/api.ts';
 import { type Ran, shoal } from '../cli/run.ts';
 import { type Bed, type BedOptions, type Host, type Hosts, prepareImages, raiseBed, until } from './bed.ts';

@@ -2,8 +2,8 @@
 import { cpSync, mkdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { NATIVE } from '../../cli/bundle/bundle.ts';
-import { versionText } from '../../cli/process/own-version.ts';
+import { versionText } from '../../cli/base/process/own-version.ts';
+import { NATIVE } from '../../cli/setup/bundle/bundle.ts';
 import { NODE, REPO } from './agent.ts';
 import type { Bed, Host } from './bed.ts';
 import * as scene from './scenario.ts';

@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { buildOf } from '../../cli/bundle/build.ts';
+import { buildOf } from '../../cli/setup/bundle/build.ts';
 
 let root: string;
 let commit: string;
@@ -18,12 +18,12 @@ const git = (...args: string[]): string =>
 
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'shoal-build-'));
-  for (const folder of ['agent', 'cli/bundle', 'protocol']) {
+  for (const folder of ['agent', 'cli/setup/bundle', 'protocol']) {
     mkdirSync(join(root, folder), { recursive: true });
     writeFileSync(join(root, folder, 'main.ts'), '');
   }
   cpSync(join(import.meta.dirname, '../../.gitattributes'), join(root, '.gitattributes'));
-  writeFileSync(join(root, 'cli/bundle/commit.txt'), '$Format:%H$\n');
+  writeFileSync(join(root, 'cli/setup/bundle/commit.txt'), '$Format:%H$\n');
   git('init', '--quiet');
   git('add', '.');
   git('commit', '--quiet', '-m', 'first');

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { bundle, PROGRAMS } from '../../cli/bundle/bundle.ts';
+import { bundle, PROGRAMS } from '../../cli/setup/bundle/bundle.ts';
 
 it('each program can be bundled', async () => {
   const out = mkdtempSync(join(tmpdir(), 'shoal-bundle-'));

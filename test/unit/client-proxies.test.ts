@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { createContext, type GlobalOptions } from '../../cli/context.ts';
-import { withClientProxies } from '../../cli/deploy/client-proxies.ts';
+import { withClientProxies } from '../../cli/actions/deploy/client-proxies.ts';
+import { createContext, type GlobalOptions } from '../../cli/connection/context.ts';
 import { load } from './compose/load-text.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'shoal-proxies-'));

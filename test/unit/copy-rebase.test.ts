@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, describe, expect, it } from 'vitest';
-import { unpackHere } from '../../cli/copy/here.ts';
-import { rebase } from '../../cli/copy/rebase.ts';
+import { unpackHere } from '../../cli/actions/copy/here.ts';
+import { rebase } from '../../cli/actions/copy/rebase.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'shoal-rebase-'));
 afterAll(() => rmSync(root, { recursive: true }));

@@ -3,8 +3,8 @@
 import { expect, it } from 'vitest';
 import { reasonIn } from '../../agent/data/backups/failure.ts';
 import { snapText } from '../../agent/drivers/engine/docker/confinement.ts';
-import type { Context } from '../../cli/context.ts';
-import { foreignBackupNotes } from '../../cli/deploy/foreign-backups.ts';
+import { foreignBackupNotes } from '../../cli/actions/deploy/foreign-backups.ts';
+import type { Context } from '../../cli/connection/context.ts';
 import type { DeployResult } from '../../protocol/base/contract/api.ts';
 import { BACKUP_LABEL } from '../../protocol/base/formats/labels.ts';
 import { tasksOf } from '../../protocol/views/queries/tasks.ts';

@@ -1,6 +1,6 @@
 /** Times for `--since` and `--until`, in every form that Docker's flags accept. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { parseMoment } from '../../cli/text/moment.ts';
+import { parseMoment } from '../../cli/base/text/moment.ts';
 
 const iso = (text: string): string => new Date(parseMoment(text)).toISOString();
 

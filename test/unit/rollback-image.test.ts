@@ -1,7 +1,7 @@
 /** `shoal rollback --to` refuses a version whose built image is gone (rule N22). */
 import { expect, it } from 'vitest';
 import { refuseGoneImage } from '../../cli/commands/rollback.ts';
-import type { Context } from '../../cli/context.ts';
+import type { Context } from '../../cli/connection/context.ts';
 
 function rollback(ids: string[], silent: string[] = []): Promise<void> {
   const history = [{ number: 1, current: false, image: 'app:a', builtId: 'sha256:a' }];

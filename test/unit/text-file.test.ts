@@ -1,7 +1,7 @@
 /** The command line reads text files in the encodings that people save them in. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decodeText, TextFileError } from '../../cli/text/text-file.ts';
+import { decodeText, TextFileError } from '../../cli/base/text/text-file.ts';
 
 const TEXT = 'A: 1\nB: Grüße, Привет, 日本 €😀\n';
 

@@ -6,5 +6,5 @@ const manifest: { version: string; build?: string } = JSON.parse(
 );
 
 export const VERSION = manifest.version;
-/** The commit of the bundle (`cli/bundle/build.ts`); undefined if the agent runs from its sources. */
+/** The commit of the bundle (`cli/setup/bundle/build.ts`); undefined if the agent runs from its sources. */
 export const BUILD = manifest.build;

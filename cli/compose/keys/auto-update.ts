@@ -1,7 +1,7 @@
 /** Reads `x-shoal.update` of a service: automatic updates to new images of its tag. */
 import type { UpdateSettings } from '../../../protocol/base/contract/auto-update.ts';
 import { DEFAULT_SETTINGS, STAYS_OUT, settingsText } from '../../../protocol/base/formats/auto-update.ts';
-import { parseMillis } from '../../text/duration.ts';
+import { parseMillis } from '../../base/text/duration.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, isNull, readFlag, readParsed, type Scope } from '../read/values.ts';

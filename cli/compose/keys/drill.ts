@@ -1,6 +1,6 @@
 /** Reads `x-shoal.drill` of the file. `resolve/drill.ts` checks it against the services. */
 import { SAVED_SOURCES } from '../../../protocol/base/contract/clones.ts';
-import { parseMillis } from '../../text/duration.ts';
+import { parseMillis } from '../../base/text/duration.ts';
 import type { DrillDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, readList, readParsed, readText, type Scope } from '../read/values.ts';

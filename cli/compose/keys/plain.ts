@@ -1,5 +1,5 @@
 /** Reads scalar values of options that are passed on to the engine. */
-import { parseNanos } from '../../text/duration.ts';
+import { parseNanos } from '../../base/text/duration.ts';
 import { parseBytes } from '../read/amount.ts';
 import type { Value } from '../read/tree.ts';
 import { readFlag, readLabels, readOptional, readParsed, type Scope } from '../read/values.ts';

@@ -1,5 +1,5 @@
 /** Reads `schedule`, `timezone` and `timeout` of `x-shoal`. `resolve/schedules.ts` checks them against the other keys. */
-import { parseMillis } from '../../text/duration.ts';
+import { parseMillis } from '../../base/text/duration.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { readParsed, type Scope } from '../read/values.ts';

@@ -1,6 +1,6 @@
 /** Reads `security_opt` of a service. */
 import { resolve } from 'node:path';
-import { readTextFile, TextFileError } from '../../text/text-file.ts';
+import { readTextFile, TextFileError } from '../../base/text/text-file.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, readList, readText, reject, type Scope } from '../read/values.ts';

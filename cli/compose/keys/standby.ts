@@ -1,6 +1,6 @@
 /** Reads the settings of standby copies in `x-shoal` of a volume. `resolve/volumes.ts` checks them once all files are merged. */
 import type { StandbySettings } from '../../../protocol/base/contract/standby.ts';
-import { parseMillis } from '../../text/duration.ts';
+import { parseMillis } from '../../base/text/duration.ts';
 import type { VolumeDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { readChoice, readCount, readParsed, type Scope } from '../read/values.ts';

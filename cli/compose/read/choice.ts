@@ -3,7 +3,7 @@
  * variables, then those of `.env`.
  */
 import { delimiter, dirname, join, relative, resolve } from 'node:path';
-import { STDIN } from '../../text/text-file.ts';
+import { STDIN } from '../../base/text/text-file.ts';
 import type { Report } from '../report.ts';
 import { defaultFiles, nearestFiles } from './default-files.ts';
 import { type Source, withFiles } from './files.ts';

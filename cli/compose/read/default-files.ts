@@ -1,7 +1,7 @@
 /** The compose files that a folder has by their names. Commands ask this before they load the parser. */
 import { existsSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { CommandError, UsageError } from '../../failure.ts';
+import { CommandError, UsageError } from '../../base/failure.ts';
 
 /** Names in the order in which Docker Compose looks for them. */
 const DEFAULT_FILES = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml'];

@@ -15,7 +15,7 @@ import {
   visit,
   YAMLParseError,
 } from 'yaml';
-import { placeAfter } from '../../text/text-file.ts';
+import { placeAfter } from '../../base/text/text-file.ts';
 import { MAX_LEVELS, MAX_VALUES, refuseProject, TOO_DEEP, TOO_MANY } from './limits.ts';
 import type { Position } from './position.ts';
 

@@ -2,7 +2,7 @@
 
 import { statSync } from 'node:fs';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { readTextFile, STDIN, TextFileError } from '../../text/text-file.ts';
+import { readTextFile, STDIN, TextFileError } from '../../base/text/text-file.ts';
 import { problem, type Report } from '../report.ts';
 import { parseDotenv } from './dotenv.ts';
 import type { Lookup } from './interpolate.ts';

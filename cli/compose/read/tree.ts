@@ -11,7 +11,7 @@ import {
   Scalar,
   type YAMLMap,
 } from 'yaml';
-import { lostLetters, placeAfter } from '../../text/text-file.ts';
+import { lostLetters, placeAfter } from '../../base/text/text-file.ts';
 import { problem, type Report } from '../report.ts';
 import { type Parsed, parseYaml } from './document.ts';
 import { count, MAX_LEVELS, refuseProject, TOO_DEEP } from './limits.ts';

@@ -1,7 +1,7 @@
 /** Functions that read single values. Each returns the typed value, or reports what was expected and returns undefined. */
 import { hint } from '../../../protocol/base/text/nearest.ts';
-import { parseNanos } from '../../text/duration.ts';
-import { lostLetters } from '../../text/text-file.ts';
+import { parseNanos } from '../../base/text/duration.ts';
+import { lostLetters } from '../../base/text/text-file.ts';
 import { note, noteUnset, problem, type Report, unsupported } from '../report.ts';
 import { parseBytes, parseNanoCpus } from './amount.ts';
 import { InterpolationError, interpolate, type Lookup } from './interpolate.ts';

@@ -2,7 +2,7 @@
 
 import { relative } from 'node:path';
 import { templateFault } from '../../../protocol/base/formats/templates.ts';
-import { lostLetters, placeAfter, readTextFile, TextFileError } from '../../text/text-file.ts';
+import { lostLetters, placeAfter, readTextFile, TextFileError } from '../../base/text/text-file.ts';
 import type { EnvFileDraft, ProjectDraft } from '../draft.ts';
 import { type OnUnset, parseDotenv, parseRaw } from '../read/dotenv.ts';
 import { isPipe } from '../read/files.ts';

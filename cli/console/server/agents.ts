@@ -5,11 +5,11 @@ import type { Caller } from '../../../protocol/base/contract/rights.ts';
 import type { StateLine } from '../../../protocol/base/contract/state.ts';
 import { isOlder, PREVIOUS_RELEASE } from '../../../protocol/base/formats/releases.ts';
 import { shellWord } from '../../../protocol/base/text/shell-word.ts';
-import { type Client, createClient } from '../../client/client.ts';
-import { asCaller, bySocket } from '../../client/way.ts';
-import { unreachable } from '../../failure.ts';
-import { readSshAddress } from '../../ssh/address.ts';
-import { bySsh } from '../../ssh/way.ts';
+import { unreachable } from '../../base/failure.ts';
+import { type Client, createClient } from '../../connection/client/client.ts';
+import { asCaller, bySocket } from '../../connection/client/way.ts';
+import { readSshAddress } from '../../connection/ssh/address.ts';
+import { bySsh } from '../../connection/ssh/way.ts';
 
 /** Other hosts are tried meanwhile, so a slow one need not be given up early. */
 const CONNECT_SECONDS = 10;

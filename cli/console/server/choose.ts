@@ -1,9 +1,9 @@
 /** Finds the agents for `shoal console`: those that the user names, and the remembered hosts of the same mesh. */
 
 import type { Caller, User } from '../../../protocol/base/contract/rights.ts';
-import type { Context } from '../../context.ts';
-import { type Remembered, readContexts } from '../../contexts/store.ts';
-import { CommandError, messageOf } from '../../failure.ts';
+import { CommandError, messageOf } from '../../base/failure.ts';
+import type { Context } from '../../connection/context.ts';
+import { type Remembered, readContexts } from '../../connection/contexts/store.ts';
 import { type Agent, agentAt, probe } from './agents.ts';
 
 /** A context may have a hundred hosts, and each check is a login. */

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
-import type { PageCode } from '../../bundle/page.ts';
+import type { PageCode } from '../../setup/bundle/page.ts';
 
 export interface PageDocument {
   html: string;
@@ -43,7 +43,7 @@ const htmlOf = ({ script, styles }: PageCode): string => `<!doctype html>
 /** A bundle has the code ready; the sources build it now. */
 async function pageCode(): Promise<PageCode> {
   if (existsSync(BUILT)) return JSON.parse(readFileSync(BUILT, 'utf8'));
-  const { buildPage } = await import('../../bundle/page.ts');
+  const { buildPage } = await import('../../setup/bundle/page.ts');
   return (await buildPage()).code;
 }
 

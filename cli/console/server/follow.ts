@@ -2,8 +2,8 @@
 
 import type { User } from '../../../protocol/base/contract/rights.ts';
 import type { StateLine } from '../../../protocol/base/contract/state.ts';
-import type { Client } from '../../client/client.ts';
-import { messageOf } from '../../failure.ts';
+import { messageOf } from '../../base/failure.ts';
+import type { Client } from '../../connection/client/client.ts';
 import { type Agent, stateOf } from './agents.ts';
 
 /** An agent sends a line at least every 2 s. */

@@ -2,8 +2,8 @@
 
 import type { Routes } from '../../../protocol/base/contract/api.ts';
 import { ROUTE_TABLE } from '../../../protocol/base/contract/routes.ts';
-import type { Client } from '../../client/client.ts';
-import { CommandError, isUnknownRoute, messageOf } from '../../failure.ts';
+import { CommandError, isUnknownRoute, messageOf } from '../../base/failure.ts';
+import type { Client } from '../../connection/client/client.ts';
 import { IN_DOUBT, type Request } from '../messages.ts';
 import type { Serving } from './follow.ts';
 import { fileWithoutPasswords, withoutPasswords } from './passwords.ts';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { WebSocketServer } from 'ws';
-import { CommandError } from '../../failure.ts';
+import { CommandError } from '../../base/failure.ts';
 import { OPEN_PATH, SOCKET_PATH, SUBPROTOCOL, WRONG_TOKEN } from '../messages.ts';
 import { type PageDocument, pageDocument } from './document.ts';
 import { hasToken, headersFor, refusalOf } from './guard.ts';

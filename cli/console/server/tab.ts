@@ -7,7 +7,7 @@ import type { ExecRequest } from '../../../protocol/base/contract/api.ts';
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
 import { ROUTE_TABLE, type RouteKind } from '../../../protocol/base/contract/routes.ts';
 import { EXEC_FRAME, execFrame, resizeFrame } from '../../../protocol/base/formats/exec-frames.ts';
-import { CommandError, messageOf } from '../../failure.ts';
+import { CommandError, messageOf } from '../../base/failure.ts';
 import type { Request, ToPage, ToServer } from '../messages.ts';
 import { relay } from './relay.ts';
 import type { Settings, Uplink } from './uplink.ts';

@@ -1,7 +1,7 @@
 /** Shares one stream of the state among all tabs. Without a tab the console has no connection to any agent. */
 import type { StateLine } from '../../../protocol/base/contract/state.ts';
 import { applyChange } from '../../../protocol/base/formats/state.ts';
-import { CommandError } from '../../failure.ts';
+import { CommandError } from '../../base/failure.ts';
 import type { Link, ToPage } from '../messages.ts';
 import type { Agent } from './agents.ts';
 import { type Follower, follow, type Serving } from './follow.ts';

@@ -1,5 +1,5 @@
 /** shoal on the hosts of the bed. Its agents are stopped while another program is measured. */
-import { createClient } from '../../../cli/client/client.ts';
+import { createClient } from '../../../cli/connection/client/client.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { PULL_POLICY_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { Bed } from '../../hosts/bed.ts';

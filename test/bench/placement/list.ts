@@ -1,7 +1,7 @@
 /** The tasks and hosts of a run: read from files, or made from a seed. */
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { readTextFile, TextFileError } from '../../../cli/text/text-file.ts';
+import { readTextFile, TextFileError } from '../../../cli/base/text/text-file.ts';
 import { createRandom, nextFraction, type Random } from '../../../protocol/base/random.ts';
 import { InputError, readNumber, readTable } from './table.ts';
 

@@ -1,6 +1,6 @@
 /** The automatic updates of a service. The process engine can ask no registry. */
 import { expect, it } from 'vitest';
-import { createClient } from '../../../cli/client/client.ts';
+import { createClient } from '../../../cli/connection/client/client.ts';
 import { type Bed, seriousFindings } from '../harness.ts';
 
 const APP = {

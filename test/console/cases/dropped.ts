@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:tls';
 import type { Page } from 'playwright-core';
 import { expect, onTestFinished, test } from 'vitest';
-import { createClient } from '../../../cli/client/client.ts';
+import { createClient } from '../../../cli/connection/client/client.ts';
 import { agentAt } from '../../../cli/console/server/agents.ts';
 import { consoleServer } from '../../../cli/console/server/serve.ts';
 import { type Bed, newTab, servingHost, visit } from '../harness.ts';

@@ -1,6 +1,6 @@
 /** The page goes on when its host dies. These cases end the mesh, so they come last. */
 import { expect, test } from 'vitest';
-import { createClient } from '../../../cli/client/client.ts';
+import { createClient } from '../../../cli/connection/client/client.ts';
 import { type Bed, newTab, servingHost, visit } from '../harness.ts';
 
 const STACK = 'services: {web: {image: x, command: [sleep, "600"], deploy: {replicas: 0}}}';

@@ -1,6 +1,6 @@
 /** The page of commands, from the same definitions as `shoal --help`. */
 import { Command, Help } from 'commander';
-import { GUESSES, OTHER_WORDS, SYNONYMS } from '../../../cli/arguments/other-words.ts';
+import { GUESSES, OTHER_WORDS, SYNONYMS } from '../../../cli/commands/arguments/other-words.ts';
 import { type CommandEntry, type CommandModule, taughtIn } from '../../../cli/commands/command.ts';
 import { COMMANDS, TAUGHT } from '../../../cli/commands/index.ts';
 import { addGlobals } from '../../../cli/main.ts';

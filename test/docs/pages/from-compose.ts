@@ -1,5 +1,5 @@
 /** The section "Commands" of the guide for Compose users, from the differences that the comparison with Compose allows. */
-import { SUBCOMMANDS } from '../../../cli/project/index.ts';
+import { SUBCOMMANDS } from '../../../cli/commands/compose/index.ts';
 import { DIFFERENCES } from '../../long/deploy/habits/differences.ts';
 import { code } from '../markdown.ts';
 

@@ -2,8 +2,8 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ApiError } from '../../../agent/base/api-error.ts';
-import { backupText, readForRestore } from '../../../cli/backup/file.ts';
-import { CommandError } from '../../../cli/failure.ts';
+import { backupText, readForRestore } from '../../../cli/actions/backup/file.ts';
+import { CommandError } from '../../../cli/base/failure.ts';
 import type { Backup } from '../../../protocol/base/contract/backup.ts';
 import type { Random } from '../../../protocol/base/random.ts';
 import { chance } from '../../../sim/faults/draws.ts';

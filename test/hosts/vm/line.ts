@@ -1,7 +1,7 @@
 // One ssh connection to each virtual machine, as root. It carries commands, and the sockets of the engine and the agent.
 import { globSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { quote } from '../../../cli/provision/shell.ts';
+import { quote } from '../../../cli/setup/provision/shell.ts';
 import { run } from '../run.ts';
 import type { Host } from '../state.ts';
 

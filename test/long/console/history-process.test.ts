@@ -1,6 +1,6 @@
 // Past usage with the engine `process:`, which `npm start` uses.
 import { afterAll, expect, it } from 'vitest';
-import { summaryOf } from '../../../cli/words/history.ts';
+import { summaryOf } from '../../../cli/base/words/history.ts';
 import type { HistoryInfo } from '../../../protocol/base/contract/history.ts';
 import { deploy, endAll, on, twoHosts } from '../../cli/hosts.ts';
 

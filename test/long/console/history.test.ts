@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { connectDocker } from '../../../agent/drivers/engine/docker/connection.ts';
 import { dockerCounters } from '../../../agent/drivers/engine/docker/counters.ts';
 import { localDocker } from '../../../agent/drivers/engine/engine.ts';
-import { summaryOf } from '../../../cli/words/history.ts';
+import { summaryOf } from '../../../cli/base/words/history.ts';
 import type { HistoryInfo } from '../../../protocol/base/contract/history.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { rememberHost } from '../../../cli/contexts/store.ts';
+import { rememberHost } from '../../../cli/connection/contexts/store.ts';
 import { createHost, deploy, endAll, inviteOf, LAUNCHER, on, startAgent } from '../../cli/hosts.ts';
 import { type Sshd, startSshd, withoutSshd } from '../../cli/sshd.ts';
 import { type RunningConsole, startConsole } from '../../console/harness.ts';

@@ -1,6 +1,6 @@
 // Many hosts join at the same moment, as a tool such as Ansible makes them. The agents share this machine's cores.
 import { afterAll, expect, it } from 'vitest';
-import { createClient } from '../../../cli/client/client.ts';
+import { createClient } from '../../../cli/connection/client/client.ts';
 import { createHost, endAll, type Host, inviteOf, on, startAgent } from '../../cli/hosts.ts';
 import { measured, timed } from '../../hosts/scenario.ts';
 

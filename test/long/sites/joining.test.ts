@@ -1,7 +1,7 @@
 // Hosts behind a home router join a cloud host whose mesh is not encrypted: without a site, at a wrong one, and at the right one.
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createClient } from '../../../cli/client/client.ts';
+import { createClient } from '../../../cli/connection/client/client.ts';
 import { shoal } from '../../cli/run.ts';
 import { type Bed, raiseBed } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';

@@ -2,8 +2,8 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { buildOf } from '../../../cli/bundle/build.ts';
-import { type Client, createClient } from '../../../cli/client/client.ts';
+import { type Client, createClient } from '../../../cli/connection/client/client.ts';
+import { buildOf } from '../../../cli/setup/bundle/build.ts';
 import type { Ping } from '../../../protocol/base/contract/api.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { type Bed, type Host, ok, prepareImages, type Result, raiseBed, until } from '../../hosts/bed.ts';

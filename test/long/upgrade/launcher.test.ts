@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { PROGRAMS } from '../../../cli/bundle/bundle.ts';
+import { PROGRAMS } from '../../../cli/setup/bundle/bundle.ts';
 import { service, startFakeAgent } from '../../cli/fake-agent.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { buildOf } from '../../../cli/bundle/build.ts';
+import { buildOf } from '../../../cli/setup/bundle/build.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { must, ok, run } from '../../hosts/run.ts';
 import { npmEnv, PACK_MS } from './released.ts';

@@ -4,7 +4,7 @@ import type { ChildProcess } from 'node:child_process';
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createClient } from '../../../cli/client/client.ts';
+import { createClient } from '../../../cli/connection/client/client.ts';
 import type { EventInfo } from '../../../protocol/base/contract/api.ts';
 import type { Restored } from '../../../protocol/base/contract/restore.ts';
 import { decode, encode } from '../../../protocol/base/wire/codec.ts';

@@ -1,5 +1,5 @@
 // Gives new hosts a real sshd and a real sudo, and makes a user's laptop from which to reach them.
-import { quote } from '../../../cli/provision/shell.ts';
+import { quote } from '../../../cli/setup/provision/shell.ts';
 import { findSshd } from '../../cli/sshd-program.ts';
 import { type Bed, type Host, ok } from '../../hosts/bed.ts';
 import { createLaptop, type Laptop } from '../../hosts/laptop.ts';

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { quote } from '../../../cli/provision/shell.ts';
+import { quote } from '../../../cli/setup/provision/shell.ts';
 import type { EventInfo } from '../../../protocol/base/contract/api.ts';
 import type { UsageInfo } from '../../../protocol/base/contract/usage.ts';
 import { REPO } from '../../hosts/agent.ts';

@@ -27,7 +27,7 @@ const within =
 /** The console's page runs in a browser, and shares only its messages and routes with its server, and `words/` with the command line. */
 const PAGE = 'cli/console/page/';
 const PAGE_BORDER: Border = {
-  files: (path) => /^cli\/(words\/|console\/(page\/|[^/]+$))/.test(path) || SHARED.test(path),
+  files: (path) => /^cli\/(base\/words\/|console\/(page\/|[^/]+$))/.test(path) || SHARED.test(path),
   packages: ['@preact/signals', '@xterm/addon-fit', '@xterm/xterm', 'preact', 'uplot'],
   noNode: true,
 };

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, expect, it } from 'vitest';
 import { differences } from '../../../agent/data/mesh-backup/difference.ts';
-import { readBackup, writeBackup } from '../../../cli/backup/file.ts';
+import { readBackup, writeBackup } from '../../../cli/actions/backup/file.ts';
 import type { Backup } from '../../../protocol/base/contract/api.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'shoal-backup-'));

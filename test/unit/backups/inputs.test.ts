@@ -1,8 +1,8 @@
 /** Secrets as people save them, `--keep`, and the exit code after a trial. */
 import { expect, it } from 'vitest';
-import { parseKeep } from '../../../cli/backup/set.ts';
-import { watchTrials } from '../../../cli/backup/trials.ts';
-import type { Context } from '../../../cli/context.ts';
+import { parseKeep } from '../../../cli/actions/backup/set.ts';
+import { watchTrials } from '../../../cli/actions/backup/trials.ts';
+import type { Context } from '../../../cli/connection/context.ts';
 import { type BackupTrial, KEEP_RULES } from '../../../protocol/base/contract/backups.ts';
 import { keepText } from '../../../protocol/base/formats/backups.ts';
 import { decodeSecret } from '../../../protocol/base/formats/secret-text.ts';

@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of compose files
 /** Flags, `COMPOSE_*` variables and `.env` choose files, variables, profiles and the name of the stack. */
 import { describe, expect, it } from 'vitest';
-import { UsageError } from '../../../cli/failure.ts';
+import { UsageError } from '../../../cli/base/failure.ts';
 import { load, mistakes, type Options, withKeys } from './load-text.ts';
 
 const imagesOf = (options: Options) =>

@@ -1,10 +1,10 @@
 /** The parsers of single values in compose files and flags. */
 import { describe, expect, it } from 'vitest';
+import { parseMillis, parseNanos } from '../../../cli/base/text/duration.ts';
 import { parseBytes, parseNanoCpus } from '../../../cli/compose/read/amount.ts';
 import { numberText } from '../../../cli/compose/read/number.ts';
 import { timeText } from '../../../cli/compose/read/time.ts';
 import { splitWords } from '../../../cli/compose/read/words.ts';
-import { parseMillis, parseNanos } from '../../../cli/text/duration.ts';
 import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
 import { nearest } from '../../../protocol/base/text/nearest.ts';
 

@@ -1,8 +1,8 @@
 /** The table of `shoal domains`, and the answer to a retry during a rate limit. */
 import { expect, it } from 'vitest';
 import { askedOrder } from '../../../agent/features/domains/acme/retry.ts';
-import { domainTable } from '../../../cli/domains/table.ts';
-import type { Style } from '../../../cli/output/output.ts';
+import type { Style } from '../../../cli/base/output/output.ts';
+import { domainTable } from '../../../cli/follow/domains/table.ts';
 import type { DomainInfo } from '../../../protocol/base/contract/domains.ts';
 import { AUTHORITIES, NO_PORT } from '../../../protocol/base/formats/domains.ts';
 import { storing } from '../../../protocol/network/domains/documents.ts';

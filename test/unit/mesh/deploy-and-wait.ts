@@ -1,6 +1,6 @@
 /** The wait of a deploy, against a simulated mesh. */
 
-import { endNotes } from '../../../cli/words/end-notes.ts';
+import { endNotes } from '../../../cli/base/words/end-notes.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { wantedOf } from '../../../protocol/base/wait/standing.ts';

@@ -1,6 +1,6 @@
 /** How long the first deploy of a crashing service waits, and how much it prints, in virtual time. */
 import { expect, it } from 'vitest';
-import { plainLines } from '../../../cli/wait/wait-display.ts';
+import { plainLines } from '../../../cli/follow/wait/wait-display.ts';
 import { wantedOf } from '../../../protocol/base/wait/standing.ts';
 import { rowsOf } from '../../../protocol/base/wait/wait-rows.ts';
 import { createWait, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';

@@ -2,7 +2,7 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { oneOffSpec } from '../../../agent/features/run/spec.ts';
 import { type Admitting, askAccounts, usersCall } from '../../../agent/features/users/hosts.ts';
-import { OWN } from '../../../cli/process/own-version.ts';
+import { OWN } from '../../../cli/base/process/own-version.ts';
 import { oldestPartnerOf, PREVIOUS_RELEASE, RELEASE } from '../../../protocol/base/formats/releases.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import type { State } from '../../../protocol/base/state.ts';

@@ -1,7 +1,7 @@
 /** The label of a site is checked as `--site` is, and the advice for a host behind NAT leads to a working mesh. */
 import { expect, it } from 'vitest';
 import { memberAddresses } from '../../../agent/features/joining/invited.ts';
-import { checkMix } from '../../../cli/provision/mix.ts';
+import { checkMix } from '../../../cli/setup/provision/mix.ts';
 import { parseRange } from '../../../protocol/base/addresses/range.ts';
 import { SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../protocol/base/input.ts';

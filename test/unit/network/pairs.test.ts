@@ -1,7 +1,7 @@
 /** The lines of `shoal doctor` about the encryption of each pair of hosts. */
 import { expect, it } from 'vitest';
-import type { Style } from '../../../cli/output/output.ts';
-import { encryptionLines } from '../../../cli/output/pairs.ts';
+import type { Style } from '../../../cli/base/output/output.ts';
+import { encryptionLines } from '../../../cli/base/output/pairs.ts';
 import type { NetworkInfo } from '../../../protocol/base/contract/api.ts';
 
 type Encryption = NetworkInfo['pairs'][number]['encryption'];

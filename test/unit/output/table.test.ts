@@ -1,7 +1,7 @@
 /** Tables on terminals of any width: no word is lost, and no column is torn. */
 import { expect, it } from 'vitest';
-import { createStyle } from '../../../cli/output/output.ts';
-import { table } from '../../../cli/output/table.ts';
+import { createStyle } from '../../../cli/base/output/output.ts';
+import { table } from '../../../cli/base/output/table.ts';
 
 const HEAD = ['task', 'host', 'message'];
 const ROWS = [

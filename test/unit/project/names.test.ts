@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { expect, it } from 'vitest';
-import { refusalOf } from '../../../cli/arguments/refusals.ts';
+import { refusalOf } from '../../../cli/commands/arguments/refusals.ts';
 import { define } from '../../../cli/commands/compose.ts';
 
 const compose = new Command('compose');

@@ -1,6 +1,6 @@
 /** Operators learn when a failover would not come, would allow two writers, or when a fence would pause their tasks. */
 import { expect, it } from 'vitest';
-import { verdictOf } from '../../../cli/words/whatif-words.ts';
+import { verdictOf } from '../../../cli/base/words/whatif-words.ts';
 import { listRisks } from '../../../protocol/views/risks/index.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import { commandOk, deploy, runFor, stateOf } from '../../../sim/mesh/mesh.ts';

@@ -17,10 +17,10 @@ import {
   type WaitLimits,
 } from '../../../../protocol/base/wait/waiting.ts';
 import { endedText } from '../../../../protocol/base/words/stopped.ts';
-import { endNotes } from '../../../words/end-notes.ts';
-import { doneText, shortfallOf } from '../../../words/end-words.ts';
-import { hasRestarted, notRestartedText } from '../../../words/restarting.ts';
-import { savedLine } from '../../../words/saved-line.ts';
+import { endNotes } from '../../../base/words/end-notes.ts';
+import { doneText, shortfallOf } from '../../../base/words/end-words.ts';
+import { hasRestarted, notRestartedText } from '../../../base/words/restarting.ts';
+import { savedLine } from '../../../base/words/saved-line.ts';
 import { call, mesh } from '../connection/index.ts';
 import { count, messageOf } from '../parts/index.ts';
 

@@ -1,5 +1,5 @@
 /** Restarts the tasks of a service, or runs a job again. */
-import { isRestartable } from '../../../words/restarting.ts';
+import { isRestartable } from '../../../base/words/restarting.ts';
 import { call } from '../connection/index.ts';
 import { byName, Confirm, Notice } from '../parts/index.ts';
 import { type ActionProps, Effects, hurts, useChange } from './change.tsx';

@@ -1,7 +1,7 @@
 /** Returns a service to any of its former versions. */
 import { useState } from 'preact/hooks';
 import { pinnedText } from '../../../../protocol/base/formats/image-name.ts';
-import { isImageGone } from '../../../words/images.ts';
+import { isImageGone } from '../../../base/words/images.ts';
 import { call } from '../connection/index.ts';
 import { Confirm, Field, Notice, useCall } from '../parts/index.ts';
 import { type ActionProps, Effects, hurts, useChange } from './change.tsx';

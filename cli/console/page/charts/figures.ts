@@ -2,7 +2,7 @@
 
 import type { RequestSeries, UsageSeries } from '../../../../protocol/base/contract/history.ts';
 import { bytes } from '../../../../protocol/base/text/bytes.ts';
-import { percent, summaryOf } from '../../../words/history.ts';
+import { percent, summaryOf } from '../../../base/words/history.ts';
 
 export type Series = Partial<UsageSeries & RequestSeries>;
 

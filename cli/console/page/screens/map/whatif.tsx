@@ -1,7 +1,7 @@
 /** Shows what the loss or the drain of hosts would do: as a panel of the map, and in the confirmation of a drain. */
 import { useMemo, useState } from 'preact/hooks';
 import type { Dark, WhatIf, WhatIfCase, WhatIfTask } from '../../../../../protocol/base/contract/whatif.ts';
-import { HEADINGS, notesOf, supposing, verdictOf } from '../../../../words/whatif-words.ts';
+import { HEADINGS, notesOf, supposing, verdictOf } from '../../../../base/words/whatif-words.ts';
 import { mesh } from '../../connection/index.ts';
 import {
   Button,

@@ -3,8 +3,8 @@
 import { useState } from 'preact/hooks';
 import type { ServiceInfo, TaskInfo } from '../../../../../protocol/base/contract/api.ts';
 import { limited } from '../../../../../protocol/base/formats/rights.ts';
-import { isRestartable } from '../../../../words/restarting.ts';
-import { pastOf } from '../../../../words/restarts.ts';
+import { isRestartable } from '../../../../base/words/restarting.ts';
+import { pastOf } from '../../../../base/words/restarts.ts';
 import { isGlobal } from '../../actions/effects.ts';
 import { link } from '../../connection/index.ts';
 import { whyNoChange } from '../../frame/view.ts';

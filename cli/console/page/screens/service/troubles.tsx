@@ -2,7 +2,7 @@
 
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { Trouble } from '../../../../../protocol/base/contract/troubles.ts';
-import { trialText } from '../../../../words/trial.ts';
+import { trialText } from '../../../../base/words/trial.ts';
 import { mesh } from '../../connection/index.ts';
 import { Bar, Section, State, TroubleNotice } from '../../parts/index.ts';
 

@@ -1,6 +1,6 @@
 /** Lays events out on the time axis: columns of equal length, and the times during which a host was away. */
 import type { EventInfo } from '../../../../../protocol/base/contract/api.ts';
-import { toneOfEvent } from '../../../../words/event-tone.ts';
+import { toneOfEvent } from '../../../../base/words/event-tone.ts';
 
 export interface Span {
   fromMs: number;

@@ -1,0 +1,77 @@
+/** Writes and reads the file of a backup, which only its owner can read. The agent checks what the file contains. */
+import { hash } from 'node:crypto';
+import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
+import type { Backup } from '../../../protocol/base/contract/api.ts';
+import type { BackupDocument } from '../../../protocol/base/contract/backup.ts';
+import {
+  documentOf,
+  faultOfDocument,
+  MAX_RESTORE_BYTES,
+} from '../../../protocol/base/formats/backup-file.ts';
+import { badRequest } from '../../base/failure.ts';
+import { readTextFile, STDIN, TextFileError } from '../../base/text/text-file.ts';
+import { placeOf } from '../../compose/read/position.ts';
+
+const sha256 = (text: string): string => hash('sha256', text);
+
+export const backupText = (backup: Backup): string =>
+  `${JSON.stringify(documentOf(backup, sha256), undefined, 1)}\n`;
+
+/** Writes the file with mode 0600, completely or not at all. Throws an error of one line that names the file. */
+export const writeBackup = (path: string, backup: Backup): void => {
+  const aside = `${path}.new`;
+  try {
+    rmSync(aside, { force: true });
+    const file = openSync(aside, 'wx', 0o600);
+    try {
+      writeSync(file, backupText(backup));
+      fsyncSync(file);
+    } finally {
+      closeSync(file);
+    }
+    renameSync(aside, path);
+  } catch (error) {
+    rmSync(aside, { force: true });
+    throw badRequest(`cannot write ${path}: ${error instanceof Error ? error.message : String(error)}`);
+  }
+};
+
+/**
+ * Reads a backup; `-` is standard input. Throws an error of one line if the file is missing, damaged or of a newer shoal.
+ */
+export const readBackup = (path: string): Backup => {
+  const file = parse(path, readText(path));
+  const fault = faultOfDocument(file, sha256);
+  if (fault !== null) throw badRequest(`${path} ${fault}`);
+  return (file as BackupDocument).backup;
+};
+
+/** Reads a backup for the agent: without the raw rows and the private keys, which no restore needs. */
+export const readForRestore = (path: string): BackupDocument => {
+  const document = documentOf({ ...readBackup(path), rows: [], keys: null }, sha256);
+  if (Buffer.byteLength(JSON.stringify(document)) < MAX_RESTORE_BYTES) return document;
+  throw badRequest(
+    `${path} has over ${MAX_RESTORE_BYTES / 2 ** 20} MiB of services and files, which is more than one host can restore: deploy the stacks instead, spread over several hosts`,
+  );
+};
+
+const parse = (path: string, text: string): unknown => {
+  try {
+    return JSON.parse(text);
+  } catch {
+    const isCut = text.trimStart().startsWith('{');
+    throw badRequest(
+      isCut ? `${path} is damaged: it is truncated or was edited` : `${path} is not a shoal backup`,
+    );
+  }
+};
+
+const readText = (path: string): string => {
+  try {
+    return readTextFile(path === '-' ? STDIN : path);
+  } catch (error) {
+    if (!(error instanceof TextFileError)) throw error;
+    const { line, column, message } = error;
+    throw badRequest(`cannot read ${placeOf({ file: path, line, column })}: ${message}`);
+  }
+};

@@ -1,0 +1,58 @@
+/** Waits until the hosts have tried the backup settings that a command has changed (rule U10). */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
+import { CommandError, EXIT } from '../../base/failure.ts';
+import { oneLine } from '../../base/output/output.ts';
+import type { Context } from '../../connection/context.ts';
+
+const LOOK_MS = 250;
+const MAX_WAIT_MS = 240_000;
+
+/** Returns false if the settings are not known to work though they were tried. */
+function tellOutcome(context: Context, { name, to, trial, isHeld, error }: BackupInfo): boolean {
+  if (trial?.state === 'ok') return true;
+  if (trial?.state === 'waiting') {
+    const why = isHeld ? error : 'no running host has its data';
+    context.tell(`note: the backup settings of ${name} were not tested, since ${why}`);
+    return true;
+  }
+  const why = trial?.error ?? `no host has opened ${to} yet`;
+  context.tell(oneLine(`shoal: ${name} cannot be backed up: ${why}`));
+  context.tell(
+    `note: your change is stored, and no service was stopped. \`shoal backups run ${name}\` tries again`,
+  );
+  return false;
+}
+
+/**
+ * Call this before the change, and its result afterwards, which returns the exit code. Unchanged settings never fail a command, so an
+ * outage of the store blocks no release. `stack`: only its backups count.
+ */
+export async function watchTrials(context: Context, stack?: string): Promise<() => Promise<number>> {
+  async function list(): Promise<BackupInfo[]> {
+    const { data } = await context.call('GET /backups', {});
+    return data.filter((one) => one.trial && (stack === undefined || one.stack === stack));
+  }
+  // The change itself reports an agent that does not answer.
+  const before = await list().catch((error) =>
+    error instanceof CommandError ? null : Promise.reject(error),
+  );
+  if (stack === undefined && !before?.length) return async () => EXIT.done;
+  const isNew = ({ name, trial }: BackupInfo): boolean =>
+    !before?.some((one) => one.name === name && one.trial?.id === trial?.id);
+  const isAwaited = (one: BackupInfo): boolean => isNew(one) && one.trial?.state === 'running';
+  return async () => {
+    const end = performance.now() + MAX_WAIT_MS;
+    let all = await list();
+    if (!context.json)
+      for (const { name } of all.filter(isAwaited)) context.tell(`testing the backup settings of ${name}`);
+    while (all.some(isAwaited) && performance.now() < end) {
+      await sleep(LOOK_MS);
+      all = await list();
+    }
+    for (const { name, trial } of all.filter((one) => stack !== undefined && !isNew(one)))
+      if (trial?.error) context.tell(oneLine(`warning: ${name} still cannot be backed up: ${trial.error}`));
+    const outcomes = all.filter(isNew).map((one) => tellOutcome(context, one));
+    return outcomes.every(Boolean) ? EXIT.done : EXIT.failed;
+  };
+}

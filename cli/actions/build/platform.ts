@@ -1,0 +1,33 @@
+/** Chooses the platform to build for, and asks the agent whether the hosts can run an image (rule N23). */
+import type { ImageFit } from '../../../protocol/base/contract/images.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { machineOf, runsOn } from '../../../protocol/base/formats/platform.ts';
+import { CommandError } from '../../base/failure.ts';
+import type { ImageBuild } from '../../compose/resolve/builds.ts';
+import type { Context } from '../../connection/context.ts';
+import { runDocker } from './docker.ts';
+
+/** `platform`: that of the image which `services` name. A refusal rules out nothing, since the deploy reports it. */
+export const askFit = (context: Context, services: ServiceSpec[], platform?: string): Promise<ImageFit> =>
+  context.call('POST /images/fit', { body: { services, ...(platform && { platform }) } }).then(
+    ({ data }) => data,
+    (error) => {
+      if (error instanceof CommandError) return { platforms: [], fault: null };
+      throw error;
+    },
+  );
+
+/** The platform that the file or the environment asks for. */
+export const askedPlatform = ({ io }: Context, { flags }: ImageBuild): string | undefined =>
+  flags.includes('--platform')
+    ? flags[flags.lastIndexOf('--platform') + 1]
+    : io.env['DOCKER_DEFAULT_PLATFORM'] || undefined;
+
+/** Returns the platform of the hosts, or undefined if this machine's own suits them: that build needs no emulator. */
+export async function otherPlatform(context: Context, services: ServiceSpec[]): Promise<string | undefined> {
+  const { platforms } = await askFit(context, services);
+  if (platforms.length === 0) return undefined;
+  const args = ['version', '--format', '{{.Server.Os}}/{{.Server.Arch}}'];
+  const own = (await runDocker(context.io, { args })).out.trim();
+  return platforms.some((platform) => runsOn(own, machineOf(platform))) ? undefined : platforms[0];
+}

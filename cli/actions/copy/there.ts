@@ -1,0 +1,70 @@
+/** Inspects, reads and writes files in a task's container through its agent. */
+import { posix } from 'node:path';
+import type { Duplex } from 'node:stream';
+import type { CopyRequest, FileInfo } from '../../../protocol/base/contract/api.ts';
+import { badRequest } from '../../base/failure.ts';
+import { joinExec } from '../../base/process/exec-session.ts';
+import type { Context, Sink, Source } from '../../connection/context.ts';
+import { isContents, type Target } from './place.ts';
+
+/** longest chain of links to follow, as in Linux */
+const MAX_LINKS = 40;
+
+/** Absolute path in a container. Relative paths begin at its root. */
+export const pathThere = (text: string): string => posix.resolve('/', text);
+
+export const collect = (): Sink & { text(): string } => {
+  const pieces: Uint8Array[] = [];
+  return {
+    write: (data) => pieces.push(Buffer.from(data)) > 0,
+    once: () => undefined,
+    text: () => Buffer.concat(pieces).toString().trim(),
+  };
+};
+
+interface Ends {
+  stdin?: Source;
+  stdout?: Sink;
+}
+
+export const copyThere = async (context: Context, request: CopyRequest, ends: Ends): Promise<void> =>
+  joinCopy(context, await context.copy(request), request.target, ends);
+
+/**
+ * Copies until the other side has ended. Throws CommandError with the first line of its error; `subject` names what is
+ * copied. After a success that line is a note for the user.
+ */
+export const joinCopy = async (
+  context: Context,
+  connection: Duplex,
+  subject: string,
+  ends: Ends,
+): Promise<void> => {
+  const stderr = collect();
+  const io = { ...context.io, stdin: ends.stdin, stdout: ends.stdout ?? collect(), stderr };
+  const code = await joinExec(connection, io, {
+    tty: false,
+    input: ends.stdin !== undefined,
+    checksInput: true,
+  });
+  const [why] = stderr.text().split('\n');
+  if (code === 0) return why ? context.tell(`note: ${why}`) : undefined;
+  throw badRequest(`${subject}: ${why || `the copy exited with code ${code}`}`);
+};
+
+export const lookThere = async (context: Context, target: string, path: string): Promise<FileInfo | null> => {
+  const stdout = collect();
+  await copyThere(context, { target, path, action: 'look' }, { stdout });
+  return JSON.parse(stdout.text());
+};
+
+/** Finds the target of a copy and follows links to it. */
+export const targetThere = async (context: Context, target: string, text: string): Promise<Target> => {
+  let path = pathThere(text);
+  let found = await lookThere(context, target, path);
+  for (let links = 0; found?.linkTarget && links < MAX_LINKS; links += 1) {
+    path = found.linkTarget;
+    found = await lookThere(context, target, path);
+  }
+  return { path, found, mustBeFolder: text.endsWith('/') || isContents(text) };
+};

@@ -1,0 +1,85 @@
+/** What `shoal deploy` does for the whole stack after its request: it stores the file, and names the way back after a failure. */
+import type { DeployResult } from '../../../protocol/base/contract/results.ts';
+import type { StackDeploy } from '../../../protocol/base/contract/stacks.ts';
+import { fewOf } from '../../../protocol/base/text/few-of.ts';
+import type { Standing } from '../../../protocol/base/wait/standing.ts';
+import { CommandError } from '../../base/failure.ts';
+import { isResumable, rollbackCommands } from '../../base/words/end-words.ts';
+import type { Context } from '../../connection/context.ts';
+import type { WayBack } from '../../follow/wait/settle.ts';
+
+const UNWRITTEN =
+  '`shoal stack config` cannot show this stack, since its files cannot be merged into one compose file with the same services';
+
+/** Returns notes. The deploy is made, so nothing here may fail it. */
+export async function storeFile(context: Context, stack: string, text: string | null): Promise<string[]> {
+  try {
+    const { data } = await context.call('POST /stacks/:stack/config', { params: { stack }, body: { text } });
+    return text === null ? [UNWRITTEN] : data.notes;
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+    return [`the compose file was not stored for \`shoal stack config\`: ${error.message}`];
+  }
+}
+
+/** A rollback must not undo an automatic rollback, or run the old version of a job such as a migration. */
+const mayGoBack = ({ wentBack, hasOutput, troubled }: Standing): boolean =>
+  !wentBack && !hasOutput && troubled.every(({ exitCode }) => typeof exitCode !== 'number');
+
+/** Advises on failing services that a rollback of the stack would miss, since it takes back only the last deploy. */
+function missedLines(stack: string, missed: readonly Standing[]): string[] {
+  const paused = missed.filter(isResumable).map(({ name }) => name);
+  const failing = missed.find(({ troubled }) => troubled.length > 0);
+  const misses = `\`shoal rollback ${stack}\` does not change`;
+  if (paused.length > 0)
+    return [
+      `${misses} ${paused.join(', ')}, whose update began earlier: use ${rollbackCommands(paused)}, and see \`shoal history ${stack}\` for other services of that deploy`,
+    ];
+  if (!failing) return [];
+  return [
+    `${misses} ${failing.name}: if an earlier update is the cause, choose a version from \`shoal history ${failing.name}\` for \`shoal rollback ${failing.name} --to NUMBER\``,
+  ];
+}
+
+/** False if the recorded deploy has changed a service that this command has left alone. */
+const isOwn = ({ services }: StackDeploy, results: readonly DeployResult[]): boolean =>
+  services.every(({ service }) =>
+    results.some((one) => one.service === service && one.result !== 'unchanged'),
+  );
+
+/** Says what a rollback of the stack would take back, and which of the `causes` of the failure it would miss. Null: nothing. */
+export async function wayBack(
+  context: Context,
+  stack: string,
+  results: readonly DeployResult[],
+  causes: readonly Standing[],
+): Promise<WayBack | null> {
+  if (results.every(({ result }) => result !== 'updated')) return null;
+  // A rollback takes back the last deploy, which is then somebody else's.
+  if (causes.some(({ isReplaced }) => isReplaced)) return null;
+  try {
+    const { data: plan } = await context.call('GET /stacks/:stack/rollback', { params: { stack } });
+    if (!isOwn(plan.deploy, results)) return null;
+    const { data: meant } = await context.call('GET /targets/:names', { params: { names: stack } });
+    const name = meant[0]?.kind === 'stack' ? stack : `stack:${stack}`;
+    const [took, waiting] = [true, false].map((isIn) =>
+      fewOf(
+        plan.returns.flatMap(({ service, to }) => ((to !== null) === isIn ? service : [])),
+        10,
+      ),
+    );
+    const parts = [
+      took && `${took} got the new version`,
+      waiting && `the update is still pending for ${waiting}`,
+    ].filter(Boolean);
+    if (parts.length === 0) return null;
+    const created = results.filter(({ result }) => result === 'created');
+    const covered = [...plan.returns, ...created].map(({ service }) => service);
+    const missed = causes.filter((one) => !covered.includes(one.name) && mayGoBack(one));
+    const line = `${parts.join(', and ')}: \`shoal rollback ${name}\` rolls it back`;
+    return { name: missed.some(isResumable) ? undefined : name, lines: [line, ...missedLines(name, missed)] };
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+    return null;
+  }
+}

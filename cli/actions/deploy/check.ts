@@ -1,0 +1,94 @@
+/** `shoal deploy --check`: finds the mistakes of compose files without an agent, and says what it could not check. */
+import { existsSync } from 'node:fs';
+import { isAbsolute, join } from 'node:path';
+import { checkOffline } from '../../../agent/features/offline-check.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { CommandError, EXIT } from '../../base/failure.ts';
+import { oneLine } from '../../base/output/output.ts';
+import type { Loaded } from '../../compose/load.ts';
+import { placeOf } from '../../compose/read/position.ts';
+import { type Context, sayJson } from '../../connection/context.ts';
+import { createDetails } from '../../connection/details.ts';
+import { withImage } from '../build/images.ts';
+import { tellFileNotes } from './file-notes.ts';
+import { withContent } from './local-files.ts';
+import { tellResults } from './results.ts';
+import type { DeployOptions } from './steps.ts';
+
+type Mount = { Type?: string; Source?: string };
+
+function sourcesOf(services: readonly ServiceSpec[], type: 'bind' | 'volume'): string[] {
+  const mounts = services.flatMap(
+    ({ TaskTemplate }) => (TaskTemplate.ContainerSpec['Mounts'] ?? []) as Mount[],
+  );
+  return [...new Set(mounts.flatMap(({ Type, Source }) => (Type === type && Source ? Source : [])))];
+}
+
+/** Returns the services as an agent would get them: with their builds marked, and as JSON. */
+function asSent({ services, builds }: Loaded, { build }: DeployOptions): ServiceSpec[] {
+  const built = builds.filter(({ isNamed }) => !isNamed || build !== false);
+  const marked = built.reduce((all, { image }) => withImage(all, image, image, 'none'), services);
+  return JSON.parse(JSON.stringify(marked));
+}
+
+function uncheckedOf({ services, builds, externalNetworks }: Loaded): string[] {
+  const unchecked = [
+    builds.length > 0 ? 'images and builds' : 'images',
+    'placement',
+    'conflicts with what is deployed',
+  ];
+  if (sourcesOf(services, 'bind').length > 0) unchecked.push('bind mounts');
+  return [...unchecked, ...externalNetworks.map((name) => `external network ${name}`)];
+}
+
+/** These are no mistakes, since the image may exist already, and a host may have the files. */
+function localNotes({ services, builds, binds }: Loaded, { build }: DeployOptions): string[] {
+  const ofBuilds = builds.flatMap(({ image, context, dockerfile, inline }) => {
+    const needed = inline === undefined ? (dockerfile ?? join(context, 'Dockerfile')) : context;
+    const isMissing = build !== false && isAbsolute(context) && !existsSync(needed);
+    return isMissing ? `${image} cannot be built, since ${needed} does not exist` : [];
+  });
+  const mounted = sourcesOf(services, 'bind');
+  const local = binds.filter(({ path, isOfProject }) => isOfProject && mounted.includes(path));
+  const ofBinds = local
+    .flatMap(withContent)
+    .map(
+      ({ written, path }) =>
+        `${written} is not copied to the hosts, so the deploy needs a host that has ${path}`,
+    );
+  return [...ofBuilds, ...ofBinds];
+}
+
+const counted = ({ length }: readonly unknown[], noun: string): string =>
+  `${length} ${noun}${length === 1 ? '' : 's'}`;
+
+export function checkFiles(
+  context: Context,
+  loaded: Loaded,
+  options: DeployOptions,
+  argumentNotes: readonly string[],
+): number {
+  const { stack, composeFiles: files } = loaded;
+  tellFileNotes(context, createDetails(context, options.verbose ?? false), loaded.notes);
+  const checked = checkOffline(stack, asSent(loaded, options), loaded.files);
+  if ('code' in checked) throw new CommandError(checked);
+  checked.notes.push(...argumentNotes, ...localNotes(loaded, options));
+  tellResults(context, [checked]);
+  const services = loaded.services.map(({ Name }) => Name);
+  const volumes = sourcesOf(loaded.services, 'volume');
+  const unchecked = [...uncheckedOf(loaded), ...checked.assumed];
+  const leftOut = loaded.alsoInFile;
+  if (context.json) {
+    const ofFiles = loaded.notes.map(({ at, key, message }) => `${placeOf(at)}: ${key}: ${message}`);
+    const notes = [...ofFiles, ...checked.notes];
+    sayJson(context, { data: { stack, files, services, volumes, notes, unchecked, leftOut } });
+    return EXIT.done;
+  }
+  const counts = [counted(services, 'service')];
+  if (volumes.length > 0) counts.push(counted(volumes, 'volume'));
+  context.say(`${files.join(' and ')} ${files.length === 1 ? 'is' : 'are'} fine: ${counts.join(', ')}`);
+  context.say(`not checked, since that needs a mesh: ${unchecked.map(oneLine).join(', ')}`);
+  if (leftOut.length > 0)
+    context.say(`not checked, since this deploy leaves them out: ${leftOut.join(', ')}`);
+  return EXIT.done;
+}

@@ -1,0 +1,33 @@
+/** Says where a container sees the project's files. */
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+
+type Reference = { ConfigName?: string; SecretName?: string; File?: { Name?: string } };
+type Mount = { Type?: string; Source: string; Target: string; ReadOnly?: boolean };
+
+/** Lists the configs and secrets of a service. `key` is `KIND NAME`. */
+export function copiesOf({
+  TaskTemplate: { ContainerSpec },
+}: ServiceSpec): { key: string; target: string }[] {
+  const references = [ContainerSpec['Configs'] ?? [], ContainerSpec['Secrets'] ?? []].flat() as Reference[];
+  return references.map(({ ConfigName, SecretName, File }) => ({
+    key: ConfigName ? `config ${ConfigName}` : `secret ${SecretName}`,
+    target: File?.Name ?? '',
+  }));
+}
+
+/** Returns `KIND NAME` of the files with new content. Such a change of a deploy reads `config shop_a, shop_b`. */
+export const changedFilesIn = (changes: readonly string[]): string[] =>
+  changes.flatMap((change) => {
+    const [kind, ...names] = change.split(/,? /);
+    return names.map((name) => `${kind} ${name}`);
+  });
+
+export const readOnlyBindsOf = ({ TaskTemplate }: ServiceSpec): Mount[] =>
+  ((TaskTemplate.ContainerSpec['Mounts'] ?? []) as Mount[]).filter(
+    ({ Type, ReadOnly }) => Type === 'bind' && ReadOnly,
+  );
+
+/** True if the words of a command have this absolute path, or one below it. */
+export const namesPath = (words: readonly string[], path: string): boolean =>
+  path.startsWith('/') &&
+  words.flatMap((word) => word.split(/[\s<>|;&=()'"]+/)).some((word) => `${word}/`.startsWith(`${path}/`));

@@ -1,0 +1,38 @@
+/** Names the services of a stack that a deploy leaves out: those that have left the file, and those of inactive profiles. */
+import type { Loaded } from '../../compose/load.ts';
+import type { Context } from '../../connection/context.ts';
+
+type Inactive = Loaded['inactive'];
+
+/** Services that the deploy did not send go on running, since another file or profile may deploy them. */
+export function tellLeftovers(
+  context: Context,
+  names: readonly string[],
+  inactive: Inactive,
+  flag: string | null = '--prune',
+): void {
+  const kept = names.filter((name) => inactive.has(name));
+  const gone = names.filter((name) => !inactive.has(name));
+  for (const name of kept)
+    context.tell(`note: ${name} stays as it is, because its profile ${inactive.get(name)} is not active`);
+  if (gone.length === 0) return;
+  const [are, run, them] = gone.length === 1 ? ['is', 'runs', 'it'] : ['are', 'run', 'them'];
+  // `--prune` would remove the services of inactive profiles too.
+  const how =
+    flag !== null && (kept.length === 0 || flag !== '--prune')
+      ? `repeat the command with ${flag}`
+      : `run \`shoal service rm ${gone.join(' ')}\``;
+  context.tell(
+    `note: ${gone.join(', ')} ${are} no longer in the file but still ${run}: ${how} to remove ${them}`,
+  );
+}
+
+/** Unlike Compose's `--remove-orphans`, `--prune` also removes the services of inactive profiles. */
+export async function tellPruned(context: Context, stack: string, inactive: Inactive): Promise<void> {
+  if (inactive.size === 0) return;
+  const { data } = await context.call('GET /services', {});
+  for (const { name } of data.filter((one) => one.stack === stack && inactive.has(one.name)))
+    context.tell(
+      `note: --prune removes ${name}, which is still in the file, because its profile ${inactive.get(name)} is not active`,
+    );
+}

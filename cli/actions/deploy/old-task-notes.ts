@@ -1,0 +1,45 @@
+/** Says after a deploy what becomes of the old tasks. The deploy does not wait for them, so a kill may be named only by the next one. */
+import type { ListedTask } from '../../../protocol/base/contract/old-tasks.ts';
+import type { Wanted } from '../../../protocol/base/contract/results.ts';
+import { fewOf } from '../../../protocol/base/text/few-of.ts';
+import { makesVersion } from '../../../protocol/base/wait/standing.ts';
+import { killedCause, stoppingText } from '../../../protocol/base/words/old-tasks.ts';
+import type { Context } from '../../connection/context.ts';
+
+/** A program that exits at its stop signal is gone after this time. */
+const SLOW_MS = 2_000;
+/** Kills count if this update or the one before it has caused them. */
+const RECENT_VERSIONS = 2;
+
+function fateOf({ result, spec }: Wanted, tasks: readonly ListedTask[]): string | null {
+  const own = tasks.filter(({ serviceId }) => serviceId === result.id);
+  const latest = Math.max(...own.map(({ version }) => version ?? 0));
+  const old = own.flatMap(({ stop, version }) => (stop ? { ...stop, version: version ?? 0 } : []));
+  const { StopGracePeriod } = spec.TaskTemplate.ContainerSpec;
+  const killed = old.findLast(({ isKilled, version }) => isKilled && version >= latest - RECENT_VERSIONS);
+  if (killed && Number(StopGracePeriod ?? 0) / 1e6 <= killed.graceMs)
+    return `an old task was killed, since ${killedCause(killed.graceMs)}: make it exit at its stop signal, or raise that period`;
+  // At the first update nothing shows yet whether the default is enough.
+  const isUntried = StopGracePeriod === undefined && latest === 2;
+  const stopping = old.find(({ isKilled, forMs }) => !isKilled && (isUntried || forMs >= SLOW_MS));
+  return stopping ? `an old task is still stopping, and ${stoppingText(stopping.graceMs)}` : null;
+}
+
+/** Services with the same fate share one note. */
+export function notesOnOld(wanted: readonly Wanted[], tasks: readonly ListedTask[]): string[] {
+  const byFate = Map.groupBy(wanted, (one) => fateOf(one, tasks));
+  return [...byFate].flatMap(([fate, services]) =>
+    fate === null ? [] : `${fewOf(services.map(({ result }) => result.service))}: ${fate}`,
+  );
+}
+
+/** The deploy is made, so nothing here may fail it. */
+export async function oldTaskNotes(context: Context, wanted: readonly Wanted[]): Promise<string[]> {
+  const renewed = wanted.filter(({ result }) => result.result === 'updated' && makesVersion(result.changed));
+  if (renewed.length === 0) return [];
+  const service = renewed.map(({ result }) => result.id).join();
+  const answer = await context
+    .call('GET /tasks', { query: { service, all: true, old: true } })
+    .catch(() => null);
+  return notesOnOld(renewed, answer?.data ?? []);
+}

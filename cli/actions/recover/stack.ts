@@ -1,0 +1,70 @@
+/** `shoal restore STACK`: brings back what a stack has lost, or takes all of it back in time. */
+import type { StackItem } from '../../../protocol/base/contract/recover.ts';
+import { EXIT } from '../../base/failure.ts';
+import { ask } from '../../connection/confirm.ts';
+import { type Context, sayJson, tellFreshness } from '../../connection/context.ts';
+import { showOperation } from '../../follow/operation.ts';
+import { type ReleaseOptions, settle } from '../../follow/wait/settle.ts';
+import { type ChoiceOptions, readChoice } from './choice.ts';
+import { hasMissing, restoredNames, showItems } from './items.ts';
+
+export interface StackOptions extends ChoiceOptions, ReleaseOptions {
+  keepData?: boolean;
+  resume?: boolean;
+  overwrite?: boolean;
+  yes?: boolean;
+  host?: string[];
+  dryRun?: boolean;
+}
+
+/** Says so if the stack keeps its present data. Returns true if the command has thereby failed. */
+function tellKept(
+  context: Context,
+  stack: string,
+  items: readonly StackItem[],
+  { at, dryRun }: StackOptions,
+): boolean {
+  // A dry run lists every image, without looking whether it is missing.
+  const isIdle = items.every(({ type, result }) => result !== 'restored' || (dryRun && type === 'image'));
+  const keepsData =
+    items.some(({ type }) => type === 'volume') && restoredNames(items, 'volume').length === 0;
+  if (!isIdle && !keepsData) return false;
+  // Whoever names a time expects the data of that time.
+  const hasFailed = isIdle || at !== undefined;
+  const was = dryRun ? 'would be' : 'was';
+  const what = isIdle
+    ? `nothing ${was} restored, since nothing is missing`
+    : `no data ${was} restored, since no volume is missing`;
+  context.tell(
+    `${hasFailed ? 'shoal' : 'note'}: ${what}: add --overwrite to take ${stack} back to the backup`,
+  );
+  return hasFailed;
+}
+
+export async function restoreStack(context: Context, stack: string, options: StackOptions): Promise<number> {
+  const { keepData = false, resume, overwrite, host: hosts = [], dryRun = false, detach = false } = options;
+  const choice = await readChoice(context, options);
+  function send(isPlan: boolean) {
+    const body = { ...choice, keepData, resume, overwrite, hosts, dryRun: isPlan };
+    const lines = context.operation('POST /stacks/:stack/restore', { params: { stack }, body });
+    return showOperation(context, lines, { cancels: () => true });
+  }
+  if (overwrite && !dryRun && !options.yes) {
+    const { data: plan } = await send(true);
+    showItems(context, plan, true);
+    const moment = plan.dataAt ?? plan.at;
+    const question = `Stop ${stack}, and take its data and services back to ${moment}? The current data is set aside if the disk has space.`;
+    if (!(await ask(context, `takes ${stack} back to ${moment}`, question))) return EXIT.failed;
+    choice.atMs = Date.parse(plan.at);
+  }
+  const answer = await send(dryRun);
+  const { services, ...data } = answer.data;
+  if (dryRun && !context.json) context.say(`the backup of ${stack} is from ${data.dataAt ?? data.at}`);
+  showItems(context, data, dryRun);
+  if (!context.json) tellFreshness(context, answer.freshness);
+  const isShort = resume && !hasMissing(data.items) && tellKept(context, stack, data.items, options);
+  const hasFailed = hasMissing(data.items) || isShort;
+  if (!hasFailed && !dryRun && !detach) return settle(context, services, options, { ...answer, data });
+  if (context.json) sayJson(context, { ...answer, data, dryRun });
+  return hasFailed ? EXIT.failed : EXIT.done;
+}

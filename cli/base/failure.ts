@@ -1,0 +1,38 @@
+/** Errors that end a command. Each has one line for the user and decides the exit code. */
+import type { ErrorCode, Failure } from '../../protocol/base/contract/errors.ts';
+
+/** The command could not do its work: exit code 1. */
+export class CommandError extends Error {
+  readonly code: ErrorCode;
+
+  constructor({ code, message }: Failure) {
+    super(message);
+    this.code = code;
+  }
+}
+
+export const badRequest = (message: string): CommandError =>
+  new CommandError({ code: 'BAD_REQUEST', message });
+export const unreachable = (message: string): CommandError =>
+  new CommandError({ code: 'UNREACHABLE', message });
+
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+/** The agent did not answer, or the connection to it broke. */
+export class ConnectionFault extends CommandError {}
+
+/** True if the agent is older than the route that was asked for. */
+export const isUnknownRoute = (error: unknown): boolean =>
+  error instanceof CommandError && error.message.endsWith('there is no such endpoint');
+
+export const agentTooOld = (): CommandError =>
+  new CommandError({
+    code: 'NOT_FOUND',
+    message:
+      'the agent of this host is too old for this command: upgrade it with `shoal host upgrade`, or use another host with -H',
+  });
+
+/** The command line itself is wrong: exit code 2. */
+export class UsageError extends Error {}
+
+export const EXIT = { done: 0, failed: 1, usage: 2 } as const;

@@ -1,0 +1,23 @@
+/** Reads the version and build of this program from its package.json. */
+import { readFileSync } from 'node:fs';
+
+export interface Versioned {
+  version: string;
+  /** the commit (`bundle/build.ts`); absent if the program runs from its sources, and from programs before 0.3.0 */
+  build?: string | undefined;
+}
+
+const { version, build, releases }: Versioned & { releases?: string } = JSON.parse(
+  readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'),
+);
+
+export const OWN: Versioned = { version, build };
+
+/** The address that `npm run release` was given, or empty without one. Undefined: this build is no release. */
+export const OWN_RELEASES = releases;
+
+/** Returns `0.3.0 (1a2b3c4d)`. The releases 0.1 and 0.2 both print 0.1.0, so the release stands first for them. */
+export function versionText({ version, build }: Versioned): string {
+  if (build === undefined) return version || 'unknown';
+  return version === '0.1.0' ? `${build} (prints ${version})` : `${version} (${build})`;
+}

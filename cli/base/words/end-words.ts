@@ -1,0 +1,106 @@
+/** Says how a wait for services has ended, in the words that the command line and the console share. */
+import type { TaskInfo } from '../../../protocol/base/contract/services.ts';
+import type { Standing } from '../../../protocol/base/wait/standing.ts';
+import { taskText } from '../../../protocol/base/wait/wait-rows.ts';
+
+/** `all 3 tasks are running` */
+export function doneText(standings: readonly Standing[]): string {
+  if (standings.length > 0 && standings.every(({ isStopped }) => isStopped)) return 'no task is running';
+  const tasks = allText(sum(standings, 'running'), sum(standings, 'finished'));
+  const jobs = standings.filter(({ isScheduled }) => isScheduled).length;
+  if (jobs === 0) return tasks;
+  const scheduled = jobs === 1 ? '1 job has a schedule' : `${jobs} jobs have a schedule`;
+  return jobs === standings.length ? scheduled : `${tasks}; ${scheduled}`;
+}
+
+interface Shortfall {
+  what: 'not done' | 'not all tasks are running';
+  why: string;
+  advice: string | undefined;
+}
+
+/** Returns the services that have made a wait fail. */
+export function causesOf(standings: readonly Standing[]): Standing[] {
+  const late = standings.filter((standing) => !standing.isDone);
+  const lost = late.filter(({ isLost }) => isLost);
+  // Services that were merely on their way say nothing about the cause.
+  return lost.length > 0 ? lost : late;
+}
+
+/** True if its update has paused, and can be resumed or rolled back. */
+export const isResumable = ({ update, progress }: Standing): boolean =>
+  update === 'paused' && progress !== null;
+
+/** `shoal rollback` takes one name at a time. */
+export const rollbackCommands = (names: readonly string[]): string =>
+  names.map((name) => `\`shoal rollback ${name}\``).join(' and ');
+
+/** Explains a wait that has ended before all services were done. `stack`: the one whose rollback would end the failed updates. */
+export function shortfallOf(standings: readonly Standing[], stack?: string): Shortfall {
+  const causes = causesOf(standings);
+  const what = causes.every(({ running, desired }) => running >= desired)
+    ? 'not done'
+    : 'not all tasks are running';
+  return { what, why: causes.map(causeLine).join('; '), advice: adviceFor(causes, stack) };
+}
+
+const standingLine = ({ name, running, desired, update, progress }: Standing): string =>
+  [`${name}: ${running} of ${desired} running`, update, progress].filter((part) => part).join(', ');
+
+const allText = (all: number, finished: number): string => {
+  if (finished === 0) return all === 1 ? '1 task is running' : `all ${all} tasks are running`;
+  const over = finished === 1 ? '1 task has finished' : `${finished} tasks have finished`;
+  if (finished >= all) return finished === 1 ? over : `all ${over}`;
+  return `${all - finished === 1 ? '1 task is running' : `${all - finished} tasks are running`}, ${finished} finished`;
+};
+
+const sum = (standings: readonly Standing[], part: 'running' | 'finished'): number =>
+  standings.reduce((total, standing) => total + standing[part], 0);
+
+/** Logs of CI often show only standard error, so this line repeats why the first task does not run. */
+const causeLine = (standing: Standing): string => {
+  const told = standing.troubled.find((task) => taskText(task) && !task.isFormer);
+  const isSaid = standing.update === 'paused' && standing.progress !== null;
+  if (!told || isSaid) return standingLine(standing);
+  const { isPulling, detail } = told.activity ?? {};
+  const why = `${isPulling ? `${told.host} pulls ` : ''}${taskText(told)}${detail ? `, ${detail}` : ''}`;
+  return `${standingLine(standing)} (${told.name}: ${why})`;
+};
+
+const adviceFor = (causes: readonly Standing[], stack?: string): string | undefined => {
+  const troubled = causes.flatMap((standing) => standing.troubled);
+  const over = troubled.find(
+    ({ state, exitCode, isFormer }) => state === 'failed' && exitCode !== null && !isFormer,
+  );
+  const paused = causes.filter(({ update }) => update === 'paused');
+  if (causes.some(({ isReplaced }) => isReplaced)) return '`shoal events` shows what has happened';
+  if (causes.some(({ hasFault }) => hasFault))
+    return '`shoal status` shows the problem and what you can do about it';
+  if (over)
+    return `\`shoal logs ${over.name}\` shows its output, and \`shoal update --force ${over.service}\` runs it again`;
+  const left = troubled.find(
+    ({ state, isLeftRunning, isFormer }) => state === 'unhealthy' && isLeftRunning && !isFormer,
+  );
+  if (left) return leftRunningAdvice(left, paused);
+  const resumable = causes.filter(isResumable).map(({ name }) => name);
+  if (resumable.length > 0)
+    return `repeat this command to resume the update, or roll back with ${rollbackCommands(stack ? [stack] : resumable)}`;
+  const down = paused.find(({ running }) => running === 0);
+  if (down)
+    return `the update has stopped, and no task is running: \`shoal why ${down.name}\` shows the reason`;
+  if (paused.length > 0)
+    return 'the update has stopped, and the old version is still running: deploy another one';
+  if (causes.some(({ wentBack }) => wentBack))
+    return 'the previous version is running: repeat this command to try the new one again';
+  const [first] = troubled;
+  if (!first) return undefined;
+  const next = first.state === 'unhealthy' ? 'its container was left running' : 'shoal keeps trying';
+  return `\`shoal why ${first.name}\` shows the reason; ${next}`;
+};
+
+/** A deploy with another `start_period` replaces the container, so that advice is for the next release. */
+function leftRunningAdvice({ name, service, serviceId }: TaskInfo, paused: readonly Standing[]): string {
+  const isUpdate = paused.some(({ id }) => id === serviceId);
+  const other = isUpdate ? `roll back with \`shoal rollback ${service}\`` : `check \`shoal logs ${name}\``;
+  return `${name} was left running, since it may only be slow: wait for it, or ${other}; if it needs this long, raise \`start_period\` in your next release`;
+}

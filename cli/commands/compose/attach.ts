@@ -1,0 +1,59 @@
+/** Follows the logs after `shoal compose up` without -d. Ctrl-C only detaches, so that a cancelled CI job stops nothing. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { EXIT } from '../../base/failure.ts';
+import { createStyle } from '../../base/output/output.ts';
+import { endNow } from '../../base/process/ending.ts';
+import { endOnInterrupt } from '../../base/process/interrupt.ts';
+import type { Context } from '../../connection/context.ts';
+import { showLogs } from '../logs.ts';
+import type { Project } from './project.ts';
+
+export interface AttachOptions {
+  timestamps?: boolean;
+  /** false with --no-log-prefix and --no-color */
+  logPrefix?: boolean;
+  color?: boolean;
+}
+
+const POLL_MS = 2_000;
+
+/** Only a task that will not be restarted has an exit code. */
+async function haveEnded(context: Context, names: readonly string[]): Promise<boolean> {
+  const { data: tasks } = await context.call('GET /tasks', { query: {} });
+  return tasks.every(({ service, exitCode }) => !names.includes(service) || typeof exitCode === 'number');
+}
+
+async function untilEnded(context: Context, names: readonly string[], signal: AbortSignal): Promise<void> {
+  // If the agent is gone, the stream of the logs reports that.
+  while (!(await haveEnded(context, names).catch(() => false))) await sleep(POLL_MS, null, { signal });
+  // The last lines may still be on their way from other hosts.
+  await sleep(POLL_MS, null, { signal });
+}
+
+/** Prints the lines after `since`. As in Compose, it ends once all tasks have exited. `names`: full names of services. */
+export async function followUntilEnd(
+  context: Context,
+  project: Project,
+  names: readonly string[],
+  since: number,
+  { timestamps, logPrefix, color }: AttachOptions,
+): Promise<void> {
+  // The deploy has had its verdict, so the command ends with its reader, as in `up | grep -m1 ready`.
+  context.io.stdout.on?.('error', () => endNow(EXIT.done));
+  const style = color === false ? createStyle(context.io.stdout, { NO_COLOR: '1' }) : context.style;
+  const shown = { since, timestamps, prefix: logPrefix, isMerged: true };
+  if (await haveEnded(context, names)) return showLogs({ ...context, style }, names, shown);
+  const over = new AbortController();
+  const logs: Context['logs'] = (input) => context.logs({ ...input, abandon: over.signal });
+  const detached = `detached; the services keep running, and \`${project.command('stop')}\` stops them`;
+  const stopListening = endOnInterrupt(() => context.tell(detached));
+  try {
+    await Promise.race([
+      showLogs({ ...context, style, logs }, names, { ...shown, follow: true }),
+      untilEnded(context, names, over.signal),
+    ]);
+  } finally {
+    over.abort();
+    stopListening();
+  }
+}

@@ -1,0 +1,66 @@
+/**
+ * Dependencies that are missing or stopped: `shoal compose run` starts them, and `up --no-deps` does without them. Those that exist
+ * keep their version, whatever the file says now.
+ */
+
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { dependsOnText, readDependsOn } from '../../../protocol/base/formats/depends-on.ts';
+import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { type DeployOptions, deployFiles } from '../../actions/deploy/steps.ts';
+import { EXIT } from '../../base/failure.ts';
+import type { Loaded } from '../../compose/load.ts';
+import type { Context } from '../../connection/context.ts';
+import { followAll } from '../update.ts';
+import type { Project } from './project.ts';
+
+export interface Idle {
+  /** the part of the files with the dependencies that the stack lacks */
+  missing: Loaded | null;
+  /** full names */
+  stopped: string[];
+}
+
+/** Finds the direct and indirect dependencies of a service that have to be started. Returns null if there are none. */
+export async function findIdle(context: Context, project: Project, name: string): Promise<Idle | null> {
+  const { stack, services, named } = await project.load({ only: [name] });
+  const needed = services.map(({ Name }) => Name).filter((one) => !named.includes(one));
+  const { data } = await context.call('GET /services', {});
+  const held = data.filter((one) => one.stack === stack && needed.includes(one.name));
+  const stopped = held.filter((one) => one.stopped).map((one) => one.name);
+  const lacking = needed.filter((one) => held.every((other) => other.name !== one));
+  if (lacking.length === 0) return stopped.length > 0 ? { missing: null, stopped } : null;
+  const only = lacking.map((one) => one.slice(stack.length + 1));
+  return { missing: await project.load({ only, withoutDependencies: true }), stopped };
+}
+
+/** Waits until they run, and returns the exit code. */
+export async function startIdle(
+  given: Context,
+  { missing, stopped }: Idle,
+  options: DeployOptions,
+): Promise<number> {
+  // Standard output belongs to the command, whose output may go into a file.
+  const context = { ...given, json: false, say: given.tell, style: given.tellStyle };
+  // Wait for neither group before both are on their way, since each may depend on the other.
+  const started = stopped.length > 0 ? await context.call('POST /start', { body: { names: stopped } }) : null;
+  const code = missing
+    ? await deployFiles(context, missing, { ...options, isCompose: true, skipsDomains: true })
+    : EXIT.done;
+  return code === EXIT.done && started ? followAll(context, started.data, {}, started) : code;
+}
+
+/** Takes the dependencies that are missing or stopped out of `depends_on`, since their dependants would wait for ever. */
+export async function withoutIdleDependencies(
+  context: Context,
+  specs: ServiceSpec[],
+): Promise<ServiceSpec[]> {
+  const { data } = await context.call('GET /services', {});
+  const active = data.filter(({ stopped }) => !stopped).map(({ name }) => name);
+  const available = [...active, ...specs.map(({ Name }) => Name)];
+  return specs.map((spec) => {
+    const { [DEPENDS_ON_LABEL]: text = '', ...Labels } = spec.Labels ?? {};
+    const kept = (readDependsOn(text) ?? []).filter(({ service }) => available.includes(service));
+    if (kept.length > 0) Labels[DEPENDS_ON_LABEL] = dependsOnText(kept);
+    return { ...spec, Labels };
+  });
+}

@@ -1,0 +1,122 @@
+/** `shoal compose run SERVICE [COMMAND...]`: runs a one-off command with a service as the compose file has it now. */
+import type { RunRequest, RunSettings, ServiceOfFile } from '../../../protocol/base/contract/run.ts';
+import type { PullChoice, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import {
+  DEPENDS_ON_LABEL,
+  DOMAINS_LABEL,
+  JOINS_LABEL,
+  OPTIONS_LABEL,
+} from '../../../protocol/base/formats/labels.ts';
+import { tellFileNotes } from '../../actions/deploy/file-notes.ts';
+import { refuseOldAgent } from '../../actions/deploy/old-agent.ts';
+import { prepareRequest } from '../../actions/deploy/steps.ts';
+import { EXIT } from '../../base/failure.ts';
+import type { Loaded } from '../../compose/load.ts';
+import type { Context } from '../../connection/context.ts';
+import { createDetails } from '../../connection/details.ts';
+import { showRun } from '../../follow/run.ts';
+import { pullOption } from '../arguments/pull-option.ts';
+import { collect } from '../command.ts';
+import { readSettings, type SettingOptions } from '../run.ts';
+import { findIdle, startIdle } from './dependencies.ts';
+import { type AttachOptions, modeOf, withAttachOptions } from './input.ts';
+import type { Project } from './project.ts';
+import type { Subcommand } from './subcommand.ts';
+
+interface Options extends AttachOptions, SettingOptions {
+  build?: boolean;
+  pull?: PullChoice;
+  /** false with --no-deps */
+  deps: boolean;
+}
+
+const withoutKeys = (labels: Record<string, string> = {}, keys: string[]): Record<string, string> =>
+  Object.fromEntries(Object.entries(labels).filter(([key]) => !keys.includes(key)));
+
+/** Drops `depends_on`, since the dependencies may not exist yet, and the ports and domains, which a command does not get. */
+function standingAlone({ EndpointSpec: _, ...spec }: ServiceSpec): ServiceSpec {
+  const dropped = [DEPENDS_ON_LABEL, DOMAINS_LABEL, OPTIONS_LABEL];
+  const container = spec.TaskTemplate.ContainerSpec;
+  const ContainerSpec = { ...container, Labels: withoutKeys(container.Labels, dropped) };
+  const TaskTemplate = { ...spec.TaskTemplate, ContainerSpec };
+  return { ...spec, Labels: withoutKeys(spec.Labels, dropped), TaskTemplate };
+}
+
+/** Checks and builds the service as a deploy would. */
+async function prepare(context: Context, loaded: Loaded, { build, pull }: Options): Promise<ServiceOfFile> {
+  tellFileNotes(context, createDetails(context, false), loaded.notes);
+  const alone = { ...loaded, named: [], services: loaded.services.map(standingAlone) };
+  const { stack, services, files } = await prepareRequest(context, alone, { build });
+  return { stack, spec: services[0]!, files, pull };
+}
+
+async function runOnce(
+  context: Context,
+  project: Project,
+  name: string,
+  settings: RunSettings,
+  options: Options,
+): Promise<number> {
+  const loaded = await project.load({ only: [name], withoutDependencies: true });
+  await project.announce(name);
+  await refuseOldAgent(context, '`shoal compose run`');
+  const idle = options.deps ? await findIdle(context, project, name) : null;
+  const fromFile = await prepare(context, loaded, options);
+  const { spec } = fromFile;
+  const request: RunRequest = { ...settings, service: spec.Name, fromFile };
+  if (!options.deps) return showRun(context, request);
+  if (idle) {
+    // A command that shares the network or the volumes of a dependency can only be judged once that exists.
+    const canJudge = spec.TaskTemplate.ContainerSpec.Labels?.[JOINS_LABEL] === undefined;
+    if (canJudge) await showRun(context, { ...request, dryRun: true });
+    const code = await startIdle(context, idle, {
+      build: options.build,
+      pull: options.pull,
+      pruneFlag: null,
+    });
+    if (code !== EXIT.done) return code;
+  }
+  const { Labels } = loaded.services[0]!;
+  return showRun(context, { ...request, fromFile: { ...fromFile, spec: { ...spec, Labels } } });
+}
+
+export const run: Subcommand = {
+  summary: 'run a one-off command with a service as the compose file has it now',
+  refused: {
+    '-d, --detach': 'the command ends with its connection; use a job for work in the background',
+    '-p, --publish, -P, --service-ports':
+      'the command may run on any host; `shoal compose up -d SERVICE` publishes the ports of a service',
+    '-v, --volume':
+      'the command may run on any host, and its files would stay there; pass data with `< FILE` or `> FILE`, or add a named volume to the compose file',
+    '--cap-add, --cap-drop': 'set `cap_add` or `cap_drop` in the compose file',
+    '--env-from-file': 'set `env_file` in the compose file, or use -e',
+    '-l, --label, --name': 'shoal names and labels the container itself, and removes it afterwards',
+    '--use-aliases': 'requests to the service would reach the command',
+    '--remove-orphans': 'use `shoal compose up -d --remove-orphans`',
+    '-q, --quiet': 'standard output has only the output of the command; redirect it to /dev/null',
+  },
+  ignored: ['--rm', '-i, --interactive', '-t', '--quiet-build', '--quiet-pull'],
+  define(command, act) {
+    withAttachOptions(command)
+      .argument('<service>', 'service of the compose file, also of an inactive profile')
+      .argument('[command...]', "the command and its arguments (default: the service's own command)")
+      .option('--build', 'build the image first, even if it already exists on this machine')
+      .addOption(pullOption())
+      .option('--no-deps', 'do not start the dependencies, and do not wait for them')
+      .option('-e, --env <name=value>', 'set an environment variable (repeatable)', collect)
+      .option('-w, --workdir <dir>', 'working directory of the command')
+      .option('-u, --user <user>', 'run as this user')
+      .option('--entrypoint <command>', 'replace the entrypoint of the image and the service')
+      .passThroughOptions()
+      .action((name: string, words: string[], options: Options) =>
+        act((context, project) => {
+          // With --json the output comes as lines, and the command gets no input.
+          const attach = context.json ? undefined : modeOf(context.io, options);
+          // As in Compose, a word after the service belongs to the command even if it begins with a dash.
+          const marked = words[0] === '--' ? words : ['--', ...words];
+          const settings = { ...readSettings(context, marked, options), attach };
+          return runOnce(context, project, name, settings, options);
+        }),
+      );
+  },
+};

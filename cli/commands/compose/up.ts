@@ -1,0 +1,136 @@
+/** `shoal compose up [SERVICE...]`: deploys the project or some of its services, and waits until they run. */
+import { Option } from 'commander';
+import type { PullChoice, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { deployFiles } from '../../actions/deploy/steps.ts';
+import { EXIT, UsageError } from '../../base/failure.ts';
+import type { Loaded } from '../../compose/load.ts';
+import type { Context } from '../../connection/context.ts';
+import { pullOption } from '../arguments/pull-option.ts';
+import { collect } from '../command.ts';
+import { parseTarget } from '../scale.ts';
+import { type AttachOptions, followUntilEnd } from './attach.ts';
+import { refuseBesideCompose } from './beside-compose.ts';
+import { withoutIdleDependencies } from './dependencies.ts';
+import { isSwitchedOn, type Project } from './project.ts';
+import { NO_GRACE_PERIOD, SERVICES, type Subcommand, waitTimeoutOption } from './subcommand.ts';
+
+interface Options extends AttachOptions {
+  detach?: boolean;
+  wait?: boolean;
+  waitTimeout?: number;
+  /** false with --no-build and --no-deps */
+  build?: boolean;
+  deps?: boolean;
+  pull?: PullChoice;
+  forceRecreate?: boolean;
+  removeOrphans?: boolean;
+  scale?: string[];
+  yes?: boolean;
+}
+
+/** As in Compose, `--scale` has no effect on a service of the file that is not deployed now. */
+function scaled({ stack, services, alsoInFile }: Loaded, scales: readonly string[]): ServiceSpec[] {
+  const specs = new Map(services.map((spec) => [spec.Name, spec]));
+  for (const { service, replicas } of scales.map(parseTarget)) {
+    const name = `${stack}_${service}`;
+    if (alsoInFile.includes(name)) continue;
+    const spec = specs.get(name);
+    if (!spec) throw new UsageError(`--scale: no such service in the project ${stack}: ${service}`);
+    if (!spec.Mode || !('Replicated' in spec.Mode))
+      throw new UsageError(`--scale: ${service} is a global service or a job, so it cannot be scaled`);
+    specs.set(name, { ...spec, Mode: { Replicated: { Replicas: replicas } } });
+  }
+  return [...specs.values()];
+}
+
+/** Returns a text such as `web, and its dependency db`. Undefined for the whole project. */
+function chosenText({ stack, services, named }: Loaded): string | undefined {
+  if (named.length === 0) return undefined;
+  const listed = (names: string[]): string => names.map((name) => name.slice(stack.length + 1)).join(', ');
+  const others = services.map(({ Name }) => Name).filter((name) => !named.includes(name));
+  if (others.length === 0) return listed(named);
+  const whose = named.length === 1 ? 'its' : 'their';
+  return `${listed(named)}, and ${whose} ${others.length === 1 ? 'dependency' : 'dependencies'} ${listed(others)}`;
+}
+
+async function bringUp(
+  context: Context,
+  project: Project,
+  only: string[],
+  options: Options,
+): Promise<number> {
+  const { scale = [] } = options;
+  const removesOrphans = options.removeOrphans ?? isSwitchedOn(context.io.env['COMPOSE_REMOVE_ORPHANS']);
+  const withoutDependencies = options.deps === false;
+  const loaded = await project.load({ only, withoutDependencies });
+  const wanted = scaled(loaded, scale);
+  await project.announce(chosenText(loaded));
+  await refuseBesideCompose(context, project);
+  const services = withoutDependencies ? await withoutIdleDependencies(context, wanted) : wanted;
+  const since = Date.now();
+  const code = await deployFiles(
+    context,
+    { ...loaded, services },
+    {
+      build: options.build,
+      pull: options.pull,
+      renew: options.forceRecreate,
+      rerun: true,
+      yes: options.yes,
+      prune: removesOrphans ? 'orphans' : undefined,
+      pruneFlag: '--remove-orphans',
+      timeout: options.waitTimeout,
+      isEdited: scale.length > 0,
+      awaitsOld: true,
+      isCompose: true,
+    },
+  );
+  if (code !== EXIT.done || options.detach || options.wait) return code;
+  const followed = only.length > 0 ? loaded.named : services.map(({ Name }) => Name);
+  await followUntilEnd(context, project, followed, since, options);
+  return code;
+}
+
+export const up: Subcommand = {
+  summary: 'deploy services, wait until they run, and follow their logs',
+  refused: {
+    '--abort-on-container-exit, --abort-on-container-failure, --exit-code-from':
+      '`shoal compose run SERVICE` waits for a command, and ends with its exit code',
+    '--always-recreate-deps': 'name the dependencies too, and add --force-recreate',
+    '--attach, --attach-dependencies, --no-attach': 'use -d, and then `shoal compose logs -f SERVICE`',
+    '--no-recreate': '`shoal compose start` starts services without updating them',
+    '--no-start': 'a host creates a container only when it starts it',
+    '-V, --renew-anon-volumes':
+      'tasks keep their anonymous volumes; run `shoal compose down` first to start empty',
+    ...NO_GRACE_PERIOD,
+    '-w, --watch': 'run `shoal compose up -d --build` after a change',
+  },
+  ignored: ['--menu', '--quiet-build', '--quiet-pull'],
+  define(command, act) {
+    command
+      .argument('[services...]', SERVICES)
+      .option('-d, --detach', 'end once the services run, instead of following their logs')
+      .option('--wait', 'the same as --detach')
+      .addOption(waitTimeoutOption())
+      .option('--build', 'build images, even those that already exist on this machine')
+      .option('--no-build', 'build no images')
+      .addOption(pullOption())
+      .option('--no-deps', 'leave the dependencies of the named services alone')
+      .option('--force-recreate', 'replace the containers even if nothing has changed')
+      .option('--remove-orphans', 'remove services that the compose files no longer have')
+      // Messages of the agent advise the flag of `shoal deploy`.
+      .addOption(new Option('--prune').implies({ removeOrphans: true }).hideHelp())
+      .option(
+        '--scale <service=number>',
+        'run this many replicas, whatever the file says (repeatable)',
+        collect,
+      )
+      .option('-y, --yes', 'do not ask before a service loses the mount of a volume or folder')
+      .option('--timestamps', 'print the time of each log line')
+      .option('--no-log-prefix', 'omit the task and host before each log line')
+      .option('--no-color', 'print the logs without colours')
+      .action((only: string[], options: Options) =>
+        act((context, project) => bringUp(context, project, only, options)),
+      );
+  },
+};

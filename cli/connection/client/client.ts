@@ -1,0 +1,400 @@
+/** Typed calls of the agent's API, over its socket or ssh. Every call ends within its deadline. */
+import { existsSync } from 'node:fs';
+import { type ClientRequest, IncomingMessage, type RequestOptions, request } from 'node:http';
+import type { Duplex } from 'node:stream';
+import { text as readText } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  API_PREFIX,
+  AT_WORK_HEADER,
+  type CopyRequest,
+  type Envelope,
+  type ErrorBody,
+  type EventGap,
+  type EventInfo,
+  type ExecRequest,
+  type ImageDataRequest,
+  type LogLine,
+  type Routes,
+  type VolumeDataRequest,
+} from '../../../protocol/base/contract/api.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import { EXEC_PROTOCOL } from '../../../protocol/base/formats/exec-frames.ts';
+import { badRequest, CommandError, ConnectionFault, unreachable } from '../../base/failure.ts';
+import { bySocket, type Way } from './way.ts';
+
+export const DEFAULT_SOCKET = '/run/shoal/shoal.sock';
+const UNIT = '/etc/systemd/system/shoal.service';
+/** timeout of a read request, which the agent answers from memory */
+const DEADLINE_MS = 5_000;
+/**
+ * timeout of a write request: the agent first waits up to 17 s for registries, 4.5 s for engines and other hosts,
+ * and then for its disk
+ */
+const CHANGE_DEADLINE_MS = 45_000;
+/** pause before a retry when the socket's queue of connections is full */
+const CROWD_MS = 50;
+
+export type Route = keyof Routes;
+
+type ParamNames<Path extends string> = Path extends `${string}/:${infer Name}/${infer Rest}`
+  ? Name | ParamNames<`/${Rest}`>
+  : Path extends `${string}/:${infer Name}`
+    ? Name
+    : never;
+
+/** Input of a route: `params` for its `:names`, `query`, `body`. */
+export type CallInput<R extends Route> = ([ParamNames<R>] extends [never]
+  ? unknown
+  : { params: Record<ParamNames<R>, string> }) &
+  (Routes[R] extends { query: infer Query } ? { query?: Query } : unknown) &
+  (Routes[R] extends { body: infer Body } ? { body: Body } : unknown) & {
+    /** by default 5 s for a read request and 45 s for a write request */
+    deadlineMs?: number;
+    /** aborts the call, which then rejects */
+    abandon?: AbortSignal;
+    /** with this body the route changes nothing */
+    isPreview?: boolean;
+  };
+
+interface LooseInput {
+  params?: Record<string, string>;
+  query?: object;
+  body?: unknown;
+  deadlineMs?: number;
+  abandon?: AbortSignal;
+  isPreview?: boolean;
+}
+
+export interface Client {
+  /**
+   * Throws CommandError: the agent's own error, UNREACHABLE without an agent, NOT_ALLOWED if this user may not use the
+   * socket, TIMED_OUT after the deadline.
+   */
+  call<R extends Route>(route: R, input: CallInput<R>): Promise<Envelope<Routes[R]['out']>>;
+  /** Lines of a service's log as they arrive. Throws when the agent sends nothing for too long, except while following. */
+  logs(input: CallInput<'GET /services/:service/logs'>): AsyncIterable<LogLine>;
+  /** Events of the mesh as they arrive, with the same deadlines as `logs`. */
+  events(input: CallInput<'GET /events'>): AsyncIterable<EventInfo | EventGap>;
+  /** Starts an operation of the agent, and yields its lines. The operation goes on when the reader leaves. */
+  operation<R extends Route>(route: R, input: CallInput<R>): AsyncIterable<Routes[R]['out']>;
+  /** Starts a command in a task and returns its connection, see protocol/base/formats/exec-frames.ts. */
+  exec(body: ExecRequest): Promise<Duplex>;
+  /** Lets a one-off command start, and returns its connection. */
+  attach(input: CallInput<'POST /run/:service/attach'>): Promise<Duplex>;
+  /** Copies files to or from a task: a tar takes the place of the command's input or output. */
+  copy(body: CopyRequest): Promise<Duplex>;
+  /** Reads or writes a volume: a tar takes the place of the command's output or input. */
+  volumeData(body: VolumeDataRequest): Promise<Duplex>;
+  /** Gives an image to the engine of the agent's host: its layers take the place of the command's input. */
+  imageData(body: ImageDataRequest): Promise<Duplex>;
+  /** Closes connections that were kept for further calls. */
+  close(): void;
+}
+
+/** An agent that is started by hand would compete with that of systemd, and lack its flags. */
+const isOfSystemd = (name: string): boolean => name === DEFAULT_SOCKET && existsSync(UNIT);
+
+const howToStart = (name: string): string =>
+  isOfSystemd(name)
+    ? 'systemd runs the agent, and may be starting it: see `systemctl status shoal` and `journalctl -u shoal`'
+    : 'start the agent with `shoal agent`, or specify its socket with --socket PATH or SHOAL_SOCKET';
+
+const reasonsAt = (name: string): Readonly<Record<string, string>> => ({
+  ENOENT: `there is no such socket; ${howToStart(name)}`,
+  ECONNREFUSED: `no agent is listening there; ${howToStart(name)}`,
+  ENOTSOCK: `this is not a socket; ${howToStart(name)}`,
+  ECONNRESET: `it closed the connection; ${isOfSystemd(name) ? '`journalctl -u shoal`' : 'its log'} says why`,
+});
+
+const isQuestion = (route: string): boolean => route.startsWith('GET ');
+const isChange = (route: string): boolean =>
+  !isQuestion(route) &&
+  !/^POST \/(deploy\/(plan|local-files)|images\/(fit|:image\/built)|whatif)$/.test(route);
+
+const FORBIDDEN = ['EACCES', 'EPERM'];
+
+const codeOf = (error: unknown): string =>
+  error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : '';
+
+/** Explains in one line why the agent cannot be connected to. */
+export const connectionFault = (error: unknown, name: string): CommandError => {
+  if (FORBIDDEN.includes(codeOf(error))) {
+    const message = `this user may not use the agent's socket ${name}: run the command with sudo, or join the docker group`;
+    return new CommandError({ code: 'NOT_ALLOWED', message });
+  }
+  const reason = reasonsAt(name)[codeOf(error)] ?? (error instanceof Error ? error.message : String(error));
+  return new ConnectionFault({ code: 'UNREACHABLE', message: `no agent answers at ${name}: ${reason}` });
+};
+
+/** Explains a failed call. An expired deadline is reported as such, whatever error it caused in the connection. */
+const connectionError = (
+  error: unknown,
+  { name }: Way,
+  route: string,
+  { ms, signal }: Deadline,
+): CommandError => {
+  if (error instanceof CommandError) return error;
+  if (!signal.aborted) return connectionFault(error, name);
+  const message = `the agent at ${name} did not answer ${route} within ${ms / 1000} s`;
+  const advice = isChange(route)
+    ? '; it may still complete the request, so check the result before you repeat it'
+    : '';
+  return new ConnectionFault({ code: 'TIMED_OUT', message: message + advice });
+};
+
+const pathOf = (path: string, { params = {}, query = {} }: LooseInput): string => {
+  const filled = path.replace(/:(\w+)/g, (_, name: string) => {
+    if (params[name]) return encodeURIComponent(params[name]);
+    throw badRequest('a name is empty: is a variable not set?');
+  });
+  const search = new URLSearchParams();
+  for (const [name, value] of Object.entries(query)) if (value !== undefined) search.set(name, String(value));
+  return `${API_PREFIX}${filled}${search.size === 0 ? '' : `?${search}`}`;
+};
+
+const send = (
+  way: Way,
+  route: string,
+  input: LooseInput,
+  signal: AbortSignal,
+  headers: Record<string, string> = {},
+): ClientRequest => {
+  const [method = 'GET', path = '/'] = route.split(' ');
+  const body = input.body === undefined ? undefined : JSON.stringify(input.body);
+  // Without keep-alive, an agent that refuses a large request closes the connection before its answer is read.
+  const type = body === undefined ? {} : { 'content-type': 'application/json', connection: 'keep-alive' };
+  const options: RequestOptions = {
+    ...way.options,
+    method,
+    path: pathOf(path, input),
+    headers: { ...way.options.headers, ...type, ...headers },
+    signal,
+  };
+  return request(options).end(body);
+};
+
+/** Sends the request and resolves once the answer begins. */
+const open = async (
+  way: Way,
+  route: string,
+  input: LooseInput,
+  signal: AbortSignal,
+  atWork?: () => void,
+): Promise<IncomingMessage> => {
+  const sent = send(way, route, input, signal, atWork && { [AT_WORK_HEADER]: 'yes' });
+  if (atWork) sent.on('information', atWork);
+  try {
+    return await new Promise<IncomingMessage>((resolve, reject) => {
+      sent.on('error', reject).on('response', resolve);
+    });
+  } catch (error) {
+    // The agent closed an idle connection just as we used it again. It has read nothing, so send the request again.
+    const isStale = sent.reusedSocket && codeOf(error) === 'ECONNRESET';
+    // EAGAIN: the socket's queue is full. Nothing was sent, so try again.
+    if (codeOf(error) !== 'EAGAIN' && !isStale) throw error;
+    await sleep(CROWD_MS, undefined, { signal });
+    return open(way, route, input, signal, atWork);
+  }
+};
+
+/** Resolves with the upgraded connection, or with the answer of an agent that does not upgrade. */
+const openUpgrade = (
+  way: Way,
+  route: string,
+  input: LooseInput,
+  signal: AbortSignal,
+): Promise<Duplex | IncomingMessage> =>
+  new Promise((resolve, reject) => {
+    send(way, route, input, signal, { connection: 'Upgrade', upgrade: EXEC_PROTOCOL })
+      .on('error', reject)
+      .on('response', resolve)
+      .on('upgrade', (_, connection, head) => {
+        // These bytes arrived with the answer and are already output of the command.
+        if (head.length > 0) connection.unshift(head);
+        resolve(connection);
+      });
+  });
+
+const parseJson = (text: string): unknown => tryOr(undefined, () => JSON.parse(text));
+
+const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
+
+const isEnvelope = (value: unknown): value is Envelope<unknown> =>
+  isObject(value) && 'data' in value && 'freshness' in value && isObject(value.freshness);
+
+const isErrorBody = (value: unknown): value is ErrorBody =>
+  isObject(value) &&
+  'error' in value &&
+  isObject(value.error) &&
+  'message' in value.error &&
+  'code' in value.error;
+
+const isLogLine = (value: unknown): value is LogLine => isObject(value) && 'task' in value && 'line' in value;
+
+const isEvent = (value: unknown): value is EventInfo | EventGap =>
+  isObject(value) && 'kind' in value && 'text' in value;
+
+const foreign = ({ name }: Way): CommandError =>
+  unreachable(`the program that answers at ${name} is not a shoal agent; ${howToStart(name)}`);
+
+const parseAnswer = (way: Way, text: string): Envelope<unknown> => {
+  const answer = parseJson(text);
+  if (isErrorBody(answer)) throw new CommandError(answer.error);
+  if (!isEnvelope(answer)) throw foreign(way);
+  return answer;
+};
+
+interface Deadline {
+  ms: number;
+  signal: AbortSignal;
+  stop(): void;
+  /** restarts the timeout with `ms` from now */
+  extend(ms: number): void;
+}
+
+const endOf = ({ signal }: Deadline, { abandon = signal }: LooseInput) => AbortSignal.any([signal, abandon]);
+
+const createDeadline = (ms: number): Deadline => {
+  const controller = new AbortController();
+  let running: object | undefined;
+  const start = (next: number): NodeJS.Timeout => {
+    const own = {};
+    running = own;
+    const judge = (): void => {
+      if (running === own) controller.abort();
+    };
+    // Read the socket before giving up: after a pause of this process (Ctrl-Z, a full pipe) the answer may wait there.
+    return setTimeout(() => setImmediate(() => setImmediate(judge)), next);
+  };
+  let timer = start(ms);
+  const stop = (): void => {
+    running = undefined;
+    clearTimeout(timer);
+  };
+  const deadline: Deadline = {
+    ms,
+    signal: controller.signal,
+    stop,
+    extend: (next) => {
+      stop();
+      deadline.ms = next;
+      timer = start(next);
+    },
+  };
+  return deadline;
+};
+
+/**
+ * Yields the lines of a response. Calls `wait` before it waits for data and `heard` when data arrives, so that the time
+ * of a slow reader does not count towards the timeout.
+ */
+async function* readLines(
+  response: IncomingMessage,
+  { wait, heard }: { wait(): void; heard(): void },
+): AsyncGenerator<string> {
+  response.setEncoding('utf8');
+  let rest = '';
+  wait();
+  for await (const chunk of response) {
+    heard();
+    const lines = `${rest}${chunk}`.split('\n');
+    rest = lines.pop() ?? '';
+    yield* lines;
+    wait();
+  }
+  heard();
+  if (rest !== '') yield rest;
+}
+
+/** idle timeout of a log. The agent reports a hanging engine after 10 s, and that report counts as a line too. */
+const SILENCE_MS = 12_000;
+
+async function* streamLines<T>(
+  way: Way,
+  route: string,
+  input: LooseInput & { query?: { follow?: boolean } },
+  isLine: (value: unknown) => value is T,
+): AsyncGenerator<T> {
+  await way.ready();
+  const deadline = createDeadline(input.deadlineMs ?? DEADLINE_MS);
+  const isFollowing = input.query?.follow ?? false;
+  try {
+    const response = await open(way, route, input, endOf(deadline, input));
+    if (response.statusCode !== 200) {
+      parseAnswer(way, await readText(response));
+      throw foreign(way);
+    }
+    const wait = isFollowing ? deadline.stop : () => deadline.extend(SILENCE_MS);
+    for await (const text of readLines(response, { wait, heard: deadline.stop })) {
+      const line = parseJson(text);
+      if (isErrorBody(line)) throw new CommandError(line.error);
+      if (isLine(line)) yield line;
+    }
+  } catch (error) {
+    throw connectionError(error, way, route, deadline);
+  } finally {
+    deadline.stop();
+  }
+}
+
+/** timeout for reaching the task's host and for its engine to start the command */
+const EXEC_DEADLINE_MS = 30_000;
+
+const startExec = async (way: Way, route: Route, input: LooseInput): Promise<Duplex> => {
+  await way.ready();
+  const deadline = createDeadline(input.deadlineMs ?? EXEC_DEADLINE_MS);
+  try {
+    const answer = await openUpgrade(way, route, input, endOf(deadline, input));
+    if (!(answer instanceof IncomingMessage)) return answer;
+    parseAnswer(way, await readText(answer));
+    throw foreign(way);
+  } catch (error) {
+    throw connectionError(error, way, route, deadline);
+  } finally {
+    deadline.stop();
+  }
+};
+
+/** `agent`: path of the agent's socket on this machine, or another transport, such as ssh. */
+export const createClient = (agent: string | Way, onChange?: () => void): Client => {
+  const way = typeof agent === 'string' ? bySocket(agent) : agent;
+  async function call<R extends Route>(route: R, input: CallInput<R>): Promise<Envelope<Routes[R]['out']>>;
+  async function call(route: string, input: LooseInput): Promise<Envelope<unknown>> {
+    await way.ready();
+    if (isChange(route) && !input.isPreview) onChange?.();
+    const deadline = createDeadline(
+      input.deadlineMs ?? (isQuestion(route) ? DEADLINE_MS : CHANGE_DEADLINE_MS),
+    );
+    try {
+      // The timeout begins anew whenever a slow agent says that it is still at work.
+      const response = await open(way, route, input, endOf(deadline, input), () =>
+        deadline.extend(deadline.ms),
+      );
+      return parseAnswer(way, await readText(response));
+    } catch (error) {
+      throw connectionError(error, way, route, deadline);
+    } finally {
+      deadline.stop();
+    }
+  }
+  const startFiles = (route: Route, body: CopyRequest | VolumeDataRequest): Promise<Duplex> => {
+    if (body.action === 'write') onChange?.();
+    return startExec(way, route, { body });
+  };
+  return {
+    call,
+    logs: (input) => streamLines(way, 'GET /services/:service/logs', input, isLogLine),
+    events: (input) => streamLines(way, 'GET /events', input, isEvent),
+    operation: (route, input) => {
+      if (isChange(route)) onChange?.();
+      return streamLines(way, route, input as LooseInput, (line): line is never => isObject(line));
+    },
+    exec: (body) => startExec(way, 'POST /exec', { body }),
+    attach: (input) => startExec(way, 'POST /run/:service/attach', input),
+    copy: (body) => startFiles('POST /copy', body),
+    volumeData: (body) => startFiles('POST /volume-data', body),
+    imageData: (body) => startExec(way, 'POST /image-data', { body }),
+    close: way.close,
+  };
+};

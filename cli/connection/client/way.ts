@@ -1,0 +1,41 @@
+/** A transport for requests to an agent: its socket on this machine, or ssh to another machine (`ssh/way.ts`). */
+
+import type { RequestOptions } from 'node:https';
+import { CALLER_HEADER, type Caller, RIGHT_HEADER } from '../../../protocol/base/contract/rights.ts';
+
+export interface Way {
+  /** name of the agent in messages: its socket or ssh address */
+  readonly name: string;
+  /**
+   * Resolves once requests can be sent; throws CommandError when the agent cannot be reached. No deadline applies, since
+   * somebody may have to type a passphrase.
+   */
+  ready(): Promise<void>;
+  /** options for Node's request() */
+  readonly options: RequestOptions;
+  /** Closes open connections. Otherwise they keep the process alive. */
+  close(): void;
+}
+
+export const bySocket = (path: string): Way => ({
+  name: path,
+  ready: () => Promise.resolve(),
+  // Without a server name Node checks whether the host is an IPv6 address, and that pattern takes 5 ms to compile.
+  options: { socketPath: path, agent: false, servername: '' },
+  close: () => undefined,
+});
+
+/** Sends all requests in this caller's name, and with at most this right. */
+export const asCaller = (way: Way, { name, right }: Caller): Way => ({
+  get name() {
+    return way.name;
+  },
+  ready: () => way.ready(),
+  get options() {
+    return {
+      ...way.options,
+      headers: { [RIGHT_HEADER]: right, ...(name !== null && { [CALLER_HEADER]: name }) },
+    };
+  },
+  close: () => way.close(),
+});

@@ -1,0 +1,92 @@
+/** Sends requests to one host of a remembered mesh, and takes the next host when that one cannot be reached. */
+
+import { unreachable } from '../../base/failure.ts';
+import { createClient } from '../client/client.ts';
+import type { Way } from '../client/way.ts';
+import { readSshAddress } from '../ssh/address.ts';
+import { bySsh } from '../ssh/way.ts';
+import { changeContexts, type Remembered } from './store.ts';
+
+/** Other hosts are at hand, so a silent one gets less time than with -H. */
+const CONNECT_SECONDS = 5;
+
+export function byContext(context: Remembered, env: NodeJS.ProcessEnv, tell: (line: string) => void): Way {
+  const hosts = [...context.hosts];
+  let way: Way | undefined;
+  /** Requests that come together share one search. */
+  let search: Promise<void> | undefined;
+
+  const open = async (address: string): Promise<Way> => {
+    const seconds = hosts.length > 1 ? CONNECT_SECONDS : undefined;
+    const next = bySsh(readSshAddress(address, `context ${context.name}:`), env, seconds);
+    try {
+      const { data } = await createClient(next).call('GET /ping', {});
+      // The machine may have been given to another mesh since, which this command must not change.
+      if (data.mesh !== context.mesh) throw new Error(`${next.name} is no longer a member of this mesh`);
+      return next;
+    } catch (error) {
+      next.close();
+      throw error;
+    }
+  };
+
+  const find = async (faults: string[]): Promise<void> => {
+    for (const address of hosts.slice(0, hosts.length - faults.length)) {
+      try {
+        way = await open(address);
+        if (faults.length > 0) tell(`note: using ${way.name}, since ${faults.join('; ')}`);
+        if (faults.length > 0) prefer(env, context, address);
+        return;
+      } catch (error) {
+        faults.push(error instanceof Error ? error.message : String(error));
+        hosts.push(hosts.shift() ?? address);
+      }
+    }
+    const why = faults.join('; ') || 'the context has no hosts: run `shoal host add`';
+    throw unreachable(`no host of the context ${context.name} answers: ${why}`);
+  };
+
+  const searchOnce = (faults: string[]): Promise<void> => {
+    search ??= find(faults).finally(() => {
+      search = undefined;
+    });
+    return search;
+  };
+
+  return {
+    get name() {
+      return way?.name ?? `the context ${context.name}`;
+    },
+    get options() {
+      return way?.options ?? {};
+    },
+    async ready() {
+      if (!way) await searchOnce([]);
+      const tried = way;
+      try {
+        await tried?.ready();
+      } catch (error) {
+        if (way === tried) {
+          tried?.close();
+          way = undefined;
+          hosts.push(hosts.shift() ?? '');
+        }
+        if (!way) await searchOnce([error instanceof Error ? error.message : String(error)]);
+        await way?.ready();
+      }
+    },
+    close: () => way?.close(),
+  };
+}
+
+/** Lets later commands begin with the host that has answered. They work without that too. */
+function prefer(env: NodeJS.ProcessEnv, { name }: Remembered, address: string): void {
+  try {
+    changeContexts(env, ({ contexts }) => {
+      const hosts = contexts.find((one) => one.name === name)?.hosts ?? [];
+      hosts.sort((a, b) => Number(b === address) - Number(a === address));
+    });
+  } catch {
+    return;
+  }
+}

@@ -1,0 +1,121 @@
+/**
+ * Opens a connection to the agent of another machine: ssh runs `shoal __connect` there, which connects to the agent's
+ * socket.
+ */
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { Duplex } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { CommandError } from '../../base/failure.ts';
+import type { SshAddress } from './address.ts';
+import { explainEnd } from './explain.ts';
+
+export const CONNECT = 'shoal __connect';
+/** Printed by the other side once it is connected to the agent. Earlier text comes from the shell there and is skipped. */
+export const JOINED = 'shoal: joined to the agent\n';
+
+/** These options override the user's ssh configuration. */
+const OPTIONS = [
+  ...['ServerAliveInterval=10', 'ServerAliveCountMax=3'],
+  ...['RequestTTY=no', 'RemoteCommand=none', 'ClearAllForwardings=yes'],
+].flatMap((option) => ['-o', option]);
+const STDERR_CHARACTERS = 4_000;
+const CONNECT_SECONDS = 15;
+
+/** `command`: a line for the user's shell there. */
+export const argumentsOf = (
+  { host, user, port }: SshAddress,
+  command: string,
+  connectSeconds = CONNECT_SECONDS,
+): string[] => [
+  ...['-o', `ConnectTimeout=${connectSeconds}`],
+  ...OPTIONS,
+  ...(port === null ? [] : ['-p', String(port)]),
+  ...(user === null ? [] : ['-l', user]),
+  ...['--', host, command],
+];
+
+/** timeout for the last lines of ssh. A shared connection in the background keeps the pipe open for ever. */
+const LAST_WORDS_MS = 300;
+
+/** Resolves once the agent is connected; `over` ends ssh at any time. Throws CommandError with the reason in one line. */
+export const connectBySsh = async (
+  address: SshAddress,
+  env: NodeJS.ProcessEnv,
+  over: AbortSignal,
+  connectSeconds = CONNECT_SECONDS,
+): Promise<Duplex> => {
+  const child = spawn('ssh', argumentsOf(address, CONNECT, connectSeconds), { env, signal: over });
+  let isConnected = false;
+  const ended = endOf(child, (cause, words) => explainEnd(address, cause, words, isConnected));
+  const early = await Promise.race([joined(child), ended]);
+  if (early !== undefined) throw early ?? explainEnd(address, 0, '');
+  isConnected = true;
+  return duplexOf(child, ended);
+};
+
+/** Resolves when ssh has ended: with the reason of its failure, or with null if it succeeded. */
+const endOf = async (
+  child: ChildProcessWithoutNullStreams,
+  explain: (cause: unknown, words: string) => CommandError,
+): Promise<CommandError | null> => {
+  let words = '';
+  child.stderr.setEncoding('utf8').on('data', (text: string) => {
+    words = `${words}${text}`.slice(-STDERR_CHARACTERS);
+  });
+  // Ignore write errors after ssh has ended: its exit code tells the reason.
+  child.stdin.on('error', () => undefined);
+  const isHeard = once(child.stderr, 'end').catch(() => undefined);
+  try {
+    const [code] = await once(child, 'exit');
+    if (code === 0) return null;
+    await Promise.race([isHeard, sleep(LAST_WORDS_MS)]);
+    return explain(code, words);
+  } catch (error) {
+    return explain(error, words);
+  }
+};
+
+/** Resolves when the other side has printed `JOINED`, and leaves the bytes after it in the stream. */
+const joined = ({ stdout }: ChildProcessWithoutNullStreams): Promise<undefined> =>
+  new Promise((resolve) => {
+    let seen: Buffer = Buffer.alloc(0);
+    const take = (chunk: Buffer): void => {
+      seen = Buffer.concat([seen, chunk]);
+      const at = seen.indexOf(JOINED);
+      if (at < 0) {
+        seen = seen.subarray(-JOINED.length);
+        return;
+      }
+      stdout.off('data', take).pause();
+      const rest = seen.subarray(at + JOINED.length);
+      if (rest.length > 0) stdout.unshift(rest);
+      resolve(undefined);
+    };
+    stdout.on('data', take);
+  });
+
+const duplexOf = (child: ChildProcessWithoutNullStreams, ended: Promise<CommandError | null>): Duplex => {
+  const { stdin, stdout } = child;
+  const duplex = new Duplex({
+    allowHalfOpen: false,
+    read: () => void stdout.resume(),
+    write: (chunk, _, done) => void stdin.write(chunk, done),
+    final: (done) => void stdin.end(done),
+    destroy: (error, done) => {
+      child.kill();
+      done(error);
+    },
+  });
+  stdout.on('data', (chunk) => {
+    if (!duplex.push(chunk)) stdout.pause();
+  });
+  // An error without a listener would end this process. Requests that use the connection have their own.
+  duplex.on('error', () => undefined);
+  // Report the reason of a failure before the end of the stream. Otherwise requests would see only the end.
+  void Promise.all([ended, once(stdout, 'end')]).then(([why]) => {
+    if (why) duplex.destroy(why);
+    else duplex.push(null);
+  });
+  return duplex;
+};

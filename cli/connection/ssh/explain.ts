@@ -1,0 +1,50 @@
+/** Explains in one line why ssh has ended. */
+import { type CommandError, unreachable } from '../../base/failure.ts';
+import type { SshAddress } from './address.ts';
+
+/** exit code of ssh's own failures; other codes come from the remote command */
+const SSH_FAILED = 255;
+const NO_SUCH_COMMAND = 127;
+
+/** `words`: standard error of ssh and the remote command. */
+export const explainEnd = (
+  address: SshAddress,
+  cause: unknown,
+  words: string,
+  wasConnected = false,
+): CommandError => {
+  const { name, host, user } = address;
+  if (cause instanceof Error) {
+    const isMissing = 'code' in cause && cause.code === 'ENOENT';
+    return unreachable(
+      isMissing
+        ? 'ssh is not installed on this machine: install the OpenSSH client'
+        : `ssh: ${cause.message}`,
+    );
+  }
+  const lines = words.split('\n').flatMap((line) => line.trim() || []);
+  const last = (lines.at(-1) ?? 'it gave no reason').replace(/^ssh: /, '');
+  if (cause === SSH_FAILED) {
+    if (wasConnected)
+      return unreachable(
+        `the connection to ${name} was interrupted${lines.length > 0 ? ` (${last})` : ''}: check what was done before you repeat a change`,
+      );
+    if (last.includes('Host key verification failed'))
+      return unreachable(
+        `this machine does not know the key of ${host}, or it has changed: try \`ssh ${name}\``,
+      );
+    if (last.includes('Permission denied') && user === 'shoal')
+      return unreachable(
+        `${name} rejected your SSH keys: ask an admin to check with \`shoal user ls\` that yours is allowed on ${host}; if it is, the log of its sshd says why`,
+      );
+    if (last.includes('Permission denied')) return unreachable(`${name} rejected your SSH keys: ${last}`);
+    return unreachable(`ssh cannot connect to ${name}: ${last}`);
+  }
+  const said = lines.findLast((line) => line.startsWith('shoal: '))?.replace(/^shoal: /, '');
+  if (said?.startsWith('no such command'))
+    return unreachable(`shoal on ${host} is too old for -H: upgrade it`);
+  if (said !== undefined) return unreachable(`${host}: ${said}`);
+  if (cause === NO_SUCH_COMMAND)
+    return unreachable(`ssh cannot find shoal on ${host}: install it there, or link it into /usr/local/bin`);
+  return unreachable(`${host}: shoal exited with code ${String(cause)}: ${last}`);
+};

@@ -1,0 +1,67 @@
+/** Waits until deployed services run. Asks the agent repeatedly and returns its last answer. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Wanted } from '../../../protocol/base/contract/results.ts';
+import { createJobOutput } from '../../../protocol/base/wait/job-output.ts';
+import type { Standing } from '../../../protocol/base/wait/standing.ts';
+import { rowsOf } from '../../../protocol/base/wait/wait-rows.ts';
+import { createWait, type Look, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
+import { harmless } from '../../base/output/harmless.ts';
+import { endNotes } from '../../base/words/end-notes.ts';
+import type { Context } from '../../connection/context.ts';
+import { orLast } from './look.ts';
+import type { WaitDisplay } from './wait-display.ts';
+
+const POLL_MS = 250;
+
+type Answers = Pick<Look, 'services' | 'tasks'>;
+
+const look = async (context: Context): Promise<Answers> => {
+  const [services, tasks] = await Promise.all([
+    context.call('GET /services', {}),
+    context.call('GET /tasks', { query: { activity: true } }),
+  ]);
+  return { services: services.data, tasks: tasks.data };
+};
+
+const ageOf = (time: string): number => Date.now() - Date.parse(time);
+
+const printOutput = async (context: Context, service: string, abandon: AbortSignal, display: WaitDisplay) => {
+  const query = { follow: true, untilEnd: true, latest: true };
+  for await (const { task, stream, line } of context.logs({ params: { service }, query, abandon }))
+    display.print(harmless(stream === 'shoal' ? `note: ${task}: ${line}` : `${task} | ${line}`));
+};
+
+/** Ends when all services are done, one can no longer finish, or the time is up. Prints the output of the jobs that others wait for. */
+export const waitForServices = async (
+  context: Context,
+  wanted: readonly Wanted[],
+  limits: WaitLimits,
+  display: WaitDisplay,
+): Promise<Standing[]> => {
+  const judgeNow = createWait(wanted, limits);
+  const over = new AbortController();
+  const jobs = createJobOutput();
+  const follow = (id: string): Promise<void> =>
+    printOutput(context, id, over.signal, display).then(
+      () => jobs.close(id, 'whole'),
+      () => jobs.close(id, 'broken'),
+    );
+  try {
+    while (true) {
+      const answers = await orLast<Answers | null>(look(context), null);
+      const { standings, isOver } = judgeNow(performance.now(), answers && { ...answers, ageOf });
+      for (const id of jobs.begun(standings)) void follow(id);
+      if (isOver) {
+        const overAt = performance.now();
+        while (jobs.isAwaited(performance.now() - overAt)) await sleep(POLL_MS);
+        for (const note of [...jobs.notes(), ...endNotes(wanted, standings)]) display.print(`note: ${note}`);
+        return standings;
+      }
+      display.show(standings.flatMap(rowsOf));
+      await sleep(POLL_MS);
+    }
+  } finally {
+    over.abort();
+  }
+};

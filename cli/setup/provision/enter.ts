@@ -1,0 +1,103 @@
+/** Runs `shoal init` or `shoal join` on the host that `shoal host add` has set up. */
+
+import type { HostInfo, Membership } from '../../../protocol/base/contract/api.ts';
+import { SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
+import { badRequest } from '../../base/failure.ts';
+import { oneLine } from '../../base/output/output.ts';
+import type { Addition } from './addition.ts';
+import { publicAddressOf } from './encrypt.ts';
+import { dataOf, readFacts, runWithAgent } from './facts.ts';
+import { addressesOf, isSet, natAddress } from './flags.ts';
+import type { Mesh } from './members.ts';
+import { firewallAdvice } from './needs.ts';
+import { labelPublicAddress } from './public-address.ts';
+import { quote, reasonOf } from './shell.ts';
+import { agentPort, hasSites, isForwarded } from './site.ts';
+
+const INVITE_MS = 15 * 60_000;
+
+/** A host behind NAT cannot know its public address. Returns the one that ssh has used. */
+export async function outerAddress({ context, shell, facts }: Addition): Promise<string | undefined> {
+  if (!shell.address || isSet('--advertise', facts.flags, facts)) return undefined;
+  return natAddress(await addressesOf(shell.address, context.io.env), facts);
+}
+
+const usesSites = ({ options }: Addition, hosts: readonly HostInfo[]): boolean =>
+  options.site !== undefined || hasSites(hosts);
+
+function flagsOf({ context, shell, options }: Addition, outer: string | undefined): string {
+  if (outer) context.tell(`${shell.name} is behind NAT: hosts outside its network will use ${outer}`);
+  const site = options.site === undefined ? '' : ` --site ${quote(options.site)}`;
+  return `--json${outer ? ` --public-address ${outer}` : ''}${site}`;
+}
+
+export async function createMesh(host: Addition): Promise<void> {
+  const { context, shell, options, encrypts } = host;
+  const outer = await outerAddress(host);
+  const isInDoubt = outer !== undefined && options.site !== undefined;
+  const flags = flagsOf(host, isInDoubt ? undefined : outer);
+  shell.doing('creating the mesh');
+  const ran = await runWithAgent(
+    shell,
+    `shoal ${encrypts === undefined ? 'init' : 'init --encrypt'} ${flags}`,
+    '',
+  );
+  if (ran.code !== 0) {
+    const why = reasonOf(ran).includes('--encrypt') ? ` (encryption is needed ${encrypts})` : '';
+    throw badRequest(`${shell.name} is installed, but cannot create a mesh: ${reasonOf(ran)}${why}`);
+  }
+  host.changes.push('created');
+  host.facts = await readFacts(shell);
+  if (!isInDoubt || (await isForwarded(outer, host.facts))) await labelPublicAddress(host, outer, true);
+  else
+    context.tell(
+      `note: ${outer}:${agentPort(host.facts)} is closed, so that does not count as the host's public address`,
+    );
+}
+
+export async function joinMesh(host: Addition, { hosts }: Mesh): Promise<void> {
+  const { context, shell, options, facts } = host;
+  const outer = await outerAddress(host);
+  const address = publicAddressOf(facts, facts.flags, outer);
+  const dial = address && usesSites(host, hosts) ? { address, port: agentPort(facts) } : undefined;
+  const body = { role: options.role, expiresMs: INVITE_MS, uses: 1, dial };
+  const { invite } = (await context.call('POST /invite', { body })).data;
+  const flags = flagsOf(host, outer);
+  context.tell(`${shell.name}: joining`);
+  shell.doing('joining');
+  const ran = await runWithAgent(shell, `shoal join - ${flags}`, invite);
+  if (ran.code !== 0) {
+    tellFirewall(host, hosts);
+    throw badRequest(`${shell.name} is installed, but cannot join: ${reasonOf(ran)}`);
+  }
+  const { notes = [], isBehindNat } = dataOf<Membership>(ran.out) ?? {};
+  for (const note of notes) context.tell(`note: ${oneLine(note)}`);
+  host.changes.push('joined');
+  host.facts = await readFacts(shell);
+  if (!isBehindNat) await labelPublicAddress(host, outer, false);
+  else if (options.site)
+    context.tell(
+      `${host.facts.agent?.host ?? shell.name} has no public address: other sites reach it through an encrypted tunnel`,
+    );
+}
+
+export function tellFirewall(host: Addition, hosts: readonly HostInfo[]): void {
+  const { context, facts, options } = host;
+  if (usesSites(host, hosts))
+    context.tell(
+      `note: hosts with public addresses must open TCP and UDP ${agentPort(facts)}, and UDP ${WIREGUARD_PORT}, to all addresses`,
+    );
+  const site = options.site ?? hosts.find(({ id }) => id === facts.agent?.id)?.labels[SITE_LABEL];
+  const near = hosts.filter(({ id, labels }) => id !== facts.agent?.id && labels[SITE_LABEL] === site);
+  const advice =
+    near.length > 0 &&
+    firewallAdvice(
+      facts,
+      near.map(({ address }) => address),
+    );
+  if (advice)
+    context.tell(
+      `note: ${facts.firewall} is active on that host. Run \`${advice}\` there, and allow this host in the firewalls of the others`,
+    );
+}

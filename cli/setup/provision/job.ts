@@ -1,0 +1,64 @@
+/** The parts that `host add`, `upgrade` and `volumes` share during one run: a folder, connections, sudo's password. */
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { UsageError } from '../../base/failure.ts';
+import { endOnInterrupt } from '../../base/process/interrupt.ts';
+import type { Context } from '../../connection/context.ts';
+import { readSshAddress, type SshAddress } from '../../connection/ssh/address.ts';
+import { type Progress, showProgress } from './progress.ts';
+
+export interface JobOptions {
+  package?: string[];
+  sudoPasswordStdin?: boolean;
+}
+
+export interface Job extends Progress {
+  context: Context;
+  /** folder for packages and ssh's sockets, which only this user can read */
+  work: string;
+  /** called however the command ends */
+  endings: (() => void)[];
+  /** the last password for sudo */
+  password: string | null;
+  isPasswordGiven: boolean;
+}
+
+/** Reads `USER@HOST[:PORT]`, with or without `ssh://`. */
+export const readTarget = (written: string): SshAddress =>
+  readSshAddress(written.includes('://') ? written : `ssh://${written}`, 'the address');
+
+export const urlOf = ({ user, host, port }: SshAddress): string =>
+  `ssh://${user === null ? '' : `${user}@`}${host.includes(':') ? `[${host}]` : host}${port === null ? '' : `:${port}`}`;
+
+async function readPassword({ io }: Context): Promise<string> {
+  const [password] = io.stdin ? (await text(io.stdin)).split(/\r?\n/) : [];
+  if (!password) throw new UsageError('--sudo-password-stdin: standard input has no password');
+  return password;
+}
+
+export async function withJob<T>(
+  context: Context,
+  { sudoPasswordStdin: isPasswordGiven = false }: JobOptions,
+  use: (job: Job) => Promise<T>,
+): Promise<T> {
+  const password = isPasswordGiven ? await readPassword(context) : null;
+  // The path of a socket has about 100 characters at most, and ssh expands `%` in it.
+  const work = mkdtempSync(join(/^[\w/.-]{1,55}$/.test(tmpdir()) ? tmpdir() : '/tmp', 'shoal-'));
+  const job: Job = { context, work, endings: [], password, isPasswordGiven, ...showProgress(context.tell) };
+  job.doing('querying the mesh');
+  const end = (): void => {
+    job.doing(null);
+    for (const ending of job.endings) ending();
+    rmSync(work, { recursive: true, force: true });
+  };
+  const stopListening = endOnInterrupt(end);
+  try {
+    return await use(job);
+  } finally {
+    stopListening();
+    end();
+  }
+}

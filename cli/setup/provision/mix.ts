@@ -1,0 +1,72 @@
+/** Refuses to install a release that does not work in one mesh with the other hosts (rule K6). */
+
+import type { HostInfo } from '../../../protocol/base/contract/api.ts';
+import { SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { isOlder, oldestPartnerOf } from '../../../protocol/base/formats/releases.ts';
+import { shellWord } from '../../../protocol/base/text/shell-word.ts';
+import { badRequest } from '../../base/failure.ts';
+import { versionText } from '../../base/process/own-version.ts';
+import type { Processor } from '../../install/archive.ts';
+
+type Host = Pick<HostInfo, 'id' | 'name' | 'version' | 'build'> & Partial<Pick<HostInfo, 'labels'>>;
+
+const FIRST_WITH_SITES = '0.5';
+
+/** A host that is about to get a version. One that is no member yet has no id. */
+export interface Installation {
+  id?: string | undefined;
+  name: string;
+  version: string;
+  processor?: Processor | undefined;
+}
+
+function isTooOldFor(version: string, newer: string): boolean {
+  const oldest = oldestPartnerOf(newer);
+  return oldest !== null && isOlder(version, oldest);
+}
+
+/** Throws CommandError if the mesh would have such a mix after any of the installations, which happen in this order. */
+export function checkMix(hosts: readonly Host[], installations: readonly Installation[]): void {
+  if (hosts.some(({ labels }) => labels?.[SITE_LABEL])) checkForSites([], installations);
+  let others = hosts;
+  for (const installation of installations) {
+    const { id = '', name, version } = installation;
+    others = others.filter((host) => host.id !== id);
+    const newer = others.find((host) => isTooOldFor(version, host.version));
+    if (newer) throw badRequest(oldPackageText(newer, installation));
+    // A mesh that has the mix already gets out of it by upgrades, one host after the other.
+    const older = others.filter((host) => isTooOldFor(host.version, version));
+    const isMixed = (old: Host) => hosts.some((host) => isTooOldFor(old.version, host.version));
+    if (!older.every(isMixed)) throw badRequest(oldHostsText(hosts, installation));
+    others = [...others, { id, name, version }];
+  }
+}
+
+/** Throws CommandError if a member or a package knows no sites. */
+export function checkForSites(hosts: readonly Host[], installations: readonly Installation[]): void {
+  const isOld = ({ version }: { version: string }): boolean => isOlder(version, FIRST_WITH_SITES);
+  const need = `a mesh with sites needs shoal ${FIRST_WITH_SITES} or later on every host`;
+  const old = installations.find(isOld);
+  if (old) throw badRequest(`${need}, and ${old.name} would run ${old.version}: use a newer package`);
+  if (hosts.some(isOld)) throw badRequest(`${need}: run \`shoal host upgrade --all\` first`);
+}
+
+function oldPackageText(newer: Host, { name, version }: Installation): string {
+  const oldest = oldestPartnerOf(newer.version);
+  return (
+    `${newer.name} runs ${newer.version}, which can share a mesh only with ${oldest} or later, and ${name} would run ${version}: ` +
+    `use a package of ${oldest} or later`
+  );
+}
+
+function oldHostsText(hosts: readonly Host[], { version, processor = 'x64' }: Installation): string {
+  const oldest = oldestPartnerOf(version);
+  const old = hosts.filter((host) => isTooOldFor(host.version, version));
+  const names = old.map(({ name }) => name).sort();
+  const versions = [...new Set(old.map(versionText))].join(' and ');
+  const command = `shoal host upgrade ${names.map(shellWord).join(' ')} --package shoal-${oldest}.0-linux-${processor}.tgz`;
+  return (
+    `${names.join(', ')} ${old.length > 1 ? 'run' : 'runs'} ${versions}, and ${version} can share a mesh only with ${oldest} or later: ` +
+    `install ${oldest} first, with \`${command}\``
+  );
+}

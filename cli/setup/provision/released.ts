@@ -1,0 +1,41 @@
+/** Downloads the package of this program's own release for a host. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { badRequest } from '../../base/failure.ts';
+import { OWN, OWN_RELEASES, versionText } from '../../base/process/own-version.ts';
+import { checksumOf, type Package, type Processor, packageName, readPackage } from '../../install/archive.ts';
+import { run } from '../../install/make.ts';
+import type { Job } from './job.ts';
+
+/** curl uses the machine's proxy and certificates, as it did for `get.sh`. Node's `fetch` would use neither. */
+const CURL_FLAGS =
+  '--fail --silent --show-error --location --globoff --proto =https --retry 2 --connect-timeout 15 --speed-time 30 --netrc-optional';
+
+/** Returns null if this build is no release, or the release has no such package to give. Throws if the download is damaged. */
+export async function downloadReleased(job: Job, processor: Processor): Promise<Package | null> {
+  const { context, work } = job;
+  const releases = context.io.env['SHOAL_RELEASES'] || OWN_RELEASES;
+  if (OWN_RELEASES === undefined || !releases) return null;
+  if (!releases.startsWith('https://'))
+    throw badRequest('set SHOAL_RELEASES to the address of the releases, beginning with https://');
+  const name = packageName(OWN.version, `linux-${processor}`);
+  const url = `${releases.replace(/\/$/, '')}/download/v${OWN.version}/${name}`;
+  // Leave a mirror's login out of messages.
+  const shown = url.replace(/\/\/[^/]*@/, '//');
+  const file = join(work, name);
+  context.tell(`downloading ${name}`);
+  job.doing(`downloading ${name}`);
+  try {
+    for (const suffix of ['.sha256', ''])
+      await run(context.io.cwd, 'curl', ...CURL_FLAGS.split(' '), '--output', file + suffix, url + suffix);
+  } catch (error) {
+    context.tell(`note: cannot download ${shown}: ${Object(error).message}`);
+    return null;
+  }
+  if (!readFileSync(`${file}.sha256`, 'utf8').startsWith(checksumOf(file)))
+    throw badRequest(`${shown} does not match its checksum: run this again, or use --package FILE`);
+  const found = await readPackage(file).catch(() => null);
+  if (found?.processor === processor && versionText(found) === versionText(OWN)) return found;
+  context.tell(`note: ${shown} is not used, since it is not ${versionText(OWN)} for linux-${processor}`);
+  return null;
+}

@@ -1,0 +1,92 @@
+/** The steps of `shoal host add` in a mesh with sites. */
+import { connect } from 'node:net';
+import type { HostInfo } from '../../../protocol/base/contract/api.ts';
+import { SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { SITES_ENCRYPT } from '../../../protocol/base/words/encryption.ts';
+import { badRequest, CommandError } from '../../base/failure.ts';
+import { oneLine } from '../../base/output/output.ts';
+import type { Context } from '../../connection/context.ts';
+import { dataOf, type Facts, runWithAgent } from './facts.ts';
+import { flagValue } from './flags.ts';
+import type { Job } from './job.ts';
+import { type Mesh, memberFinder, type Reached } from './members.ts';
+import { lackOf, supplyLack } from './needs.ts';
+import { quote, reasonOf } from './shell.ts';
+
+const DEFAULT_PORT = 7946;
+const CONNECT_MS = 3_000;
+
+export const hasSites = (hosts: readonly HostInfo[]): boolean =>
+  hosts.some(({ labels }) => labels[SITE_LABEL]);
+
+export const agentPort = ({ flags }: Facts): number =>
+  Number(/:(\d+)$/.exec(flagValue('--listen', flags) ?? '')?.[1] ?? DEFAULT_PORT);
+
+/** Unlike a label, this waits for agents to find a WireGuard that was just installed. */
+async function turnEncryptionOn(context: Context): Promise<void> {
+  if ((await context.call('GET /networks/encryption', {})).data.isOn) return;
+  context.tell(`turning encryption on, since ${SITES_ENCRYPT}`);
+  await context.call('POST /networks/encryption', { body: { isOn: true } });
+}
+
+/** Gives the members WireGuard, since the new host's `join` turns encryption on. That `join` names those that still lack it. */
+export async function prepareMembers(
+  job: Job,
+  mesh: Mesh,
+  { installPackages, role }: { installPackages?: boolean; role?: string },
+): Promise<void> {
+  const { context } = job;
+  const { isOn, hosts } = (await context.call('GET /networks/encryption', {})).data;
+  if (isOn) return;
+  const unable = hosts.filter(({ wireGuard }) => wireGuard === null).map(({ host }) => host);
+  const find = memberFinder(job, mesh);
+  for (const member of mesh.hosts.filter(({ name, state }) => state === 'alive' && unable.includes(name))) {
+    const reached = await find(member).catch((error) =>
+      error instanceof CommandError ? null : Promise.reject(error),
+    );
+    const lack = reached && lackOf(reached.facts, reached.facts.flags, { encrypts: true });
+    if (lack)
+      await supplyLack(
+        context,
+        reached.shell,
+        { ...lack, what: `${lack.what} (${SITES_ENCRYPT})` },
+        installPackages,
+      );
+  }
+  // A worker cannot change the setting.
+  if (role === 'worker') await turnEncryptionOn(context);
+}
+
+/** Gives a member another site. `mesh` is null if only the host itself knows its mesh. Returns false if it is at that site already. */
+export async function moveToSite(
+  { context, shell, facts }: Reached & { context: Context },
+  mesh: Mesh | null,
+  site: string,
+): Promise<boolean> {
+  const host = facts.agent?.id ?? '';
+  const all = mesh?.hosts ?? dataOf<HostInfo[]>((await runWithAgent(shell, 'shoal hosts --json')).out);
+  if (all?.find(({ id }) => id === host)?.labels[SITE_LABEL] === site) return false;
+  if (!mesh) {
+    const ran = await runWithAgent(
+      shell,
+      `shoal host label ${quote(host)} ${quote(`${SITE_LABEL}=${site}`)}`,
+    );
+    if (ran.code !== 0) throw badRequest(`${shell.name}: ${reasonOf(ran)}`);
+    return true;
+  }
+  await turnEncryptionOn(context);
+  const body = { set: { [SITE_LABEL]: site } };
+  const { data } = await context.call('POST /hosts/:host/labels', { params: { host }, body });
+  for (const note of data.notes ?? []) context.tell(`note: ${oneLine(note)}`);
+  return true;
+}
+
+/** Tells a cloud's NAT from a home router that forwards only ssh. The first host has no member to call it back, so this machine does. */
+export function isForwarded(address: string, facts: Facts): Promise<boolean> {
+  const socket = connect({ host: address, port: agentPort(facts), timeout: CONNECT_MS });
+  const { promise, resolve } = Promise.withResolvers<boolean>();
+  socket.on('connect', () => resolve(true));
+  socket.on('timeout', () => resolve(false));
+  socket.on('error', () => resolve(false));
+  return promise.finally(() => socket.destroy());
+}
