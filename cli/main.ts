@@ -3,6 +3,7 @@
 import { Command, CommanderError, Help } from 'commander';
 import { wordHint } from '../protocol/base/text/nearest.ts';
 import { agentTooOld, CommandError, EXIT, isUnknownRoute, UsageError } from './base/failure.ts';
+import type { Io } from './base/io.ts';
 import { escaped } from './base/output/harmless.ts';
 import { endNow } from './base/process/ending.ts';
 import { warnOnInterrupt } from './base/process/interrupt.ts';
@@ -14,13 +15,7 @@ import { settleNames } from './commands/arguments/service-names.ts';
 import { usageText } from './commands/arguments/usage.ts';
 import { type CommandEntry, exampleText, type Job } from './commands/command.ts';
 import { COMMANDS } from './commands/index.ts';
-import {
-  type Context,
-  createContext,
-  type GlobalOptions,
-  type Io,
-  type Reach,
-} from './connection/context.ts';
+import { type Context, createContext, type GlobalOptions, type Reach } from './connection/context.ts';
 
 let unheardCode: CommandEntry['whenUnheard'];
 

@@ -1,24 +1,12 @@
 /** `shoal alerts`: shows what is wrong now, whether or not a target is told, and mutes known troubles. */
 import { MAX_PAUSE_MS } from '../../protocol/base/contract/notify.ts';
-import type { Trouble } from '../../protocol/base/contract/troubles.ts';
-import { oneLine, type Style, span } from '../base/output/output.ts';
+import { span } from '../base/output/output.ts';
 import { type Context, show } from '../connection/context.ts';
+import { describeProblem } from '../follow/problem-text.ts';
+import { duration } from './arguments/duration.ts';
 import type { CommandModule } from './command.ts';
-import { duration } from './notify.ts';
 
 const MUTE_MS = 86_400_000;
-
-export function describe(
-  { severity, text, cause, done, command, mutedUntil }: Trouble,
-  style: Style,
-): string {
-  const paint = severity === 'critical' ? style.bad : style.bold;
-  const muted = mutedUntil && `for ${span(mutedUntil - Date.now())}`;
-  const details = Object.entries({ cause, done, muted, see: command }).flatMap(([word, detail]) =>
-    detail ? `  ${`${word}:`.padEnd(7)}${oneLine(detail)}` : [],
-  );
-  return [paint(`${severity}: ${oneLine(text)}`), ...details].join('\n');
-}
 
 async function mute(context: Context, name: string, forMs: number): Promise<void> {
   show(context, await context.call('POST /alerts/mute', { body: { name, forMs } }), ({ names }) =>
@@ -48,7 +36,9 @@ export const define: CommandModule['define'] = (command, act) => {
   command.action(() =>
     act(async (context) =>
       show(context, await context.call('GET /alerts', {}), (all) =>
-        all.length === 0 ? 'nothing is wrong' : all.map((one) => describe(one, context.style)).join('\n'),
+        all.length === 0
+          ? 'nothing is wrong'
+          : all.map((one) => describeProblem(one, context.style)).join('\n'),
       ),
     ),
   );

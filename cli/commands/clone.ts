@@ -1,12 +1,13 @@
 /** `shoal clone STACK NAME`: starts an isolated copy of a stack with its data, and waits until it runs. */
-import { type Command, Option } from 'commander';
+import { Option } from 'commander';
 import { type CloneChoice, DATA_SOURCES } from '../../protocol/base/contract/clones.ts';
 import { EXIT } from '../base/failure.ts';
 import { type Context, sayJson, tellFreshness } from '../connection/context.ts';
 import { tellClone } from '../follow/clone.ts';
 import { showOperation } from '../follow/operation.ts';
 import { type ReleaseOptions, settle, withScaleOptions } from '../follow/wait/settle.ts';
-import { type CommandModule, collect } from './command.ts';
+import { withCloneOptions } from './arguments/clone-options.ts';
+import type { CommandModule } from './command.ts';
 
 type Options = CloneChoice & ReleaseOptions;
 
@@ -29,11 +30,6 @@ async function clone(context: Context, stack: string, as: string, options: Optio
   if (context.json) sayJson(context, { ...answer, data });
   return EXIT.done;
 }
-
-export const withCloneOptions = (command: Command): Command =>
-  command
-    .option('--without <service>', 'omit this service; repeatable', collect)
-    .option('--empty <volume>', 'start this volume or bind mount without data; repeatable', collect);
 
 export const examples: CommandModule['examples'] = [
   ['shoal clone shop staging', 'start a copy of shop with its current data'],

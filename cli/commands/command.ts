@@ -1,6 +1,5 @@
 /** The interface of a command's module, and parts that several commands share. */
 import type { Command } from 'commander';
-import { CommandError } from '../base/failure.ts';
 import type { Context } from '../connection/context.ts';
 
 /** Does the work of a command and returns its exit code; nothing means 0. */
@@ -44,15 +43,6 @@ export const NAMES =
 
 /** Help for arguments that take a service or a stack. */
 export const STACKS = 'SERVICE or STACK; write stack:NAME if a service has the same name';
-
-/** Returns the stack that a name means, or null if it means something else, or nothing. */
-export async function stackNamed(context: Context, name: string): Promise<string | null> {
-  const answer = await context.call('GET /targets/:names', { params: { names: name } }).catch((error) => {
-    if (!(error instanceof CommandError) || error.code !== 'NOT_FOUND' || name.startsWith('stack:'))
-      throw error;
-  });
-  return answer?.data[0]?.kind === 'stack' ? name.replace(/^stack:/, '') : null;
-}
 
 const SAME_AS = 'the same as ';
 

@@ -10,7 +10,7 @@ import { type Context, show } from '../connection/context.ts';
 import { tellClone } from '../follow/clone.ts';
 import { showOperation } from '../follow/operation.ts';
 import { parseTimeout } from '../follow/wait/settle.ts';
-import { withCloneOptions } from './clone.ts';
+import { withCloneOptions } from './arguments/clone-options.ts';
 import type { CommandModule } from './command.ts';
 
 type Options = Omit<DrillChoice, 'timeoutMs'> & { timeout?: number };

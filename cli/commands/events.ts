@@ -2,13 +2,14 @@
 
 import type { EventGap, EventInfo } from '../../protocol/base/contract/api.ts';
 import { UsageError } from '../base/failure.ts';
+import { writeTo } from '../base/io.ts';
 import { escaped } from '../base/output/harmless.ts';
 import { oneLine, type Style } from '../base/output/output.ts';
 import { wrap } from '../base/output/table.ts';
 import { endOnInterrupt } from '../base/process/interrupt.ts';
 import { parseMoment } from '../base/text/moment.ts';
 import { toneOfEvent } from '../base/words/event-tone.ts';
-import { type Context, writeTo } from '../connection/context.ts';
+import type { Context } from '../connection/context.ts';
 import { type CommandModule, STACKS } from './command.ts';
 
 interface Options {

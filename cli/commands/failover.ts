@@ -3,6 +3,7 @@ import { Option } from 'commander';
 import type { Envelope } from '../../protocol/base/contract/api.ts';
 import type { FailoverPlan } from '../../protocol/base/contract/failovers.ts';
 import { shellWord } from '../../protocol/base/text/shell-word.ts';
+import { deleteVolumes } from '../actions/delete-volumes.ts';
 import { CommandError, EXIT, UsageError } from '../base/failure.ts';
 import { ask, confirm } from '../connection/confirm.ts';
 import { type Context, sayJson, show } from '../connection/context.ts';
@@ -10,7 +11,6 @@ import { detachable } from '../follow/wait/detachable.ts';
 import { lookUntil } from '../follow/wait/look.ts';
 import { parseTimeout } from '../follow/wait/settle.ts';
 import type { CommandModule } from './command.ts';
-import { deleteVolumes } from './volume.ts';
 
 /** The agent waits for the fence of each primary in turn. */
 const ANSWER_MS = 120_000;

@@ -3,31 +3,26 @@
 import type { StoredFile } from '../../protocol/base/contract/files.ts';
 import { bytes } from '../../protocol/base/text/bytes.ts';
 import { watchTrials } from '../actions/backup/trials.ts';
-import { resultTable } from '../actions/deploy/results.ts';
+import { tellIfExposed } from '../actions/files/exposed.ts';
 import { readContent } from '../actions/files/read.ts';
 import { meantName, tellIfDeclared } from '../actions/files/short-name.ts';
 import { badRequest, EXIT } from '../base/failure.ts';
+import { writeTo } from '../base/io.ts';
 import { harmless } from '../base/output/harmless.ts';
 import { since } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
-import { type Context, sayJson, show, writeTo } from '../connection/context.ts';
+import { type Context, sayJson, show } from '../connection/context.ts';
+import { resultTable } from '../follow/results.ts';
+import { settleAll } from '../follow/wait/changes.ts';
 import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../follow/wait/settle.ts';
 import { withInspect } from './arguments/inspect.ts';
 import type { CommandModule } from './command.ts';
-import { settleAll } from './update.ts';
 
 type Kind = 'config' | 'secret';
 type SetOptions = ReleaseOptions & { standalone?: boolean };
 
 /** Advice for empty input. A command that fails before a pipe writes nothing, and all services would get an empty file. */
 const EMPTY = 'nothing was changed; check whether the command before the pipe has failed';
-
-export const tellIfExposed = (context: Context, { exposedTo }: StoredFile): void => {
-  if (exposedTo)
-    context.tell(
-      `warning: the removed host${exposedTo.length > 1 ? 's' : ''} ${exposedTo.join(', ')} had access to this same value: choose a new one`,
-    );
-};
 
 /** Describes bytes that an editor or a shell has added, and that would become part of a password. They are stored all the same. */
 const unseenBytes = (content: Buffer, isPiped: boolean): string | undefined => {

@@ -1,20 +1,13 @@
 /** `shoal history NAME`: lists the deploys of a stack, or the versions of a service that `shoal rollback --to` can go back to. */
 
-import type { VersionInfo } from '../../protocol/base/contract/api.ts';
 import type { StackDeploy } from '../../protocol/base/contract/stacks.ts';
 import { pinnedText } from '../../protocol/base/formats/image-name.ts';
-import { CommandError } from '../base/failure.ts';
+import { type Version, withGoneImages } from '../actions/services/gone-images.ts';
+import { stackNamed } from '../actions/services/stack-named.ts';
 import { since } from '../base/output/output.ts';
 import { table } from '../base/output/table.ts';
-import { isImageGone } from '../base/words/images.ts';
 import { type Context, show } from '../connection/context.ts';
-import { type CommandModule, STACKS, stackNamed } from './command.ts';
-
-/** The history is shown without news of images if a host is slow. */
-const IMAGES_MS = 3_000;
-
-/** `isImageGone`: the image was built, and no host has it any more */
-type Version = VersionInfo & { isImageGone?: true };
+import { type CommandModule, STACKS } from './command.ts';
 
 const row = ({ number, at, by, image, changes, current, failed, isImageGone: isGone }: Version): string[] => [
   current ? `${number} (now)` : String(number),
@@ -23,16 +16,6 @@ const row = ({ number, at, by, image, changes, current, failed, isImageGone: isG
   pinnedText(image) + (isGone ? ' (no longer on any host)' : ''),
   [...changes, ...(failed === undefined ? [] : [`failed: ${failed}`])].join('; '),
 ];
-
-export async function withGoneImages(context: Context, versions: VersionInfo[]): Promise<Version[]> {
-  if (versions.every(({ builtId }) => builtId === undefined)) return versions;
-  const held = await context.call('GET /images', { deadlineMs: IMAGES_MS }).catch((error) => {
-    if (!(error instanceof CommandError)) throw error;
-  });
-  return versions.map((version) =>
-    held && isImageGone(version, held.data) ? { ...version, isImageGone: true } : version,
-  );
-}
 
 const deployRows = ({ number, at, by, caller, services }: StackDeploy): string[][] =>
   services.map(({ service, result, changes }, line) => [

@@ -1,11 +1,11 @@
 /** `shoal host ls|ps|add|upgrade|volumes|inspect|drain|pause|activate|label|remove`: commands for single hosts. */
 
 import { type Command, Option } from 'commander';
-import { tellResults } from '../actions/deploy/results.ts';
 import { UsageError } from '../base/failure.ts';
 import { tree } from '../base/output/output.ts';
 import { type Context, show } from '../connection/context.ts';
 import { bandwidthOption } from '../follow/moving.ts';
+import { tellResults } from '../follow/results.ts';
 import { type DrainOptions, drain } from '../follow/wait/drain.ts';
 import { parseTimeout, withWaitOptions } from '../follow/wait/settle.ts';
 import type { AddOptions } from '../setup/provision/addition.ts';

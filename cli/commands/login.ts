@@ -1,19 +1,12 @@
 /** `shoal login [REGISTRY]`: stores the login for a private registry, encrypted, for the pulls of all hosts. */
 import { buffer } from 'node:stream/consumers';
+import { tellIfExposed } from '../actions/files/exposed.ts';
 import { expiryWarning } from '../actions/files/login-expiry.ts';
 import { ask, askHidden } from '../actions/files/read.ts';
 import { UsageError } from '../base/failure.ts';
 import { type Context, show } from '../connection/context.ts';
+import { DEFAULT_REGISTRY, registryName } from './arguments/registry.ts';
 import type { CommandModule } from './command.ts';
-import { tellIfExposed } from './files.ts';
-
-/** Docker's own registry, as with `docker login`. */
-export const DEFAULT_REGISTRY = 'docker.io';
-/** Reads an address as `docker login` does: only its host counts, as in `https://index.docker.io/v1/`. */
-export const registryName = (written: string): string => {
-  const [host = ''] = written.replace(/^https?:\/\//, '').split('/');
-  return host === 'index.docker.io' ? DEFAULT_REGISTRY : host;
-};
 
 interface Options {
   username?: string;

@@ -1,7 +1,7 @@
 /** `shoal logout [REGISTRY]`: removes the login for a registry from all hosts. */
 import { show } from '../connection/context.ts';
+import { DEFAULT_REGISTRY, registryName } from './arguments/registry.ts';
 import type { CommandModule } from './command.ts';
-import { DEFAULT_REGISTRY, registryName } from './login.ts';
 
 export const examples: CommandModule['examples'] = [
   ['shoal logout registry.example.org', 'remove the login that `shoal login` has stored'],

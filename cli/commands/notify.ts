@@ -1,6 +1,6 @@
 /** `shoal notify`: adds, lists, removes, tests and pauses the targets of alerts. No output contains an address. */
 import { text as readText } from 'node:stream/consumers';
-import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type Command, Option } from 'commander';
 import {
   type ListedTarget,
   MAX_PAUSE_MS,
@@ -12,8 +12,8 @@ import { askHidden } from '../actions/files/read.ts';
 import { EXIT, UsageError } from '../base/failure.ts';
 import { oneLine, type Style, span } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
-import { parseMillis } from '../base/text/duration.ts';
 import { type Context, show } from '../connection/context.ts';
+import { duration } from './arguments/duration.ts';
 import { type Act, type CommandModule, collect } from './command.ts';
 
 const PAUSE_MS = 3_600_000;
@@ -27,15 +27,6 @@ interface AddOptions {
   from?: string;
   every?: number;
 }
-
-export const duration =
-  (mostMs: number, most: string) =>
-  (text: string): number => {
-    const ms = parseMillis(text) ?? 0;
-    if (ms < 1_000 || ms > mostMs)
-      throw new InvalidArgumentError(`Expected a duration from 1s to ${most}, such as 5m or 2h.`);
-    return ms;
-  };
 
 /** People write the address in place of the name, and errors end up in logs. So this error does not repeat its input. */
 function checked(names: string[]): string[] | undefined {

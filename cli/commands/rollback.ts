@@ -1,14 +1,15 @@
 /** `shoal rollback NAME`: returns a service to an earlier version, or takes back the last deploy of a stack. */
 
 import { InvalidArgumentError } from 'commander';
+import { withGoneImages } from '../actions/services/gone-images.ts';
+import { stackNamed } from '../actions/services/stack-named.ts';
 import { CommandError, EXIT, UsageError } from '../base/failure.ts';
 import { oneLine } from '../base/output/output.ts';
 import { ask } from '../connection/confirm.ts';
 import type { Context } from '../connection/context.ts';
+import { follow, followAll } from '../follow/wait/changes.ts';
 import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../follow/wait/settle.ts';
-import { type CommandModule, STACKS, stackNamed } from './command.ts';
-import { withGoneImages } from './history.ts';
-import { follow, followAll } from './update.ts';
+import { type CommandModule, STACKS } from './command.ts';
 
 const parseNumber = (text: string): number => {
   if (!/^[1-9]\d{0,8}$/.test(text))

@@ -3,43 +3,14 @@
  * code.
  */
 
-import type { RunSettings } from '../../protocol/base/contract/run.ts';
 import { addInputOptions, type InputOptions, readMode } from '../actions/tasks/input.ts';
+import { showRun } from '../actions/tasks/run.ts';
 import { UsageError } from '../base/failure.ts';
-import { splitWords, WordsError } from '../compose/read/words.ts';
 import type { Context } from '../connection/context.ts';
-import { showRun } from '../follow/run.ts';
+import { readSettings, type SettingOptions } from './arguments/run-settings.ts';
 import { type CommandModule, collect } from './command.ts';
-import { readEnv } from './exec.ts';
-
-export interface SettingOptions extends Pick<RunSettings, 'env' | 'workdir' | 'user' | 'host'> {
-  entrypoint?: string;
-}
 
 type Options = InputOptions & SettingOptions;
-
-/** Reads the command from the words that follow the service, with or without `--` before it. */
-const commandIn = ([first = '', ...rest]: string[]): string[] => {
-  if (first === '--') return rest;
-  if (first.startsWith('-'))
-    throw new UsageError(`put ${first} before the service name, or put "--" before the command`);
-  return first === '' ? [] : [first, ...rest];
-};
-
-const readEntrypoint = (text: string): string[] => {
-  try {
-    return splitWords(text);
-  } catch (error) {
-    throw error instanceof WordsError ? new UsageError(`--entrypoint: ${error.message}`) : error;
-  }
-};
-
-export const readSettings = (context: Context, words: string[], options: SettingOptions): RunSettings => {
-  const { workdir, user, host } = options;
-  const [command, env] = [commandIn(words), readEnv(options.env ?? [], context.io.env)];
-  const entrypoint = options.entrypoint === undefined ? undefined : readEntrypoint(options.entrypoint);
-  return { entrypoint, command, env, workdir, user, host };
-};
 
 const run = (context: Context, service: string, words: string[], options: Options): Promise<number> => {
   const settings = readSettings(context, words, options);

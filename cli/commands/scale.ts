@@ -1,24 +1,14 @@
 /** `shoal scale SERVICE=N ...`: sets the number of tasks and waits until they run. */
 import type { Envelope, Routes, ServiceInfo } from '../../protocol/base/contract/api.ts';
 import type { Wanted } from '../../protocol/base/contract/results.ts';
-import { tellResults } from '../actions/deploy/results.ts';
-import { EXIT, UsageError } from '../base/failure.ts';
+import { EXIT } from '../base/failure.ts';
 import { type Context, show } from '../connection/context.ts';
+import { tellResults } from '../follow/results.ts';
 import { type ReleaseOptions, settle, withScaleOptions } from '../follow/wait/settle.ts';
+import { parseTarget, type Target } from './arguments/scale-target.ts';
 import type { CommandModule } from './command.ts';
 
-interface Target {
-  service: string;
-  replicas: number;
-}
-
 type Scaled = Routes['POST /services/:service/scale']['out'];
-
-export const parseTarget = (text: string): Target => {
-  const match = /^([^=]+)=(\d{1,9})$/.exec(text);
-  if (!match) throw new UsageError(`'${text}': use SERVICE=NUMBER, such as web=3`);
-  return { service: match[1]!, replicas: Number(match[2]) };
-};
 
 const text = (services: readonly ServiceInfo[]): string =>
   services

@@ -3,6 +3,8 @@
 import type { Command } from 'commander';
 import { withChoiceOptions } from '../actions/recover/choice.ts';
 import { restoreStack, type StackOptions } from '../actions/recover/stack.ts';
+import { listServices } from '../actions/services/list.ts';
+import { removeStack } from '../actions/services/remove.ts';
 import { CommandError, UsageError } from '../base/failure.ts';
 import { type Context, sayJson, tellFreshness } from '../connection/context.ts';
 import { withScaleOptions } from '../follow/wait/settle.ts';
@@ -12,9 +14,7 @@ import * as history from './history.ts';
 import * as inspect from './inspect.ts';
 import * as logs from './logs.ts';
 import * as ps from './ps.ts';
-import { removeStack } from './rm.ts';
 import * as rollback from './rollback.ts';
-import { listServices } from './services.ts';
 import { defineGrants } from './stack-grants.ts';
 import * as stacks from './stacks.ts';
 import * as start from './start.ts';

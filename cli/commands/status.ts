@@ -6,8 +6,8 @@ import { fewOf } from '../../protocol/base/text/few-of.ts';
 import { EXIT } from '../base/failure.ts';
 import { count, oneLine, type Style } from '../base/output/output.ts';
 import { type Context, show } from '../connection/context.ts';
+import { describeProblem } from '../follow/problem-text.ts';
 import { statusAfterTrial } from '../follow/wait/trial.ts';
-import { describe } from './alerts.ts';
 import type { CommandModule } from './command.ts';
 
 /** More troubles than this would not fit on one screen with their causes. */
@@ -51,7 +51,7 @@ function draw(status: StatusInfo, isAll: boolean, style: Style): string {
   ].filter(Boolean);
   const parts = [
     [verdictOf(status, style)],
-    troubles.map((one) => describe(one, style)),
+    troubles.map((one) => describeProblem(one, style)),
     risks.map(riskLines),
     rest.length > 0 ? [style.dim(`--all also shows ${rest.join(' and ')}`)] : [],
   ];

@@ -5,12 +5,12 @@
 
 import { InvalidArgumentError, Option } from 'commander';
 import type { DeployResult, Envelope } from '../../protocol/base/contract/api.ts';
-import type { Wanted } from '../../protocol/base/contract/results.ts';
 import type { PullChoice } from '../../protocol/base/contract/spec.ts';
-import { resultTable, tellResults } from '../actions/deploy/results.ts';
 import { EXIT, UsageError } from '../base/failure.ts';
 import { type Context, show } from '../connection/context.ts';
-import { monitorQuery, type ReleaseOptions, settle, withReleaseOptions } from '../follow/wait/settle.ts';
+import { resultTable } from '../follow/results.ts';
+import { follow, settleAll } from '../follow/wait/changes.ts';
+import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../follow/wait/settle.ts';
 import { pullOption } from './arguments/pull-option.ts';
 import { type CommandModule, collect, sameAs } from './command.ts';
 
@@ -32,21 +32,6 @@ const parseReplicas = (text: string): number => {
 const parseVariable = (text: string, earlier: string[] | undefined): string[] => {
   if (!/^[^=\s]+=/.test(text)) throw new InvalidArgumentError('Expected NAME=value.');
   return collect(text, earlier);
-};
-
-/** Prints the change, then waits until the tasks run. */
-export const follow = async (
-  context: Context,
-  answer: Promise<Envelope<DeployResult>>,
-  waitOptions: ReleaseOptions,
-): Promise<number> => {
-  const envelope = await answer;
-  const result = envelope.data;
-  if (!context.json) tellResults(context, [result]);
-  if (!context.json || waitOptions.detach) show(context, envelope, () => resultTable(context, [result]));
-  if (waitOptions.detach) return EXIT.done;
-  const { data } = await context.call('GET /services/:service', { params: { service: result.id } });
-  return settle(context, [{ result, spec: data.spec }], waitOptions, envelope);
 };
 
 /** Ids of all services that the names stand for, each once. Undefined if the only name is that of a service. */
@@ -85,20 +70,6 @@ const replaceAll = async (context: Context, services: readonly string[], waitOpt
   return waitOptions.detach ? EXIT.done : settleAll(context, results, waitOptions, envelope);
 };
 
-/** Waits until all these services run as changed. */
-export const settleAll = async (
-  context: Context,
-  results: readonly DeployResult[],
-  waitOptions: ReleaseOptions,
-  envelope: Envelope<unknown>,
-): Promise<number> => {
-  const wanted = results.map(async (result) => {
-    const { data } = await context.call('GET /services/:service', { params: { service: result.id } });
-    return { result, spec: data.spec };
-  });
-  return settle(context, await Promise.all(wanted), waitOptions, envelope);
-};
-
 const update = async (context: Context, names: readonly string[], options: Options): Promise<number> => {
   const { image, env, envRm: envRemove, replicas, force, pull } = options;
   const envAdd = options.envAdd ? [...(env ?? []), ...options.envAdd] : env;
@@ -124,19 +95,6 @@ const update = async (context: Context, names: readonly string[], options: Optio
   });
   return follow(context, answer, options);
 };
-
-/** Shows the results of a command that has changed several services, and waits for them. */
-export async function followAll(
-  context: Context,
-  wanted: Wanted[],
-  options: ReleaseOptions,
-  envelope: Envelope<unknown>,
-): Promise<number> {
-  const results = wanted.map(({ result }) => result);
-  if (!context.json) tellResults(context, results);
-  if (!context.json || options.detach) show(context, envelope, () => resultTable(context, results));
-  return options.detach ? EXIT.done : settle(context, wanted, options, envelope);
-}
 
 export const examples: CommandModule['examples'] = [
   ['shoal update shop_web --image nginx:1.31', 'change the image, one task after the other'],

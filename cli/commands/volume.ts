@@ -1,14 +1,14 @@
 /** `shoal volume`: commands for the data of services. */
 
 import type { Command } from 'commander';
-import type { Envelope, VolumeInfo } from '../../protocol/base/contract/api.ts';
+import type { VolumeInfo } from '../../protocol/base/contract/api.ts';
 import { isFolder } from '../../protocol/base/formats/folder.ts';
 import { isSetAside } from '../../protocol/base/formats/standby.ts';
 import { bytes } from '../../protocol/base/text/bytes.ts';
 import { copyText, pauseWarning, secondText, standbyLines } from '../../protocol/base/words/volume-info.ts';
 import { untilTasksRun, withRestartOptions } from '../actions/copy/restored.ts';
 import { backupVolume, type MoveOptions, moveVolume } from '../actions/copy/volume.ts';
-import { tellResults } from '../actions/deploy/results.ts';
+import { deletedText, deleteVolume, deleteVolumes } from '../actions/delete-volumes.ts';
 import { type RestoreOptions, restoreAnyVolume, withBackupOptions } from '../actions/recover/volume.ts';
 import { CommandError, EXIT } from '../base/failure.ts';
 import { since, span, tree } from '../base/output/output.ts';
@@ -16,13 +16,12 @@ import { type Cell, table } from '../base/output/table.ts';
 import { ask, confirm } from '../connection/confirm.ts';
 import { type Context, sayJson, show } from '../connection/context.ts';
 import { bandwidthOption } from '../follow/moving.ts';
+import { tellResults } from '../follow/results.ts';
 import { type WaitOptions, withWaitOptions } from '../follow/wait/settle.ts';
 import type { Act, CommandModule } from './command.ts';
 
 /** An engine reads all files of its volumes to measure them, and deletes a large volume file by file. */
 const MEASURE_MS = 120_000;
-const REMOVE_MS = 60_000;
-
 const copyRows = (volume: VolumeInfo, isMeasured: boolean, { style }: Context): Cell[][] => {
   const service = volume.services.join(', ');
   const lost = { text: 'lost: waiting for `shoal volume restore`', paint: style.bad };
@@ -83,43 +82,6 @@ const inspect = async (context: Context, volume: string): Promise<void> => {
   show(context, await context.call('GET /volumes/:volume', { params: { volume } }), tree);
 };
 
-const removeOne = (context: Context, volume: string, host?: string) =>
-  context.call('DELETE /volumes/:volume', {
-    params: { volume },
-    query: host === undefined ? {} : { host },
-    deadlineMs: REMOVE_MS,
-  });
-
-const textOf = (removed: readonly { removed: string; hosts: string[] }[]): string =>
-  removed
-    .map(({ removed: name, hosts }) => {
-      const where = `${name} on ${hosts.join(', ')}`;
-      return isFolder(name) ? `stopped tracking ${where}: the files stay there` : `deleted ${where}`;
-    })
-    .join('\n');
-
-/** Prints what was deleted, unless the output is JSON. Returns null if there are no volumes. */
-export const deleteVolumes = async (context: Context, volumes: readonly string[], host?: string) => {
-  const removed: { removed: string; hosts: string[] }[] = [];
-  let last: Envelope<unknown> | undefined;
-  try {
-    for (const volume of volumes) {
-      const envelope = await removeOne(context, volume, host);
-      removed.push(envelope.data);
-      if (!context.json) tellResults(context, [envelope.data]);
-      last = envelope;
-    }
-  } catch (error) {
-    // Name the volumes that were deleted before the failure.
-    if (removed.length > 0) context.tell(textOf(removed));
-    throw error;
-  }
-  if (!last) return null;
-  const answer = { ...last, data: removed };
-  if (!context.json) show(context, answer, textOf);
-  return answer;
-};
-
 const remove = async (context: Context, volumes: readonly string[], host?: string): Promise<void> => {
   const answer = await deleteVolumes(context, volumes, host);
   if (context.json) sayJson(context, answer);
@@ -152,7 +114,7 @@ const prune = async (context: Context, isSure: boolean): Promise<number> => {
   const kept: { name: string; reason: string }[] = [];
   for (const name of names) {
     try {
-      removed.push((await removeOne(context, name)).data);
+      removed.push((await deleteVolume(context, name)).data);
     } catch (error) {
       if (!(error instanceof CommandError)) throw error;
       kept.push({ name, reason: error.message });
@@ -160,7 +122,7 @@ const prune = async (context: Context, isSure: boolean): Promise<number> => {
   }
   if (context.json) sayJson(context, { data: { removed, kept } });
   else {
-    context.say(removed.length === 0 ? 'nothing was deleted' : textOf(removed));
+    context.say(removed.length === 0 ? 'nothing was deleted' : deletedText(removed));
     for (const { name, reason } of kept) context.tell(`kept ${name}: ${reason}`);
   }
   return kept.length > 0 ? EXIT.failed : EXIT.done;

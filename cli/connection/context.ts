@@ -1,13 +1,11 @@
 /** The context of a command: the agent, the caller's environment, and the output streams. */
 
 import { existsSync } from 'node:fs';
-import type { Readable } from 'node:stream';
 import type { Envelope, Freshness } from '../../protocol/base/contract/api.ts';
 import { CALLER_NAME } from '../../protocol/base/contract/rights.ts';
 import { UsageError } from '../base/failure.ts';
+import type { Io } from '../base/io.ts';
 import { createStyle, freshnessLine, oneLine, type Style } from '../base/output/output.ts';
-import { endNow } from '../base/process/ending.ts';
-import { exitCodeOf } from '../base/process/interrupt.ts';
 import { savedLine } from '../base/words/saved-line.ts';
 import { type Client, createClient, DEFAULT_SOCKET } from './client/client.ts';
 import { asCaller, bySocket, type Way } from './client/way.ts';
@@ -15,35 +13,6 @@ import { currentOf, type Remembered, readContexts } from './contexts/store.ts';
 import { byContext } from './contexts/way.ts';
 import { readSshAddress } from './ssh/address.ts';
 import { bySsh } from './ssh/way.ts';
-
-/** A stream of the process, or of a test. */
-export interface Sink {
-  write(data: string | Uint8Array): boolean;
-  once(event: 'drain', listener: () => void): unknown;
-  isTTY?: boolean;
-  /** size of a terminal, which emits `resize` when it changes */
-  columns?: number;
-  rows?: number;
-  on?(event: 'resize' | 'error', listener: () => void): unknown;
-  off?(event: 'resize' | 'error', listener: () => void): unknown;
-}
-
-/** Standard input. A terminal can be put into raw mode, which passes every key on unchanged. */
-export interface Source extends Readable {
-  isTTY?: boolean;
-  setRawMode?(isRaw: boolean): unknown;
-}
-
-/** Streams, variables and folder of one run. Tests pass their own. */
-export interface Io {
-  stdout: Sink;
-  stderr: Sink;
-  stdin?: Source;
-  env: Readonly<Record<string, string | undefined>>;
-  cwd: string;
-  /** runs before each request that may change something */
-  onChange?: () => void;
-}
 
 export interface GlobalOptions {
   json?: boolean;
@@ -144,33 +113,6 @@ export const createContext = (io: Io, options: GlobalOptions, reach: Reach = 'me
     ...createClient(asCaller(way, { name: userOf(io.env), right: 'admin' }), io.onChange),
   };
 };
-
-/**
- * Writes and waits until a slow reader has caught up. Otherwise the log of a busy service would fill the memory. If the reader has
- * stopped, the process ends as by SIGPIPE, unless the data `isDroppable`.
- */
-export const writeTo = (
-  sink: Sink,
-  data: string | Uint8Array,
-  isDroppable = false,
-): Promise<void> | undefined => {
-  if (stopped.has(sink) || sink.write(data)) return undefined;
-  return new Promise((resolve) => {
-    const end = (): void => {
-      sink.off?.('error', end);
-      if (!isDroppable) return endNow(exitCodeOf('SIGPIPE'));
-      stopped.add(sink);
-      resolve();
-    };
-    sink.on?.('error', end);
-    sink.once('drain', () => {
-      sink.off?.('error', end);
-      resolve();
-    });
-  });
-};
-
-const stopped = new WeakSet<Sink>();
 
 export const sayJson = (context: Context, value: unknown): void => context.say(JSON.stringify(value));
 

@@ -1,7 +1,7 @@
 /** Runs shoal's commands as a user would. */
 
 import { EXIT } from '../base/failure.ts';
-import type { Io } from '../connection/context.ts';
+import type { Io } from '../base/io.ts';
 import { run as shoal } from '../main.ts';
 import { ROOT } from './agents.ts';
 import type { Run } from './run.ts';

@@ -1,7 +1,8 @@
 /** Prints the log lines of tasks: unchanged into a pipe or file, and without escape sequences on a terminal. */
 import type { LogLine } from '../../protocol/base/contract/api.ts';
+import { type Sink, writeTo } from '../base/io.ts';
 import { escaped, harmless } from '../base/output/harmless.ts';
-import { type Context, type Sink, writeTo } from '../connection/context.ts';
+import type { Context } from '../connection/context.ts';
 
 /** `headOf` returns the text before a line. The pieces of a very long line become one line, unless another task writes between them. */
 export function logPrinter({ io, json }: Context, headOf: (line: LogLine) => string = () => '') {

@@ -1,5 +1,5 @@
 /** Runs a command line in this process and returns its output. */
-import type { Source } from '../../cli/connection/context.ts';
+import type { Source } from '../../cli/base/io.ts';
 import { run } from '../../cli/main.ts';
 
 export interface Ran {

@@ -31,6 +31,8 @@ export const CLEAN: Record<string, string> = {
     'createLibp2p();',
   ].join('\n'),
   'cli/README.md': README,
+  'cli/commands/README.md': README,
+  'cli/install/README.md': README,
   'cli/commands/index.ts': "export const COMMANDS = { ps: () => import('./ps.ts') };\n",
   'cli/commands/ps.ts': [
     "import { Command } from 'commander';",

@@ -1,8 +1,8 @@
 /** A deploy names external networks that nothing else has, and joins equal notes of several services. */
 import { expect, it } from 'vitest';
 import { checkExternalNetworks } from '../../cli/actions/deploy/external-networks.ts';
-import { foldNotes } from '../../cli/actions/deploy/fold-notes.ts';
 import type { Context } from '../../cli/connection/context.ts';
+import { foldNotes } from '../../cli/follow/fold-notes.ts';
 
 async function notesOf(name: string, networks: Record<string, string[]>): Promise<string[]> {
   const told: string[] = [];

@@ -16,8 +16,8 @@ import {
 import { UsageError } from '../../base/failure.ts';
 import { type Context, show } from '../../connection/context.ts';
 import { showOperation } from '../../follow/operation.ts';
+import { tellResults } from '../../follow/results.ts';
 import { refuseOldAgent } from '../deploy/old-agent.ts';
-import { tellResults } from '../deploy/results.ts';
 import { askHidden } from '../files/read.ts';
 import { type RepositoryOptions, readRepository } from './repository.ts';
 

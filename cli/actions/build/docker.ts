@@ -4,9 +4,9 @@ import { spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { layerFilter } from '../../../protocol/base/formats/image-archive.ts';
 import { CommandError } from '../../base/failure.ts';
+import type { Io } from '../../base/io.ts';
 import { harmlessChunks } from '../../base/output/harmless.ts';
 import { oneLine } from '../../base/output/output.ts';
-import type { Io } from '../../connection/context.ts';
 
 /** The `docker` program is missing, or cannot reach an engine. */
 export class NoDocker extends Error {}

@@ -10,9 +10,10 @@ import { familiarImage, repositoryOf, withoutDigest } from '../../../protocol/ba
 import { BUILT_ID_LABEL, BUILT_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { isFor, machineOf } from '../../../protocol/base/formats/platform.ts';
 import { CommandError } from '../../base/failure.ts';
+import type { Io } from '../../base/io.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { exactName, type ImageBuild } from '../../compose/resolve/builds.ts';
-import type { Context, Io } from '../../connection/context.ts';
+import type { Context } from '../../connection/context.ts';
 import { joinCopy } from '../copy/there.ts';
 import { imageArchive, mustDocker, NoDocker, runDocker } from './docker.ts';
 import { askedPlatform, askFit, otherPlatform } from './platform.ts';

@@ -3,8 +3,9 @@ import { posix } from 'node:path';
 import type { Duplex } from 'node:stream';
 import type { CopyRequest, FileInfo } from '../../../protocol/base/contract/api.ts';
 import { badRequest } from '../../base/failure.ts';
+import type { Sink, Source } from '../../base/io.ts';
 import { joinExec } from '../../base/process/exec-session.ts';
-import type { Context, Sink, Source } from '../../connection/context.ts';
+import type { Context } from '../../connection/context.ts';
 import { isContents, type Target } from './place.ts';
 
 /** longest chain of links to follow, as in Linux */

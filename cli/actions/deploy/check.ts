@@ -9,10 +9,10 @@ import type { Loaded } from '../../compose/load.ts';
 import { placeOf } from '../../compose/read/position.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
 import { createDetails } from '../../connection/details.ts';
+import { tellResults } from '../../follow/results.ts';
 import { withImage } from '../build/images.ts';
 import { tellFileNotes } from './file-notes.ts';
 import { withContent } from './local-files.ts';
-import { tellResults } from './results.ts';
 import type { DeployOptions } from './steps.ts';
 
 type Mount = { Type?: string; Source?: string };

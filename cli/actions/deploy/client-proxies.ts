@@ -2,9 +2,10 @@
 import { join, resolve } from 'node:path';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { CommandError } from '../../base/failure.ts';
+import type { Io } from '../../base/io.ts';
 import { readTextFile, TextFileError } from '../../base/text/text-file.ts';
 import { byText } from '../../compose/convert/by-text.ts';
-import type { Context, Io } from '../../connection/context.ts';
+import type { Context } from '../../connection/context.ts';
 
 /** Each setting gives its variable in upper and in lower case. */
 const VARIABLES = {

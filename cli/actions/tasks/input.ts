@@ -4,8 +4,9 @@ import type { Command } from 'commander';
 import type { ExecRequest } from '../../../protocol/base/contract/api.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { UsageError } from '../../base/failure.ts';
+import type { Io, Source } from '../../base/io.ts';
 import type { ExecMode } from '../../base/process/exec-session.ts';
-import type { Context, Io, Source } from '../../connection/context.ts';
+import type { Context } from '../../connection/context.ts';
 
 export interface InputOptions {
   interactive?: boolean;

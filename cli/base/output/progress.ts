@@ -1,7 +1,7 @@
 /** Shows progress as lines that are redrawn in place. Prints nothing unless standard error is a terminal. */
 
 import { shorten } from '../../../protocol/base/text/shorten.ts';
-import type { Io } from '../../connection/context.ts';
+import type { Io } from '../io.ts';
 
 export interface Progress {
   show(lines: readonly string[]): void;

@@ -9,8 +9,8 @@ import {
   exitCodeOf,
   resizeFrame,
 } from '../../../protocol/base/formats/exec-frames.ts';
-import { type Io, type Sink, type Source, writeTo } from '../../connection/context.ts';
 import { badRequest, CommandError, messageOf, unreachable } from '../failure.ts';
+import { type Io, type Sink, type Source, writeTo } from '../io.ts';
 import { harmlessChunks } from '../output/harmless.ts';
 import { enterRawMode } from './raw-mode.ts';
 

@@ -1,5 +1,5 @@
 /** Raw mode of a terminal, which passes every key on unchanged. The terminal is restored however this process ends. */
-import type { Source } from '../../connection/context.ts';
+import type { Source } from '../io.ts';
 import { exitCodeOf } from './interrupt.ts';
 
 const SIGNALS = ['SIGTERM', 'SIGHUP', 'SIGINT'] as const;

@@ -5,9 +5,10 @@
 import type { Command } from 'commander';
 import type { ServiceInfo } from '../../../protocol/base/contract/api.ts';
 import { badRequest, CommandError } from '../../base/failure.ts';
+import type { Io } from '../../base/io.ts';
 import type { ProjectNames } from '../../compose/names.ts';
 import { mayHaveProject } from '../../compose/read/default-files.ts';
-import type { Context, Io } from '../../connection/context.ts';
+import type { Context } from '../../connection/context.ts';
 
 interface Rule {
   /** for each argument that names services, from the first on: true if the command changes them or runs something in them */

@@ -1,11 +1,11 @@
 /** Follows the logs after `shoal compose up` without -d. Ctrl-C only detaches, so that a cancelled CI job stops nothing. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { showLogs } from '../../actions/tasks/logs.ts';
 import { EXIT } from '../../base/failure.ts';
 import { createStyle } from '../../base/output/output.ts';
 import { endNow } from '../../base/process/ending.ts';
 import { endOnInterrupt } from '../../base/process/interrupt.ts';
 import type { Context } from '../../connection/context.ts';
-import { showLogs } from '../logs.ts';
 import type { Project } from './project.ts';
 
 export interface AttachOptions {

@@ -1,9 +1,9 @@
 /** `shoal compose cp FROM TO`: copies files out of a service's first replica, or into all its replicas. */
 
+import { copy } from '../../actions/copy/files.ts';
 import { stoppedError } from '../../actions/copy/stopped.ts';
 import { CommandError, UsageError } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';
-import { copy } from '../cp.ts';
 import type { Project } from './project.ts';
 import type { Subcommand } from './subcommand.ts';
 import { isUp, replicaOf, serviceOf, tasksOf, withIndex } from './tasks.ts';

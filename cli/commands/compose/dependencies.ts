@@ -10,7 +10,7 @@ import { type DeployOptions, deployFiles } from '../../actions/deploy/steps.ts';
 import { EXIT } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
-import { followAll } from '../update.ts';
+import { followAll } from '../../follow/wait/changes.ts';
 import type { Project } from './project.ts';
 
 export interface Idle {

@@ -2,14 +2,14 @@
 import type { DownPlan, DownRequest } from '../../../protocol/base/contract/stacks.ts';
 import { ownSourcesOf } from '../../../protocol/base/formats/own-volumes.ts';
 import { endedText } from '../../../protocol/base/words/stopped.ts';
+import { deleteVolumes } from '../../actions/delete-volumes.ts';
 import { tellLeftovers } from '../../actions/deploy/left-out.ts';
 import { refuseOldAgent } from '../../actions/deploy/old-agent.ts';
+import { ENDING_MS } from '../../actions/services/remove.ts';
 import { EXIT } from '../../base/failure.ts';
 import { endOnInterrupt } from '../../base/process/interrupt.ts';
 import { ask } from '../../connection/confirm.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
-import { ENDING_MS } from '../rm.ts';
-import { deleteVolumes } from '../volume.ts';
 import { refuseBesideCompose } from './beside-compose.ts';
 import { isSwitchedOn, type Project } from './project.ts';
 import { NO_GRACE_PERIOD, SERVICES, type Subcommand } from './subcommand.ts';

@@ -2,11 +2,11 @@
 
 import { namesPath } from '../../actions/deploy/copied-paths.ts';
 import { findEditedFiles, outdatedAt, sendingAdvice } from '../../actions/deploy/edited-files.ts';
+import { execIn } from '../../actions/tasks/exec.ts';
 import { badRequest, UsageError } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
 import { collect } from '../command.ts';
-import { execIn } from '../exec.ts';
 import { type AttachOptions, modeOf, withAttachOptions } from './input.ts';
 import type { Project } from './project.ts';
 import type { Subcommand } from './subcommand.ts';

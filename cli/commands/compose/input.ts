@@ -3,8 +3,8 @@ import { fstatSync, statSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { type Command, Option } from 'commander';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import type { Io } from '../../base/io.ts';
 import type { ExecMode } from '../../base/process/exec-session.ts';
-import type { Io } from '../../connection/context.ts';
 
 export interface AttachOptions {
   /** false with -T */

@@ -1,10 +1,11 @@
 /** `shoal compose logs [SERVICE...]`: prints the output of the project's tasks, all of it on standard output. */
 
+import { showLogs } from '../../actions/tasks/logs.ts';
 import { UsageError } from '../../base/failure.ts';
 import { createStyle } from '../../base/output/output.ts';
 import { parseMoment } from '../../base/text/moment.ts';
 import type { Context } from '../../connection/context.ts';
-import { parseTail, showLogs } from '../logs.ts';
+import { parseTail } from '../arguments/tail.ts';
 import type { Project } from './project.ts';
 import { SERVICES, type Subcommand } from './subcommand.ts';
 import { replicaOf, withIndex } from './tasks.ts';

@@ -1,7 +1,7 @@
 /** `shoal compose ls`: lists the stacks of the mesh. It needs no project. */
 
+import { showStacks, stacksOf } from '../../actions/services/stacks.ts';
 import type { Context } from '../../connection/context.ts';
-import { showStacks, stacksOf } from '../stacks.ts';
 import { type Subcommand, showLines } from './subcommand.ts';
 
 interface Options {

@@ -5,11 +5,12 @@ import { hint } from '../../../protocol/base/text/nearest.ts';
 import { shellWord } from '../../../protocol/base/text/shell-word.ts';
 import { loadFiles, reading } from '../../actions/deploy/load-files.ts';
 import { CommandError, UsageError } from '../../base/failure.ts';
+import type { Io } from '../../base/io.ts';
 import type { Loaded } from '../../compose/load.ts';
 import { type LoadOptions, type Outline, readNames, readOutline } from '../../compose/names.ts';
 import { isActive } from '../../compose/resolve/profiles.ts';
 import type { Selection } from '../../compose/resolve/selection.ts';
-import type { Context, Io } from '../../connection/context.ts';
+import type { Context } from '../../connection/context.ts';
 
 interface ProjectFlags {
   file?: string[];

@@ -2,7 +2,7 @@
 import { InvalidArgumentError } from 'commander';
 import type { ServiceInfo, TaskInfo } from '../../../protocol/base/contract/api.ts';
 import { type Context, show } from '../../connection/context.ts';
-import { taskTable } from '../ps.ts';
+import { taskTable } from '../../follow/task-table.ts';
 import { type Project, shortNameOf } from './project.ts';
 import { SERVICES, type Subcommand, showLines } from './subcommand.ts';
 import { isUp, tasksOf } from './tasks.ts';

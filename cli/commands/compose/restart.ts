@@ -7,13 +7,13 @@ import {
   sendingAdvice,
   UP_ALONE,
 } from '../../actions/deploy/edited-files.ts';
+import { startAll } from '../../actions/services/start.ts';
+import { restartInTurn } from '../../actions/tasks/restart.ts';
 import { badRequest, CommandError, EXIT } from '../../base/failure.ts';
 import { isRestartable } from '../../base/words/restarting.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
 import { untilOldEnded } from '../../follow/wait/old-containers.ts';
 import { monitorRestarted } from '../../follow/wait/restarted.ts';
-import { restartInTurn } from '../restart.ts';
-import { startAll } from '../start.ts';
 import { refuseBesideCompose } from './beside-compose.ts';
 import { type Project, shortNameOf } from './project.ts';
 import { NO_GRACE_PERIOD, SERVICES, type Subcommand } from './subcommand.ts';

@@ -10,14 +10,14 @@ import {
 import { tellFileNotes } from '../../actions/deploy/file-notes.ts';
 import { refuseOldAgent } from '../../actions/deploy/old-agent.ts';
 import { prepareRequest } from '../../actions/deploy/steps.ts';
+import { showRun } from '../../actions/tasks/run.ts';
 import { EXIT } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
 import { createDetails } from '../../connection/details.ts';
-import { showRun } from '../../follow/run.ts';
 import { pullOption } from '../arguments/pull-option.ts';
+import { readSettings, type SettingOptions } from '../arguments/run-settings.ts';
 import { collect } from '../command.ts';
-import { readSettings, type SettingOptions } from '../run.ts';
 import { findIdle, startIdle } from './dependencies.ts';
 import { type AttachOptions, modeOf, withAttachOptions } from './input.ts';
 import type { Project } from './project.ts';

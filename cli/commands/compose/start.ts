@@ -1,7 +1,7 @@
 /** `shoal compose start [SERVICE...]`: starts stopped services of the project, and waits until they run. */
 
+import { startAll } from '../../actions/services/start.ts';
 import type { Context } from '../../connection/context.ts';
-import { startAll } from '../start.ts';
 import { type Project, shortNameOf } from './project.ts';
 import { SERVICES, type Subcommand, waitTimeoutOption } from './subcommand.ts';
 import { notDeployed } from './tasks.ts';

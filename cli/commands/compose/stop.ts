@@ -1,8 +1,8 @@
 /** `shoal compose stop [SERVICE...]`: stops services of the project, and waits until their tasks have ended. */
 
+import { stopAll } from '../../actions/services/stop.ts';
 import { EXIT } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';
-import { stopAll } from '../stop.ts';
 import { refuseBesideCompose } from './beside-compose.ts';
 import type { Project } from './project.ts';
 import { NO_GRACE_PERIOD, SERVICES, type Subcommand, showLines } from './subcommand.ts';

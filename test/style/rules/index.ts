@@ -3,6 +3,7 @@ import type { Rule } from '../rule.ts';
 import { ambient } from './ambient.ts';
 import { boundaries } from './boundaries.ts';
 import { citations } from './citations.ts';
+import { cliWings } from './cli-wings.ts';
 import { contract } from './contract.ts';
 import { coreWings } from './core-wings.ts';
 import { cycles } from './cycles.ts';
@@ -24,6 +25,7 @@ export const RULES: Rule[] = [
   boundaries,
   cycles,
   wings,
+  cliWings,
   coreWings,
   layers,
   writers,

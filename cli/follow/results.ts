@@ -1,9 +1,9 @@
 /** Prints the results of commands that change services, and the agent's notes on them. */
-import type { DeployResult } from '../../../protocol/base/contract/api.ts';
-import { oneLine } from '../../base/output/output.ts';
-import { table } from '../../base/output/table.ts';
-import type { Context } from '../../connection/context.ts';
-import type { Details } from '../../connection/details.ts';
+import type { DeployResult } from '../../protocol/base/contract/api.ts';
+import { oneLine } from '../base/output/output.ts';
+import { table } from '../base/output/table.ts';
+import type { Context } from '../connection/context.ts';
+import type { Details } from '../connection/details.ts';
 import { foldNotes } from './fold-notes.ts';
 
 /** Prints the agent's notes on its results. With `--json` they are in the document. */

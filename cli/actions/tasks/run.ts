@@ -1,17 +1,17 @@
 /** Shows a one-off command that the agent runs: its output, and its exit code even if the connection breaks in between. */
 import { addAbortSignal } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Routes } from '../../protocol/base/contract/api.ts';
-import type { RunRequest } from '../../protocol/base/contract/run.ts';
-import { PREVIOUS_RELEASE } from '../../protocol/base/formats/releases.ts';
-import { sizeFor } from '../actions/tasks/input.ts';
-import { agentTooOld, CommandError, ConnectionFault, EXIT } from '../base/failure.ts';
-import { oneLine } from '../base/output/output.ts';
-import { withUndo } from '../base/process/ending.ts';
-import { type ExecMode, joinExec } from '../base/process/exec-session.ts';
-import type { Context } from '../connection/context.ts';
-import { logPrinter } from './log-printer.ts';
-import { cancelOperation, explained, insist } from './operation.ts';
+import type { Routes } from '../../../protocol/base/contract/api.ts';
+import type { RunRequest } from '../../../protocol/base/contract/run.ts';
+import { PREVIOUS_RELEASE } from '../../../protocol/base/formats/releases.ts';
+import { agentTooOld, CommandError, ConnectionFault, EXIT } from '../../base/failure.ts';
+import { oneLine } from '../../base/output/output.ts';
+import { withUndo } from '../../base/process/ending.ts';
+import { type ExecMode, joinExec } from '../../base/process/exec-session.ts';
+import type { Context } from '../../connection/context.ts';
+import { logPrinter } from '../../follow/log-printer.ts';
+import { cancelOperation, explained, insist } from '../../follow/operation.ts';
+import { sizeFor } from './input.ts';
 
 /** timeout for an agent that restarts */
 const RECONNECT_MS = 30_000;
