@@ -80,7 +80,7 @@ async function serve(builder: number, text: string): Promise<string> {
   return JSON.parse(out).data[0].result;
 }
 
-/** `unit/mesh/platforms.test.ts` checks the words. */
+/** `unit/mesh/auction/platforms.test.ts` checks the words. */
 function expectRefusal({ code, err }: Ran): void {
   expect([code, err.trim().split('\n').at(-1)]).toEqual([1, expect.stringContaining(FOREIGN)]);
 }

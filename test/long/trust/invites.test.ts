@@ -50,7 +50,7 @@ function opened(text: string) {
 const through = (text: string, { port }: Host): string =>
   formatInvite({ ...opened(text).invite, addresses: [`127.0.0.1:${port}`] }, sha256);
 
-/** `unit/mesh/invites.test.ts` checks the reasons. */
+/** `unit/mesh/membership/invites.test.ts` checks the reasons. */
 async function refused(host: Host, text: string): Promise<void> {
   expect(await on(host, 'join', text)).toMatchObject({ code: 1 });
   expect(readdirSync(join(host.dir, 'data'))).not.toContain('identity.json');

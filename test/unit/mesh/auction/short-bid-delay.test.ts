@@ -1,0 +1,92 @@
+/** A task starts one round trip after its bid, and only once (rules C6, C14). */
+import { describe, expect, it } from 'vitest';
+import { answeredBy, noteStored } from '../../../../protocol/gossip/bid-delay.ts';
+import { confirmStored } from '../../../../protocol/gossip/confirm.ts';
+import { claimsOfHost } from '../../../../protocol/membership/verdict/endpoints.ts';
+import { RUN } from '../../../../protocol/rows/records/claim.ts';
+import { command, type Mesh, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
+import { atRest, hostOf, readyMesh, starts } from '../scenario.ts';
+
+const ownClaims = (mesh: Mesh) =>
+  mesh.hosts.flatMap((host) => claimsOfHost(stateOf(host), host.id).map((claim) => ({ host, ...claim })));
+
+const order = (mesh: Mesh): void =>
+  void command(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services: [serviceSpec('web', 1)] });
+
+/** Deploys one task, and runs until a host has taken its slot. Returns the time from the command. */
+function takeSlot(mesh: Mesh): number {
+  const from = mesh.world.now;
+  order(mesh);
+  while (mesh.world.now - from < 2_000 && !ownClaims(mesh).some(({ body }) => body.run >= RUN.started))
+    runFor(mesh, 1);
+  return mesh.world.now - from;
+}
+
+describe('a bid that nobody opposes', () => {
+  it('wins with its last confirmation', () => {
+    const mesh = readyMesh(5);
+    mesh.net.paths.delayMs = 100;
+    for (const host of mesh.hosts) stateOf(host).gossip.storedMs = Array(64).fill(200);
+    // The command travels one way, and the bid there and back. A fourth way would be a timed bid delay.
+    expect(takeSlot(mesh)).toBeLessThan(400);
+    atRest(mesh, 5_000);
+    expect(starts(mesh)).toBe(1);
+  });
+
+  it.each([
+    ['all do', [7], 0],
+    ['one names only another bid', [8], 90],
+    ['one names none', undefined, 90],
+  ])('is held longer unless every rival calls it unopposed: %s', (_case, unopposed, moreMs) => {
+    const mesh = readyMesh(3);
+    const [state, b, c] = [stateOf(hostOf(mesh, 1)), hostOf(mesh, 2).id, hostOf(mesh, 3).id];
+    const bid = { ...[...state.table.rows.values()][0]!, seq: 7 };
+    state.gossip.floods = [{ seqs: new Set([7, 8]), at: state.now - 40, heard: new Map() }];
+    const stored = { type: 'stored' as const, epoch: 1, seqs: [7, 8] };
+    noteStored(state, b, { ...stored, unopposed: [7, 8] });
+    expect(answeredBy(state, bid, [b, c])).toBe(Number.POSITIVE_INFINITY);
+    noteStored(state, c, { ...stored, ...(unopposed && { unopposed }) });
+    expect(answeredBy(state, bid, [b, c]) - state.now).toBeCloseTo(moreMs);
+  });
+});
+
+it('a host that has taken a slot tells a later bidder before it confirms any other bid of that one', () => {
+  const mesh = readyMesh(2);
+  command(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services: [serviceSpec('web', 2)] });
+  runFor(mesh, 15);
+  const [own, bid] = ownClaims(mesh);
+  expect([own?.host, bid?.host, bid?.body.run]).toEqual([...mesh.hosts, RUN.bidding]);
+  const state = stateOf(own!.host);
+  const taken = claimsOfHost(state, state.self)[0]!;
+  taken.body.run = RUN.started;
+  // The bid on the slot that is taken is void, so the host does not hold it.
+  confirmStored(state, [{ ...bid!.row, id: taken.row.id, seq: bid!.row.seq + 1 }, bid!.row]);
+  expect(state.out.effects).toEqual(
+    [
+      { type: 'rows', how: 'flood', rows: [taken.row] },
+      { type: 'stored', epoch: bid!.row.epoch, seqs: [bid!.row.seq], unopposed: [bid!.row.seq] },
+    ].map((message) => ({ kind: 'send', to: bid!.host.id, message })),
+  );
+});
+
+it('a host that has bid too does not call a bid unopposed', () => {
+  const mesh = readyMesh(2);
+  mesh.net.paths.delayMs = 400;
+  // Each host takes the other for busy, so both bid.
+  for (const peer of mesh.hosts.flatMap((host) => [...stateOf(host).membership.peers.values()]))
+    peer.load = { load: { cpuMille: 1_000, memoryMille: 0, containers: 0 }, at: 0 };
+  order(mesh);
+  const { floods } = stateOf(hostOf(mesh, 1)).gossip;
+  runUntilTrue(mesh, 1_000, () => ownClaims(mesh).length === 2 && floods.at(-1)?.heard.size === 1);
+  expect([...floods.at(-1)!.heard.values()]).toEqual([{ unopposed: new Set() }]);
+});
+
+it('hosts expect the same winner while all have a load that the others have not heard yet', () => {
+  const mesh = readyMesh(5);
+  runFor(mesh, 5_000);
+  const loadOf = (index: number): number => stateOf(hostOf(mesh, index)).membership.load.cpuMille;
+  for (const { agent } of mesh.hosts) agent?.loop.post({ kind: 'load', cpuMille: 900, memoryMille: 0 });
+  while (loadOf(1) !== 900) runFor(mesh, 1);
+  expect(takeSlot(mesh)).toBeLessThan(100);
+  expect(ownClaims(mesh)).toHaveLength(1);
+});

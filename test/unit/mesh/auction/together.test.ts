@@ -1,0 +1,184 @@
+/** Tasks that live together on one host (rule C40). */
+import { expect, it } from 'vitest';
+import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import { planDeploy } from '../../../../protocol/control/commands/dry-run.ts';
+import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
+import { running } from '../../../../sim/engine/engine.ts';
+import { cutPower, type Host } from '../../../../sim/machine/host.ts';
+import {
+  command,
+  commandOk,
+  deploy,
+  type Mesh,
+  runFor,
+  serviceSpec,
+  stateOf,
+} from '../../../../sim/mesh/mesh.ts';
+import { atRest, hostOf, readyMesh } from '../scenario.ts';
+
+const joining = (name: string, joins: string, over: Partial<ServiceSpec> = {}, Image = name): ServiceSpec =>
+  serviceSpec(name, 1, {
+    TaskTemplate: { ContainerSpec: { Image, Labels: { 'shoal.joins': joins } } },
+    ...over,
+  });
+
+const port = (PublishedPort: number): Partial<ServiceSpec> => ({
+  EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort, PublishMode: 'host' }] },
+});
+
+const nameOf = (container: string): string => container.split('.')[0] ?? '';
+
+/** The services whose containers run on each host. */
+const places = (mesh: Mesh): Record<string, string[]> =>
+  Object.fromEntries(
+    mesh.hosts.map((host) => [
+      host.name,
+      running(host.engine)
+        .map(({ name }) => nameOf(name))
+        .sort(),
+    ]),
+  );
+
+const hostsOf = (mesh: Mesh, service: string): Host[] =>
+  mesh.hosts.filter((host) => running(host.engine).some(({ name }) => nameOf(name) === service));
+
+function joinedOn(host: Host, service: string): string | undefined {
+  return running(host.engine).find(({ name }) => nameOf(name) === service)?.joined;
+}
+
+it('runs them on one host, which also suits those that follow', () => {
+  const mesh = readyMesh(3);
+  for (const index of [1, 2])
+    deploy(mesh, hostOf(mesh, index), serviceSpec(`other${index}`, 1, port(80 + index)));
+  atRest(mesh, 10_000);
+  deploy(mesh, hostOf(mesh, 1), joining('web', 'volumes=app', port(81)));
+  deploy(mesh, hostOf(mesh, 2), joining('fpm', 'volumes=app', port(82)));
+  deploy(mesh, hostOf(mesh, 1), serviceSpec('app', 1));
+  atRest(mesh, 15_000);
+  const third = Object.entries(places(mesh)).find(([, services]) => services.includes('app'));
+  expect(third?.[1]).toEqual(['app', 'fpm', 'web']);
+});
+
+it('moves them together when their host is lost', () => {
+  const mesh = readyMesh(3);
+  deploy(mesh, hostOf(mesh, 1), serviceSpec('vpn', 1));
+  deploy(mesh, hostOf(mesh, 1), joining('client', 'network=vpn pid=vpn'));
+  atRest(mesh, 10_000);
+  const [home, ...others] = hostsOf(mesh, 'vpn');
+  expect(others).toEqual([]);
+  expect(hostsOf(mesh, 'client')).toEqual([home]);
+  cutPower(home!);
+  runFor(mesh, 15_000);
+  const [next] = hostsOf(mesh, 'vpn').filter((host) => host !== home);
+  expect(hostsOf(mesh, 'client').filter((host) => host !== home)).toEqual([next]);
+});
+
+it('gives a task a new container when the one that it has joined was replaced', () => {
+  const mesh = readyMesh(3);
+  deploy(mesh, hostOf(mesh, 1), serviceSpec('vpn', 1));
+  deploy(mesh, hostOf(mesh, 1), joining('client', 'network=vpn'));
+  atRest(mesh, 10_000);
+  const [home] = hostsOf(mesh, 'vpn');
+  const before = joinedOn(home!, 'client');
+  deploy(
+    mesh,
+    hostOf(mesh, 2),
+    serviceSpec('vpn', 1, { TaskTemplate: { ContainerSpec: { Image: 'vpn:2' } } }),
+  );
+  atRest(mesh, 20_000);
+  expect(hostsOf(mesh, 'client')).toEqual(hostsOf(mesh, 'vpn'));
+  const [now] = hostsOf(mesh, 'vpn');
+  expect(joinedOn(now!, 'client')).not.toBe(before);
+  expect(joinedOn(now!, 'client')).toBe(
+    running(now!.engine).find(({ name }) => nameOf(name) === 'vpn')?.name,
+  );
+});
+
+it('keeps each replica with the one of its number', () => {
+  const mesh = readyMesh(3);
+  deploy(mesh, hostOf(mesh, 1), serviceSpec('app', 3));
+  deploy(mesh, hostOf(mesh, 1), {
+    ...joining('web', 'volumes=app:ro'),
+    Mode: { Replicated: { Replicas: 3 } },
+  });
+  atRest(mesh, 15_000);
+  expect(Object.values(places(mesh))).toEqual([
+    ['app', 'web'],
+    ['app', 'web'],
+    ['app', 'web'],
+  ]);
+});
+
+it('moves them together from a drained host, and stops none before', () => {
+  const mesh = readyMesh(3);
+  deploy(mesh, hostOf(mesh, 1), serviceSpec('app', 1));
+  deploy(mesh, hostOf(mesh, 1), joining('web', 'network=app'));
+  atRest(mesh, 10_000);
+  const [home] = hostsOf(mesh, 'app');
+  commandOk(mesh, hostOf(mesh, 1), { command: 'setAvailability', host: home!.name, availability: 'drain' });
+  for (let step = 0; step < 200; step++) {
+    runFor(mesh, 50);
+    expect(hostsOf(mesh, 'web')).not.toEqual([]);
+  }
+  atRest(mesh, 10_000);
+  expect(hostsOf(mesh, 'web')).toEqual(hostsOf(mesh, 'app'));
+  expect(hostsOf(mesh, 'web')).not.toContain(home);
+});
+
+it('shows in a dry run that they would run on one host, and in `ps` what a task waits for', () => {
+  const mesh = readyMesh(3, { image: (name) => (name === 'app' ? { pullMs: 60_000 } : {}) });
+  const state = stateOf(hostOf(mesh, 1));
+  const services = [
+    joining('web', 'volumes=app'),
+    joining('fpm', 'volumes=app'),
+    serviceSpec('app', 1, {
+      TaskTemplate: { ContainerSpec: { Image: 'app' } },
+    }),
+  ];
+  const plans = planDeploy(state, { command: 'deploy', stack: null, services });
+  if ('code' in plans) throw new Error(plans.message);
+  const planned = plans.flatMap(({ tasks }) => tasks);
+  expect(new Set(planned.map(({ to }) => to)).size).toBe(1);
+  expect(planned.map(({ why }) => why)).toEqual([null, null, null]);
+  deploy(mesh, hostOf(mesh, 1), ...services);
+  runFor(mesh, 5_000);
+  const web = [...state.services.values()].find(({ name }) => name === 'web');
+  expect(tasksOf(state, web!).map(({ message }) => message)).toEqual(['waiting for app to start']);
+});
+
+it('lets a service that only brings files end, and run again where its tasks go', () => {
+  const image = (name: string) => (name === 'files' ? { exitMs: 200, exitCode: 0 } : {});
+  const mesh = readyMesh(3, { image });
+  const files = serviceSpec('files', 1, {
+    TaskTemplate: { ContainerSpec: { Image: 'files' }, RestartPolicy: { Condition: 'on-failure' } },
+  });
+  deploy(mesh, hostOf(mesh, 1), files, joining('web', 'volumes=files'));
+  runFor(mesh, 10_000);
+  const [home] = hostsOf(mesh, 'web');
+  const startsOf = (host: Host): number =>
+    host.engine.started.filter(({ name }) => nameOf(name) === 'files').length;
+  expect(mesh.hosts.map(startsOf).toSorted()).toEqual([0, 0, 1]);
+  expect(startsOf(home!)).toBe(1);
+  cutPower(home!);
+  runFor(mesh, 20_000);
+  const [next] = hostsOf(mesh, 'web').filter((host) => host !== home);
+  expect(startsOf(next!)).toBe(1);
+});
+
+it.each([
+  [
+    'that join each other',
+    [joining('vpn', 'network=client'), joining('client', 'network=vpn')],
+    'services depend on each other in a cycle: vpn -> client -> vpn',
+  ],
+  [
+    'that join a name no service can have',
+    [joining('client', `network=${'a'.repeat(64)}`)],
+    expect.stringContaining('expected words such as network=shop_vpn'),
+  ],
+])('a deploy of services %s is refused', (_what, services, message) => {
+  const mesh = readyMesh(1);
+  const answer = command(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services });
+  runFor(mesh, 1_000);
+  expect(answer.result).toMatchObject({ ok: false, failure: { message } });
+});

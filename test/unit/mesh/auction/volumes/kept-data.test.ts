@@ -1,0 +1,320 @@
+/** A move, a reboot or a lost host does not empty a database, and members of a quorum keep apart (rules D19, D24, C46). */
+import { describe, expect, it } from 'vitest';
+import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
+import { lossLines, stayingLines } from '../../../../../protocol/base/words/moves.ts';
+import { quorumNotes } from '../../../../../protocol/control/whatif/quorum.ts';
+import { LEVEL } from '../../../../../protocol/membership/verdict/level.ts';
+import { hostnamesOf } from '../../../../../protocol/model/volumes/hostnames.ts';
+import { allUnnamed } from '../../../../../protocol/model/volumes/unnamed.ts';
+import { hostInfo } from '../../../../../protocol/views/queries/hosts.ts';
+import { listVolumes } from '../../../../../protocol/views/queries/volumes.ts';
+import { inventory } from '../../../../../sim/engine/driver.ts';
+import { die, running } from '../../../../../sim/engine/engine.ts';
+import { boot, cutPower, type Host } from '../../../../../sim/machine/host.ts';
+import {
+  addHost,
+  commandOk,
+  deploy,
+  type Mesh,
+  runFor,
+  serviceSpec,
+  stateOf,
+} from '../../../../../sim/mesh/mesh.ts';
+import { withStandbys } from '../../../../../sim/workload/standbys.ts';
+import { AUTO, story, taskAt, troublesAt } from '../../../standby/story.ts';
+import { readyMesh } from '../../scenario.ts';
+import { shutDown } from '../../shutdown.ts';
+
+const runners = (mesh: Mesh): Host[] => mesh.hosts.filter(({ engine }) => running(engine).length > 0);
+const hostnames = (mesh: Mesh) =>
+  mesh.hosts.flatMap(({ engine }) => running(engine).map(({ hostname }) => hostname));
+const withMounts = (Name: string, Mounts: object[], more: object = {}): ServiceSpec =>
+  serviceSpec(Name, 1, { TaskTemplate: { ContainerSpec: { Image: 'db:1', Mounts, ...more } } });
+const DATA = { Type: 'volume', Source: 'data', Target: '/data' };
+
+function started(...specs: ServiceSpec[]) {
+  const mesh = readyMesh(3);
+  deploy(mesh, mesh.hosts[0]!, ...specs);
+  runFor(mesh, 10_000);
+  const home = runners(mesh)[0]!;
+  return { mesh, home, other: mesh.hosts.find((host) => host !== home)! };
+}
+
+/** Changes what the engine shows of the running container, as an older agent or the program would have made it. */
+function show(
+  mesh: Mesh,
+  { engine }: Host,
+  change: (seen: ReturnType<typeof running>[number]) => object,
+): void {
+  for (const seen of running(engine)) Object.assign(seen, change(seen));
+  inventory(engine, engine.driver!);
+  runFor(mesh, 2_000);
+}
+
+describe('the hostname of a task with a volume', () => {
+  it("is Docker's own if a running container has that, and follows a crash, a reboot and a takeover", () => {
+    const { mesh, owner, keeper } = story(3, AUTO);
+    expect(hostnames(mesh)).toEqual([expect.stringMatching(/^[0-9a-f]{12}$/)]);
+    show(mesh, owner, ({ id }) => ({ hostname: id }));
+    const adopted = hostnames(mesh);
+    expect(hostnamesOf(stateOf(keeper), 'data')).toEqual([['db.1', adopted[0]]]);
+    for (const mishap of [
+      () => die(owner.engine, running(owner.engine)[0]!.name, 1),
+      () => [cutPower(owner), boot(owner)],
+      () => cutPower(owner),
+    ]) {
+      mishap();
+      runFor(mesh, 30_000);
+      expect(hostnames(mesh)).toEqual(adopted);
+    }
+    expect(runners(mesh).map(({ name }) => name)).toEqual([keeper.name]);
+  });
+
+  it('differs for tasks that share the volume, and outlives a new name of the service', () => {
+    expect(new Set(hostnames(started(withMounts('a', [DATA]), withMounts('b', [DATA])).mesh)).size).toBe(2);
+    const { mesh, home } = started(withMounts('a', [DATA]));
+    const before = hostnames(mesh);
+    commandOk(mesh, home, { command: 'removeServices', services: ['a'] });
+    deploy(mesh, home, withMounts('b', [DATA]));
+    runFor(mesh, 20_000);
+    expect(hostnames(mesh)).toEqual(before);
+  });
+
+  it.each([
+    ['a hostname', withMounts('db', [DATA], { Hostname: 'mine' }), 'mine'],
+    [
+      "Docker's socket",
+      withMounts('db', [DATA, { Type: 'bind', Source: '/var/run/docker.sock', Target: '/s' }]),
+      undefined,
+    ],
+    ['a volume that it only reads', withMounts('db', [{ ...DATA, ReadOnly: true }]), undefined],
+  ])('is left alone with %s', (_, spec, hostname) => {
+    const { home } = started(spec);
+    expect([...home.engine.containers.values()].map(({ plan }) => plan.options.Hostname)).toEqual([hostname]);
+  });
+});
+
+describe('a volume without a name', () => {
+  const at = (Target: string): ServiceSpec => withMounts('db', [{ Type: 'volume', Target }]);
+  const holding = (holds: string, hasRdb?: true) => (seen: ReturnType<typeof running>[number]) => ({
+    unnamed: seen.unnamed?.map((one) => ({ ...one, holds, hasRdb })),
+  });
+
+  it.each([
+    ['/var/lib/postgresql/data', 'files'],
+    ['/data/db', 'files'],
+    ['/data', 'aof'],
+  ])('at %s with %s makes its task wait for a lost host, until it is given up', (path, holds) => {
+    const { mesh, home, other } = started(at(path));
+    show(mesh, home, holding(holds));
+    cutPower(home);
+    runFor(mesh, 70_000);
+    const { volume } = allUnnamed(stateOf(other))[0]!;
+    expect(taskAt(other)?.message).toContain(`\`shoal volume forget ${volume} --host ${home.name}\``);
+    expect(troublesAt(other, 'waits-for-data')).toHaveLength(1);
+    commandOk(mesh, other, { command: 'forgetVolume', volume, host: home.name });
+    runFor(mesh, 10_000);
+    expect([runners(mesh).length, troublesAt(other, 'began-empty')]).toEqual([1, []]);
+  });
+
+  it('with a database stays in a drain, which says how to name it', () => {
+    const { mesh, home, other } = started(at('/var/lib/mysql'));
+    const before = running(home.engine)[0]?.unnamed;
+    const state = stateOf(other);
+    const [advice] = stayingLines(listVolumes(state), hostInfo(state, home.id));
+    expect(advice).toContain(`\`shoal deploy --detach\` and \`shoal host drain ${home.name} --with-data\``);
+    expect(stayingLines(listVolumes(state), hostInfo(state, home.id))).toEqual([
+      expect.stringMatching(/^db.1 stops, .*external: true/),
+    ]);
+    commandOk(mesh, other, { command: 'setAvailability', host: home.name, availability: 'drain' });
+    runFor(mesh, 15_000);
+    expect(runners(mesh)).toEqual([]);
+    commandOk(mesh, other, { command: 'setAvailability', host: home.name, availability: 'active' });
+    runFor(mesh, 15_000);
+    expect(running(home.engine)[0]?.unnamed?.[0]?.volume).toBe(before?.[0]?.volume);
+  });
+
+  it('with other files begins empty elsewhere, which is a trouble until its host is back', () => {
+    const { mesh, home, other } = started(at('/data'));
+    cutPower(home);
+    runFor(mesh, 15_000);
+    expect(troublesAt(other, 'began-empty')).toMatchObject([
+      { text: 'db.1 has started with an empty /data' },
+    ]);
+    boot(home);
+    runFor(mesh, 20_000);
+    expect(troublesAt(other, 'began-empty')).toEqual([]);
+  });
+
+  const drain = (mesh: Mesh, by: Host, host: Host, availability: 'drain' | 'active' = 'drain'): void => {
+    commandOk(mesh, by, { command: 'setAvailability', host: host.name, availability });
+    runFor(mesh, 15_000);
+  };
+  const lossesOf = (by: Host, host: Host, withData = false): string[] =>
+    lossLines(listVolumes(stateOf(by)), host.id, withData);
+
+  it("with a snapshot of Redis stays through a drain and its host's reboot", () => {
+    const { mesh, home, other } = started(at('/data'));
+    show(mesh, home, holding('nothing', true));
+    const volume = running(home.engine)[0]?.unnamed?.[0]?.volume;
+    expect(lossesOf(other, home)).toEqual([]);
+    drain(mesh, other, home);
+    expect(taskAt(other)?.message).toContain(`its data is on ${home.name}`);
+    cutPower(home);
+    runFor(mesh, 30_000);
+    expect(runners(mesh)).toEqual([]);
+    boot(home);
+    runFor(mesh, 10_000);
+    drain(mesh, other, home, 'active');
+    expect(running(home.engine)[0]?.unnamed?.[0]?.volume).toBe(volume);
+  });
+
+  it('with a snapshot of Redis lets its task move once it has a tmpfs there, also after the drain', () => {
+    const { mesh, home, other } = started(at('/data'));
+    show(mesh, home, holding('files', true));
+    drain(mesh, other, home);
+    expect(runners(mesh)).toEqual([]);
+    deploy(mesh, other, withMounts('db', [{ Type: 'tmpfs', Target: '/data' }]));
+    runFor(mesh, 15_000);
+    expect(runners(mesh)).toHaveLength(1);
+  });
+
+  it.each(['is lost', 'is drained, lost and removed'])(
+    'with a snapshot of Redis begins empty with an alert if its host %s',
+    (fate) => {
+      const { mesh, home, other } = started(at('/data'));
+      show(mesh, home, holding('files', true));
+      if (fate !== 'is lost') drain(mesh, other, home);
+      cutPower(home);
+      runFor(mesh, 15_000);
+      if (fate !== 'is lost') commandOk(mesh, other, { command: 'removeHost', host: home.id });
+      runFor(mesh, 15_000);
+      expect([runners(mesh).length, troublesAt(other, 'began-empty').length]).toEqual([1, 1]);
+    },
+  );
+
+  it('with a snapshot of Redis counts as other files while a host has the previous release', () => {
+    const { mesh, home, other } = started(at('/data'));
+    show(mesh, home, holding('files', true));
+    stateOf(other).facts.level = LEVEL - 1;
+    other.agent?.loop.post({ kind: 'address', address: other.address });
+    runFor(mesh, 3_000);
+    expect(lossesOf(home, home)).toHaveLength(1);
+    drain(mesh, other, home);
+    expect(runners(mesh)).toHaveLength(1);
+  });
+
+  it('is named before a drain if it has files and its task would leave', () => {
+    const { mesh, home, other } = started(withMounts('db', [DATA, { Type: 'volume', Target: '/uploads' }]));
+    show(mesh, home, holding('nothing'));
+    expect(lossesOf(other, home, true)).toEqual([]);
+    show(mesh, home, holding('files'));
+    expect(lossesOf(other, home, true)).toEqual([
+      expect.stringMatching(/^db.1 starts with an empty \/uploads/),
+    ]);
+    // Its named volume keeps the task on this host.
+    expect(lossesOf(other, home)).toEqual([]);
+  });
+
+  it('is a trouble below a volume with a standby, once it has files', () => {
+    const spec = withStandbys('db', ['data'], AUTO);
+    spec.TaskTemplate.ContainerSpec['Mounts'] = [DATA, { Type: 'volume', Target: '/data/17' }];
+    const { mesh, home, other } = started(spec);
+    show(mesh, home, holding('nothing'));
+    expect(troublesAt(other, 'unsaved-data')).toEqual([]);
+    show(mesh, home, holding('files'));
+    expect(troublesAt(other, 'unsaved-data')).toMatchObject([
+      { text: expect.stringContaining('keeps data in /data/17') },
+    ]);
+  });
+});
+
+it('the advice for a host that has joined again is to use its data', () => {
+  const { mesh, home, other } = started(withMounts('db', [DATA]));
+  cutPower(home);
+  runFor(mesh, 10_000);
+  commandOk(mesh, other, { command: 'removeHost', host: home.id });
+  const again = addHost(mesh, other);
+  runFor(mesh, 3_000);
+  stateOf(again).facts.name = home.name;
+  again.agent?.loop.post({ kind: 'address', address: again.address });
+  runFor(mesh, 15_000);
+  expect(taskAt(other)?.message).toMatch(
+    new RegExp(
+      `has joined again, and \`shoal volume use data ${home.name}\` continues with its data(?!.*forget)`,
+    ),
+  );
+});
+
+describe('services of one stack with the same image', () => {
+  const member = (name: string, Args: string[], task: object = {}): ServiceSpec =>
+    serviceSpec(`q_${name}`, 1, {
+      TaskTemplate: {
+        ContainerSpec: { Image: 'redis:7', Args, Mounts: [{ ...DATA, Source: name }] },
+        ...task,
+      },
+    });
+  const onEach = (mesh: Mesh, word: string): number[] =>
+    mesh.hosts.map(({ engine }) => running(engine).filter(({ name }) => name.includes(word)).length);
+
+  it.each([1, 2, 3])('keep apart on hosts with uneven loads, seed %i', (seed) => {
+    const mesh = readyMesh(3, { seed });
+    const Placement = { Constraints: ['node.hostname!=h2'] };
+    deploy(
+      mesh,
+      mesh.hosts[0]!,
+      serviceSpec('busy', 8, { TaskTemplate: { ContainerSpec: { Image: 'web:1' }, Placement } }),
+    );
+    runFor(mesh, 5_000);
+    const services = [1, 2, 3].flatMap((n) => [
+      member(`sentinel${n}`, ['--sentinel']),
+      member(`redis${n}`, [`--name=${n}`]),
+    ]);
+    commandOk(mesh, mesh.hosts[0]!, { command: 'deploy', stack: 'q', services });
+    runFor(mesh, 10_000);
+    expect([onEach(mesh, 'sentinel'), onEach(mesh, 'redis')]).toEqual([
+      [1, 1, 1],
+      [1, 1, 1],
+    ]);
+  });
+
+  it('get a note from whatif if one host has most of them', () => {
+    const mesh = readyMesh(2);
+    const services = ['h1', 'h1', 'h2'].map((host, n) =>
+      member(`s${n}`, [], { Placement: { Constraints: [`node.hostname==${host}`] } }),
+    );
+    commandOk(mesh, mesh.hosts[0]!, { command: 'deploy', stack: 'q', services });
+    runFor(mesh, 10_000);
+    expect(mesh.hosts.map(({ id }) => quorumNotes(stateOf(mesh.hosts[0]!), [id]))).toEqual([
+      [expect.stringContaining('2 of the 3 tasks of q_s0, q_s1, q_s2')],
+      [],
+    ]);
+  });
+});
+
+it.each([
+  ['files', true],
+  ['nothing', false],
+])('in an orderly shutdown, a task whose anonymous volume holds %s waits: %s', (holds, waits) => {
+  const { mesh, home } = started(withMounts('queue', [{ Type: 'volume', Target: '/data' }]));
+  show(mesh, home, (seen) => ({ unnamed: seen.unnamed?.map((one) => ({ ...one, holds })) }));
+  shutDown(mesh, home);
+  runFor(mesh, 60_000);
+  expect(runners(mesh)).toHaveLength(waits ? 0 : 1);
+  boot(home);
+  runFor(mesh, 20_000);
+  expect(runners(mesh).map((host) => host === home)).toEqual([waits]);
+  expect(allUnnamed(stateOf(home))).toHaveLength(waits ? 1 : 2);
+});
+
+it.each([
+  ['power-off', 30_000],
+  ['reboot without a return', 630_000],
+])('after an orderly %s, such a task starts empty with an alert', (how, ms) => {
+  const { mesh, home, other } = started(withMounts('queue', [{ Type: 'volume', Target: '/data' }]));
+  show(mesh, home, (seen) => ({ unnamed: seen.unnamed?.map((one) => ({ ...one, holds: 'files' })) }));
+  shutDown(mesh, home, how === 'power-off');
+  runFor(mesh, ms);
+  expect(runners(mesh)).toHaveLength(1);
+  expect(troublesAt(other, 'began-empty')).toHaveLength(1);
+});

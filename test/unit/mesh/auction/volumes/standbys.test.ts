@@ -1,0 +1,338 @@
+/** Standby copies and takeovers in virtual time (rules F1 to F7). No story may lose a write. */
+import { afterEach, describe, expect, it } from 'vitest';
+import { standbyOf } from '../../../../../protocol/auction/standby/info.ts';
+import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
+import type { GivenStandby } from '../../../../../protocol/base/contract/standby.ts';
+import { STANDBY_LABEL } from '../../../../../protocol/base/formats/labels.ts';
+import {
+  isSetAside,
+  readStandbyLabels,
+  standbyFault,
+  standbyLabels,
+} from '../../../../../protocol/base/formats/standby.ts';
+import type { Command } from '../../../../../protocol/base/input.ts';
+import { planDeploy } from '../../../../../protocol/control/commands/dry-run.ts';
+import { homeOf } from '../../../../../protocol/model/volumes/home.ts';
+import { tasksOf } from '../../../../../protocol/views/queries/tasks.ts';
+import { listVolumes } from '../../../../../protocol/views/queries/volumes.ts';
+import { noWriteLost } from '../../../../../sim/checks/anytime-no-write-lost.ts';
+import { type Watcher, watchWith } from '../../../../../sim/checks/watch.ts';
+import { running, takeAway } from '../../../../../sim/engine/engine.ts';
+import { hasAll, writesIn } from '../../../../../sim/engine/writes.ts';
+import { boot, cutPower, type Host, killAgent, startAgent } from '../../../../../sim/machine/host.ts';
+import {
+  command,
+  commandOk,
+  deploy,
+  heal,
+  type Mesh,
+  type MeshOptions,
+  runFor,
+  runUntilTrue,
+  split,
+  stateOf,
+} from '../../../../../sim/mesh/mesh.ts';
+import { withStandbys } from '../../../../../sim/workload/standbys.ts';
+import { atRest, readyMesh } from '../../scenario.ts';
+
+const MANUAL = { copies: 1, everyMs: 2_000 };
+const AUTO = { ...MANUAL, isAuto: true, afterMs: 10_000 };
+const db = (given: GivenStandby | null): ServiceSpec => withStandbys('db', ['data', 'logs'], given);
+
+let watcher: Watcher | undefined;
+afterEach(() => expect(watcher?.violations ?? []).toEqual([]));
+
+function story(hosts: number, given: GivenStandby, options: Partial<MeshOptions> = {}) {
+  const mesh = readyMesh(hosts, options);
+  watcher = watchWith(mesh, [noWriteLost]);
+  deploy(mesh, mesh.hosts[0]!, db(given));
+  runUntilTrue(mesh, 20_000, () => keepersIn(mesh).length === given.copies);
+  runFor(mesh, 3_000);
+  const owner = mesh.hosts.find(({ id }) => id === homeOf(stateOf(mesh.hosts[0]!), 'data'))!;
+  const keepers = keepersIn(mesh);
+  const others = mesh.hosts.filter((host) => host !== owner && !keepers.includes(host));
+  return { mesh, owner, keeper: keepers[0]!, keepers, other: others[0]!, others };
+}
+
+const keepersIn = (mesh: Mesh): Host[] => mesh.hosts.filter(({ engine }) => engine.standbys.has('data'));
+const runners = (mesh: Mesh): string[] =>
+  mesh.hosts.filter(({ engine }) => running(engine).length > 0).map(({ name }) => name);
+const runsOn = (mesh: Mesh, host: Host, limitMs = 10_000): number =>
+  runUntilTrue(mesh, limitMs, () => running(host.engine).length > 0);
+const asideOn = ({ engine }: Host): string[] => [...engine.volumes.keys()].filter(isSetAside).sort();
+const ps = (host: Host): string | null | undefined => {
+  const state = stateOf(host);
+  return tasksOf(state, [...state.services.values()][0]!)[0]?.message;
+};
+const takeOver = ({ name }: Host): Command => ({ command: 'takeOver', volume: 'data', host: name });
+
+function refusalOf(mesh: Mesh, host: Host, what: Command): string | undefined {
+  const answer = command(mesh, host, what);
+  runFor(mesh, 1_000);
+  return answer.result?.ok === false ? answer.result.failure.message : undefined;
+}
+
+describe('a standby', () => {
+  it('has all volumes of its task and their image, and its syncs write no rows', () => {
+    const { mesh, owner, keeper, other } = story(3, MANUAL);
+    const rows = (): number[] => mesh.hosts.map((host) => stateOf(host).meta.seq);
+    const [before, first] = [rows(), keeper.engine.standbys.get('data')!.copy.takenAt];
+    runFor(mesh, 20_000);
+    expect(rows()).toEqual(before);
+    expect(keeper.engine.standbys.get('logs')!.copy.takenAt).toBeGreaterThan(first + 15_000);
+    expect(keeper.engine.images).toContain('web:1');
+    expect(standbyOf(stateOf(other), 'logs')).toMatchObject({
+      ...{ isLate: false, why: null, volumes: ['data', 'logs'] },
+      copies: [{ host: keeper.name, stage: 'current', takenAt: null }],
+    });
+    expect(refusalOf(mesh, other, takeOver(keeper))).toContain(`${owner.name} is alive`);
+    deploy(mesh, other, db(null));
+    runUntilTrue(mesh, 10_000, () => keeper.engine.standbys.size === 0);
+    expect(owner.engine.started).toHaveLength(1);
+  });
+
+  it('is late while its keeper is away, moves after a minute, and is deleted once the new one is whole', () => {
+    const { mesh, owner, keeper, other } = story(3, MANUAL);
+    cutPower(keeper);
+    runFor(mesh, 30_000);
+    expect(standbyOf(stateOf(owner), 'data')).toMatchObject({
+      isLate: true,
+      why: expect.stringContaining('is failed'),
+    });
+    expect(other.engine.standbys.size).toBe(0);
+    runUntilTrue(mesh, 45_000, () => other.engine.standbys.size === 2);
+    boot(keeper);
+    runUntilTrue(mesh, 15_000, () => keeper.engine.standbys.size === 0);
+    expect(asideOn(keeper)).toEqual([]);
+  });
+
+  it('becomes a volume before an owner that began empty may overwrite it', () => {
+    const { mesh, owner, keeper } = story(2, MANUAL);
+    takeAway(owner.engine, running(owner.engine)[0]!.name);
+    owner.engine.volumes.delete('data');
+    runFor(mesh, 20_000);
+    expect(ps(keeper)).toContain(`\`shoal failover db\` fails over to the standby copy on ${keeper.name}`);
+    const last = keeper.engine.standbys.get('data')!.writes;
+    // The simulated disk keeps the writes of the missing volume under another name, as an unmounted one does.
+    owner.engine.writes.set('unmounted', writesIn(owner.engine, 'data')).delete('data');
+    commandOk(mesh, owner, { command: 'volumeGone', volume: 'data' });
+    commandOk(mesh, owner, { command: 'endVolume', volume: 'data', host: owner.id });
+    runUntilTrue(mesh, 90_000, () => asideOn(keeper).length > 0 && keeper.engine.standbys.has('data'));
+    expect(asideOn(keeper).map((name) => writesIn(keeper.engine, name))).toEqual([last]);
+  });
+});
+
+describe('a standby whose owner has another folder', () => {
+  function withNewFolder(newFolder: 'empty' | 'filled') {
+    const { mesh, owner, keeper } = story(2, { copies: 1, everyMs: 600_000 });
+    const copies = [...keeper.engine.standbys.values()].map(({ copy }) => Object.assign(copy, { newFolder }));
+    commandOk(mesh, keeper, { command: 'standbyHeld', copies });
+    runFor(mesh, 5_000);
+    return { mesh, owner, keeper };
+  }
+
+  it('is set aside once that folder has files', () => {
+    expect(asideOn(withNewFolder('filled').keeper)).toHaveLength(2);
+  });
+
+  it('stays while that folder is empty, and is set aside instead of deleted', () => {
+    const { mesh, owner, keeper } = withNewFolder('empty');
+    expect(asideOn(keeper)).toEqual([]);
+    deploy(mesh, owner, db(null));
+    runUntilTrue(mesh, 10_000, () => asideOn(keeper).length === 2);
+  });
+});
+
+describe('a takeover by command', () => {
+  it('is named by ps, starts the task on the copy, and the former owner sets its data aside', () => {
+    const { mesh, owner, keeper, other } = story(3, MANUAL);
+    cutPower(owner);
+    const [copy, written] = [keeper.engine.standbys.get('data')!.writes, writesIn(owner.engine, 'data')];
+    runFor(mesh, 30_000);
+    expect(ps(other)).toMatch(
+      new RegExp(
+        `^waiting for ${owner.name}, which has its data: \`shoal failover db\` .* the last \\d s of writes`,
+      ),
+    );
+    expect(refusalOf(mesh, other, { command: 'forgetVolume', volume: 'data', host: owner.name })).toContain(
+      'shoal failover db',
+    );
+    expect(refusalOf(mesh, other, takeOver(other))).toBe(`${other.name} has no standby copy of data`);
+    commandOk(mesh, other, takeOver(keeper));
+    // The agent dies between the rename and its answer.
+    runUntilTrue(mesh, 5_000, () => keeper.engine.volumes.has('data'));
+    killAgent(keeper);
+    startAgent(keeper);
+    runsOn(mesh, keeper, 20_000);
+    expect(hasAll(writesIn(keeper.engine, 'data'), copy)).toBe(true);
+    boot(owner);
+    atRest(mesh, 30_000);
+    expect(runners(mesh)).toEqual([keeper.name]);
+    const [aside = ''] = asideOn(owner);
+    expect(writesIn(owner.engine, aside)).toEqual(written);
+    expect(listVolumes(stateOf(other)).map(({ name, host }) => `${name} ${host}`)).toContain(
+      `${aside} ${owner.name}`,
+    );
+    expect(standbyOf(stateOf(other), 'data')?.copies).toMatchObject([{ stage: 'current' }]);
+  });
+
+  it('is not ended by the same command while the standby is being installed', () => {
+    const { mesh, owner, keeper, other } = story(3, MANUAL);
+    cutPower(owner);
+    runFor(mesh, 8_000);
+    commandOk(mesh, other, takeOver(keeper));
+    const again = { command: 'useVolume', volume: 'data', host: keeper.name, isThere: true } as const;
+    expect(refusalOf(mesh, other, again)).toContain('data is already');
+    runsOn(mesh, keeper);
+  });
+
+  it('outlasts a later command on the side of the former owner', () => {
+    const { mesh, owner, keeper, other } = story(3, MANUAL);
+    split(mesh, [owner], [keeper, other]);
+    runFor(mesh, 8_000);
+    commandOk(mesh, other, takeOver(keeper));
+    runsOn(mesh, keeper);
+    commandOk(mesh, owner, { command: 'useVolume', volume: 'data', host: owner.name, isThere: true });
+    expect(runners(mesh)).toHaveLength(2);
+    heal(mesh);
+    atRest(mesh, 40_000);
+    expect(runners(mesh)).toEqual([keeper.name]);
+    expect(asideOn(owner)).toHaveLength(2);
+  });
+
+  it('leaves the data of the owner in its place while the standby cannot be installed, and ps names the way back', () => {
+    const { mesh, owner, keeper, other } = story(3, MANUAL);
+    cutPower(owner);
+    runFor(mesh, 8_000);
+    keeper.engine.standbys.clear();
+    commandOk(mesh, other, takeOver(keeper));
+    boot(owner);
+    runFor(mesh, 15_000);
+    expect([runners(mesh), asideOn(owner)]).toEqual([[], []]);
+    expect(ps(other)).toContain(
+      `the standby copy of data failed: no standby of data; to go back to the previous data, run \`shoal volume use data ${owner.name}\` and`,
+    );
+    for (const volume of ['data', 'logs'])
+      commandOk(mesh, other, { command: 'useVolume', volume, host: owner.name, isThere: true });
+    runsOn(mesh, owner);
+  });
+
+  it('can go to the second standby if the first one dies before it is installed', () => {
+    const { mesh, owner, keepers, other } = story(4, { ...MANUAL, copies: 2 });
+    cutPower(owner);
+    runFor(mesh, 8_000);
+    cutPower(keepers[0]!);
+    commandOk(mesh, other, takeOver(keepers[0]!));
+    runFor(mesh, 10_000);
+    expect(ps(other)).toContain(`the standby copy on ${keepers[1]!.name}`);
+    commandOk(mesh, other, takeOver(keepers[1]!));
+    runsOn(mesh, keepers[1]!);
+  });
+});
+
+describe('failover: auto', () => {
+  it('takes over once the owner has been failed for `after`, but not for a reboot', () => {
+    const { mesh, owner, keeper, other } = story(3, AUTO);
+    cutPower(owner);
+    runFor(mesh, 8_000);
+    expect(ps(other)).toContain('has not been down for 10s yet');
+    boot(owner);
+    runFor(mesh, 20_000);
+    expect(runners(mesh)).toEqual([owner.name]);
+    cutPower(owner);
+    expect(runsOn(mesh, keeper, 25_000)).toBeGreaterThan(10_000);
+  });
+
+  it('does nothing while the keeper is cut off, or while only the agent of the owner is down', () => {
+    const { mesh, owner, keeper, other } = story(3, AUTO);
+    split(mesh, [keeper], [owner, other]);
+    runFor(mesh, 30_000);
+    expect(ps(keeper)).toContain('cannot reach a majority');
+    heal(mesh);
+    runFor(mesh, 10_000);
+    killAgent(owner);
+    runFor(mesh, 30_000);
+    expect(runners(mesh)).toEqual([owner.name]);
+  });
+
+  it('leaves a copy that is older than max_age to the operator, and counts the time in which the keeper was cut off', () => {
+    const { mesh, owner, keeper, other } = story(3, { ...AUTO, maxAgeMs: 20_000 });
+    split(mesh, [keeper], [owner, other]);
+    runFor(mesh, 30_000);
+    cutPower(owner);
+    heal(mesh);
+    runFor(mesh, 40_000);
+    expect(runners(mesh)).toEqual([]);
+    expect(ps(other)).toMatch(/the last [34]\d s of writes .* older than max_age \(20s\)$/);
+  });
+
+  it('lets one of two keepers take over, and the other keeps its old copy', () => {
+    const { mesh, owner, keepers } = story(4, { ...AUTO, copies: 2 });
+    cutPower(owner);
+    runFor(mesh, 40_000);
+    expect(runners(mesh)).toHaveLength(1);
+    expect(keepers.map(({ engine }) => engine.installs.size).sort()).toEqual([0, 2]);
+    expect(keepers.flatMap(asideOn)).toHaveLength(2);
+  });
+});
+
+describe('a deploy', () => {
+  const mesh = readyMesh(2, { labels: (index) => ({ disk: index === 1 ? 'ssd' : 'hdd' }) });
+  const plan = (spec: ServiceSpec) =>
+    planDeploy(stateOf(mesh.hosts[0]!), { command: 'deploy', stack: null, services: [spec] });
+  const { TaskTemplate } = db(MANUAL);
+  const mounting = (mount: object): Partial<ServiceSpec> => ({
+    TaskTemplate: {
+      ContainerSpec: { Image: 'db', Mounts: [{ Type: 'volume', Source: 'data', Target: '/d' }, mount] },
+    },
+  });
+  const nfs = { DriverConfig: { Name: 'local', Options: { type: 'nfs', o: 'addr=nas', device: ':/x' } } };
+
+  it.each<[Partial<ServiceSpec>, string]>([
+    [{ Mode: { Global: {} } }, 'a global service has data on each host'],
+    [mounting({ Type: 'bind', Source: '/srv/x', Target: '/x' }), 'bind mount /srv/x is tied to its host'],
+    [mounting({ Type: 'volume', Source: 'x', Target: '/x', VolumeOptions: nfs }), 'x has a driver'],
+    [{ Labels: { [STANDBY_LABEL]: 'other:copies=1' } }, 'lists other, which is not one of its volumes'],
+    [{ Labels: { [STANDBY_LABEL]: 'data:copies=4' } }, 'copies must be a whole number from 1 to 3'],
+    [
+      { Labels: { [STANDBY_LABEL]: 'data:copies=1,every=1h,max_age=5m' } },
+      'max_age must be longer than every',
+    ],
+    [{ Labels: { [STANDBY_LABEL]: 'data:copies=1,evry=1m' } }, "'evry=1m' is not one of"],
+  ])('is refused with %j', (change, why) => {
+    expect(plan({ ...db(MANUAL), ...change })).toMatchObject({ message: expect.stringContaining(why) });
+  });
+
+  it('tells what the hosts cannot give', () => {
+    const Placement = { Constraints: ['node.labels.disk==ssd'] };
+    expect(plan({ ...db(AUTO), TaskTemplate: { ...TaskTemplate, Placement } })).toMatchObject([
+      {
+        notes: [
+          expect.stringMatching(/^data, logs: no host can keep a standby: h2: without .*ssd/),
+          expect.stringContaining('needs three hosts'),
+          expect.stringContaining('`failover: fenced` pauses it'),
+        ],
+      },
+    ]);
+  });
+
+  it.each<[GivenStandby, string]>([
+    [{ copies: 1, everyMs: 1_500 }, 'every must be whole seconds'],
+    [{ copies: 1, everyMs: 0 }, 'every must be 1s or more'],
+    [{ copies: 1, afterMs: 9_000 }, 'after must be 10s or more'],
+  ])('finds the fault of %j', (given, why) => expect(standbyFault(given)).toContain(why));
+
+  it('reads the label that it writes', () => {
+    expect(
+      readStandbyLabels(standbyLabels({ a: AUTO, 'b{{.Task.Slot}}': { copies: 2, everyMs: 600_000 } })),
+    ).toEqual(
+      new Map([
+        ['a', { ...AUTO, maxAgeMs: 300_000 }],
+        [
+          'b{{.Task.Slot}}',
+          { copies: 2, everyMs: 600_000, isAuto: false, afterMs: 120_000, maxAgeMs: 1_800_000 },
+        ],
+      ]),
+    );
+  });
+});

@@ -1,0 +1,106 @@
+/** Volumes that exist before shoal knows them, as those of `docker compose`: a task must find their data (rule D3). */
+import { expect, it } from 'vitest';
+import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
+import type { Command } from '../../../../../protocol/base/input.ts';
+import { volumesToFind } from '../../../../../protocol/model/volumes/search.ts';
+import { running } from '../../../../../sim/engine/engine.ts';
+import { cutPower } from '../../../../../sim/machine/host.ts';
+import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../../../sim/mesh/mesh.ts';
+import { atRest, hostOf, readyMesh } from '../../scenario.ts';
+
+const using = (name: string, replicas = 1): ServiceSpec =>
+  serviceSpec(name, replicas, {
+    TaskTemplate: {
+      ContainerSpec: { Image: 'db:1', Mounts: [{ Type: 'volume', Source: 'data', Target: '/data' }] },
+    },
+  });
+const db = using('db');
+const deployOf = (...services: ServiceSpec[]) => ({ command: 'deploy', stack: null, services }) as const;
+
+/** Answer of the first host. */
+function answerTo(mesh: Mesh, wanted: Command): unknown {
+  const asked = command(mesh, hostOf(mesh, 1), wanted);
+  runFor(mesh, 1_000);
+  return asked.result;
+}
+
+it('a task starts where its volume exists already, and nowhere else when that host is lost', () => {
+  const mesh = readyMesh(3);
+  const [asked, other, owner] = [hostOf(mesh, 1), hostOf(mesh, 2), hostOf(mesh, 3)];
+  owner.engine.volumes.set('data', 0);
+  const volumes = { found: { data: [owner.id] }, silent: [other.id] };
+  expect(answerTo(mesh, { ...deployOf(db), volumes })).toMatchObject({
+    ok: true,
+    data: [{ notes: [] }],
+  });
+  atRest(mesh, 8_000);
+  expect(running(owner.engine)).toHaveLength(1);
+  cutPower(owner);
+  runFor(mesh, 60_000);
+  expect(mesh.hosts.flatMap(({ engine }) => running(engine))).toEqual([]);
+  expect([...asked.engine.volumes.keys(), ...other.engine.volumes.keys()]).toEqual([]);
+});
+
+it('an operator chooses if several hosts have a volume of that name', () => {
+  const mesh = readyMesh(2);
+  const volumes = { found: { data: mesh.hosts.map(({ id }) => id) }, silent: [] };
+  expect(answerTo(mesh, { ...deployOf(db), volumes })).toMatchObject({
+    failure: { message: expect.stringMatching(/data exists on h1 and h2: .*`shoal volume use data h1`/) },
+  });
+});
+
+it('a deploy names hosts that did not answer, as they may have the data', () => {
+  const mesh = readyMesh(2);
+  const volumes = { found: { data: [] }, silent: [hostOf(mesh, 2).id] };
+  expect(answerTo(mesh, { ...deployOf(db), volumes })).toMatchObject({
+    data: [{ notes: [expect.stringMatching(/^db: h2 did not answer, and may have data in data: /)] }],
+  });
+});
+
+it('only volumes without a record are searched for', () => {
+  const mesh = readyMesh(2);
+  const first = hostOf(mesh, 1);
+  expect(volumesToFind(stateOf(first), deployOf(db))).toEqual(['data']);
+  expect(volumesToFind(stateOf(first), deployOf(using('db', 2)))).toEqual(['data', 'data.2']);
+  // Services that share a volume live together, so it exists once.
+  expect(volumesToFind(stateOf(first), deployOf(using('db', 2), using('copier')))).toEqual(['data']);
+  deploy(mesh, first, db);
+  atRest(mesh, 8_000);
+  expect(volumesToFind(stateOf(first), deployOf(db))).toEqual([]);
+  const scaled = { command: 'scale', service: 'db', replicas: 3 } as const;
+  expect(volumesToFind(stateOf(first), scaled)).toEqual(['data.2', 'data.3']);
+});
+
+it('a deploy is refused if a task could never reach its data', () => {
+  const mesh = readyMesh(2);
+  const [first, second] = [hostOf(mesh, 1), hostOf(mesh, 2)];
+  const mount = (Source: string) => ({ Type: 'volume', Source, Target: `/${Source}` });
+  const two = serviceSpec('two', 1, {
+    TaskTemplate: { ContainerSpec: { Image: 'db:1', Mounts: [mount('a'), mount('b')] } },
+  });
+  const apart = { found: { a: [first.id], b: [second.id] }, silent: [] };
+  const both =
+    'service two: one task cannot mount both a on h1 and b on h2, since they are on different hosts';
+  expect(answerTo(mesh, { ...deployOf(two), volumes: apart })).toMatchObject({ failure: { message: both } });
+
+  const elsewhere = { ...db.TaskTemplate, Placement: { Constraints: ['node.hostname==h1'] } };
+  const volumes = { found: { data: [second.id] }, silent: [] };
+  const ruledOut = expect.stringMatching(/its data is in data on h2, but its constraints rule out/);
+  expect(answerTo(mesh, { ...deployOf({ ...db, TaskTemplate: elsewhere }), volumes })).toMatchObject({
+    failure: { message: ruledOut },
+  });
+});
+
+it('a deploy is refused if services share new data, and no host meets the constraints of all', () => {
+  const mesh = readyMesh(2);
+  const on = (name: string, host: string): ServiceSpec => {
+    const spec = using(name);
+    const Placement = { Constraints: [`node.hostname==${host}`] };
+    return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement } };
+  };
+  expect(answerTo(mesh, deployOf(on('db', 'h1'), on('copier', 'h2')))).toMatchObject({
+    failure: { message: expect.stringMatching(/^services db, copier: no host meets .* they share data$/) },
+  });
+  expect(answerTo(mesh, deployOf(on('db', 'h2'), on('copier', 'h2')))).toMatchObject({ ok: true });
+  atRest(mesh, 10_000);
+});

@@ -1,0 +1,200 @@
+/** What an admin has given a stack stays granted to it, and nothing else does (rule A10). */
+
+import { expect, it } from 'vitest';
+import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import type { GrantKind } from '../../../../protocol/base/contract/users.ts';
+import type { Command } from '../../../../protocol/base/input.ts';
+import { copyOf } from '../../../../protocol/control/commands/copy-state.ts';
+import { carryOut } from '../../../../protocol/control/commands/execute.ts';
+import { listGrants } from '../../../../protocol/control/users/grants.ts';
+import { read } from '../../../../protocol/model/objects/store.ts';
+import { stackGrants } from '../../../../protocol/model/objects/types/stack-grants.ts';
+import { CI, content, deploying, PRIVILEGED, secret, spec, usersMesh, volume } from '../users.ts';
+
+const KEY = secret('mail_key');
+const PORT = { EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 8080, PublishMode: 'host' }] } };
+const DOMAIN = { Labels: { 'shoal.host': 'shop.test' } };
+const REMOVAL: Command = { command: 'removeStack', stack: 'shop' };
+const shop = (...services: ServiceSpec[]) => deploying('shop', services, { prune: true });
+const web = (container = {}, rest = {}) => spec('shop_web', container, rest);
+const order = (command: 'grant' | 'revoke', stack: string, kind: GrantKind, name: string): Command => ({
+  command,
+  stack,
+  grants: [{ kind, name }],
+});
+
+function scene(...services: ServiceSpec[]) {
+  const world = usersMesh(1);
+  const must: typeof world.tell = (...args) => {
+    expect(world.tell(...args)).toBe('');
+    return '';
+  };
+  const value = { allow: ['192.0.2.0/24'], users: [], ask: null, headers: [] };
+  must({ command: 'putObject', type: 'access-rule', name: 'staff', value });
+  must({ command: 'setFile', file: content('mail_key'), stack: null });
+  if (services.length > 0) must(shop(...services));
+  return { ...world, must };
+}
+
+it('a deployer undoes a revert by a deploy or a rollback, and gives the secret to a new service', () => {
+  const { must, tried } = scene(web(KEY, DOMAIN));
+  must(shop(web()), CI);
+  expect(tried(shop(web(KEY, DOMAIN), spec('shop_worker', KEY)))).toBe('');
+  expect(tried({ command: 'rollback', service: 'shop_web' })).toBe('');
+  expect(tried({ command: 'rollbackStack', stack: 'shop' })).toBe('');
+  expect(tried(deploying('pr-1', [spec('pr-1_web', KEY)]))).toContain('the secret mail_key');
+});
+
+it.each([
+  ['port', '8080', PORT],
+  ['domain', 'shop.test', DOMAIN],
+] as const)('a dropped %s is reserved until it is revoked', (kind, name, rest) => {
+  const { must, tell } = scene(web({}, rest));
+  must(REMOVAL, CI);
+  const bank = deploying('bank', [spec('bank_web', {}, rest)]);
+  expect(tell(bank)).toContain(`\`shoal stack revoke shop --${kind} ${name}\``);
+  expect(tell(order('grant', 'bank', kind, name))).toContain('reserved for the stack shop');
+  must(order('revoke', 'shop', kind, name));
+  must(bank);
+});
+
+it.each(['staff', 'staff, except /health'])('a domain comes back only with its rule: %s', (rule) => {
+  const locked = (text: string) => web({}, { Labels: { ...DOMAIN.Labels, 'shoal.access': text } });
+  const { must, tried } = scene(locked(rule));
+  must(REMOVAL, CI);
+  must(order('grant', 'shop', 'domain', 'shop.test'));
+  expect(tried(shop(web({}, DOMAIN)))).toContain(`without the label \`shoal.access: ${rule}\``);
+  for (const text of ['public', 'staff, except /admin'])
+    expect(tried(shop(locked(text)))).toContain('may not');
+  expect(tried(shop(locked(rule)))).toBe('');
+});
+
+it.each(['a deployer', 'an admin'])('a domain that %s has made private does not come back open', (who) => {
+  const locked = (text: string) => web({}, { Labels: { ...DOMAIN.Labels, 'shoal.access': text } });
+  const { must, tell, tried } = scene(web({}, DOMAIN));
+  if (who === 'a deployer') must(shop(locked('staff')), CI);
+  else {
+    must(shop(locked('staff')));
+    must(order('revoke', 'shop', 'domain', 'shop.test'));
+    must(order('grant', 'shop', 'domain', 'shop.test'));
+  }
+  must(REMOVAL, CI);
+  expect(tried(shop(web({}, DOMAIN)))).toContain('`shoal.access: staff`: add that label');
+  expect(tell(shop(web({}, DOMAIN)))).toContain('shop.test would lose its access rule');
+  expect(tried(shop(locked('staff')))).toBe('');
+  must(shop(locked('public')));
+  must(REMOVAL, CI);
+  expect(tried(shop(locked('public')))).toBe('');
+});
+
+it('a grant keeps the address of a port, and a volume read-only', () => {
+  const given = (binding: string, ReadOnly: boolean) =>
+    web({ Labels: { 'shoal.port-addresses': binding }, Mounts: [volume('media', { ReadOnly })] }, PORT);
+  const { must, tried } = scene(given('127.0.0.1:8080:80/tcp', true));
+  must(REMOVAL, CI);
+  expect(tried(shop(given('127.0.0.1:8080:80/tcp', true)))).toBe('');
+  expect(tried(shop(given('127.0.0.1:8080:81/tcp', false)))).toContain('--port 8080 --volume media`');
+});
+
+it('what only a privileged service has is not granted, unlike what it shares', () => {
+  const vpn = spec('shop_vpn', { ...PRIVILEGED, ...KEY });
+  const { must, tell, tried } = scene(web(), vpn);
+  must(shop(vpn), CI);
+  expect(tried(shop(vpn, web()))).toBe('');
+  expect(tell(order('grant', 'shop', 'secret', 'mail_key'))).toContain('belongs to shop_vpn');
+  must(order('grant', 'sh*', 'secret', 'mail_key'));
+  expect(tried(shop(vpn, web(KEY)))).toContain('mail_key, which belongs to shop_vpn: ask an admin to deploy');
+});
+
+it("a backup's secret is not granted", () => {
+  const backup = JSON.stringify([{ to: '/b', schedule: '@daily', password: 'mail_key' }]);
+  const { must, tell, tried } = scene();
+  must(order('grant', 'pr-*', 'secret', 'mail_key'));
+  must(shop(web({ Mounts: [volume('shop_db')] }, { Labels: { 'shoal.backup': backup } })));
+  expect(tried(deploying('pr-1', [spec('pr-1_web', KEY)]))).toContain('mail_key of a backup');
+  expect(tell(order('grant', 'shop', 'secret', 'mail_key'))).toContain('belongs to a backup');
+});
+
+it('previews share a secret that they cannot set, and keep no grant once it is revoked', () => {
+  const { must, tried, state } = scene();
+  must(order('grant', 'pr-*', 'secret', 'mail_key'));
+  for (const stack of ['pr-1', 'pr-2']) must(deploying(stack, [spec(`${stack}_web`, KEY)]), CI);
+  const files = [content('mail_key', 'two')];
+  expect(tried(deploying('pr-1', [spec('pr-1_web', KEY)], { files }))).toContain('may not');
+  must(order('revoke', 'pr-*', 'secret', 'mail_key'));
+  expect(read(state(), stackGrants, 'pr-*')).toEqual({ grants: [] });
+  must({ command: 'scale', service: 'pr-1_web', replicas: 2 });
+  expect(listGrants(state(), null)).toEqual([]);
+});
+
+it("a deployer's first change keeps what it drops from a service with a volume", () => {
+  const data = { Mounts: [volume('shop_data')] };
+  const { must } = scene(web({ ...data, ...KEY }));
+  must(shop(web(data)), CI);
+  must(shop(web({ ...data, ...KEY })), CI);
+});
+
+it("a restore grants what it brings back, and an admin's removal of the stack ends every grant", () => {
+  const { must, tried, state } = scene();
+  must(shop(spec('shop_db')), CI);
+  must(deploying('shop', [web(KEY)], { exact: true }));
+  must(shop(web()), CI);
+  expect(tried(shop(web(KEY)))).toBe('');
+  must(REMOVAL);
+  expect(listGrants(state(), null)).toEqual([]);
+});
+
+it("a deployer takes no name from another stack's deeper wildcard", () => {
+  const { must, tried } = scene();
+  must(deploying('bank', [spec('bank_web', {}, { Labels: { 'shoal.host': '*.app.preview.test' } })]));
+  expect(tried(shop(web({}, { Labels: { 'shoal.host': 'a.app.preview.test' } })))).toContain('may not');
+});
+
+it('a deployer hears of what it drops for good', () => {
+  const { state } = scene(web(KEY, { Labels: { 'shoal.metrics': 'true' } }));
+  const results = carryOut(copyOf(state()), {
+    command: 'deploy',
+    stack: 'shop',
+    services: [web()],
+    user: CI,
+  });
+  expect(JSON.stringify(results)).toContain('shop_web loses the label shoal.metrics, which only an admin');
+});
+
+it('a rollback says that a dropped domain does not return', () => {
+  const { must, state } = scene(web(KEY, DOMAIN));
+  must(shop(web()), CI);
+  const result = carryOut(copyOf(state()), { command: 'rollback', service: 'shop_web', user: CI });
+  expect(JSON.stringify(result)).toContain('the domains of shop_web, which are not rolled back');
+});
+
+it('a granted volume may exist on a host already', () => {
+  const { must, tried, state } = scene();
+  const service = web({ Mounts: [volume('media')] }, { Labels: { 'shoal.external': 'media' } });
+  const deploy = deploying('shop', [service], { volumes: { found: { media: [state().self] }, silent: [] } });
+  expect(tried(deploy)).toMatch(/`shoal stack grant shop --volume media`$/);
+  must(order('grant', 'shop', 'volume', 'media'));
+  expect(tried(deploy)).toBe('');
+});
+
+it('a refusal lists everything, with one command', () => {
+  const { tried } = scene();
+  const services = [web(KEY, PORT), spec('shop_api', KEY, DOMAIN)];
+  expect(tried(shop(...services))).toBe(
+    'the user ci may not give shop_web the port 8080, the secret mail_key; nor shop_api the domain shop.test, the secret mail_key: ' +
+      'ask an admin to run `shoal stack grant shop --port 8080 --secret mail_key --domain shop.test`',
+  );
+  expect(tried(shop(...services, spec('shop_vpn', PRIVILEGED)))).toMatch(
+    /`privileged`.*--port 8080.*the rest$/,
+  );
+});
+
+it('refuses wrong grants', () => {
+  const { tell } = scene();
+  expect(tell(order('grant', 'shop', 'port', '8080:80'))).toContain('without the port of the container');
+  expect(tell(order('grant', 'shop', 'volume', '/srv/a'))).toContain('--mount');
+  expect(tell(order('grant', 'pr-*', 'port', '80'))).toContain('only one stack');
+  expect(tell(order('grant', '*', 'secret', 'mail_key'))).toContain('every stack');
+  expect(tell(order('revoke', 'shop', 'port', '80'))).toContain('has no grant');
+  expect(tell(order('grant', 'shop', 'port', '80'), CI)).toContain('may not');
+});

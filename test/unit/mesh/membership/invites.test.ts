@@ -1,0 +1,221 @@
+/** Members judge invites by their own rows and clock (rules T10, T11). The simulator's links ask nobody, so these tests ask the core. */
+import { expect, it } from 'vitest';
+import { signAdmission } from '../../../../protocol/control/invites/admission.ts';
+import { refuseStranger } from '../../../../protocol/control/invites/judge.ts';
+import { listInvites, overuseTexts, surplusText } from '../../../../protocol/control/invites/list.ts';
+import { noteOf, usesIn } from '../../../../protocol/control/invites/uses.ts';
+import { list } from '../../../../protocol/model/objects/store.ts';
+import { madeInvites, removedInvite } from '../../../../protocol/model/objects/types/invite.ts';
+import {
+  type Certificate,
+  decodeChain,
+  encodeChain,
+  signCertificate,
+} from '../../../../protocol/rows/trust/certificate.ts';
+import { createCrypto, hostIdOf } from '../../../../sim/machine/crypto.ts';
+import { cutPower, type Host } from '../../../../sim/machine/host.ts';
+import {
+  addHost,
+  command,
+  commandOk,
+  heal,
+  type Mesh,
+  runFor,
+  runUntilTrue,
+  split,
+  stateOf,
+} from '../../../../sim/mesh/mesh.ts';
+import { hostOf, readyMesh } from '../scenario.ts';
+
+const DAY_MS = 86_400_000;
+const { hash } = createCrypto('anybody');
+const chainOn = (host: Host): Certificate[] => decodeChain(stateOf(host).identity.chain);
+const wallOf = (host: Host): number => stateOf(host).wall;
+
+/** Returns a chain in which `issuer` has signed a certificate for the key of `name`. */
+function signed(
+  name: string,
+  issuer: string,
+  above: Certificate[],
+  own: Partial<Certificate>,
+): Certificate[] {
+  const { signature: _, dh: __, uses: ___, ...common } = above[0]!;
+  const { publicKey, sign } = createCrypto(issuer);
+  const body = { ...common, subject: createCrypto(name).publicKey, issuer: publicKey, serial: name, ...own };
+  return [signCertificate(body, sign), ...above];
+}
+
+const inviteBy = (host: Host, name: string, own: Partial<Certificate> = {}): Certificate[] =>
+  signed(name, host.name, chainOn(host), { kind: 'invite', notAfter: wallOf(host) + 60_000, ...own });
+
+/** The host dates its certificate at the start of the invite, as one with a slow clock would. */
+const hostBy = (invite: Certificate[], name: string): Certificate[] =>
+  signed(name, invite[0]!.serial, invite, {
+    kind: 'host',
+    dh: createCrypto(`${name} sealing`).publicKey,
+    notAfter: invite[0]!.notAfter + 999 * DAY_MS,
+  });
+
+const refusal = (host: Host, chain: Certificate[], evidence = {}): string | null =>
+  refuseStranger(stateOf(host), chain, wallOf(host), evidence);
+
+function record(mesh: Mesh, host: Host, [invite]: Certificate[]): string {
+  const note = noteOf(invite!, hash);
+  commandOk(mesh, host, { command: 'recordInvite', invite: note });
+  return note.id;
+}
+
+const nextName = (mesh: Mesh): string => `h${mesh.hosts.length + 1}`;
+const joinBy = (mesh: Mesh, invite: Certificate[]): Host =>
+  addHost(mesh, undefined, encodeChain(hostBy(invite, nextName(mesh))));
+const hears = (mesh: Mesh, host: Host, other: Host): number =>
+  runUntilTrue(mesh, 60_000, () => stateOf(host).gossip.members.has(other.id));
+
+it('one use admits one host, at every member and for good; an invite without a limit admits more', () => {
+  const mesh = readyMesh(2);
+  const [one, two] = [hostOf(mesh, 1), hostOf(mesh, 2)];
+  const [once, open] = [inviteBy(one, 'once', { uses: 1 }), inviteBy(one, 'open')];
+  record(mesh, one, once);
+  expect(refusal(two, hostBy(once, 'x'))).toBeNull();
+  expect(refusal(two, hostBy(once, 'x'), { admitted: usesIn(hostBy(once, 'y'), hash) })).toMatch(/used up/);
+  const [third, fourth] = [joinBy(mesh, once), joinBy(mesh, open)];
+  for (const host of [third, fourth]) hears(mesh, two, host);
+  expect(refusal(two, hostBy(once, 'x'))).toMatch(/^its invite was for 1 host, and is used up/);
+  expect(refusal(two, hostBy(open, 'x'))).toBeNull();
+  expect(refusal(two, chainOn(third))).toBeNull();
+  commandOk(mesh, third, { command: 'leave' });
+  runFor(mesh, 1_000);
+  expect(refusal(two, hostBy(once, 'x'))).toMatch(/used up/);
+  expect(listInvites(stateOf(two)).map(({ hosts }) => hosts)).toEqual(
+    expect.arrayContaining([['h3'], ['h4']]),
+  );
+});
+
+it("the member's clock ends an invite, also below a made-up host, and a second chain from the root is refused", () => {
+  const mesh = readyMesh(1);
+  const one = hostOf(mesh, 1);
+  const brief = inviteBy(one, 'brief', { notAfter: wallOf(one) + 2_000 });
+  record(mesh, one, brief);
+  const fresh = signed('fresh', 'made up', hostBy(brief, 'made up'), { kind: 'invite' });
+  expect(refusal(one, hostBy(fresh, 'x'))).toBeNull();
+  runFor(mesh, 10_000);
+  expect(refusal(one, hostBy(brief, 'x'))).toMatch(/^its invite expired \d+ seconds ago, by the clock of h1/);
+  expect(refusal(one, hostBy(fresh, 'x'))).toMatch(/that host's invite expired/);
+  expect(refusal(one, hostBy(brief, 'x').slice(0, 1))).toMatch(/does not chain to the first host/);
+});
+
+it('both sides of a cut admit a host: both stay and are named, unless one gives way while it joins', () => {
+  const mesh = readyMesh(2);
+  const [one, two] = [hostOf(mesh, 1), hostOf(mesh, 2)];
+  const once = inviteBy(one, 'once', { uses: 1 });
+  const id = record(mesh, one, once);
+  const [third, fourth] = [joinBy(mesh, once), joinBy(mesh, once)];
+  split(mesh, [one, third], [two, fourth]);
+  hears(mesh, one, third);
+  hears(mesh, two, fourth);
+  expect(overuseTexts(stateOf(one))).toEqual([]);
+  heal(mesh);
+  runUntilTrue(mesh, 60_000, () => mesh.hosts.every((host) => overuseTexts(stateOf(host)).length > 0));
+  expect(overuseTexts(stateOf(two))[0]).toContain(`the invite ${id} was for 1 host, but has admitted h3, h4`);
+  for (const host of [third, fourth]) expect(refusal(one, chainOn(host))).toBeNull();
+  const surplus = [third, fourth].filter((host) => surplusText(stateOf(host)) !== null);
+  expect(surplus).toHaveLength(1);
+  commandOk(mesh, surplus[0]!, { command: 'leave', withdrawn: true });
+  runFor(mesh, 1_000);
+  expect(overuseTexts(stateOf(one))).toEqual([]);
+  expect(listInvites(stateOf(one)).find((invite) => invite.id === id)?.hosts).toHaveLength(1);
+});
+
+it('an empty store asks nothing, and an admission counts only for its host and from a member', () => {
+  const mesh = readyMesh(3);
+  const [one, two, three] = [hostOf(mesh, 1), hostOf(mesh, 2), hostOf(mesh, 3)];
+  const late = hostBy(inviteBy(one, 'ended', { notAfter: wallOf(one) - 1 }), 'x');
+  const empty = joinBy(mesh, inviteBy(one, 'open'));
+  split(mesh, [one, two, three], [empty]);
+  runFor(mesh, 1_000);
+  expect(refusal(empty, late)).toBeNull();
+  heal(mesh);
+  hears(mesh, empty, one);
+  expect(refusal(empty, late)).toMatch(/expired/);
+
+  const admissions = [signAdmission(stateOf(three), hostIdOf('x'))];
+  expect(refusal(two, late, { admissions })).toBeNull();
+  expect(refusal(two, late, { admissions: [signAdmission(stateOf(three), hostIdOf('y'))] })).toMatch(
+    /expired/,
+  );
+  const own = signAdmission({ ...stateOf(two), crypto: createCrypto('x') }, hostIdOf('x'));
+  expect(refusal(two, late, { admissions: [own] })).toMatch(/expired/);
+  cutPower(three);
+  runFor(mesh, 10_000);
+  commandOk(mesh, two, { command: 'removeHost', host: 'h3' });
+  expect(refusal(two, late, { admissions })).toMatch(/expired/);
+});
+
+it('a removal ends one invite on all hosts, and so does the removal of a host that it has admitted', () => {
+  const mesh = readyMesh(2);
+  const [one, two] = [hostOf(mesh, 1), hostOf(mesh, 2)];
+  const [leaked, other] = [inviteBy(one, 'leaked'), inviteBy(one, 'other')];
+  const ids = [record(mesh, one, leaked), record(mesh, one, other)];
+  const mistyped = command(mesh, two, { command: 'removeInvites', invites: [ids[1]!, 'nonesuch'] });
+  commandOk(mesh, two, { command: 'removeInvites', invites: [ids[0]!] });
+  expect(mistyped.result).toMatchObject({ ok: false, failure: { code: 'NOT_FOUND' } });
+  runFor(mesh, 500);
+  expect(refusal(one, hostBy(leaked, 'x'))).toMatch(/^its invite was revoked/);
+  expect(refusal(one, hostBy(other, 'x'))).toBeNull();
+  expect(listInvites(stateOf(one)).filter(({ id }) => ids.includes(id))).toMatchObject([
+    { id: ids[1], by: 'h1' },
+  ]);
+  const third = joinBy(mesh, other);
+  runFor(mesh, 3_000);
+  cutPower(third);
+  runFor(mesh, 10_000);
+  commandOk(mesh, one, { command: 'removeHost', host: 'h3' });
+  expect(refusal(one, hostBy(other, 'x'))).toMatch(/^its invite was revoked/);
+});
+
+it('an admission does not outlast the removal of its invite', () => {
+  const mesh = readyMesh(1);
+  const one = hostOf(mesh, 1);
+  const leaked = inviteBy(one, 'leaked');
+  const below = signed('fresh', 'made up', hostBy(leaked, 'made up'), { kind: 'invite' });
+  const admissions = [signAdmission(stateOf(one), hostIdOf('x'))];
+  commandOk(mesh, one, { command: 'removeInvites', invites: [record(mesh, one, leaked)] });
+  for (const invite of [leaked, below])
+    expect(refusal(one, hostBy(invite, 'x'), { admissions })).toMatch(/invite was revoked/);
+});
+
+it('the root key cannot pass off the key of the first host as an invite', () => {
+  const mesh = readyMesh(1);
+  const one = hostOf(mesh, 1);
+  const first = chainOn(one).slice(0, 1);
+  const state = { ...stateOf(one), identity: { ...stateOf(one).identity, chain: encodeChain(first) } };
+  const asInvite = signed('h1', 'root', first, { kind: 'invite' }).slice(0, 1);
+  expect(refuseStranger(state, hostBy(asInvite, 'x'), state.wall)).toMatch(/does not chain to/);
+});
+
+it("a host's invites share one row, and go a day after their end", () => {
+  const mesh = readyMesh(2, { tunables: { collectEveryMs: 1_000 } });
+  const [one, two] = [hostOf(mesh, 1), hostOf(mesh, 2)];
+  const endsSoon = { notAfter: wallOf(one) - DAY_MS + 8_000 };
+  const old = record(mesh, two, inviteBy(two, 'old', endsSoon));
+  commandOk(mesh, one, { command: 'removeInvites', invites: [old] });
+  const rows = stateOf(one).table.rows.size;
+  for (let n = 0; n < 20; n++) record(mesh, one, inviteBy(one, `token ${n}`));
+  expect(stateOf(one).table.rows.size).toBe(rows + 1);
+  expect(list(stateOf(one), removedInvite)).toHaveLength(1);
+  runFor(mesh, 12_000);
+  expect(list(stateOf(one), removedInvite)).toEqual([]);
+  expect(list(stateOf(one), madeInvites).map(({ name }) => name)).toEqual([one.id]);
+});
+
+it('an invite names a host that is too old to judge it', () => {
+  const mesh = readyMesh(2, { tooOld: ['h2'] });
+  const one = hostOf(mesh, 1);
+  const { result } = commandOk(mesh, one, {
+    command: 'recordInvite',
+    invite: noteOf(inviteBy(one, 'i')[0]!, hash),
+  });
+  expect(result).toMatchObject({
+    data: { notes: [expect.stringMatching(/^h2 runs .* limits of invites: .* upgrade h2`$/)] },
+  });
+});

@@ -1,0 +1,86 @@
+/** The proxy closes what an access rule can no longer protect (rules E17, E24). */
+
+import { expect, it } from 'vitest';
+import { copyOf } from '../../../../protocol/control/commands/copy-state.ts';
+import { carryOut } from '../../../../protocol/control/commands/execute.ts';
+import { settingRule } from '../../../../protocol/network/domains/access/rules.ts';
+import { locksOfRoute } from '../../../../protocol/network/domains/access/sites.ts';
+import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
+import { heal, runFor, split } from '../../../../sim/mesh/mesh.ts';
+import { CI, deploying, spec, usersMesh } from '../users.ts';
+
+const OFFICE = spec('shop_office', {}, { Labels: { 'shoal.host': 'a.test/admin', 'shoal.access': 'sso' } });
+
+function privatePathOfOpenSite() {
+  const world = usersMesh(2);
+  world.tell(
+    deploying('www', [spec('www_auth'), spec('www_web', {}, { Labels: { 'shoal.host': 'a.test' } })]),
+  );
+  const plan = settingRule(world.state(), { name: 'sso', ask: 'www_auth:80' }, undefined);
+  for (const command of 'commands' in plan ? plan.commands : []) world.tell(command);
+  world.tell(deploying('shop', [OFFICE]));
+  return { ...world, plan: () => proxyPlan(world.state(2))! };
+}
+
+it("a private path that a deployer drops does not fall to another stack's open service", () => {
+  const { tell, state, plan } = privatePathOfOpenSite();
+  const dropping = deploying('shop', [spec('shop_db')], { prune: true });
+  const answer = (user?: object) => JSON.stringify(carryOut(copyOf(state()), { ...dropping, user } as never));
+  expect(answer()).toContain('www_web now answers a.test/admin for everybody');
+  expect(answer(CI)).toContain('a.test/admin answers with status 503');
+  expect(tell(dropping, CI)).toBe('');
+  expect(plan().sites[0]?.routes).toMatchObject([{ path: '/admin', to: { isStopped: true } }, { path: '' }]);
+  expect(tell(deploying('shop', [OFFICE]), CI)).toBe('');
+  expect(plan().sites[0]?.routes).toMatchObject([{ path: '/admin', lock: { rule: 'sso' } }, { path: '' }]);
+});
+
+it('revoking the grant of a dropped private path opens it only to a service that is declared public', () => {
+  const { tell, plan } = privatePathOfOpenSite();
+  const revoke = () =>
+    tell({ command: 'revoke', stack: 'shop', grants: [{ kind: 'domain', name: 'a.test/admin' }] });
+  tell(deploying('shop', [spec('shop_db')], { prune: true }), CI);
+  expect(revoke()).toContain('www_web would answer it for everybody');
+  expect(plan().sites[0]?.routes).toHaveLength(2);
+  tell(
+    deploying('www', [spec('www_web', {}, { Labels: { 'shoal.host': 'a.test', 'shoal.access': 'public' } })]),
+  );
+  expect(revoke()).toBe('');
+});
+
+it('a rule is withheld from the proxies while its sign-in admits strangers at any name', () => {
+  const { mesh, plan } = privatePathOfOpenSite();
+  function isAppliedAfter(finding: object): boolean {
+    mesh.world.outside.acts['visit'] = () => ({ ok: true, result: [{ name: 'www_auth:80', ...finding }] });
+    runFor(mesh, 30_000);
+    return plan().rules.has('sso');
+  }
+  expect(isAppliedAfter({ fault: 'admits', isForAnyName: false })).toBe(true);
+  expect(isAppliedAfter({ fault: 'admits', isForAnyName: true })).toBe(false);
+  expect(isAppliedAfter({ fault: undefined })).toBe(false);
+  expect(isAppliedAfter({ fault: null })).toBe(true);
+});
+
+it.each(['service', 'domain'])(
+  'a rule of a %s that is set again wins over the other side of a partition',
+  (kind) => {
+    const { mesh, tell, state, plan } = privatePathOfOpenSite();
+    function setPrivate(isPrivate: boolean, host: number): void {
+      const change = { name: 'sso', [isPrivate ? 'domains' : 'removeDomains']: ['a.test'] };
+      const planned = settingRule(state(host), change, undefined);
+      const access = isPrivate ? 'sso' : 'public';
+      if (kind === 'service')
+        tell({ command: 'expose', service: 'www_web', routes: [], access }, undefined, host);
+      else
+        for (const command of 'commands' in planned ? planned.commands : []) tell(command, undefined, host);
+    }
+    const rulesOfRoot = () => locksOfRoute(plan().sites[0]!.routes.at(-1)!).map(({ rule }) => rule);
+    setPrivate(true, 1);
+    split(mesh, [mesh.hosts[0]!], [mesh.hosts[1]!]);
+    setPrivate(false, 2);
+    setPrivate(true, 1);
+    expect(rulesOfRoot()).toEqual([]);
+    heal(mesh);
+    runFor(mesh, 60_000);
+    expect(rulesOfRoot()).toEqual(['sso']);
+  },
+);

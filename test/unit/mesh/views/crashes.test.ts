@@ -1,0 +1,61 @@
+/** A service that keeps crashing is never green, and one that has recovered soon is (rule C60). */
+
+import { expect, it } from 'vitest';
+import { STACK_LABEL } from '../../../../protocol/base/formats/spec.ts';
+import { statusOf } from '../../../../protocol/views/overview/status.ts';
+import { type Mesh, runFor, runUntilTrue, stateOf } from '../../../../sim/mesh/mesh.ts';
+import { deployAndWait } from '../deploy-and-wait.ts';
+import { release, releaseMesh, service } from '../releases.ts';
+import { hostOf } from '../scenario.ts';
+
+const kindsOf = (mesh: Mesh) => statusOf(stateOf(hostOf(mesh, 1))).troubles.map(({ kind }) => kind);
+const deathsIn = ({ hosts }: Mesh): number => hosts.reduce((sum, { engine }) => sum + engine.died, 0);
+
+it.each([
+  [2, 0, 'crashing'],
+  [20, 0, 'crashing'],
+  [20, 120, 'crashing'],
+  [75, 0, 'slow-crashes'],
+  [2_000, 0, 'slow-crashes'],
+])('runs of %i s with pauses of %i s are `%s` at every moment, also without a trial', (run, pause, kind) => {
+  const mesh = releaseMesh(1, { tunables: { trialMs: 0 } });
+  const spec = service(`app:fail-${run}`);
+  if (pause > 0) spec.TaskTemplate.RestartPolicy = { Delay: pause * 1e9 };
+  release(mesh, hostOf(mesh, 1), [spec]);
+  const stepMs = (run + pause) * 100;
+  while (deathsIn(mesh) < 3) runFor(mesh, stepMs);
+  while (deathsIn(mesh) < (run < 100 ? 9 : 4)) {
+    runFor(mesh, stepMs);
+    expect(kindsOf(mesh)).toContain(kind);
+  }
+});
+
+it('a first deploy that crashes until something else is ready ends well, and then all is well', () => {
+  let mesh: Mesh | undefined;
+  mesh = releaseMesh(1, {
+    image: () => (mesh && deathsIn(mesh) < 4 ? { pullMs: 70_000, exitMs: 1_000, exitCode: 1 } : {}),
+  });
+  expect(deployAndWait(mesh, [service('app:1')], { timeoutMs: 300_000 }).isGood).toBe(true);
+  expect([deathsIn(mesh), kindsOf(mesh)]).toEqual([4, []]);
+});
+
+it('a repeated deploy does not end well between two crashes', () => {
+  const mesh = releaseMesh(1, { tunables: { trialMs: 0 } });
+  release(mesh, hostOf(mesh, 1), [service('app:fail-40')]);
+  runUntilTrue(mesh, 200_000, () => deathsIn(mesh) === 3);
+  expect(deployAndWait(mesh, [service('app:fail-40')]).isGood).toBe(false);
+});
+
+it('a backup that exits with 0 and pauses for an hour excuses no crashes', () => {
+  const mesh = releaseMesh(1);
+  const backup = service('backup:ok-2');
+  backup.TaskTemplate.RestartPolicy = { Delay: 3_600e9 };
+  backup.TaskTemplate.ContainerSpec['Mounts'] = [{ Type: 'volume', Source: 'dumps', Target: '/dumps' }];
+  const specs = [backup, service('app:fail-90')].map((spec) => ({
+    ...spec,
+    Labels: { [STACK_LABEL]: 'shop' },
+  }));
+  release(mesh, hostOf(mesh, 1), specs, undefined, 'shop');
+  runFor(mesh, 240_000);
+  expect(kindsOf(mesh)).toContain('slow-crashes');
+});
