@@ -1,6 +1,6 @@
 /** Functions that several scenarios use. */
 
-import { faults } from '../../../sim/checks/index.ts';
+import { createRestWatcher, faults } from '../../../sim/checks/index.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import {
@@ -26,19 +26,20 @@ export const hostOf = (mesh: Mesh, index: number): Host => mesh.hosts[index - 1]
 /** Waits until every invariant of a mesh at rest holds for `staysMs`, and returns how long that took. */
 export function atRest(mesh: Mesh, limitMs: number, staysMs = 1_500): number {
   const from = mesh.world.now;
+  const isAtRest = createRestWatcher();
   for (;;) {
     const leftMs = limitMs - (mesh.world.now - from);
     runUntilTrue(
       mesh,
       leftMs,
-      () => faults(mesh).length === 0,
+      () => isAtRest(mesh),
       () => `\n${faults(mesh).join('\n')}\n${lastWords(mesh)}`,
     );
     const tookMs = mesh.world.now - from;
     let held = true;
     for (let ms = 0; held && ms < staysMs; ms += 250) {
       runFor(mesh, 250);
-      held = faults(mesh).length === 0;
+      held = isAtRest(mesh);
     }
     if (held) return tookMs;
   }
