@@ -28,6 +28,7 @@ import {
   sumOf,
   unproved,
 } from './summary.ts';
+import { keepTimes } from './times.ts';
 
 const ROOT = dirname(import.meta.dirname);
 const started = performance.now();
@@ -133,6 +134,7 @@ async function runAll(plan: Plan): Promise<{ total: Outcome; lines: string[] }> 
       ? ofFailures({ test: label, reason: 'interrupted' })
       : await runTests(folders, plan);
     await clearHosts(folders);
+    keepTimes(ROOT, outcome.files);
     outcomes.push(outcome);
     const seconds = ((performance.now() - since) / 1000).toFixed(1);
     lines.push(`${label.padEnd(width)} ${seconds.padStart(6)} s  ${summary(outcome)}`);
