@@ -15,7 +15,7 @@ const TIMEOUTS = { testTimeout: 300_000, hookTimeout: 300_000, expect: { poll: {
  * Files that start first, so that short ones fill the end of a run. Vitest starts the largest files of each project
  * first, but these take longer than their size suggests.
  */
-const SLOW = /\/test\/(hosts\/|console\/|sim\/(seeds|rest|bank)\.|cli\/(demo|endings)\.|hostile\/)/;
+const SLOW = /\/test\/(hosts\/|console\/|sim\/(rest|bank)\.|cli\/(demo|endings)\.|hostile\/)/;
 
 class SlowestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -64,7 +64,7 @@ export default defineConfig({
       project('unit', ['test/{unit,laws,style,script,docs}/**/*.test.ts'], { ...busy, ...native, exclude: [...MOCKING, ...PROCEDURES] }),
       project('mocking', MOCKING, busy),
       project('procedures', PROCEDURES, { ...busy, ...native, isolate: true }),
-      project('model', ['test/model/**/*.test.ts'], busy),
+      project('model', ['test/model/**/*.test.ts'], { ...busy, ...native }),
       project('dns', ['test/dns/**/*.test.ts'], waiting),
       project('cli', ['test/cli/**/*.test.ts'], waiting),
       project('console', ['test/console/**/*.test.ts'], waiting),
@@ -72,7 +72,7 @@ export default defineConfig({
       project('hostile', ['test/hostile/**/*.test.ts'], waiting),
       project('engine', ['test/engine/**/*.test.ts'], waiting),
       project('hosts', ['test/hosts/**/*.test.ts'], { ...waiting, testTimeout: 900_000, hookTimeout: 900_000 }),
-      project('sim', ['test/sim/**/*.test.ts'], { ...busy, testTimeout: 900_000 }),
+      project('sim', ['test/sim/**/*.test.ts'], { ...busy, ...native, testTimeout: 900_000 }),
       project('long', ['test/long/*/**/*.test.ts'], { ...long, exclude: ALONE }),
       project('alone', ALONE, alone),
     ],

@@ -6,8 +6,8 @@ import { TOPICS, UNTESTED, VM } from './topics.ts';
 /** For each topic, the files that its tests import or read. */
 export type Uses = ReadonlyMap<string, ReadonlySet<string>>;
 
-/** A page or a file of test data, named by its path from the root. */
-const NAMED_FILE = /'([\w/-]+\.md|test\/[\w./-]+\.\w+)'/g;
+/** A page, a file of test data or a program of the simulator, named by its path from the root. */
+const NAMED_FILE = /'([\w/-]+\.md|(?:test|sim)\/[\w./-]+\.\w+)'/g;
 
 const isHelper = (file: string): boolean => /^(test|sim)\//.test(file);
 

@@ -61,6 +61,12 @@ export const TOPICS: Readonly<Record<string, readonly string[]>> = {
   machines: [...VOLUMES, ...NETWORK],
   manual: ['site/'],
   network: [...NETWORK, ...INSTALL, 'agent/drivers/dns/'],
+  searches: [
+    'sim/',
+    ...[...BACKUPS, ...STANDBYS, ...DOMAINS, ...IMAGES, ...NETWORK].filter((path) =>
+      path.startsWith('protocol/'),
+    ),
+  ],
   sites: [...VOLUMES, ...BACKUPS, ...STANDBYS, ...DOMAINS, ...IMAGES, ...NETWORK, ...INSTALL],
   'test-hosts': [],
   trust: ['examples/', 'agent/serve/docker-api/', ...VOLUMES, ...DOMAINS, ...NETWORK, ...INSTALL],

@@ -3,7 +3,7 @@
  * use `npm run sim -- --long`.
  */
 import { expect, test } from 'vitest';
-import { runSim } from './run-sim.ts';
+import { runSim } from '../../sim/run-sim.ts';
 
 const SEEDS = 20;
 /** A second process plays the first seeds again. */

@@ -23,29 +23,13 @@ function plant(bug: Bug): string {
 }
 
 describe('planted bugs', () => {
-  it('at least 30 exist, and 15 of them need two hosts and an ordering', () => {
-    const bugs = readBugs();
-    expect(bugs.length).toBeGreaterThanOrEqual(30);
-    expect(bugs.filter(({ needsOrdering }) => needsOrdering).length).toBeGreaterThanOrEqual(15);
+  it.concurrent.each(readBugs(Object.keys(QUICK)))('$name is caught: $breaks', async (bug) => {
+    const copy = plant(bug);
+    try {
+      const { caught } = await hunt(copy, 0, SEEDS, { seeds: [], invariants: [] });
+      expect(invariantOf(caught?.fault ?? 'nothing')).toBe(QUICK[bug.name]);
+    } finally {
+      removeCopy(copy);
+    }
   });
-
-  it('all apply to the present code', () => {
-    const copy = copyTree();
-    for (const bug of readBugs()) applyPatch(copy, bug.file, true);
-    removeCopy(copy);
-  }, 60_000);
-
-  it.concurrent.each(readBugs(Object.keys(QUICK)))(
-    '$name is caught: $breaks',
-    async (bug) => {
-      const copy = plant(bug);
-      try {
-        const { caught } = await hunt(copy, 0, SEEDS, { seeds: [], invariants: [] });
-        expect(invariantOf(caught?.fault ?? 'nothing')).toBe(QUICK[bug.name]);
-      } finally {
-        removeCopy(copy);
-      }
-    },
-    120_000,
-  );
 });
