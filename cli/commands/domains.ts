@@ -82,7 +82,6 @@ const set = async (context: Context, flags: Flags): Promise<void> => {
     context.tell(
       `note: the tag of ${image} can change, so hosts may run different versions: use a full version, such as ${DEFAULT_PROXY_IMAGE}`,
     );
-  // An agent of 0.4 sends no `keptHeaders`.
   if (image !== undefined && !answer.data.keptHeaders?.length) context.tell(DROPPED_HEADERS);
 };
 

@@ -12,7 +12,7 @@ export const tellResults = (context: Context, results: readonly Pick<DeployResul
     context.tell(`note: ${oneLine(note)}`);
 };
 
-/** Holds back only the notes that the agent has marked as information. An agent of 0.4 marks none. */
+/** Holds back only the notes that the agent has marked as information. */
 export const tellDeployed = (context: Context, details: Details, results: readonly DeployResult[]): void => {
   const info = results.flatMap(({ infoNotes = [] }) => infoNotes);
   const all = results.flatMap(({ notes = [] }) => notes);

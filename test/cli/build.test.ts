@@ -188,7 +188,7 @@ it('`compose run` builds only its own image, and again only with --build', async
   expect(runs()).toMatchObject([request, request, request]);
 });
 
-it('`compose run` never falls back to the running service on an agent of 0.4', async () => {
+it('`compose run` never falls back to the running service on an agent that is too old', async () => {
   agent.answers['POST /run'] = () =>
     refuse('BAD_REQUEST', 'request body: value: Unrecognized key: "fromFile"');
   const refused = { code: 1, err: expect.stringContaining('shoal host upgrade') };

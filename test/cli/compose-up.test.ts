@@ -110,7 +110,7 @@ describe('a deploy of named services', () => {
     async (line) => {
       addMailFiles();
       agent.answers['GET /ping'] = () => ({ host: 'alpha', mesh: 'm', version: '0.4.0' });
-      expect(await run(line)).toMatchObject({ code: 1, err: expect.stringContaining('needs 0.5') });
+      expect(await run(line)).toMatchObject({ code: 1, err: expect.stringContaining('only to 0.5') });
       expect([docker(), sent()]).toEqual(['', undefined]);
     },
   );
@@ -155,8 +155,6 @@ describe('compose up', () => {
     agent.answers['GET /stopping/:id'] = () => answers.shift();
     expect(await run('compose up -d --remove-orphans web')).toMatchObject({ code: 0 });
     expect(answers).toEqual([]);
-    delete agent.answers['GET /stopping/:id'];
-    expect(await run('compose up -d --remove-orphans web'), 'an agent of 0.4').toMatchObject({ code: 0 });
   });
 
   it('asks to run named jobs again, unlike `deploy --only`', async () => {
@@ -264,11 +262,8 @@ it('`compose run` passes input from a file, and none from /dev/null', async () =
   }
 });
 
-it.each([
-  ['0.4.0', null],
-  ['0.5.0', ['shoal.listens', 'shoal.reads-folders']],
-])('an agent of %s gets only labels that it knows', async (version, labels) => {
-  agent.answers['GET /ping'] = () => ({ host: 'alpha', mesh: 'm', version });
+it('an agent of 0.5 gets the labels that the client adds', async () => {
+  agent.answers['GET /ping'] = () => ({ host: 'alpha', mesh: 'm', version: '0.5.0' });
   agent.answers['POST /deploy/local-files'] = () => ({ notes: [] });
   const web = { image: 'web', expose: [80, 81], volumes: ['/srv/a:/a:ro'] };
   const db = { image: 'db', volumes: ['/srv/a:/a', './key:/key'] };
@@ -278,7 +273,7 @@ it.each([
     expect(
       JSON.stringify(sent(route))
         .match(/shoal\.(listens|reads-folders)/g)
-        ?.sort() ?? null,
-    ).toEqual(labels);
+        ?.sort(),
+    ).toEqual(['shoal.listens', 'shoal.reads-folders']);
   expect(sent('/stacks/shop/config')).toBeDefined();
 });

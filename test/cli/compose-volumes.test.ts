@@ -36,7 +36,6 @@ it.each([
   ['compose up -d a', [], '0.5.0', ['shop_u']],
   ['compose up -d', ['tools'], '0.5.0', ['shop_u']],
   ['compose up -d', [], '0.5.0', undefined],
-  ['deploy', ['tools'], '0.4.0', undefined],
 ])(
   '`%s` with a reader in the profiles %j tells an agent of %s to share %j',
   async (line, profiles, version, shared) => {

@@ -131,6 +131,8 @@ export interface FakeAgent {
 
 /** The answers of an agent that has nothing special, to routes that commands ask besides their own. */
 const USUAL: Answers = {
+  'GET /access': () => ({ rules: [], locks: [] }),
+  'GET /stopping/:id': () => [],
   'GET /ping': () => ({ host: 'alpha', mesh: 'm', version: '0.5.0' }),
   'GET /zones': () => [],
   'GET /entry': () => ({ names: 0, ports: 0, hosts: 0, faults: [] }),

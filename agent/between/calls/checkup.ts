@@ -51,7 +51,7 @@ const reached = object({
   ),
 });
 
-/** Hosts of 0.4 read the fault `silent` only in this form. */
+/** Callers read the fault `silent` only in this form. */
 const forWire = (one: Reached) =>
   one.overlay && 'fault' in one.overlay && one.overlay.fault === 'silent'
     ? { ...one, overlay: { fault: 'lost', isSilent: true } }

@@ -30,7 +30,7 @@ export const oldTasksCall = question<Pick<Asking, 'loop'>, object, OldContainer[
   here: async ({ loop }) => loop.read(ownOldContainers).slice(-MAX_CONTAINERS),
 });
 
-/** Leaves out the hosts that answer late, and those of 0.4, which refuse the call. */
+/** Leaves out the hosts that answer late. */
 export async function askOldTasks(member: Asking): Promise<ListedTask[]> {
   const hosts = member.loop.read((state) =>
     knownHosts(state).filter((host) => host === state.self || hostState(state, host) === 'alive'),

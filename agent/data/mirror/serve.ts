@@ -49,7 +49,7 @@ export interface Hooks {
   whyNot?: (() => string | null) | undefined;
 }
 
-/** Hosts of 0.4 look for this exact text in a refusal. */
+/** Other hosts look for this exact text in a refusal. */
 export const UNABLE = 'cannot copy by blocks: that needs Linux on amd64 or arm64, and the package koffi';
 /** A session that was just closed takes a moment to end. */
 const ENDING_MS = 5_000;

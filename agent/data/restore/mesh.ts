@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import type { RestoredMesh, StackItem } from '../../../protocol/base/contract/recover.ts';
 import type { Wanted } from '../../../protocol/base/contract/results.ts';
-import { refuseUntilUpgraded } from '../../../protocol/membership/verdict/level.ts';
+import { refuseWhileTooOld } from '../../../protocol/membership/verdict/level.ts';
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import { holdsOf, isHoldOf, meshBackupOf } from '../../../protocol/model/objects/mesh-backup.ts';
 import { isOperator } from '../../../protocol/model/objects/readers.ts';
@@ -74,7 +74,7 @@ export function beginMeshRestore(
 ): Planned<Answer<RestoredMesh>> {
   const options = readBody(restoreBody, request.body ?? {});
   refuseWorker(member);
-  orFail(member.loop.read((state) => refuseUntilUpgraded(state, 'restoring a whole mesh')));
+  orFail(member.loop.read((state) => refuseWhileTooOld(state, 'the mesh cannot be restored')));
   return {
     title: `${options.dryRun ? 'plan to ' : ''}restore the mesh`,
     isCancellable: true,

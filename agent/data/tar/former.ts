@@ -20,7 +20,7 @@ const SPARE_BYTES = 5 * 1024 ** 3;
 /** False for the note on a bind mount, on the volume of a global service, or on files that were not kept. */
 export const offersRevert = (note: string): boolean => note.includes('`shoal volume revert ');
 
-/** True for the note on a bind mount whose files were kept, also from a host of 0.4. */
+/** True for the note on a bind mount whose files were kept. */
 export const offersRename = (note: string, folder: string): boolean =>
   note.includes(` files of ${folder} are now `);
 

@@ -10,7 +10,7 @@ interface ImageCopy {
   platform: string;
   /** The copy may have come from a registry, which may have the image for other platforms too. */
   hasDigest: boolean;
-  /** Its only digest is its id, which the containerd image store also gives to loaded images. Hosts of 0.4 do not report this. */
+  /** Its only digest is its id, which the containerd image store also gives to loaded images. */
   isDigestItsId: boolean | undefined;
 }
 

@@ -6,7 +6,6 @@ import { PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { flag } from '../../../protocol/base/wire/shape.ts';
-import { LEVEL, levelOf } from '../../../protocol/membership/verdict/level.ts';
 import { hasSites, siteOf } from '../../../protocol/membership/verdict/sites.ts';
 import { hostBody, isOnlyMember, operatorLabels } from '../../../protocol/membership/verdict/view.ts';
 import { dialAddressOf, outerAddressOf, wayBetween } from '../../../protocol/membership/verdict/way.ts';
@@ -61,9 +60,8 @@ const isAcrossInternet = ({ gossip }: State, host: HostId): boolean =>
 
 /** Lists some members that must be able to connect to this host without a tunnel: those across the internet, or else any one. */
 function callersOf(state: State): HostId[] {
-  const direct = [...state.gossip.peers.keys()].filter(
-    (host) =>
-      levelOf(state, host) >= LEVEL && ['local', 'public'].includes(wayBetween(state, host, state.self)),
+  const direct = [...state.gossip.peers.keys()].filter((host) =>
+    ['local', 'public'].includes(wayBetween(state, host, state.self)),
   );
   const across = direct.filter((host) => isAcrossInternet(state, host));
   return across.length > 0 ? across.slice(0, MAX_ASKED) : direct.slice(0, 1);

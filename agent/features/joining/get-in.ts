@@ -2,7 +2,6 @@
 
 import { ownLimit, surplusText } from '../../../protocol/control/invites/list.ts';
 import { callBackAdvice, secondSiteText } from '../../../protocol/membership/verdict/behind-nat.ts';
-import { refuseUntilUpgraded } from '../../../protocol/membership/verdict/level.ts';
 import { siteOf } from '../../../protocol/membership/verdict/sites.ts';
 import { type Identity, saveIdentity } from '../../base/keys/keys.ts';
 import { delay, settledWithin, until } from '../../base/waiting.ts';
@@ -55,8 +54,7 @@ export async function getIn(
 function checkSite({ loop }: Core, force: boolean, findings: string[] = []): void {
   const hasSite = loop.read((state) => siteOf(state, state.self)) !== '';
   if (force && !hasSite) return;
-  const tooOld = hasSite ? loop.read((state) => refuseUntilUpgraded(state, '--site')) : null;
-  const fault = tooOld?.message ?? loop.read(secondSiteText);
+  const fault = loop.read(secondSiteText);
   if (fault !== null) throw new Error([...findings, fault].join('; '));
 }
 

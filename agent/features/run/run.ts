@@ -2,11 +2,9 @@
 import { randomInt } from 'node:crypto';
 import { z } from 'zod';
 import { isOneOff } from '../../../protocol/auction/placement/one-off.ts';
-import type { RunNews, RunResult, RunSettings } from '../../../protocol/base/contract/run.ts';
+import type { RunNews, RunResult } from '../../../protocol/base/contract/run.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';
 import { limited } from '../../../protocol/base/formats/rights.ts';
-import type { State } from '../../../protocol/base/state.ts';
-import { refuseUntilUpgraded } from '../../../protocol/membership/verdict/level.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { delay, until, within } from '../../base/waiting.ts';
@@ -18,7 +16,6 @@ import { followLogs } from '../gather/follow-logs.ts';
 import type { Logging } from '../gather/log-reader.ts';
 import { readBody } from '../inputs/body.ts';
 import { namedService } from '../inputs/named-service.ts';
-import { orFail } from '../inputs/or-fail.ts';
 import { checkFromFile, deployFromFile, fromFileBody } from './from-file.ts';
 import { removeLeftovers } from './leftovers.ts';
 import { oneOffSpec } from './spec.ts';
@@ -58,19 +55,11 @@ const removers = new Map<string, AbortController>();
 const shortfall: NonNullable<PlannedRun['shortfall']> = ({ data: { exitCode } }) =>
   exitCode === 0 ? null : failure('NOT_RUNNING', `the command exited with code ${exitCode}`);
 
-/** A host of 0.4 would start the command without its caller. The output can come from the log instead, but input cannot. */
-function possibleAttach(state: State, { attach }: RunSettings): RunSettings['attach'] {
-  const refusal = refuseUntilUpgraded(state, 'a one-off command with input or a terminal');
-  if (attach?.input || attach?.tty) orFail(refusal);
-  return refusal ? undefined : attach;
-}
-
 export function beginRun(member: Logging, request: RouteRequest, routes: OwnRoutes): PlannedRun {
   const wanted = readBody(runBody, request.body);
-  const { fromFile } = wanted;
+  const { fromFile, attach } = wanted;
   if (fromFile) checkFromFile(wanted.service, fromFile);
   const original = fromFile ? undefined : member.loop.read((state) => namedService(state, wanted.service));
-  const attach = member.loop.read((state) => possibleAttach(state, wanted));
   return {
     title: `run a one-off command for ${original?.name ?? wanted.service}`,
     isCancellable: true,
@@ -80,7 +69,7 @@ export function beginRun(member: Logging, request: RouteRequest, routes: OwnRout
       const service = fromFile ?? (await routes.call('GET /services/:service', { params })).data;
       const host =
         wanted.host && (await routes.call('GET /hosts/:host', { params: { host: wanted.host } })).data.id;
-      const settings = { ...wanted, host, attach };
+      const settings = { ...wanted, host };
       const mark = randomInt(36 ** 3, 36 ** 4).toString(36);
       const body = fromFile
         ? deployFromFile(fromFile, settings, mark, !limited(request.caller.user))

@@ -2,7 +2,7 @@
 
 import { dictionary, integer, nullable, object, text } from '../../../protocol/base/wire/shape.ts';
 import { admittedUsers } from '../../../protocol/control/users/admitted.ts';
-import { isTooOld } from '../../../protocol/membership/verdict/level.ts';
+import { levelOf } from '../../../protocol/membership/verdict/level.ts';
 import { hostName, presentHosts } from '../../../protocol/membership/verdict/view.ts';
 import { isOperator } from '../../../protocol/model/objects/readers.ts';
 import { delay } from '../../base/waiting.ts';
@@ -26,15 +26,17 @@ export const usersCall = question({
 });
 
 const ANSWER_MS = 2_000;
+/** The level of 0.4, the first release with users. */
+const USERS_LEVEL = 9;
 const CONFIRM_MS = 5_000;
 
 /** Asks until each host that answers `has` a change. A host that admits nobody is named in `notes`. */
 export async function askAccounts(member: Admitting, has: (stamps: Stamps) => boolean = () => true) {
   const { read } = member.loop;
   const nameOf = (host: string): string => read((state) => hostName(state, host));
-  // A host that is too old admits no users, and would never confirm a change.
+  // A host before 0.4 admits no users, and would never confirm a change.
   const operators = read((state) =>
-    presentHosts(state).filter((host) => isOperator(state, host) && !isTooOld(state, host)),
+    presentHosts(state).filter((host) => isOperator(state, host) && levelOf(state, host) >= USERS_LEVEL),
   );
   const ask = () => usersCall.ask(member, operators, ANSWER_MS, {});
   let asked = await ask();

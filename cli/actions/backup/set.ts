@@ -17,7 +17,6 @@ import { UsageError } from '../../base/failure.ts';
 import { type Context, show } from '../../connection/context.ts';
 import { showOperation } from '../../follow/operation.ts';
 import { tellResults } from '../../follow/results.ts';
-import { refuseOldAgent } from '../deploy/old-agent.ts';
 import { askHidden } from '../files/read.ts';
 import { type RepositoryOptions, readRepository } from './repository.ts';
 
@@ -95,7 +94,6 @@ const ADVICE = [
 export async function setBackups(context: Context, to: string, options: SetOptions): Promise<void> {
   const { schedule, timezone, keep, exclude, init } = options;
   const repository = await readNewRepository(context, to, options);
-  await refuseOldAgent(context, '`shoal backups set`');
   const body = { repository, schedule, timezone, keep: keep === 'all' ? null : keep, exclude, init };
   const envelope = await showOperation(context, context.operation('POST /backups', { body }));
   show(context, envelope, setText);

@@ -10,7 +10,6 @@ import type { Context } from '../../connection/context.ts';
 import { orNone } from '../../follow/wait/look.ts';
 import { changedFilesIn } from './copied-paths.ts';
 
-/** An agent of 0.4 does not know the route, and has no such folders. */
 async function askLiveFolders(
   context: Context,
   folderPaths: Loaded['folderPaths'],

@@ -2,8 +2,7 @@
 
 import type { PartialDeploy } from '../../../protocol/base/contract/partial-deploy.ts';
 import type { PullChoice, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { BACKUP_LABEL, STACK_SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { isOlder, RELEASE } from '../../../protocol/base/formats/releases.ts';
+import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { wantedOf } from '../../../protocol/base/wait/standing.ts';
 import { EXIT } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
@@ -25,7 +24,7 @@ import { foreignBackupNotes } from './foreign-backups.ts';
 import { tellLeftovers, tellPruned } from './left-out.ts';
 import { chooseLiveFolders, tellKeptEdits, withoutCopyNotes } from './live-folders.ts';
 import { checkLocalFiles } from './local-files.ts';
-import { refuseOldAgent, withKnownLabels } from './old-agent.ts';
+import { refuseOldAgent } from './old-agent.ts';
 import { oldTaskNotes } from './old-task-notes.ts';
 import { confirmCopies, replaceCompose } from './replace-compose.ts';
 import { tellServerErrors } from './server-errors.ts';
@@ -73,7 +72,6 @@ async function withBuilt(
   return buildImages(context, services, builds, { mode, isDry: dryRun });
 }
 
-/** A plain deploy gets none of these keys, so that an agent of the previous release takes it. */
 function partOf({ named, alsoInFile }: Loaded, { prune, renew, rerun }: DeployOptions): PartialDeploy {
   const part: PartialDeploy = {};
   if (named.length > 0) part.named = named;
@@ -83,25 +81,18 @@ function partOf({ named, alsoInFile }: Loaded, { prune, renew, rerun }: DeployOp
   return part;
 }
 
-function newFeatureIn({ named, alsoInFile, renew }: PartialDeploy, { services }: Loaded): string | undefined {
-  if (services.some(({ Labels }) => Labels?.[STACK_SITE_LABEL])) return 'x-shoal.site';
-  if (named) return 'deploying only some services of a file';
-  if (alsoInFile) return '--remove-orphans';
-  return renew ? '--force-recreate' : undefined;
-}
-
 /** Runs the checks that come before a deploy, builds and sends its images, and returns its request. */
 export async function prepareRequest(context: Context, loaded: Loaded, options: DeployOptions) {
   const { stack, services: written, files, binds, externalNetworks, sharedVolumes } = loaded;
   const { prune, pull, expires } = options;
   const part = partOf(loaded, options);
-  const version = await refuseOldAgent(context, newFeatureIn(part, loaded));
-  // An agent of 0.4 refuses these keys, and --replace-compose may pass the request on to one.
-  const isCurrent = !isOlder(version, RELEASE) && !options.replaceCompose;
-  if (isCurrent && sharedVolumes.length > 0) part.sharedVolumes = sharedVolumes;
-  if (isCurrent && options.rerun && binds.length > 0) part.rerun = true;
+  await refuseOldAgent(context);
+  // The route of --replace-compose does not take all keys of a deploy.
+  const isPlain = !options.replaceCompose;
+  if (isPlain && sharedVolumes.length > 0) part.sharedVolumes = sharedVolumes;
+  if (isPlain && options.rerun && binds.length > 0) part.rerun = true;
   const local = binds.filter((one) => one.isOfProject || one.written.startsWith('~'));
-  if (isCurrent && local.length > 0)
+  if (isPlain && local.length > 0)
     part.checkout = Object.fromEntries(local.map((one) => [one.path, one.written]));
   await checkExternalNetworks(context, stack, written, externalNetworks);
   const given = withClientProxies(context, stack, written);
@@ -109,7 +100,7 @@ export async function prepareRequest(context: Context, loaded: Loaded, options: 
   await checkLocalFiles(context, { ...rest, services: given }, binds);
   return {
     ...rest,
-    services: await withBuilt(context, withKnownLabels(given, version), loaded, options),
+    services: await withBuilt(context, given, loaded, options),
     ...(pull && { pull }),
     ...(expires && { expiresMs: expires === 'never' ? null : expires }),
   };

@@ -3,7 +3,6 @@ import { addAbortSignal } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Routes } from '../../../protocol/base/contract/api.ts';
 import type { RunRequest } from '../../../protocol/base/contract/run.ts';
-import { PREVIOUS_RELEASE } from '../../../protocol/base/formats/releases.ts';
 import { agentTooOld, CommandError, ConnectionFault, EXIT } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { withUndo } from '../../base/process/ending.ts';
@@ -18,8 +17,6 @@ const RECONNECT_MS = 30_000;
 const PAUSE_MS = 500;
 /** timeout for the host to create and start the container */
 const ATTACH_MS = 180_000;
-
-const LINES_WARNING = `warning: a host still runs shoal ${PREVIOUS_RELEASE}, so the output arrives as lines of text, which damages binary data: run \`shoal host upgrade --all\``;
 
 interface Seen {
   /** id of the agent's operation; null if none has begun */
@@ -72,14 +69,11 @@ async function print(
   seen: Seen,
 ): Promise<number> {
   const printLog = logPrinter(context);
-  let mustWarn = !context.json;
   try {
     for await (const line of lines) {
       if ('operation' in line) seen.operation.resolve(line.operation.id);
       if ('service' in line) seen.service = line.service;
       if ('attachTo' in line) seen.piped = pipe(context, line.attachTo, seen);
-      if ('log' in line && mustWarn) context.tell(LINES_WARNING);
-      mustWarn &&= !('log' in line);
       if ('note' in line) context.tell(`shoal: ${oneLine(line.note)}`);
       if ('log' in line && line.log.stream === 'shoal' && !context.json)
         seen.faults.push(oneLine(line.log.line));
@@ -144,19 +138,6 @@ async function cancel(context: Context, seen: Seen): Promise<void> {
 const isUnknownKey = (error: unknown): boolean =>
   error instanceof CommandError && error.message.startsWith('request body: value: Unrecognized key');
 
-/** Begins the operation. An agent of 0.4 is asked again without `attach`, if the command can do without. */
-async function begin(context: Context, body: RunRequest, seen: Seen): Promise<number> {
-  try {
-    return await print(context, context.operation('POST /run', { body }), seen);
-  } catch (error) {
-    if (!isUnknownKey(error)) throw error;
-    if (seen.mode.input || seen.mode.tty || body.entrypoint || body.fromFile) throw agentTooOld();
-  }
-  seen.operation = Promise.withResolvers();
-  seen.isOver = false;
-  return print(context, context.operation('POST /run', { body: { ...body, attach: undefined } }), seen);
-}
-
 /** Returns the command's exit code, or 1 if a part of its input or output was lost. */
 export function showRun(context: Context, body: RunRequest): Promise<number> {
   const seen: Seen = {
@@ -168,7 +149,9 @@ export function showRun(context: Context, body: RunRequest): Promise<number> {
     leaving: new AbortController(),
   };
   async function show(): Promise<number> {
-    const code = await begin(context, body, seen).catch((error: unknown) => {
+    const lines = context.operation('POST /run', { body });
+    const code = await print(context, lines, seen).catch((error: unknown) => {
+      if (isUnknownKey(error)) throw agentTooOld();
       if (!isLost(error) || seen.service === undefined) throw error;
       return resume(context, seen.service, seen, error);
     });

@@ -4,7 +4,6 @@ import { ownSourcesOf } from '../../../protocol/base/formats/own-volumes.ts';
 import { endedText } from '../../../protocol/base/words/stopped.ts';
 import { deleteVolumes } from '../../actions/delete-volumes.ts';
 import { tellLeftovers } from '../../actions/deploy/left-out.ts';
-import { refuseOldAgent } from '../../actions/deploy/old-agent.ts';
 import { ENDING_MS } from '../../actions/services/remove.ts';
 import { EXIT } from '../../base/failure.ts';
 import { endOnInterrupt } from '../../base/process/interrupt.ts';
@@ -74,7 +73,6 @@ function tellRest(context: Context, project: Project, request: DownRequest, plan
 async function takeDown(context: Context, project: Project, named: string[], options: Options) {
   await project.announce();
   await refuseBesideCompose(context, project);
-  await refuseOldAgent(context, '`compose down`');
   const request = await requestOf(project, named, options);
   const params = { stack: project.stack };
   const send = (body: DownRequest) =>

@@ -1,7 +1,6 @@
 /** `shoal compose pull [SERVICE...]`: checks that the registries have the project's images. The hosts pull them at the next `up`. */
 import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
 import { NoDocker, runDocker } from '../../actions/build/docker.ts';
-import { refuseOldAgent } from '../../actions/deploy/old-agent.ts';
 import { EXIT } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { table } from '../../base/output/table.ts';
@@ -41,7 +40,6 @@ async function checkTags(
     withoutFiles: true,
   });
   await project.announce();
-  await refuseOldAgent(context, '`shoal compose pull`');
   for (const build of builds) if (build.isNamed && !options.ignoreBuildable) await pullHere(context, build);
   const pulled = services.filter(({ TaskTemplate }) =>
     builds.every(({ image }) => image !== familiarImage(TaskTemplate.ContainerSpec.Image)),

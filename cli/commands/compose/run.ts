@@ -8,7 +8,6 @@ import {
   OPTIONS_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import { tellFileNotes } from '../../actions/deploy/file-notes.ts';
-import { refuseOldAgent } from '../../actions/deploy/old-agent.ts';
 import { prepareRequest } from '../../actions/deploy/steps.ts';
 import { showRun } from '../../actions/tasks/run.ts';
 import { EXIT } from '../../base/failure.ts';
@@ -59,7 +58,6 @@ async function runOnce(
 ): Promise<number> {
   const loaded = await project.load({ only: [name], withoutDependencies: true });
   await project.announce(name);
-  await refuseOldAgent(context, '`shoal compose run`');
   const idle = options.deps ? await findIdle(context, project, name) : null;
   const fromFile = await prepare(context, loaded, options);
   const { spec } = fromFile;

@@ -4,7 +4,7 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { lockText, writtenLabel } from '../../../protocol/base/formats/access.ts';
 import { unconfirmedText } from '../../../protocol/base/formats/domains.ts';
 import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { EXIT, isUnknownRoute } from '../../base/failure.ts';
+import { EXIT } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import type { Context } from '../../connection/context.ts';
 import { lookUntil } from '../wait/look.ts';
@@ -34,13 +34,7 @@ export async function untilServicesLocked(
   if (locked.length + routed.length === 0) return EXIT.done;
   const isOwn = ({ name, services = [] }: LockInfo): boolean =>
     locked.includes(name) || services.some((one) => routed.includes(one));
-  try {
-    return await untilLocked(context, isOwn);
-  } catch (error) {
-    // Agents before 0.4 have no access rules.
-    if (locked.length === 0 && isUnknownRoute(error)) return EXIT.done;
-    throw error;
-  }
+  return untilLocked(context, isOwn);
 }
 
 export function untilDeployLocked(context: Context, specs: readonly ServiceSpec[]): Promise<number> {

@@ -1,21 +1,10 @@
 /** Waits for the end of containers that were replaced or removed. Scripts for Compose expect that no old code runs after a command. */
 
-import { CommandError } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';
 import { detachable } from './detachable.ts';
 import { lookUntil } from './look.ts';
 
 const LIMITS = { timeoutMs: 600_000, everyMs: 250 };
-
-async function hostsWithOld(context: Context, id: string): Promise<string[]> {
-  try {
-    return (await context.call('GET /stopping/:id', { params: { id } })).data;
-  } catch (error) {
-    // An agent of 0.4 lacks the route.
-    if (error instanceof CommandError && error.code === 'NOT_FOUND') return [];
-    throw error;
-  }
-}
 
 /** The change has succeeded by now, so a container that outlasts the wait gets only a note. */
 export async function untilOldEnded(
@@ -23,7 +12,7 @@ export async function untilOldEnded(
   services: readonly { id: string; service: string }[],
 ): Promise<void> {
   for (const { id, service } of services) {
-    const look = () => hostsWithOld(context, id);
+    const look = async () => (await context.call('GET /stopping/:id', { params: { id } })).data;
     const hosts = await detachable(context, () => lookUntil(look, (left) => left.length === 0, LIMITS));
     if (hosts.length > 0)
       context.tell(`note: old containers of ${service} are still stopping on ${hosts.join(', ')}`);

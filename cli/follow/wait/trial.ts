@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Envelope } from '../../../protocol/base/contract/api.ts';
 import type { StatusInfo } from '../../../protocol/base/contract/status.ts';
 import { createTrialWait } from '../../../protocol/base/wait/trial.ts';
-import { badRequest } from '../../base/failure.ts';
+import { agentTooOld } from '../../base/failure.ts';
 import { trialText } from '../../base/words/trial.ts';
 import type { Context } from '../../connection/context.ts';
 import { lookUntil } from './look.ts';
@@ -18,8 +18,7 @@ export async function statusAfterTrial(
 ): Promise<Envelope<StatusInfo>> {
   const look = () => context.call('GET /status', { query: { stack } });
   let answer = await look();
-  if (!answer.data.trials)
-    throw badRequest('--wait needs an agent of 0.5 or later: run `shoal host upgrade`');
+  if (!answer.data.trials) throw agentTooOld();
   const isOver = createTrialWait();
   if (isOver(performance.now(), answer.data)) return answer;
   if (answer.data.trials.length > 0) context.tell(`waiting: ${trialText(answer.data.trials)}`);

@@ -19,7 +19,7 @@ import { flagValue, mergeFlags, readFlags } from './flags.ts';
 import { damagedVersion, install, restart } from './install.ts';
 import { type Job, readTarget, urlOf, withJob } from './job.ts';
 import { isMeshNamed, type Mesh, memberFinder, reach, readMesh } from './members.ts';
-import { checkForSites, checkMix } from './mix.ts';
+import { checkMix } from './mix.ts';
 import { checkChains, checkMachine, checkNeighbours, lackOf, supplyLack } from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
 import { doctorOn, tryPaths } from './paths.ts';
@@ -287,7 +287,6 @@ export function addHost(
       throw badRequest('the first host of a mesh is an operator: omit --role');
     checkName(host, mesh);
     if (mesh && !host.facts.agent?.mesh) checkRelease(host, mesh, packages);
-    if (site) checkForSites(mesh?.hosts ?? [], [{ name: address.name, version: packages.version }]);
     // These options change the host before shoal is installed, so a missing package must show first.
     if (!host.facts.agent && (options.installPackages || room !== null))
       await packages.get(checkMachine(address.name, host.facts), address.name);

@@ -1,16 +1,13 @@
 /** Refuses to install a release that does not work in one mesh with the other hosts (rule K6). */
 
 import type { HostInfo } from '../../../protocol/base/contract/api.ts';
-import { SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { isOlder, oldestPartnerOf } from '../../../protocol/base/formats/releases.ts';
 import { shellWord } from '../../../protocol/base/text/shell-word.ts';
 import { badRequest } from '../../base/failure.ts';
 import { versionText } from '../../base/process/own-version.ts';
 import type { Processor } from '../../install/archive.ts';
 
-type Host = Pick<HostInfo, 'id' | 'name' | 'version' | 'build'> & Partial<Pick<HostInfo, 'labels'>>;
-
-const FIRST_WITH_SITES = '0.5';
+type Host = Pick<HostInfo, 'id' | 'name' | 'version' | 'build'>;
 
 /** A host that is about to get a version. One that is no member yet has no id. */
 export interface Installation {
@@ -27,7 +24,6 @@ function isTooOldFor(version: string, newer: string): boolean {
 
 /** Throws CommandError if the mesh would have such a mix after any of the installations, which happen in this order. */
 export function checkMix(hosts: readonly Host[], installations: readonly Installation[]): void {
-  if (hosts.some(({ labels }) => labels?.[SITE_LABEL])) checkForSites([], installations);
   let others = hosts;
   for (const installation of installations) {
     const { id = '', name, version } = installation;
@@ -40,15 +36,6 @@ export function checkMix(hosts: readonly Host[], installations: readonly Install
     if (!older.every(isMixed)) throw badRequest(oldHostsText(hosts, installation));
     others = [...others, { id, name, version }];
   }
-}
-
-/** Throws CommandError if a member or a package knows no sites. */
-export function checkForSites(hosts: readonly Host[], installations: readonly Installation[]): void {
-  const isOld = ({ version }: { version: string }): boolean => isOlder(version, FIRST_WITH_SITES);
-  const need = `a mesh with sites needs shoal ${FIRST_WITH_SITES} or later on every host`;
-  const old = installations.find(isOld);
-  if (old) throw badRequest(`${need}, and ${old.name} would run ${old.version}: use a newer package`);
-  if (hosts.some(isOld)) throw badRequest(`${need}: run \`shoal host upgrade --all\` first`);
 }
 
 function oldPackageText(newer: Host, { name, version }: Installation): string {

@@ -3,7 +3,6 @@
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { LEVEL, levelOf } from '../../membership/verdict/level.ts';
 import { isStoppingAll, wholeWall } from '../../membership/verdict/shutdown.ts';
 import { isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import { homeOf, isSuperseded } from '../../model/volumes/home.ts';
@@ -64,7 +63,7 @@ export function missingFinals(
   state: State,
   owner: HostId,
 ): { volume: string; keeper: HostId; isPossible: boolean }[] {
-  const isAble = (host: HostId): boolean => liveHosts(state).includes(host) && levelOf(state, host) >= LEVEL;
+  const isAble = (host: HostId): boolean => liveHosts(state).includes(host);
   const owned = volumesWithRows(state).filter((volume) => homeOf(state, volume) === owner);
   return owned.flatMap((volume) => {
     const done = standbysOf(state, volume).flatMap(({ host, isFinal }) => (isFinal ? host : []));

@@ -2,7 +2,6 @@
 
 import type { State } from '../../base/state.ts';
 import { type Hlc, type Millis, stampedAt } from '../../base/time.ts';
-import { LEVEL, meshLevel } from '../../membership/verdict/level.ts';
 import { isRollback } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
 import { writeGroup } from '../../model/services/write.ts';
@@ -73,8 +72,7 @@ export function planRepeats(state: State, taken: readonly Taken[], isUndo: boole
 }
 
 function mustRepeat(state: State, job: Service, taken: readonly Taken[]): boolean {
-  // A host of 0.4 would keep the job finished.
-  if (meshLevel(state) < LEVEL || isRolledBack(state, job)) return false;
+  if (isRolledBack(state, job)) return false;
   // A person has gone back to data without this job, so it may be the damage.
   if (lostWorkOf(state, job, runsOf(state, job)).length > 0) return false;
   const lossy = taken.filter(({ finalMark }) => finalMark === undefined);

@@ -9,7 +9,6 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { happened } from '../../membership/verdict/happened.ts';
-import { levelOf } from '../../membership/verdict/level.ts';
 import { hostBody, hostName, hostState, hostWord, liveHosts } from '../../membership/verdict/view.ts';
 import { findHost, isFailure } from '../../model/services/find.ts';
 import { isAtStop } from '../../model/services/read.ts';
@@ -29,9 +28,6 @@ import { isClear } from './lease.ts';
 import { planRepeats } from './repeat-jobs.ts';
 import { isWellOn, setOf, sourceOf, type VolumeSet } from './sets.ts';
 import { mergeSets, setsInSamePause } from './together.ts';
-
-/** The level of 0.5, from which on a keeper takes the order to take over. */
-const MIN_KEEPER_LEVEL = 10;
 
 /** True if `shoal volume use` with this host means its standby. */
 export const hasStandby = (state: State, volume: string, host: HostId): boolean =>
@@ -147,14 +143,9 @@ export const STILL_LEASED = 'may not have paused its tasks yet';
 export const doesFenceHold = (state: State, volume: string, host: HostId): boolean =>
   isFencedAgainst(state, volume, host) && whyFenceFails(state, volume, host) === null;
 
-/**
- * True if only the keeper may write this takeover, once the lease of the lost owner has expired (rule D29). A keeper of the previous
- * release takes no such order, but it too installs nothing before its first lease.
- */
+/** True if only the keeper may write this takeover, once the lease of the lost owner has expired (rule D29). */
 export const isForKeeper = (state: State, volume: string, host: HostId): boolean =>
-  doesFenceHold(state, volume, host) &&
-  isLostHost(state, homeOf(state, volume) ?? host) &&
-  levelOf(state, host) >= MIN_KEEPER_LEVEL;
+  doesFenceHold(state, volume, host) && isLostHost(state, homeOf(state, volume) ?? host);
 
 export const forcedText = (state: State, why: string, host: HostId): string =>
   `${why}. If both hosts accept writes, ${hostName(state, host)} wins, and the writes of the other host are set aside`;

@@ -32,7 +32,7 @@ export type RunNews = { service: string } | { log: LogLine } | { attachTo: strin
 export interface RunRequest extends RunSettings {
   /** service whose image and settings the command has */
   service: string;
-  /** takes the place of the service that runs, which need not exist; an agent of 0.4 refuses this key */
+  /** takes the place of the service that runs, which need not exist */
   fromFile?: ServiceOfFile;
   /** runs nothing, and ends with exit code 0 unless the command would be refused */
   dryRun?: boolean;
@@ -58,10 +58,7 @@ export interface RunSettings {
   user?: string;
   /** name or id of the host that is to run it */
   host?: string;
-  /**
-   * Asks for exact bytes through `POST /run/:service/attach` instead of `log` lines. While a host runs 0.4, `input` and `tty` are
-   * refused, and the output still comes as lines.
-   */
+  /** asks for exact bytes through `POST /run/:service/attach` instead of `log` lines */
   attach?: { input?: boolean; tty?: boolean };
 }
 

@@ -39,8 +39,8 @@ export const writtenLabel = ({ Labels, TaskTemplate }: ServiceSpec, key: string)
 export const unlessPublic = (text: string | undefined): string | undefined =>
   wordsOf(text ?? '').join() === PUBLIC ? undefined : text;
 
-/** Hosts of 0.4 take a rule that begins with this for a missing one, and answer 503 (rule E23). */
-export const CLOSED_MARK = '(domain)';
+/** Beside a host of 0.4, release 0.5 has stored this before the rule of a service (rule E23). */
+const CLOSED_MARK = '(domain)';
 
 export function storedLock(spec: ServiceSpec | undefined): string | undefined {
   const text = spec?.Labels?.[LOCK_LABEL];

@@ -30,7 +30,7 @@ const FAILURES = {
   /** without a limit the whole host was out of memory */
   'out-of-memory': { limitBytes: optional(integer()), ...wrote },
   unhealthy: wrote,
-  /** `afterMs`: how long the container had run. Hosts of 0.4 write none. */
+  /** `afterMs`: how long the container had run. Rows of 0.4 have none. */
   'never-healthy': { afterMs: optional(integer()), ...unopened, ...wrote },
   'container-removed': {},
   /** the container was gone when the agent looked again */

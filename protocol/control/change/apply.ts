@@ -7,7 +7,6 @@ import { updateSets } from '../../model/autoupdate/sets.ts';
 import { ENDED_GROUP } from '../../model/services/auto-release.ts';
 import { isFailure } from '../../model/services/find.ts';
 import { removeService, writeGroup } from '../../model/services/write.ts';
-import { closedToOlderHosts } from '../../network/domains/access/older-hosts.ts';
 import { currentGeneration, returnedGeneration } from '../../rows/records/generation.ts';
 import { updateSetsAfter } from '../guards/auto-updates.ts';
 import type { Change } from '../guards/change.ts';
@@ -35,8 +34,7 @@ export function applyChange(state: State, change: Change): Applied | Failure {
     change.origin === 'file' ? renewalOf(state, change.services, change.findings?.volumes?.found) : null;
   const taken = isWhole(change) ? takenBlocks(state) : null;
   const results = change.services.map((step) => {
-    const spec = closedToOlderHosts(state, step.spec);
-    const result = writeStep(state, change, { ...step, spec }, renewal);
+    const result = writeStep(state, change, step, renewal);
     return taken ? withAddresses(state, result, step, change.origin, taken) : result;
   });
   for (const { service, message } of checked.warnings) {

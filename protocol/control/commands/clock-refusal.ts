@@ -5,7 +5,6 @@ import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';
 import { hlcTick, hlcWall, type Millis } from '../../base/time.ts';
 import { type HeardClock, heardClocks, soundClocks } from '../../membership/verdict/clocks.ts';
-import { refuseUntilUpgraded } from '../../membership/verdict/level.ts';
 import { acceptedUpTo } from '../../membership/verdict/set-back.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 
@@ -33,10 +32,8 @@ export function clockRefusal(state: State): Failure | null {
   }
   const aheadMs = stampedAt - state.wall - first.offsetMs;
   const ahead = `${clock} was ahead, and its timestamps are still ahead by ${seconds(aheadMs)} s`;
-  const older = refuseUntilUpgraded(state, 'If all clocks were ahead, the command');
-  const upgrade = older ? `. ${older.message}` : '';
   return failure(
     'CLOCK_OFF',
-    `${ahead}: other hosts would not accept them, so run the command on another host${upgrade}`,
+    `${ahead}: other hosts would not accept them, so run the command on another host`,
   );
 }

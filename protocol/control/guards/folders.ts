@@ -9,9 +9,7 @@ import type { HostId } from '../../base/identity.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shellWord } from '../../base/text/shell-word.ts';
-import { refuseUntilUpgraded } from '../../membership/verdict/level.ts';
 import { hostName, hostWord } from '../../membership/verdict/view.ts';
-import { unmountedFolderOf } from '../../model/services/read-folders.ts';
 import { readPaths, readSharedFolders } from '../../model/services/shared-folders.ts';
 import { foldersOf } from '../../model/volumes/folders.ts';
 import { isOfSource } from '../../model/volumes/of-slot.ts';
@@ -21,7 +19,7 @@ import { type Change, faultsOfEach, type Step } from './change.ts';
 export const folders: Guard = (state, change) =>
   faultsOfEach(change, (step) => [
     sharingFault(step.spec),
-    followingFault(state, step.spec),
+    followingFault(step.spec),
     lossOf(state, change, step),
   ]);
 
@@ -67,13 +65,9 @@ function sharingFault(spec: ServiceSpec): string | null {
     : `the shared folder ${unknown} is not one of its bind-mounted data folders: remove it from ${SHARED_FOLDERS_LABEL}`;
 }
 
-/** Hosts of 0.4 keep a reader on the writer's host only if both mount the same path. */
-function followingFault(state: State, spec: ServiceSpec): string | null {
-  if (!readPaths(spec.Labels?.[READS_FOLDERS_LABEL]))
-    return `write the label ${READS_FOLDERS_LABEL} as a list of paths, such as ["/srv/shop/media"]`;
-  const other = unmountedFolderOf(spec);
-  if (other === undefined) return null;
-  return refuseUntilUpgraded(state, `reading ${other} through a mount of another path`)?.message ?? null;
+function followingFault(spec: ServiceSpec): string | null {
+  if (readPaths(spec.Labels?.[READS_FOLDERS_LABEL])) return null;
+  return `write the label ${READS_FOLDERS_LABEL} as a list of paths, such as ["/srv/shop/media"]`;
 }
 
 /** Returns why a new container might not get the data that the running one has written. */

@@ -7,7 +7,6 @@ import type { Grant } from '../../base/contract/users.ts';
 import { baseName, grantCommand, grantText, isOpening } from '../../base/formats/grants.ts';
 import { ACCESS_LABEL, EXTERNAL_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { LEVEL, meshLevel } from '../../membership/verdict/level.ts';
 import type { Service } from '../../model/services/read.ts';
 import { withLabels } from '../../model/services/write.ts';
 import { foundVolumes } from '../../model/volumes/fresh.ts';
@@ -45,7 +44,7 @@ function thingsHeld(place: Place, held: Service | undefined, { Labels, TaskTempl
 }
 
 function explain(place: Place, grants: Grant[], { what, grant }: Thing): Omit<Obstacle, 'stack' | 'service'> {
-  if (!grant || isOpening(grant.access) || meshLevel(place.state) < LEVEL) return { what };
+  if (!grant || isOpening(grant.access)) return { what };
   const holder = barredHolder(place, grant);
   if (holder) return { what: `${what}, which belongs to ${holder.name}` };
   const rule = grants.find((one) => grantText(one) === grantText(grant))?.access;

@@ -6,7 +6,6 @@ import { baseName, covers, grantText, subjectOf, uniqueGrants } from '../../base
 import { hasStack, limited } from '../../base/formats/rights.ts';
 import type { Command } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
-import { LEVEL, meshLevel } from '../../membership/verdict/level.ts';
 import { put, read, remove } from '../../model/objects/store.ts';
 import { type StoredGrant, stackGrants } from '../../model/objects/types/stack-grants.ts';
 import { knownUsers } from '../../model/objects/users.ts';
@@ -106,9 +105,7 @@ export function grantRecorder(state: State, command: Command): (answer: unknown)
     }
     for (const stack of stacks) {
       if (stack === null) continue;
-      // Agents of the previous release would not keep a new record up to date.
-      const mayBegin = user !== undefined && meshLevel(state) >= LEVEL;
-      if (!mayBegin && !read(state, stackGrants, stack)) continue;
+      if (!user && !read(state, stackGrants, stack)) continue;
       const grants = user
         ? withPresentRules(after, stack, ownGrants(before, stack))
         : uniqueGrants(afterAdmin(before, after, stack, command));

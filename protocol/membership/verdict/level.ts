@@ -2,19 +2,28 @@
 
 import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';
-import { PREVIOUS_RELEASE, RELEASE } from '../../base/formats/releases.ts';
+import { PREVIOUS_RELEASE } from '../../base/formats/releases.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { hostBody, hostState, hostWord, presentHosts, sortedNames } from './view.ts';
 
-/** The level of `RELEASE`. */
-export const LEVEL = 10;
+/** The level that this host writes into its record. No gate compares with it, since the next release would close that gate again. */
+export const LEVEL = 11;
+
+/** The release that has brought a feature. */
+interface Since {
+  release: string;
+  level: number;
+}
+
+export const SINCE_0_6: Since = { release: '0.6', level: 11 };
 
 /** A line names at most this many hosts. */
 const MAX_NAMED = 8;
 
-export const TOO_OLD_RISK = 'may ignore access rules, fencing, revocations and the limits of invites';
+export const TOO_OLD_RISK =
+  'may ignore access rules (before 0.4 also fencing, revocations and the limits of invites)';
 
 /** Hosts of 0.1 and 0.2 write no level. */
 export const levelOf = (state: State, host: HostId): number => hostBody(state, host)?.level ?? 0;
@@ -34,6 +43,10 @@ export const tooOldHosts = (state: State): HostId[] =>
 
 export const hasTooOldHost = (state: State): boolean => tooOldHosts(state).length > 0;
 
+/** True if some member is too old for this host too. */
+export const reportsTooOld = (state: State, host: HostId): boolean =>
+  meshLevel(state) < levelOf(state, host) - 1;
+
 /** Returns null unless a member is too old. `what` begins the sentence, such as `services cannot be changed`. */
 export function refuseWhileTooOld(state: State, what: string): Failure | null {
   const hosts = tooOldHosts(state);
@@ -47,13 +60,13 @@ export function tooOldNotes(state: State, hosts = tooOldHosts(state)): string[] 
   return [`${tooOldText(state, hosts)}, and ${TOO_OLD_RISK}: ${upgradeAdvice(state, hosts)}`];
 }
 
-/** Refuses a feature of this release that every host must obey, until all members are upgraded. `feature` begins the sentence. */
-export function refuseUntilUpgraded(state: State, feature: string): Failure | null {
-  const hosts = presentHosts(state).filter((host) => levelOf(state, host) < LEVEL);
+/** Refuses a feature that every host must obey, until all members have its release. `feature` begins the sentence. */
+export function refuseUntilUpgraded(state: State, since: Since, feature: string): Failure | null {
+  const hosts = presentHosts(state).filter((host) => levelOf(state, host) < since.level);
   if (hosts.length === 0) return null;
   return failure(
     'NOT_ALLOWED',
-    `${feature} needs shoal ${RELEASE} on every host: ${upgradeAdvice(state, hosts)}`,
+    `${feature} needs shoal ${since.release} on every host: ${upgradeAdvice(state, hosts)}`,
   );
 }
 

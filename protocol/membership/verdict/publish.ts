@@ -12,7 +12,7 @@ import { type Digest, isSameDigest } from '../../rows/records/table.ts';
 import { sameBytes } from '../../rows/trust/certificate.ts';
 import type { HeartbeatFeed, HeartbeatPeer } from '../heartbeat/types.ts';
 import { isObserver } from './accuse.ts';
-import { LEVEL, levelOf } from './level.ts';
+import { levelOf } from './level.ts';
 import { neighboursOf } from './observers.ts';
 import { isAtOtherSite } from './sites.ts';
 import type { View } from './state.ts';
@@ -138,6 +138,9 @@ const isSameFeed = (published: HeartbeatFeed, digest: Digest, incarnation: numbe
   published.load.disk?.usedMille === load.disk?.usedMille &&
   published.load.disk?.isFull === load.disk?.isFull;
 
+/** A host before 0.5 cannot read encrypted heartbeats, and must not take this one for failed (rule K6). */
+const SITES_LEVEL = 10;
+
 function heartbeatPeer(state: State, host: HostId, roles: Roles): HeartbeatPeer | undefined {
   const at = linkTarget(state, host);
   const dh = state.gossip.members.get(host)?.dh;
@@ -146,6 +149,6 @@ function heartbeatPeer(state: State, host: HostId, roles: Roles): HeartbeatPeer 
   // A router lets in only the heartbeats of hosts that this one sends to (rule V33).
   const beat = roles.observers.includes(host) || (watch && wayBetween(state, host, state.self) === 'tunnel');
   const { address, port } = wayTo(state, host) === 'tunnel' ? NOWHERE : at;
-  const isEncrypted = isAtOtherSite(state, host) && levelOf(state, host) >= LEVEL;
+  const isEncrypted = isAtOtherSite(state, host) && levelOf(state, host) >= SITES_LEVEL;
   return { host, address, port, dh, beat, watch, feel: roles.felt.has(host), isEncrypted };
 }

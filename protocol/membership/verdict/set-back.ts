@@ -7,7 +7,6 @@ import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
 import type { HostBody } from '../../rows/records/host.ts';
 import { heardClocks, MIN_WALL_MS } from './clocks.ts';
-import { LEVEL, meshLevel } from './level.ts';
 import { hostBody, presentHosts } from './view.ts';
 
 type SetBack = HostBody['setBack'];
@@ -29,8 +28,6 @@ export function setBackToRecord(state: State, held: SetBack): SetBack {
   const reached = hlcWall(state.meta.hlc);
   if (reached <= state.wall + maxClockSkewMs || !state.local.isReady) return held;
   if (!isClockConfirmed(state)) return undefined;
-  // Hosts of the previous release would hold each new change aside.
-  if (meshLevel(state) < LEVEL) return undefined;
   // Each command raises the stamps a little.
   const current = held && reached - held.upTo < maxClockSkewMs / 2 ? held : undefined;
   return {

@@ -2,7 +2,7 @@
  * A service is stored with a constraint for each of its needs, and a host lists the needs that it meets (rule D10). Clients never
  * see these constraints.
  *
- * Only the needs of the overlay network differ between hosts. The others belong to the stored form of a service: hosts of 0.4
+ * Only the needs of the overlay network differ between hosts. The others belong to the stored form of a service: hosts
  * compare it at each deploy, and would take a service without them for a changed one.
  */
 
@@ -47,7 +47,7 @@ const NEEDS = [
   SCHEDULES,
 ];
 
-/** No service needs these, but hosts of 0.4 give such work only to hosts that list them. */
+/** No service needs these, but a member that is too old sends standbys and leaves duties only to hosts that list them. */
 const ABILITIES = ['trusted-proxies', 'duties', 'backups', 'standbys', 'drills'];
 
 /** Returns the needs that this host meets. Without the overlay network others could not reach its containers for their ports. */

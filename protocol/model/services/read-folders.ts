@@ -17,14 +17,6 @@ export function followedFoldersOf(spec: ServiceSpec): string[] {
 export const readOnlyBindsOf = ({ TaskTemplate }: ServiceSpec): { Source: string; Target: string }[] =>
   allMountsIn(TaskTemplate).flatMap((mount) => (mount.Type === 'bind' && mount.ReadOnly ? mount : []));
 
-/** Finds a followed folder that the service does not mount by the same path. Hosts of 0.4 would not place it there. */
-export function unmountedFolderOf(spec: ServiceSpec): string | undefined {
-  const mounted = allMountsIn(spec.TaskTemplate).flatMap((mount) =>
-    mount.Type === 'bind' ? mount.Source : [],
-  );
-  return followedFoldersOf(spec).find((path) => !mounted.includes(path));
-}
-
 /**
  * Returns the followed folders that the reader creates if it starts before the writer, as when certbot depends on nginx.
  * It creates nothing inside a writer's folder, since the writer may want a file there.

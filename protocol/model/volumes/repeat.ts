@@ -41,7 +41,7 @@ export const hasSucceeded = ({ finished, exitCode }: ClaimBody): boolean => fini
 export const isUndone = (state: State, job: Service, body: ClaimBody): boolean =>
   hasSucceeded(body) && (body.repeats ?? 0) < (repeatOf(state, job)?.stamp ?? 0);
 
-/** Hosts of 0.4 do not write `endedAt`. */
+/** Claims that 0.4 has stored have no `endedAt`. */
 export const endOf = ({ endedAt, since }: ClaimBody): Millis => endedAt ?? since;
 
 /** True if data of the moment `since` may lack the work of this finished run. */

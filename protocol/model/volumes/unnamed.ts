@@ -7,7 +7,6 @@ import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { LEVEL, meshLevel } from '../../membership/verdict/level.ts';
 import { isDrained } from '../../membership/verdict/view.ts';
 import type { CopyBody, UnnamedUse } from '../../rows/records/copy.ts';
 import type { Generation } from '../../rows/records/generation.ts';
@@ -102,13 +101,13 @@ export const databasesOf = (state: State, slot: Slot): Unnamed[] =>
 
 /**
  * Lists the volumes that no drain or move takes the slot away from. One that it has left already, as under an older version, does not
- * count. Hosts of 0.4 would take a slot with a snapshot all the same.
+ * count.
  */
 export function keptInDrain(state: State, slot: Slot): Unnamed[] {
   const all = unnamedFor(state, slot);
   return all.filter(
     (one) =>
-      (isDatabase(one) || (one.hasRdb && meshLevel(state) >= LEVEL && !isNowInMemory(state, one))) &&
+      (isDatabase(one) || (one.hasRdb && !isNowInMemory(state, one))) &&
       all.findLast(({ path }) => path === one.path) === one &&
       !isGivenUp(state, one),
   );

@@ -12,7 +12,7 @@ const unnamed = object({
   generation: text(200),
   isFormer: flag,
   holds: optional(oneOf('nothing', 'files', 'aof')),
-  /** no value of `holds`, since hosts of 0.4 would refuse the row */
+  /** no value of `holds`, since older hosts would refuse the row */
   hasRdb: optional(flag),
 });
 type Use = ReturnType<typeof unnamed>;

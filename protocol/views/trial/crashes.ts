@@ -26,7 +26,7 @@ const MAX_CALM_MS = 25 * 3_600_000;
 /** A service has recovered once it has run for this many of the intervals between its crashes. */
 const CALM_INTERVALS = 3;
 
-/** Hosts of 0.4 record only the crashes of containers that had run for a while. */
+/** Claims that 0.4 has stored list only the crashes of containers that had run for a while. */
 const timesOf = (exit: Exit): Millis[] => exit.crashes ?? exit.lateCrashes;
 
 /** Returns undefined if the service does not keep crashing, or has recovered. */

@@ -31,9 +31,7 @@ export const failingStarts: Check<ServiceReport> = (state, { service, info, slot
     .filter((claim) => {
       const loop = claim.body.crashLoop && quarantineIn(state, claim);
       if (!loop || !isLive(claim)) return false;
-      // A host of 0.4 does not record quick crashes, so its crash loop is all that shows them.
-      const isOfOlderHost = !isOfStart(loop) && claim.body.lastExit?.crashes === undefined;
-      return isOfOlderHost || !runsFor(claim.row.id, isOfStart(loop) ? 0 : state.config.tunables.steadyMs);
+      return !runsFor(claim.row.id, isOfStart(loop) ? 0 : state.config.tunables.steadyMs);
     })
     .sort((a, b) => b.body.since - a.body.since);
   const loop = latest?.body.crashLoop;

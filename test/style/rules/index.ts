@@ -8,6 +8,7 @@ import { contract } from './contract.ts';
 import { coreWings } from './core-wings.ts';
 import { cycles } from './cycles.ts';
 import { unusedExports } from './exports.ts';
+import { gates } from './gates.ts';
 import { labels } from './labels.ts';
 import { layers } from './layers.ts';
 import { packages } from './packages.ts';
@@ -29,6 +30,7 @@ export const RULES: Rule[] = [
   coreWings,
   layers,
   writers,
+  gates,
   contract,
   storedKind,
   ambient,

@@ -11,7 +11,6 @@ import {
   readRoutes,
   TOO_MANY_ROUTES,
 } from '../../../../protocol/base/formats/route.ts';
-import { refuseUntilUpgraded } from '../../../../protocol/membership/verdict/level.ts';
 import { MAX_KEPT_HEADERS, MAX_TRUSTED } from '../../../../protocol/model/objects/types/domain-settings.ts';
 import { changingSettings, settingsOf, storing } from '../../../../protocol/network/domains/documents.ts';
 import { orderedName } from '../../../../protocol/network/domains/orders.ts';
@@ -95,12 +94,6 @@ function settingsFault({ image, trustedProxies = [] }: z.infer<typeof settingsBo
   return fault ?? (image === undefined ? null : imageFault(image));
 }
 
-/** An agent of the previous release would ignore a new setting, and drop it with its next change. */
-function requireUpgrade(request: Request, setting: string): void {
-  const refusal = read(request, (state) => refuseUntilUpgraded(state, setting));
-  if (refusal) throw new ApiError(refusal.code, refusal.message);
-}
-
 /** A port that speaks another protocol may never answer, and would delay each deploy. */
 const ERROR_MS = 2_000;
 
@@ -148,7 +141,6 @@ export const domains = {
     const given = readBody(settingsBody, request.body);
     const fault = settingsFault(given);
     if (fault) throw new ApiError('BAD_REQUEST', fault);
-    if (given.keptHeaders?.length) requireUpgrade(request, '--keep-headers');
     const held = read(request, settingsOf);
     // Drop the stored root certificate when the CA changes: the new CA would not be trusted.
     const { root: text = (given.authority ?? held.authority) === held.authority ? held.root : null } = given;

@@ -8,7 +8,6 @@ import { DEPENDS_ON_LABEL } from '../../../base/formats/labels.ts';
 import { hasTemplate } from '../../../base/formats/templates.ts';
 import type { Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { refuseUntilUpgraded } from '../../../membership/verdict/level.ts';
 import { backupSettingsOf } from '../../../model/services/backups.ts';
 import { isAtStop, isGlobal, type Service } from '../../../model/services/read.ts';
 import { writeSharing } from '../../../model/volumes/home.ts';
@@ -42,10 +41,8 @@ export function refusePartial(state: State, command: Deploy, steps: readonly Ste
   const { stack, alsoInFile, named } = command;
   if (alsoInFile === undefined && named === undefined) return null;
   if (stack === null) return failure('BAD_REQUEST', 'only a stack can be deployed in part: specify its name');
-  const feature = named ? 'deploying only some services of a file' : '--remove-orphans';
-  const refusal = refuseUntilUpgraded(state, feature);
   const kept = keptBy(state, command);
-  if (refusal || named === undefined || kept.length === 0) return refusal;
+  if (named === undefined || kept.length === 0) return null;
   return refuseNewBackup(state, stack, steps) ?? refuseStoppedDependency(steps, kept);
 }
 

@@ -5,14 +5,14 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import type { ShutdownProgress } from '../../../base/contract/moves.ts';
 import type { State } from '../../../base/state.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
-import { refuseUntilUpgraded } from '../../../membership/verdict/level.ts';
+import { refuseWhileTooOld } from '../../../membership/verdict/level.ts';
 import { shutdownOf, wholeWall } from '../../../membership/verdict/shutdown.ts';
 import { awaitedByShutdown, writeShutdown } from '../../../reconcile/containers/shutdown.ts';
 
 export function shutDown(state: State, isPowerOff: boolean): ShutdownProgress | Failure {
   let shutdown = shutdownOf(state, state.self);
   if (!shutdown) {
-    const refusal = refuseUntilUpgraded(state, 'moving tasks away before a shutdown');
+    const refusal = refuseWhileTooOld(state, 'tasks cannot move away before a shutdown');
     if (refusal) return refusal;
     shutdown = { since: wholeWall(state), isPowerOff, isStopping: false, backAt: undefined };
     writeShutdown(state, shutdown);

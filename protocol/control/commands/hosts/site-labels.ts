@@ -9,7 +9,6 @@ import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
 import { SITES_ENCRYPT, WIREGUARD_PORT } from '../../../base/words/encryption.ts';
 import { hostsBehindNat, ONE_SITE_TEXT } from '../../../membership/verdict/behind-nat.ts';
-import { refuseUntilUpgraded } from '../../../membership/verdict/level.ts';
 import { siteOf } from '../../../membership/verdict/sites.ts';
 import { hostBody, hostName, labelsOf, presentHosts } from '../../../membership/verdict/view.ts';
 import { outerAddressOf, wayBetween } from '../../../membership/verdict/way.ts';
@@ -32,8 +31,6 @@ export function prepareSite(state: State, host: HostId, changes: LabelChanges): 
   const isGiven = newSite !== undefined && site !== '';
   if (isGiven && !SITE_NAME.test(site))
     return failure('BAD_REQUEST', `label ${SITE_LABEL}: write ${SITE_NAME_TEXT}`);
-  const tooOld = isGiven ? refuseUntilUpgraded(state, 'a site') : null;
-  if (tooOld) return tooOld;
 
   const apart = isPublicWith(state, host, address)
     ? []

@@ -20,7 +20,6 @@ import { stackFault } from '../../../base/formats/stack-name.ts';
 import type { State } from '../../../base/state.ts';
 import { fewOf } from '../../../base/text/few-of.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
-import { refuseUntilUpgraded } from '../../../membership/verdict/level.ts';
 import { newestOf } from '../../../model/objects/files/versions.ts';
 import { put } from '../../../model/objects/store.ts';
 import { stackGrants } from '../../../model/objects/types/stack-grants.ts';
@@ -108,7 +107,7 @@ function tell(state: State, kind: 'stack.granted' | 'stack.revoked', stack: stri
 }
 
 export function grant(state: State, stack: string, typed: readonly Grant[]): GrantChange | Failure {
-  const grants = refuseUntilUpgraded(state, 'a grant') ?? readGrants(stack, typed);
+  const grants = readGrants(stack, typed);
   if (isFailure(grants)) return grants;
   for (const one of grants) {
     const why = whyNot(state, stack, one);

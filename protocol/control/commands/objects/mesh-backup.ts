@@ -10,7 +10,6 @@ import {
   plainAddress,
 } from '../../../base/formats/backups.ts';
 import type { State } from '../../../base/state.ts';
-import { refuseUntilUpgraded } from '../../../membership/verdict/level.ts';
 import { meshBackupOf, whyHeld } from '../../../model/objects/mesh-backup.ts';
 import { mountedBy, partsOf } from '../../../views/backups/contents.ts';
 import { backupPlans, idOfPlan, secretsOfPlan } from '../../../views/backups/plans.ts';
@@ -44,10 +43,7 @@ export function refuseMeshBackup(
 ): Failure | null {
   const fault =
     settingsFault(state, settings) ?? whyHeld(state, settings.to) ?? sharingFault(state, repository);
-  return (
-    refuseUntilUpgraded(state, 'a repository for the whole mesh') ??
-    (fault === null ? null : failure('BAD_REQUEST', fault))
-  );
+  return fault === null ? null : failure('BAD_REQUEST', fault);
 }
 
 /** True if this address is the mesh's repository, or has its last backup. */

@@ -7,7 +7,6 @@ import { lockText } from '../../../base/formats/access.ts';
 import { hasStack } from '../../../base/formats/rights.ts';
 import type { State } from '../../../base/state.ts';
 import { fewOf } from '../../../base/text/few-of.ts';
-import { LEVEL, meshLevel } from '../../../membership/verdict/level.ts';
 import { knownUsers } from '../../../model/objects/users.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { attachingRule } from '../../../network/domains/access/attach.ts';
@@ -45,10 +44,6 @@ export function lockingUserDomains(state: State, user: User): Failure | (() => s
   const { name, access, domains } = user;
   const held = knownUsers(state).find((one) => one.name === name);
   if (access === null) return () => (held?.access ? droppedRuleNotes(state, user, held.access) : []);
-  if (meshLevel(state) < LEVEL)
-    return () => [
-      `${access} only covers what ${name} deploys: upgrade all hosts, and run this command again`,
-    ];
   const { locks, ruleOf } = policyOf(state);
   const other = locks.find(({ domain, rule }) => domains.includes(domain) && rule !== access);
   if (other)

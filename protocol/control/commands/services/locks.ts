@@ -4,13 +4,9 @@ import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { accessOf, labelKeysOf, lockText, storedLock, unlessPublic } from '../../../base/formats/access.ts';
 import { ACCESS_LABEL, DOMAINS_LABEL, LOCK_LABEL } from '../../../base/formats/labels.ts';
 import type { State } from '../../../base/state.ts';
-import { LEVEL, levelOf, meshLevel } from '../../../membership/verdict/level.ts';
-import { liveHosts } from '../../../membership/verdict/view.ts';
-import { isOperator, maintainerOf } from '../../../model/objects/readers.ts';
+import { maintainerOf } from '../../../model/objects/readers.ts';
 import { hasOpenLabels } from '../../../model/services/private.ts';
 import { beginCommand, withLabels } from '../../../model/services/write.ts';
-import { domainLocks } from '../../../network/domains/access/names.ts';
-import { closedToOlderHosts, hasClosedMark } from '../../../network/domains/access/older-hosts.ts';
 import { routesOf, writtenLabels } from '../../../network/domains/routes.ts';
 import { applyChange } from '../../change/apply.ts';
 
@@ -53,25 +49,8 @@ export function lockNotes(spec: ServiceSpec): string[] {
     : [];
 }
 
-/** Marks the services under a name with a rule when a host of 0.4 joins, and ends that when it is upgraded (rule E23). */
-function markForOlderHosts(state: State): void {
-  const needsMarks = domainLocks(state).length > 0 && meshLevel(state) < LEVEL;
-  const due = [...state.services.values()].filter(
-    ({ spec }) => (needsMarks || hasClosedMark(spec)) && closedToOlderHosts(state, spec) !== spec,
-  );
-  if (due.length === 0 || state.commands.readOnly !== null || state.zone.serial === 0) return;
-  const able = liveHosts(state).filter((host) => isOperator(state, host) && levelOf(state, host) >= LEVEL);
-  if (able.sort()[0] !== state.self) return;
-  beginCommand(state);
-  applyChange(state, {
-    origin: 'label',
-    services: due.map((held) => ({ held, spec: held.spec, part: 'labels' })),
-  });
-}
-
 /** Hides the routes that the other side of a partition, or a host that is too old, has written for a service with a rule. Called once a second. */
 export function hideLockedRoutes(state: State): void {
-  markForOlderHosts(state);
   const open = [...state.services.values()].filter(
     ({ id, spec }) => lockText(spec) !== undefined && hasOpenLabels(state.table, id),
   );

@@ -1,5 +1,5 @@
 /** One host turns the troubles of the mesh into messages. It calls nobody: `delivery.ts` sends them. */
-import { hasTooOldHost, LEVEL, levelOf } from '../../../membership/verdict/level.ts';
+import { hasTooOldHost, reportsTooOld } from '../../../membership/verdict/level.ts';
 import type { Subject } from '../../../rows/records/duty.ts';
 import { meshWithTargets } from '../../../views/troubles/targets.ts';
 import { nextJournal } from '../alerts/incidents.ts';
@@ -12,8 +12,8 @@ export const alerts: Duty<Subject, Journal, never, never, Sightings> = {
   timeoutMs: 0,
   longestPauseMs: 0,
   subjects: meshWithTargets,
-  // A host of the previous release would not report that a member is too old.
-  isAble: (state, _, host) => levelOf(state, host) >= LEVEL || !hasTooOldHost(state),
+  // A host of the previous release may not report that a member is too old.
+  isAble: (state, _, host) => !hasTooOldHost(state) || reportsTooOld(state, host),
   isForEachSide: true,
   newNotes: createSightings,
   look(state, { memory, notes }) {

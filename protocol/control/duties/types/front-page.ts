@@ -29,7 +29,6 @@ export const frontPage: Duty<Subject, VisitMemory, Page[], VisitResult, Notes> =
   timeoutMs: 600_000,
   longestPauseMs: 120_000,
   subjects: (state) => visit.subjects(state).filter(({ name }) => name === 'domains'),
-  isAble: visit.isAble,
   newNotes: () => ({ dueAt: 0, retryAt: 0, unanswered: new Map() }),
 
   look(state, { memory, notes }) {

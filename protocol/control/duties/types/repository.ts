@@ -2,7 +2,6 @@
 
 import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
-import { LEVEL, levelOf } from '../../../membership/verdict/level.ts';
 import { pastTime } from '../../../membership/verdict/past.ts';
 import { jobTime } from '../../../model/schedules/ticks.ts';
 import { ERROR_LENGTH, type Subject } from '../../../rows/records/duty.ts';
@@ -44,7 +43,6 @@ export const repository: Duty<Subject & { plans: BackupPlan[] }, RepositoryMemor
       const byAddress = Map.groupBy(backupPlans(state), (plan) => subjectOf(plan).id);
       return [...byAddress.values()].map((plans) => ({ ...subjectOf(plans[0]!), plans }));
     },
-    isAble: (state, _subject, host) => levelOf(state, host) >= LEVEL,
     newNotes: () => null,
 
     look(state, { subject, memory }) {

@@ -7,7 +7,6 @@ import { MAX_VISIT_FAULTS, PAGES, SERVER_ERRORS, type VisitMemory } from '../../
 import type { Subject } from '../../../rows/records/duty.ts';
 import { answerText, type FrontPage, hasPages, pagesOf } from '../../../views/queries/front-pages.ts';
 import type { Duty } from '../duty.ts';
-import { visit } from './visit.ts';
 
 /** The first pauses after a change are short, since a proxy may reach the new version of its backend only later. */
 const FIRST_PAUSES_MS = [5_000, 15_000, 60_000];
@@ -82,7 +81,6 @@ export const serverErrors: Duty<Subject, VisitMemory, FrontPage[], (number | nul
   timeoutMs: 60_000,
   longestPauseMs: 120_000,
   subjects: (state) => ([...state.services.values()].some(hasPages) ? [PAGES] : []),
-  isAble: visit.isAble,
   isForFirstHost: true,
   newNotes: () => ({ watches: new Map() }),
 

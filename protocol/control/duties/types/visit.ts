@@ -1,7 +1,6 @@
 /** Tries the domains and the sign-in services as a visitor would, and remembers their faults (rule E24). */
 
 import type { Millis } from '../../../base/time.ts';
-import { LEVEL, levelOf } from '../../../membership/verdict/level.ts';
 import { list } from '../../../model/objects/store.ts';
 import { access } from '../../../model/objects/types/access.ts';
 import { consoleOf, givenRoutes } from '../../../network/domains/routes.ts';
@@ -47,7 +46,6 @@ export const visit: Duty<Subject, VisitMemory, VisitAction, VisitResult, Notes> 
       subjects.push({ name: 'domains', id: '' });
     return subjects;
   },
-  isAble: (state, _, host) => levelOf(state, host) >= LEVEL,
   newNotes: () => ({ dueAt: null, tried: '', failures: new Map() }),
 
   look(state, { subject, notes }) {

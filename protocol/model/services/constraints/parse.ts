@@ -65,7 +65,7 @@ const FORM = /^\s*([\w.\-/]+)\s*(==|!=)\s*(.+?)\s*$/;
 const withoutCapitals = (subject: string): string =>
   subject.replace(/^(node\.labels\.|engine\.labels\.|.*$)/i, (attribute) => attribute.toLowerCase());
 
-/** All but the simplest constraints are stored with this prefix. Hosts of 0.4 compare that form at each deploy (rule D10). */
+/** All but the simplest constraints are stored with this prefix. Hosts compare that form at each deploy (rule D10). */
 const STORED_PREFIX = `node.labels.${NEEDS_LABEL}==`;
 const STORED_AS_IS = /^\s*node\.(hostname|id|labels\.[\w.\-/]+)\s*(==|!=)/;
 

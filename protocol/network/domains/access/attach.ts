@@ -8,7 +8,6 @@ import { cleanName, nameFault } from '../../../base/formats/route.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { hint } from '../../../base/text/nearest.ts';
-import { refuseUntilUpgraded } from '../../../membership/verdict/level.ts';
 import { domainRule, type Rule } from '../../../model/objects/types/access.ts';
 import { misfitsUnder, type Policy, policyOf } from './fit.ts';
 import type { DomainLock } from './names.ts';
@@ -51,8 +50,6 @@ export function attachingRule(
   const before = policyOf(state);
   const fault = inputFault(before.locks, { ...change, domains, removeDomains });
   if (fault) return failure('BAD_REQUEST', fault);
-  const refusal = domains.length > 0 && refuseUntilUpgraded(state, 'an access rule on a domain');
-  if (refusal) return refusal;
   const added = domains.map((domain): DomainLock => {
     const held = before.locks.find((one) => one.domain === domain && one.rule === change.name);
     return { domain, rule: change.name, except: change.except ?? held?.except ?? [], stamp: 0 };

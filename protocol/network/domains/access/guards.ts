@@ -8,7 +8,7 @@ import { routeKey } from '../../../base/formats/route.ts';
 import type { HostId } from '../../../base/identity.ts';
 import { hash32 } from '../../../base/random.ts';
 import type { State } from '../../../base/state.ts';
-import { isTooOld, LEVEL, levelOf } from '../../../membership/verdict/level.ts';
+import { isTooOld, levelOf } from '../../../membership/verdict/level.ts';
 import { hasProxy } from '../../../membership/verdict/proxies.ts';
 import { hostBody, hostName, hostState, presentHosts } from '../../../membership/verdict/view.ts';
 import { isOperator } from '../../../model/objects/readers.ts';
@@ -24,7 +24,6 @@ import { consoleOf, domainsOf, routedPorts } from '../routes.ts';
 import { admitsEverybody, askText, visitFault } from '../visits.ts';
 import { misfitsUnder, policyOf, wayRound } from './fit.ts';
 import { type DomainLock, domainLocks, routesUnder } from './names.ts';
-import { hasClosedMark } from './older-hosts.ts';
 
 /** A service, a domain or the console, with its rule. */
 export interface Guard extends Lock {
@@ -114,12 +113,13 @@ function faultOf(state: State, guard: Guard): string | null {
   return ofDomain ? (misfitsUnder(state, policyOf(state), ofDomain)[0] ?? null) : null;
 }
 
+/** The level of 0.4, the first release that serves the routes of a service with a rule. */
+const RULES_LEVEL = 9;
+
 /** True for a live host that is too old to confirm a rule, and that finds no route to the service or console (rule E17). */
 function servesNothing(state: State, host: HostId, guard: Guard): boolean {
   const { service, ofDomain } = guard;
-  if (ofDomain && levelOf(state, host) < LEVEL && hostState(state, host) === 'alive')
-    return servicesBehind(state, guard).every(({ spec }) => hasClosedMark(spec));
-  if (!isTooOld(state, host) || hostState(state, host) !== 'alive') return false;
+  if (ofDomain || levelOf(state, host) >= RULES_LEVEL || hostState(state, host) !== 'alive') return false;
   if (!service) return true;
   const containerLabels = service.spec.TaskTemplate.ContainerSpec.Labels ?? {};
   return !hasOpenLabels(state.table, service.id) && !(DOMAINS_LABEL in containerLabels);

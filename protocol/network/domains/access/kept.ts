@@ -4,7 +4,6 @@ import { accessOf, type Lock, lockOf, lockText, textOfLock } from '../../../base
 import { ACCESS_LABEL } from '../../../base/formats/labels.ts';
 import type { Route } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
-import { LEVEL, meshLevel } from '../../../membership/verdict/level.ts';
 import { put } from '../../../model/objects/store.ts';
 import { domainRule } from '../../../model/objects/types/access.ts';
 import type { Service } from '../../../model/services/read.ts';
@@ -28,7 +27,7 @@ export function endingLocks(state: State, service: Service, removed: readonly Se
     others.some(({ spec }) => routesUnder(name, spec).length > 0);
   return lockedByHand(service)
     .filter(({ name }) => !hasDomainRule(state, name))
-    .map((route) => ({ route, lock, canStay: meshLevel(state) >= LEVEL && !isShared(route.name) }));
+    .map((route) => ({ route, lock, canStay: !isShared(route.name) }));
 }
 
 /** Attaches the rules to their names, and returns a note for each name. */

@@ -10,7 +10,6 @@ import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { hint } from '../../../base/text/nearest.ts';
 import { sameValue } from '../../../base/wire/same.ts';
-import { refuseUntilUpgraded } from '../../../membership/verdict/level.ts';
 import { list } from '../../../model/objects/store.ts';
 import {
   access,
@@ -91,8 +90,6 @@ function faultOf(state: State, name: string, rule: Rule): string | null {
   return faults.find((fault) => fault !== null) ?? null;
 }
 
-/** Hosts of 0.4 cannot read a rule with more. */
-const MAX_OLD_HEADERS = 10;
 const ASKED = /^([a-z\d][\w.-]{0,62}):(\d+)((?:\/[\w.~@+=-]*){0,20})$/i;
 
 /** `user`: has the hash of the password */
@@ -136,10 +133,6 @@ export function settingRule(
     change.removeDomains &&
     !change.domains;
   if (fault && !isOnlyDetached) return refused(fault);
-  const refusal =
-    value.headers.length > MAX_OLD_HEADERS &&
-    refuseUntilUpgraded(state, `a rule with over ${MAX_OLD_HEADERS} headers`);
-  if (refusal) return refusal;
   const ofDomains = attachingRule(state, change, value);
   if (!Array.isArray(ofDomains)) return ofDomains;
   if (isOnlyDetached) return { value, commands: ofDomains };

@@ -8,8 +8,6 @@ import {
   PULL_POLICY_LABEL,
 } from '../../../../protocol/base/formats/labels.ts';
 import { planDeploy } from '../../../../protocol/control/commands/dry-run.ts';
-import { LEVEL } from '../../../../protocol/membership/verdict/level.ts';
-import { hostBody } from '../../../../protocol/membership/verdict/view.ts';
 import { read } from '../../../../protocol/model/objects/store.ts';
 import { stackVolumes } from '../../../../protocol/model/objects/types/stack-volumes.ts';
 import { heldSharing } from '../../../../protocol/model/volumes/of-slot.ts';
@@ -20,7 +18,7 @@ import { tagsToRead } from '../../../../protocol/views/queries/tags.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { runFor } from '../../../../sim/mesh/mesh.ts';
 import { imagesOf } from '../releases.ts';
-import { hostOf, idsOf } from '../scenario.ts';
+import { idsOf } from '../scenario.ts';
 import { CI, content, deploying, PRIVILEGED, spec, usersMesh, volume } from '../users.ts';
 
 const NEEDS_DB = { Labels: { [DEPENDS_ON_LABEL]: 'shop_db:service_started' } };
@@ -239,14 +237,5 @@ describe('a partial deploy', () => {
     expect(done(part([db], { sharedVolumes }), CI)).toBe('');
     expect(sharedVolumes.map((name) => heldSharing(state(), name))).toEqual([true, null]);
     expect(idsOf(mesh)).toEqual(before);
-  });
-
-  it('is refused beside a host of the previous release, as is --remove-orphans', () => {
-    const { mesh, state, tell } = shop();
-    Object.assign(hostBody(state(), hostOf(mesh, 2).id)!, { level: LEVEL - 1 });
-    expect(tell(part([web(2), db]))).toMatch(/^deploying only some services .* `shoal host upgrade h2`$/);
-    expect(tell(deploying('shop', [db], { alsoInFile: [], prune: true }))).toMatch(/^--remove-orphans needs/);
-    expect(stackHistory(state(), 'shop')).toHaveLength(1);
-    expect(tell(deploying('shop', [db, web(2), mailer()]))).toBe('');
   });
 });

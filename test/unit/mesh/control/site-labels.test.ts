@@ -1,7 +1,6 @@
 /** The label of a site is checked as `--site` is, and the advice for a host behind NAT leads to a working mesh. */
 import { expect, it } from 'vitest';
 import { memberAddresses } from '../../../../agent/features/joining/invited.ts';
-import { checkMix } from '../../../../cli/setup/provision/mix.ts';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import { SITE_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
@@ -55,7 +54,7 @@ it('labels two hosts at home one after the other, and turns encryption on for go
 
 it.each([
   ['My Home', {}, 'lowercase letters'],
-  ['home', { older: ['h2'] }, 'shoal host upgrade h2'],
+  ['home', { tooOld: ['h2'] }, 'shoal host upgrade h2'],
   ['home', {}, 'install wireguard-tools'],
 ])('refuses the site %s in %j: %s', (site, options, why) => {
   const mesh = meshOf(2, options);
@@ -80,11 +79,6 @@ it('lists public addresses in invites, and no private one of another site', () =
     memberAddresses(stateOf(hostOf(mesh, index)), [hostOf(mesh, index).address]);
   expect(invited(1)).toEqual(['203.0.113.1:7946']);
   expect(invited(2)).toEqual(['10.0.0.2:7946', '10.0.0.3:7946', '203.0.113.1:7946']);
-});
-
-it('installs no release without sites in a mesh that has them', () => {
-  const hosts = [{ id: 'a', name: 'nas', version: '0.5.0', labels: { [SITE_LABEL]: 'home' } }];
-  expect(() => checkMix(hosts, [{ name: 'vps', version: '0.4.0' }])).toThrow('use a newer package');
 });
 
 it('refuses no label for the site that a worker has given itself', () => {

@@ -216,6 +216,6 @@ it('an invite names a host that is too old to judge it', () => {
     invite: noteOf(inviteBy(one, 'i')[0]!, hash),
   });
   expect(result).toMatchObject({
-    data: { notes: [expect.stringMatching(/^h2 runs .* limits of invites: .* upgrade h2`$/)] },
+    data: { notes: [expect.stringMatching(/^h2 runs .* limits of invites\): .* upgrade h2`$/)] },
   });
 });

@@ -14,10 +14,12 @@ import {
   LEVEL,
   meshLevel,
   refuseUntilUpgraded,
+  SINCE_0_6,
   tooOldNotes,
 } from '../../../../protocol/membership/verdict/level.ts';
 import { hostBody } from '../../../../protocol/membership/verdict/view.ts';
 import { isFailure } from '../../../../protocol/model/services/find.ts';
+import { settingRule } from '../../../../protocol/network/domains/access/rules.ts';
 import { listHosts } from '../../../../protocol/views/queries/hosts.ts';
 import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
 import { MESH } from '../../../../protocol/views/troubles/targets.ts';
@@ -72,10 +74,10 @@ it('the numbers of the releases fit the version of the package', () => {
 describe('a host of the previous release', () => {
   it('holds back only the new features, until its upgrade', () => {
     const mesh = readyMesh(3, { older: ['h2', 'h3'] });
-    const refusal = () => refuseUntilUpgraded(first(mesh), 'a new feature')?.message;
-    expect(listHosts(first(mesh)).map(({ level }) => level)).toEqual([10, 9, 9]);
-    expect(meshLevel(first(mesh))).toBe(9);
-    expect(refusal()).toBe('a new feature needs shoal 0.5 on every host: run `shoal host upgrade h2 h3`');
+    const refusal = () => refuseUntilUpgraded(first(mesh), SINCE_0_6, 'a new feature')?.message;
+    expect(listHosts(first(mesh)).map(({ level }) => level)).toEqual([11, 10, 10]);
+    expect(meshLevel(first(mesh))).toBe(10);
+    expect(refusal()).toBe('a new feature needs shoal 0.6 on every host: run `shoal host upgrade h2 h3`');
     deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 3));
     atRest(mesh, 15_000);
     expect(listTroubles(first(mesh))).toEqual([]);
@@ -83,6 +85,21 @@ describe('a host of the previous release', () => {
     atRest(mesh, 20_000);
     expect(meshLevel(first(mesh))).toBe(LEVEL);
     expect(refusal()).toBeUndefined();
+  });
+
+  it('switches no feature of 0.5 off', () => {
+    const mesh = readyMesh(2, { older: ['h2'] });
+    expect(meshLevel(first(mesh))).toBe(10);
+    const Labels = { 'shoal.unhealthy': 'keep', 'shoal.reads-folders': '["/srv/a"]' };
+    const services = [{ ...serviceSpec('shop_web', 1), Labels }];
+    const commands: Command[] = [
+      { command: 'deploy', stack: 'shop', services, named: ['shop_web'], alsoInFile: [] },
+      { command: 'grant', stack: 'shop', grants: [{ kind: 'domain', name: 'a.test' }] },
+      { command: 'shutDown', isPowerOff: false },
+    ];
+    for (const command of commands) expect(refusalOf(mesh, command)).toBeNull();
+    const rule = { name: 'office', allow: ['192.0.2.0/24'], domains: ['a.test'] };
+    expect(settingRule(first(mesh), rule, undefined)).toHaveProperty('commands');
   });
 
   it('or of a later one does not raise the level above that of this host', () => {
@@ -101,7 +118,7 @@ describe('a member that is too old', () => {
       {
         kind: 'host-too-old',
         severity: 'critical',
-        text: 'h3 runs a version before 0.4, which is too old for this mesh',
+        text: 'h3 runs a version before 0.5, which is too old for this mesh',
         command: 'shoal host upgrade h3',
       },
     ]);
@@ -115,7 +132,7 @@ describe('a member that is too old', () => {
 
   it('is one below the previous release', () => {
     const mesh = readyMesh(2);
-    Object.assign(hostBody(first(mesh), hostOf(mesh, 2).id)!, { level: 8 });
+    Object.assign(hostBody(first(mesh), hostOf(mesh, 2).id)!, { level: 9 });
     expect(listTroubles(first(mesh))).toMatchObject([{ kind: 'host-too-old' }]);
   });
 
@@ -135,7 +152,7 @@ describe('a member that is too old', () => {
     ];
     for (const change of changes)
       expect(refusalOf(mesh, change)).toBe(
-        'services cannot be changed while h3 runs a version before 0.4: run `shoal host upgrade h3`',
+        'services cannot be changed while h3 runs a version before 0.5: run `shoal host upgrade h3`',
       );
   });
 
@@ -145,13 +162,16 @@ describe('a member that is too old', () => {
     expect(refusalOf(downgraded(), { command: 'setFile', file, stack: null })).toBeNull();
   });
 
-  it('is not waited for by the commands for users, since it admits none', async () => {
+  it('is not waited for by the commands for users, if it admits none', async () => {
     const mesh = downgraded();
     const loop = { read: <T>(reader: (state: State) => T) => reader(first(mesh)) };
     const ask = vi.spyOn(usersCall, 'ask').mockResolvedValue([]);
     onTestFinished(() => ask.mockRestore());
     await askAccounts({ loop } as unknown as Admitting);
     expect(ask.mock.calls[0]?.[1].toSorted()).toEqual([hostOf(mesh, 1).id, hostOf(mesh, 2).id].sort());
+    hostBody(first(mesh), hostOf(mesh, 3).id)!.level = 9;
+    await askAccounts({ loop } as unknown as Admitting);
+    expect(ask.mock.calls[1]?.[1]).toHaveLength(3);
   });
 
   it('lets a command of `shoal run` remove its service', () => {
@@ -181,16 +201,18 @@ describe('a member that is too old', () => {
   it('is named when another host is removed, since it may go on trusting that one', () => {
     const mesh = downgraded();
     const { result } = commandOk(mesh, hostOf(mesh, 1), { command: 'removeHost', host: 'h2', force: true });
-    expect(JSON.stringify(result)).toMatch(/h3 runs a version before 0\.4, and may ignore .*revocations/);
+    expect(JSON.stringify(result)).toMatch(/h3 runs a version before 0\.5, and may ignore .*revocations/);
   });
 
-  it('is told to the targets by a host of this release', () => {
+  it('is told to the targets by a host for which it is too old', () => {
     const mesh = readyMesh(4, { older: ['h1', 'h3', 'h4'] });
     const value = { kind: 'webhook', url: 'https://ops.test/hook' };
     commandOk(mesh, hostOf(mesh, 1), { command: 'putObject', type: 'target', name: 'ops', value });
     const teller = () => hostOfDuty(stateOf(hostOf(mesh, 2)), alerts, MESH);
     expect(teller()).toBe(hostOf(mesh, 1).id);
-    addTooOldHost(mesh);
+    const old = addTooOldHost(mesh);
+    expect(teller()).toBe(hostOf(mesh, 1).id);
+    for (const host of mesh.hosts.slice(0, 4)) hostBody(stateOf(host), old.id)!.level = 9;
     expect(teller()).toBe(hostOf(mesh, 2).id);
     const { received } = mesh.world.outside;
     runUntilTrue(mesh, 120_000, () => received.length > 0);

@@ -7,14 +7,18 @@ import { carryOut as restore } from '../../../../agent/data/mesh-backup/carry-ou
 import { backupShape } from '../../../../agent/data/mesh-backup/request.ts';
 import { changesOf, expiryNotes, readDefinition } from '../../../../agent/data/restore/definition.ts';
 import type { RuleChange } from '../../../../protocol/base/contract/access.ts';
-import { readLock, textOfLock } from '../../../../protocol/base/formats/access.ts';
+import { textOfLock } from '../../../../protocol/base/formats/access.ts';
 import { readRoutes } from '../../../../protocol/base/formats/route.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { hash32 } from '../../../../protocol/base/random.ts';
 import { decode } from '../../../../protocol/base/wire/codec.ts';
+import { applyChange } from '../../../../protocol/control/change/apply.ts';
 import { copyOf } from '../../../../protocol/control/commands/copy-state.ts';
 import { carryOut } from '../../../../protocol/control/commands/execute.ts';
 import { planDown } from '../../../../protocol/control/down/plan.ts';
+import { hostBody } from '../../../../protocol/membership/verdict/view.ts';
+import { beginCommand, withLabels } from '../../../../protocol/model/services/write.ts';
+import { guardsOf, lockInfo } from '../../../../protocol/network/domains/access/guards.ts';
 import { openedNotes } from '../../../../protocol/network/domains/access/notes.ts';
 import { listAccess, settingRule } from '../../../../protocol/network/domains/access/rules.ts';
 import { locksOfRoute } from '../../../../protocol/network/domains/access/sites.ts';
@@ -22,7 +26,7 @@ import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
 import { listDomains } from '../../../../protocol/views/queries/domains.ts';
 import { listRisks } from '../../../../protocol/views/risks/index.ts';
 import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
-import { addHost, runFor } from '../../../../sim/mesh/mesh.ts';
+import { runFor } from '../../../../sim/mesh/mesh.ts';
 import { madeUpKey } from '../../made-up-key.ts';
 import { CI, deploying, spec, usersMesh } from '../users.ts';
 
@@ -292,25 +296,36 @@ it('a restore holds back the services whose domain did not get its rule', async 
   expect(failed).toEqual([`domain-rule ${BELOW}`, 'shop_web']);
 });
 
-it('a host of 0.4 that joins finds an unreadable rule, and no container is replaced', () => {
-  const { mesh, set, deploy, held, served } = withRules();
+it('a mark that 0.5 has stored for a host of 0.4 changes no rule, and replaces no container', () => {
+  const { mesh, state, set, deploy, held, served } = withRules();
+  const sites = [site('shop_a', 'a.preview.test'), site('shop_b', 'b.preview.test', 'staff')];
   set('office', { domains: [BELOW] });
-  deploy(site('shop_a', 'a.preview.test'));
+  deploy(...sites);
   const { generation } = held('shop_a')!;
-  mesh.options.older = ['h3'];
-  addHost(mesh);
+  const services = Object.entries({ shop_a: '(domain)', shop_b: '(domain)staff' }).map(([name, lock]) => ({
+    held: held(name)!,
+    spec: withLabels(held(name)!.spec, { 'shoal.locked': lock }),
+    part: 'labels' as const,
+  }));
+  beginCommand(state());
+  applyChange(state(), { origin: 'label', services });
   runFor(mesh, 10_000);
-  deploy(site('shop_b', 'b.preview.test', 'staff'));
-  for (const name of ['shop_a', 'shop_b'])
-    expect(readLock(held(name, 3)?.spec.Labels?.['shoal.locked'] ?? 'public')).toHaveProperty('why');
+  expect(held('shop_a', 2)?.spec.Labels?.['shoal.locked']).toBe('(domain)');
   expect(served()).toEqual(['a.preview.test office', 'b.preview.test office + staff']);
-  expect(set('office', { domains: ['c.test'] })).toContain('shoal host upgrade h3');
   set('office', { removeDomains: [BELOW] });
   expect(served()).toEqual(['a.preview.test open', 'b.preview.test staff']);
-  expect([held('shop_a')?.generation, held('shop_a')?.spec.Labels?.['shoal.locked']]).toEqual([
-    generation,
-    undefined,
-  ]);
+  expect(deploy(...sites)).toBe('');
+  expect(served()).toEqual(['a.preview.test open', 'b.preview.test staff']);
+  expect(held('shop_a')?.generation).toBe(generation);
+});
+
+it('no rule counts as confirmed by a host of 0.4 only because that host is too old', () => {
+  const { state, set, deploy } = withRules();
+  set('office', { domains: [BELOW] });
+  deploy(site('shop_b', 'b.preview.test', 'staff'));
+  Object.assign(hostBody(state(), state(2).self)!, { level: 9, locks: [] });
+  const waiting = guardsOf(state()).map((guard) => lockInfo(state(), guard).unconfirmed);
+  expect(waiting.map((hosts) => hosts.some(({ host }) => host === 'h2'))).toEqual([true, true]);
 });
 
 it('a stopped sign-in service is a problem while something behind it runs', () => {

@@ -10,7 +10,7 @@ import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
 import { updateStatus } from '../../../../protocol/views/swarm/update-status.ts';
 import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
 import { cure, die, running, sicken } from '../../../../sim/engine/engine.ts';
-import { boot, cutPower, killAgent, startAgent, stopAgent } from '../../../../sim/machine/host.ts';
+import { boot, cutPower, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import { commandOk, deploy, type Mesh, runFor, runUntilTrue, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh, starts } from '../scenario.ts';
 
@@ -351,17 +351,10 @@ describe('x-shoal: {unhealthy}', () => {
     expect(statesOf(mesh)).toBe('running,unhealthy');
   });
 
-  it('is refused with another value, and while a host has the previous release', () => {
+  it('is refused with another value', () => {
     const mesh = readyMesh(2);
     const deploying = (setting?: string) => () => deploy(mesh, hostOf(mesh, 1), app('web', 1, { setting }));
     expect(deploying('never')).toThrow("expected restart or keep, found 'never'");
-    const older = hostOf(mesh, 2);
-    stopAgent(older);
-    runFor(mesh, 1_000);
-    older.isOlder = true;
-    startAgent(older);
-    runFor(mesh, 5_000);
-    expect(deploying('keep')).toThrow('needs shoal 0.5 on every host: run `shoal host upgrade h2`');
     expect(deploying()).not.toThrow();
   });
 });

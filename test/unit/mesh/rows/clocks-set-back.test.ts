@@ -11,7 +11,6 @@ import { boot, cutPower, type Host, killAgent, startAgent } from '../../../../si
 import {
   addHost,
   alive,
-  command,
   commandOk,
   deploy,
   heal,
@@ -54,12 +53,6 @@ function expectEachToDeploy(mesh: Mesh, hosts = alive(mesh)): void {
     for (const one of alive(mesh))
       expect(serviceOn(one)?.spec.TaskTemplate.ContainerSpec.Image).toBe(`web:${tag}`);
   }
-}
-
-function refusalOn(mesh: Mesh, host: Host): string | undefined {
-  const answer = command(mesh, host, { command: 'deploy', stack: null, services: [web('refused')] });
-  runFor(mesh, 1_000);
-  return answer.result?.ok === false ? answer.result.failure.message : undefined;
 }
 
 function restartAll(mesh: Mesh): void {
@@ -113,14 +106,6 @@ describe('commands', () => {
     expectEachToDeploy(mesh, [h1]);
     expect(isOfOneCommand(before, serviceOn(h1)!.generation)).toBe(false);
     expect(hlcWall(stateOf(h1).lastEvent)).toBeLessThanOrEqual(stateOf(h1).wall);
-  });
-
-  it('are refused beside a host of the previous release, which would ignore them', () => {
-    const [mesh, h1] = meshAhead(3, { older: ['h3'] });
-    deploy(mesh, h1, web('ahead'));
-    restartAll(mesh);
-    setClocks(mesh, 0);
-    expect(refusalOn(mesh, h1)).toContain('`shoal host upgrade h3`');
   });
 
   it('follow the one right clock if most clocks fall back to 1970', () => {

@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import { lossLines, stayingLines } from '../../../../../protocol/base/words/moves.ts';
 import { quorumNotes } from '../../../../../protocol/control/whatif/quorum.ts';
-import { LEVEL } from '../../../../../protocol/membership/verdict/level.ts';
 import { hostnamesOf } from '../../../../../protocol/model/volumes/hostnames.ts';
 import { allUnnamed } from '../../../../../protocol/model/volumes/unnamed.ts';
 import { hostInfo } from '../../../../../protocol/views/queries/hosts.ts';
@@ -192,17 +191,6 @@ describe('a volume without a name', () => {
       expect([runners(mesh).length, troublesAt(other, 'began-empty').length]).toEqual([1, 1]);
     },
   );
-
-  it('with a snapshot of Redis counts as other files while a host has the previous release', () => {
-    const { mesh, home, other } = started(at('/data'));
-    show(mesh, home, holding('files', true));
-    stateOf(other).facts.level = LEVEL - 1;
-    other.agent?.loop.post({ kind: 'address', address: other.address });
-    runFor(mesh, 3_000);
-    expect(lossesOf(home, home)).toHaveLength(1);
-    drain(mesh, other, home);
-    expect(runners(mesh)).toHaveLength(1);
-  });
 
   it('is named before a drain if it has files and its task would leave', () => {
     const { mesh, home, other } = started(withMounts('db', [DATA, { Type: 'volume', Target: '/uploads' }]));

@@ -8,7 +8,6 @@ import {
   checkLocalFiles,
 } from '../../../../../protocol/control/commands/deploy/local-files.ts';
 import { carryOut } from '../../../../../protocol/control/commands/execute.ts';
-import { hostBody } from '../../../../../protocol/membership/verdict/view.ts';
 import { homeOf } from '../../../../../protocol/model/volumes/home.ts';
 import { running } from '../../../../../sim/engine/engine.ts';
 import { commandOk, deploy, type Mesh, stateOf } from '../../../../../sim/mesh/mesh.ts';
@@ -70,15 +69,6 @@ describe('a reader', () => {
     expect(answerTo(mesh, apart)).toContain('no host meets the constraints of all of them');
     countsAfter(mesh, apart.slice(1));
     expect(answerTo(mesh, apart)).toContain('st_front: its data is in /srv/a on h2, but its constraints');
-  });
-
-  it('of another path is refused beside a host of 0.4', () => {
-    const mesh = readyMesh(2);
-    hostBody(stateOf(hostOf(mesh, 1)), hostOf(mesh, 2).id)!.level = 9;
-    expect(answerTo(mesh, stack(reader('/srv/a/b'), writer('/srv/a')))).toContain('shoal host upgrade h2');
-    expect(answerTo(mesh, stack(reader('/srv/a'), writer('/srv/a')))).toContain('"created"');
-    const own = { image: 'x', volumes: ['/srv/a:/b', '/srv/a/b:/a:ro'] };
-    expect(answerTo(mesh, stack(own, { image: 'x' }))).toContain('"created"');
   });
 
   describe('of two writers', () => {
