@@ -1,4 +1,4 @@
-/** The check for files that are no longer copied also protects a deployer, and a deploy through an agent of 0.4. */
+/** The check for files that are no longer copied also protects a deployer. */
 
 import { once } from 'node:events';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -9,7 +9,6 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { loadCompose } from '../../cli/compose/load.ts';
 import { API_PREFIX } from '../../protocol/base/contract/api.ts';
 import { madeUpKey } from '../unit/made-up-key.ts';
-import { startFakeAgent } from './fake-agent.ts';
 import { createHost, endAll, type Host, on, startAgent } from './hosts.ts';
 import { shoal } from './run.ts';
 import { socketOfKey, usersFlags } from './user-socket.ts';
@@ -32,26 +31,6 @@ function writeProject(front: object, written: string): void {
   const services = { front: { ...idle, ...front }, app: { ...idle, volumes: [`${written}:/b`] } };
   writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify({ services, configs: { old: { content: 'x' } } }));
 }
-
-it.each([
-  ['./media', './media', true],
-  ['./media/logo', './media', true],
-  ['/srv/a/b', '/srv/a', true],
-  ['/srv/a', '/srv/a', false],
-  ['./media', '/srv/a', false],
-])(
-  'a reader of %s beside a writer of %s needs a newer agent than 0.4: %s',
-  async (read, written, isRefused) => {
-    const agent = await startFakeAgent({
-      'GET /ping': () => ({ host: 'alpha', mesh: 'm', version: '0.4.0' }),
-      'POST /deploy/local-files': () => ({ notes: [] }),
-      'POST /deploy': () => ({ error: { code: 'BUSY', message: 'reached the deploy' } }),
-    });
-    writeProject({ volumes: [`${read}:/a:ro`] }, written);
-    const { err } = await shoal(['deploy'], { socket: agent.socket, cwd }).finally(agent.close);
-    expect(err).toContain(isRefused ? 'too old for this command' : 'reached the deploy');
-  },
-);
 
 it('a deployer hears of missing files in a granted folder, and of nothing outside it', async () => {
   await startAgent(host, ['--socket', host.socket, ...usersFlags(host.dir)]);
