@@ -91,7 +91,8 @@ async function runTests(folders: readonly string[], plan: Plan): Promise<Outcome
     const isLong = isLongPlan(plan);
     const env = { ...plan.env, SHOAL_TEST_OUTCOME: file, SHOAL_TEST_RECORD: isLong ? '1' : '' };
     const chosen = isLong ? plan.files.filter((one) => paths.some((path) => one.startsWith(path))) : paths;
-    return outcomeOf(run, file, await runVitest([...reporters, ...chosen], { ...plan, env }));
+    const excluded = (plan.leftOut ?? []).map((one) => `--exclude=${one}`);
+    return outcomeOf(run, file, await runVitest([...reporters, ...excluded, ...chosen], { ...plan, env }));
   } finally {
     rmSync(dir, { recursive: true, force: true });
   }

@@ -11,12 +11,24 @@ export interface Settings {
 export interface Plan extends Settings {
   /** The folders of each run, below test/. */
   runs: string[][];
+  /** Files of these folders that do not run. */
+  leftOut?: string[];
 }
 
 /** Types, lint, format, modules, laws, transcripts and docs: quick enough to run while you write. */
 const QUICK = ['unit', 'laws', 'script', 'style', 'docs'];
 /** With `quick`, the laws and the tests of DNS packets try the first quarter of their inputs. */
 const FEWER_INPUTS = { LAW_RUNS: '50', FUZZ_RUNS: '5000' };
+/** `quick` leaves these to `npm test`. Each plays dozens of whole meshes, and together they would add a minute. */
+export const NOT_QUICK = [
+  'test/laws/determinism.test.ts',
+  'test/unit/mesh/auction/volumes/volume-sharing.test.ts',
+  'test/unit/mesh/views/trial.test.ts',
+  'test/unit/procedures/break-off.test.ts',
+  'test/unit/standby/by-hand.test.ts',
+  'test/unit/standby/fenced.test.ts',
+  'test/unit/standby/reboot.test.ts',
+];
 /**
  * The folders that compute come first, then those that wait. Folders of one run share it, so that no core is idle while
  * the last file of a folder runs. A folder that is not named here has a run of its own, before these.
@@ -55,7 +67,9 @@ export function planOf(words: readonly string[], folders: readonly string[]): Pl
   const runs = [...others.map((name) => [name]), ...RUNS]
     .map((run) => run.filter((name) => usual.includes(name) && names.includes(name)))
     .filter((run) => run.length > 0);
-  return { runs, env: words.includes('quick') ? FEWER_INPUTS : {}, deadlineMinutes: 60 };
+  if (!words.includes('quick')) return { runs, env: {}, deadlineMinutes: 60 };
+  const leftOut = NOT_QUICK.filter((file) => !words.some((word) => file.startsWith(`test/${word}/`)));
+  return { runs, leftOut, env: FEWER_INPUTS, deadlineMinutes: 60 };
 }
 
 /**

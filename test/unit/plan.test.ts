@@ -1,8 +1,10 @@
 /** The words after `npm test` choose the folders that run. */
+
+import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, it } from 'vitest';
 import { keptFlags, npmSettings, requestOf } from '../flags.ts';
-import { foldersIn, planOf } from '../plan.ts';
+import { foldersIn, NOT_QUICK, planOf } from '../plan.ts';
 
 const FOLDERS = ['docs', 'hosts', 'long/network', 'long/volumes', 'new', 'unit'];
 
@@ -22,6 +24,13 @@ it.each([
   ['quick long', "npm test: 'long' must come first: npm test long [TOPIC...]"],
 ])('npm test %s is refused in one line', (line, said) => {
   expect(planOf(line.split(' '), FOLDERS)).toBe(said);
+});
+
+it('only quick leaves files out, unless their folder is named too', () => {
+  expect(NOT_QUICK.filter((file) => !existsSync(new URL(`../../${file}`, import.meta.url)))).toEqual([]);
+  expect(planOf([], FOLDERS)).not.toHaveProperty('leftOut');
+  expect(planOf(['quick'], FOLDERS)).toMatchObject({ leftOut: NOT_QUICK });
+  expect(planOf(['quick', 'unit'], FOLDERS)).toMatchObject({ leftOut: ['test/laws/determinism.test.ts'] });
 });
 
 it('runs virtual machines alone and last, with more time', () => {
