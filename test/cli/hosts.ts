@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createClient } from '../../cli/connection/client/client.ts';
 import { freePorts } from '../../cli/demo/ports.ts';
 import { containedIn, killHard } from '../../cli/demo/processes.ts';
-import { type Ran, shoal } from './run.ts';
+import { on, type Ran } from './run.ts';
 
 /** covers an agent that first compiles changed sources on a busy machine */
 const START_MS = 180_000;
@@ -95,7 +95,7 @@ export const endAgent = async (child: ChildProcess, signal: NodeJS.Signals): Pro
   await exited;
 };
 
-export const on = (host: Host, ...args: string[]): Promise<Ran> => shoal(args, { socket: host.socket });
+export { on };
 
 export const inviteOf = async (host: Host): Promise<string> => (await on(host, 'invite')).out.trim();
 

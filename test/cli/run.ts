@@ -43,3 +43,6 @@ export const shoal = async (args: string[], around: Surroundings = {}): Promise<
   const code = await run(args, io);
   return { code, out: stdout.text, err: stderr.text };
 };
+
+export const on = ({ socket }: { socket: string }, ...args: string[]): Promise<Ran> =>
+  shoal(args, { socket });

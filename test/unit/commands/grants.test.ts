@@ -1,16 +1,16 @@
-/** Grants, a new key, and a deployer's own checkout, on a real agent (rules A10, A11). */
+/** Grants, a new key, and a deployer's own checkout, on a virtual mesh (rules A10, A11). */
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { madeUpKey } from '../unit/made-up-key.ts';
-import { createHost, endAll, type Host, on, startAgent } from './hosts.ts';
-import { shoal } from './run.ts';
-import { socketOfKey, usersFlags } from './user-socket.ts';
+import { on, shoal } from '../../cli/run.ts';
+import { socketOfKey } from '../../cli/user-socket.ts';
+import { madeUpKey } from '../made-up-key.ts';
+import { endMesh, startMesh, type VirtualHost } from './mesh.ts';
 
 const DONE = /^exit 0/;
 const IDLE = { image: 'x', command: 'sleep 999', deploy: { replicas: 0 } };
 
-let host: Host;
+let host: VirtualHost;
 let socketOfCi: string;
 
 async function typed(socket: string, line: string, cwd = host.dir): Promise<string> {
@@ -39,9 +39,7 @@ function checkout(name: string, umask: number, { data = './pgdata', text = 'one'
 }
 
 beforeAll(async () => {
-  host = await createHost('h1');
-  await startAgent(host, ['--socket', host.socket, ...usersFlags(host.dir)]);
-  await admin('init');
+  host = await startMesh();
   for (const number of [0, 1]) writeFileSync(join(host.dir, `${number}.pub`), madeUpKey(number));
   await admin(
     'user add ci 0.pub --role deploy --stack shop --stack pr-* --domain *.preview.test --expires 13d',
@@ -49,7 +47,7 @@ beforeAll(async () => {
   socketOfCi = await socketOfKey(host.dir, madeUpKey(0));
 }, 200_000);
 
-afterAll(endAll);
+afterAll(endMesh);
 
 it("another folder or umask is no change to an admin's service, and a real change is named", async () => {
   expect(await admin('deploy -d shop', checkout('admin', 0o022))).toMatch(DONE);

@@ -1,15 +1,15 @@
-/** Commands in the folder of a project, on a real agent: short names, profiles and variables. */
+/** Commands in the folder of a project, on a virtual mesh: short names, profiles and variables. */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { readNames } from '../../cli/compose/names.ts';
-import { startFakeAgent } from './fake-agent.ts';
-import { createHost, endAll, type Host, on, startAgent } from './hosts.ts';
-import { type Surroundings, shoal } from './run.ts';
+import { readNames } from '../../../cli/compose/names.ts';
+import { startFakeAgent } from '../../cli/fake-agent.ts';
+import { type Surroundings, shoal } from '../../cli/run.ts';
+import { endMesh, startMesh, type VirtualHost } from './mesh.ts';
 
-let host: Host;
+let host: VirtualHost;
 
 /** Writes the files into a new folder of that name. */
 function folder(name: string, files: Record<string, string>): string {
@@ -36,15 +36,13 @@ const typing = (text: string): Surroundings => ({
 let [shop, staging] = ['', ''];
 
 beforeAll(async () => {
-  host = await createHost('solo');
-  await startAgent(host);
-  await on(host, 'init');
+  host = await startMesh();
   shop = project('shop', { db: {}, cache: {} });
   await inFolder(shop, 'deploy -d');
   await inFolder(project('blog', { db: {}, blog: {} }), 'deploy -d');
   staging = project('staging', { db: {}, cache: {} });
 });
-afterAll(endAll);
+afterAll(endMesh);
 
 describe('a short name that several stacks have', () => {
   it.each([

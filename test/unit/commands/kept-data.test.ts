@@ -2,17 +2,15 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
-import { freshness, startFakeAgent, task, WRITTEN } from './fake-agent.ts';
-import { createHost, endAll, on, startAgent } from './hosts.ts';
-import { shoal } from './run.ts';
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
+import { freshness, startFakeAgent, task, WRITTEN } from '../../cli/fake-agent.ts';
+import { on, shoal } from '../../cli/run.ts';
+import { endMesh, startMesh } from './mesh.ts';
 
-afterAll(endAll);
+afterEach(endMesh);
 
 it('a deploy that drops a mount asks at a terminal, and gives a script a note', async () => {
-  const host = await createHost('solo');
-  await startAgent(host);
-  await on(host, 'init');
+  const host = await startMesh();
   function deploy(names: string[], typed?: string, ...flags: string[]) {
     const file = join(host.dir, 'desk.yml');
     const web = {

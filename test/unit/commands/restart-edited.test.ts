@@ -2,13 +2,13 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { endAll, twoHosts } from './hosts.ts';
-import { shoal } from './run.ts';
+import { shoal } from '../../cli/run.ts';
+import { endMesh, startMesh } from './mesh.ts';
 
-afterAll(endAll);
+afterAll(endMesh);
 
 it('names the edited files of the restarted services, and still restarts them', async () => {
-  const [{ dir, socket }] = await twoHosts();
+  const { dir, socket } = await startMesh(2);
   const cwd = join(dir, 'shop');
   mkdirSync(cwd);
   const run = (...args: string[]) => shoal(args, { socket, cwd });

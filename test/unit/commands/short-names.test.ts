@@ -1,19 +1,17 @@
-/** `secret set` and `config set` with the name of a compose file, on a real agent. */
+/** `secret set` and `config set` with the name of a compose file, on a virtual mesh. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createHost, endAll, type Host, on, startAgent } from './hosts.ts';
-import { shoal } from './run.ts';
+import { on, shoal } from '../../cli/run.ts';
+import { endMesh, startMesh, type VirtualHost } from './mesh.ts';
 
-let host: Host;
+let host: VirtualHost;
 
 beforeAll(async () => {
-  host = await createHost('solo');
-  await startAgent(host);
-  await on(host, 'init');
+  host = await startMesh();
 });
-afterAll(endAll);
+afterAll(endMesh);
 
 /** Writes a stack without tasks, and returns its folder. */
 function project(stack: string, kind: string, name: string, source: object = { file: 'old.txt' }): string {

@@ -1,0 +1,90 @@
+/**
+ * Serves the real API of simulated hosts on sockets, for tests of the command line that need no process. Tasks run no
+ * program, so they have no logs and never end by themselves. Their addresses are made up, so give them no domain.
+ */
+import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { vi } from 'vitest';
+import { BUILD, VERSION } from '../../../agent/base/system/version.ts';
+import { openAccount } from '../../../agent/features/users/account.ts';
+import { startApi } from '../../../agent/serve/api/server.ts';
+import type { Ping } from '../../../protocol/base/contract/api.ts';
+import { meshLevel } from '../../../protocol/membership/verdict/level.ts';
+import { TRUE_WALL_MS } from '../../../sim/machine/clocks.ts';
+import { usersFlags } from '../../cli/user-socket.ts';
+import { createBed, type Machine, play } from '../procedures/mesh.ts';
+
+export interface VirtualHost {
+  name: string;
+  dir: string;
+  socket: string;
+}
+
+/** The mesh runs up to twenty times as fast as real time. */
+const TICK = { realMs: 5, virtualMs: 100 };
+const MEETING_MS = 5_000;
+
+const closers: (() => unknown)[] = [];
+
+async function serve({ host: simulated, member: parts }: Machine, root: string): Promise<VirtualHost> {
+  const { name, agent } = simulated;
+  const dir = join(root, name);
+  const socket = join(dir, 's.sock');
+  const [, usersDir = null] = usersFlags(dir);
+  const member = {
+    ...parts,
+    account: openAccount(parts as never, usersDir),
+    firewall: { known: () => [] },
+    events: { since: () => agent!.process.events, onAdded: () => () => undefined },
+  };
+  const ping = (): Ping => ({
+    version: VERSION,
+    build: BUILD,
+    host: name,
+    id: member.identity.host,
+    mesh: member.identity.mesh,
+    meshLevel: member.loop.read(meshLevel),
+    ready: true,
+  });
+  const host = { name, member, ping, keyFiles: () => null, notice: null, settled: Promise.resolve() };
+  const servers = await startApi(
+    { socket, usersDir, engine: 'process:' } as never,
+    host as never,
+    member.log,
+  );
+  closers.push(member.account.close, ...servers.map((server) => () => server.close().closeAllConnections()));
+  return { name, dir, socket };
+}
+
+/** Makes a mesh of `h1`, `h2` and so on, and returns `h1`. The clocks follow its virtual time until `endMesh`. */
+export async function startMesh(hosts = 1): Promise<VirtualHost> {
+  const root = realpathSync(mkdtempSync(join(tmpdir(), 'shoal-virtual-')));
+  const bed = createBed(root, { hosts });
+  const { world } = bed.mesh;
+  const clocks = [
+    vi.spyOn(Date, 'now').mockImplementation(() => Math.floor(TRUE_WALL_MS + world.now)),
+    vi.spyOn(performance, 'now').mockImplementation(() => world.now),
+  ];
+  await play(bed, MEETING_MS);
+  let isRunning = true;
+  async function run(): Promise<void> {
+    while (isRunning) {
+      await play(bed, TICK.virtualMs);
+      await sleep(TICK.realMs);
+    }
+  }
+  const running = run();
+  closers.push(async () => {
+    isRunning = false;
+    await running;
+    for (const clock of clocks) clock.mockRestore();
+    rmSync(root, { recursive: true, force: true });
+  });
+  return serve(bed.machines.get('h1')!, root);
+}
+
+export async function endMesh(): Promise<void> {
+  for (const close of closers.splice(0).reverse()) await close();
+}
