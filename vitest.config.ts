@@ -49,8 +49,8 @@ const native = { isolate: false, experimental: { viteModuleRunner: false, nodeLo
 const MOCKING = ['test/laws/determinism.test.ts'];
 /** These tests replace Node's clocks and files, so they share their process with no other. */
 const PROCEDURES = ['test/unit/procedures/*.test.ts'];
-/** Tests that wait for processes, engines and hosts: one file more than cores keeps the cores busy. */
-const waiting = { maxWorkers: CORES + 1, sequence: { groupOrder: 1 } };
+/** Tests that wait for processes, engines and hosts. They mostly wait for timers, so it takes several to keep the cores busy. */
+const waiting = { maxWorkers: CORES + 4, sequence: { groupOrder: 1 } };
 /** Long tests wait much of their time, so three files keep two cores busy. Each raises several hosts, so no machine runs more. */
 const long = { setupFiles: ['test/seed.ts', 'test/cost.ts'], maxWorkers: 3, testTimeout: 1_800_000, hookTimeout: 1_800_000, sequence: { groupOrder: 2 } };
 /** Emulated machines need all cores, and so do dozens of agents that join at once. */
