@@ -62,9 +62,9 @@ export interface Command extends Span {
   restores?: { volumes: string[]; since: number; kept: number };
 }
 
-/** The words with which a failed command says that it has changed something, or may have. Agents of 0.4 say "go on". */
+/** The words with which a failed command says that it has changed something, or may have. */
 const ADMITS =
-  /\b(updated|created|stored|scaled|stopped|restored|saved on|was saved|keeps trying|has moved|got the new version|resumes?|continues|keep serving|goes on|go on|may (have|still))\b/;
+  /\b(updated|created|stored|scaled|stopped|restored|saved on|was saved|keeps trying|has moved|got the new version|resumes?|continues|keep serving|goes on|may (have|still))\b/;
 
 export const mayHaveActed = ({ code, output }: Command): boolean => !code || ADMITS.test(output);
 

@@ -15,7 +15,7 @@ const TROUBLES_END_MS = 120_000;
 /** The commands that only read. */
 const READING =
   /`shoal (ps|why|logs|events|history|inspect|hosts|top|status|doctor|domains|\w+ (ls|inspect))\b[^`]*`/g;
-/** A command, a setting or a time. Agents of 0.4 say "ends" for "clears". */
+/** A command, a setting or a time. */
 const ENDING = /`[a-z]+ [^`]+`|\braise `|\b(until|ends|clears) [^;]*\d:\d\d/;
 
 /** Says whether the operator had the stack stopped at any time of the span. */

@@ -7,7 +7,6 @@ export default {
   on: 'host',
   takes: ['network'],
   effect: 'cut',
-  may: ({ older }) => older.size === 0,
   play: ({ bed, host, pick }) => block(bed, host, pick(['connections', 'large packets'] as const)),
   end: ({ bed, host }) => unblock(bed, host),
 } satisfies Step;

@@ -5,10 +5,8 @@ import type { Operator } from '../operator.ts';
 import { runs, type Step } from '../step.ts';
 
 export async function lockAdmin({ shoal }: Operator) {
-  const rule = 'access set office --allow 192.0.2.0/24';
-  const ruled = await shoal(`${rule} --domain *.admin.test`);
-  // A mesh with hosts of 0.4 refuses `--domain`.
-  if (ruled?.code !== 0) await shoal(rule);
+  const ruled = await shoal('access set office --allow 192.0.2.0/24 --domain *.admin.test');
+  // A fault may have kept the rule from the wildcard.
   const routes = ruled?.code === 0 ? [ADMIN, ...BELOW_ADMIN] : [ADMIN];
   return shoal(`expose --detach staging_app ${routes.join(' ')} --access office`, {
     claims: { lock: 'yes' },

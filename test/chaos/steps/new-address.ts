@@ -14,10 +14,10 @@ export default {
   takes: ['network'],
   effect: 'cut',
   // A rented host keeps its address.
-  may: ({ older, home, host }) => older.size === 0 && (home?.includes(host.index) ?? true),
-  async play({ bed, host }) {
+  may: ({ home, host }) => home?.includes(host.index) ?? true,
+  async play({ bed, host, older }) {
     await bed.stopAgent(host.index);
-    await bed.startAgent(host.index, { ...launchOf(false), findsAddress: true });
+    await bed.startAgent(host.index, { ...launchOf(older.has(host.name)), findsAddress: true });
     await pause(CONNECT_MS);
     await moveAway(bed, host);
   },

@@ -1,4 +1,4 @@
-// A host shuts down in good order, and boots again. Beside agents of release 0.4 it goes down unprepared.
+// A host shuts down in good order, and boots again.
 import { setTimeout as pause } from 'node:timers/promises';
 import { shutDown } from '../../hosts/shutdown.ts';
 import { loadSteps, type Step } from '../step.ts';
@@ -6,14 +6,14 @@ import { loadSteps, type Step } from '../step.ts';
 export default {
   by: 'world',
   on: 'host',
-  async play({ bed, host, older, history }) {
+  async play({ bed, host, history }) {
     const round = history.steps.at(-1)?.round;
     const { code, err } = await shutDown(bed, host.index);
     const steps = await loadSteps();
     const faults = history.steps.filter(
       (one) => one.round === round && steps.get(one.name.split(':')[0]!)?.by === 'world',
     );
-    if (code !== 0 && older.size === 0 && faults.length === 1)
+    if (code !== 0 && faults.length === 1)
       throw new Error(`the shutdown of ${host.name} ended with ${code}, without any other fault: ${err}`);
   },
   async end({ bed, host, pick }) {

@@ -55,13 +55,11 @@ export async function takeOver(bed: Bed, index: number): Promise<{ keeper: numbe
   const host = bed.host(index);
   const { command } = await until('an alert names the takeover', HEAL_MS, async () =>
     (await troublesAt(host, 'waits-for-data')).find((one) =>
-      /^shoal (failover|volume use)/.test(one.command),
+      one.command.startsWith('shoal failover'),
     ),
   );
   const copy = await untilCopied(bed, index, 0);
-  // An agent of the previous release names `volume use`, which asks no question.
-  const flags = command.startsWith('shoal failover') ? ['--yes', '--detach'] : [];
-  await tell(host, ...command.split(' ').slice(1), ...flags);
+  await tell(host, ...command.split(' ').slice(1), '--yes', '--detach');
   return copy;
 }
 

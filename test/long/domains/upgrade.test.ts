@@ -1,4 +1,4 @@
-// The proxy of a host of release 0.4 through an upgrade (rule E9). The tested Caddy stands for both images.
+// The proxy of a host of release 0.5 through an upgrade (rule E9). The tested Caddy stands for both images.
 import { expect, it, onTestFinished } from 'vitest';
 import { DEFAULT_PROXY_IMAGE } from '../../../protocol/base/formats/domains.ts';
 import { ok, prepareImages, raiseBed, until } from '../../hosts/bed.ts';
@@ -10,7 +10,7 @@ import { api, deploy, HEAL_MS } from '../../hosts/scenario.ts';
 import { prepareRelease, shoalOf, startReleasedAgent } from '../upgrade/released.ts';
 
 const released = ready.ok ? await prepareRelease() : ready;
-/** the default of release 0.4 */
+/** the default of release 0.4, which a mesh of that time still has */
 const FORMER_IMAGE = 'caddy:2.11.3';
 
 it.skipIf(!released.ok)(
@@ -36,6 +36,7 @@ it.skipIf(!released.ok)(
       (await api(host).call('GET /status', {})).data.risks.find(({ kind }) => kind === 'old-proxy');
     await startReleasedAgent(bed, 1);
     await tell(host, 'init');
+    ok(await bed.exec(1, [shoalOf(), 'domain', 'set', '--image', FORMER_IMAGE]));
     await deploy(bed, 1, 'shop', 'services: {web: {image: "shoal/web:test"}}', '--detach');
     ok(await bed.exec(1, [shoalOf(), 'expose', '--detach', 'shop_web', 'http://a.test']));
     await untilAnswer('/');

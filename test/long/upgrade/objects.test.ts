@@ -1,8 +1,9 @@
-// Invites, secrets, networks, certificates, events and objects of a new type between today's agent and one of release 0.4
+// Invites, secrets, networks, certificates, events and objects of a new type between today's agent and one of release 0.5
 // (rules O1, T10). The agents run on loopback, and their tasks are processes. Each test goes on where the last has ended.
 import type { ChildProcess } from 'node:child_process';
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createClient } from '../../../cli/connection/client/client.ts';
 import type { EventInfo } from '../../../protocol/base/contract/api.ts';
@@ -15,7 +16,7 @@ import { must, ok } from '../../hosts/run.ts';
 import { prepareRelease, shoalOf } from './released.ts';
 
 const ready = await prepareRelease();
-if (!ready.ok) console.warn(`left out: objects in a mesh with a host of release 0.4, because ${ready.why}`);
+if (!ready.ok) console.warn(`left out: objects in a mesh with a host of release 0.5, because ${ready.why}`);
 
 const STACK = `
 services:
@@ -57,7 +58,7 @@ function shoalWithWebhooks(tree: string): string {
 const decoded = (content: string | null | undefined) =>
   content && Object(decode(Buffer.from(content, 'base64')));
 
-describe.skipIf(!ready.ok)('a mesh with a host of release 0.4', () => {
+describe.skipIf(!ready.ok)('a mesh with a host of release 0.5', () => {
   const hosts = {} as Record<'today' | 'released' | 'third', Host>;
   let agentOfToday: ChildProcess;
 
@@ -66,7 +67,7 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.4', () => {
     return ok({ code, stdout: out, stderr: err });
   }
   const json = async (host: Host, ...args: string[]) => JSON.parse(await shoal(host, ...args, '--json')).data;
-  /** Runs the command line of 0.4. */
+  /** Runs the command line of 0.5. */
   const older = ({ socket }: Host, ...args: string[]) => must([shoalOf(), '--socket', socket, ...args]);
   const docker = ({ socket }: Host, ...args: string[]) => must(['docker', '-H', `unix://${socket}`, ...args]);
   const backupOf = async ({ socket }: Host) =>
@@ -94,7 +95,7 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.4', () => {
 
   afterAll(endAll);
 
-  it("counts the use of its invite by today's host, and admits a host of 0.4 by today's invite", async () => {
+  it("counts the use of its invite by today's host, and admits a host of 0.5 by today's invite", async () => {
     const late = { ...(await createHost('late')), launcher: shoalOf() };
     const agent = await startAgent(late);
     await older(late, 'join', await shoal(hosts.today, 'invite', '--uses', '1'));
@@ -188,14 +189,16 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.4', () => {
     });
   });
 
-  it('refuses a setting that the agent of 0.4 would ignore', async () => {
-    const client = createClient(hosts.today.socket);
-    const refused = client.call('POST /domain-settings', { body: { keptHeaders: ['api_key'] } });
-    await expect(refused).rejects.toMatchObject({ code: 'NOT_ALLOWED' });
-    expect((await client.call('GET /domain-settings', {})).data.keptHeaders).toEqual([]);
+  it('keeps a setting of domains when the agent of 0.5 changes another', async () => {
+    const settingsOn = (host: Host) => json(host, 'domain', 'set');
+    const keptHeaders = ['api_key'];
+    await shoal(hosts.today, 'domain', 'set', '--keep-headers', 'api_key');
+    await onBoth(settingsOn, expect.objectContaining({ keptHeaders }));
+    await older(hosts.released, 'domain', 'set', '--email', 'two@a.test');
+    await onBoth(settingsOn, expect.objectContaining({ keptHeaders, email: 'two@a.test' }));
   });
 
-  it('refuses input for `shoal run`, and warns that its output comes as lines', async () => {
+  it('passes the input and output of `shoal run` between the two hosts', async () => {
     const { today, released } = hosts;
     await shoal(
       today,
@@ -204,21 +207,20 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.4', () => {
       file('one.yml', 'services: {job: {image: none, command: sleep 1000}}'),
       'one',
     );
-    for (const host of [today, released]) {
-      await poll(() => shoal(host, 'services')).toContain('one_job');
-      const refused = await on(host, 'run', '-i', 'one_job', 'cat');
-      expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('shoal host upgrade') });
-      const ran = await on(host, 'run', 'one_job', 'seq', '2');
-      expect(ran).toEqual({
-        code: 0,
-        out: '1\n2\n',
-        err: expect.stringMatching(/^warning: .*binary data.*\n$/),
-      });
+    for (const [caller, runner] of [
+      [today, released],
+      [released, today],
+    ] as const) {
+      await poll(() => shoal(caller, 'services')).toContain('one_job');
+      const stdin = Readable.from([Buffer.from('one\ntwo')]);
+      const args = ['run', '-i', '--host', runner.name, 'one_job', 'cat'];
+      const ran = await runCommand(args, { socket: caller.socket, stdin });
+      expect(ran, ran.err).toMatchObject({ code: 0, out: 'one\ntwo' });
     }
     await shoal(today, 'rm', '--stack', 'one');
   });
 
-  it("takes the command line of 0.4 on today's agent, and restores the backup of an agent of 0.4", async () => {
+  it("takes the command line of 0.5 on today's agent, and restores the backup of an agent of 0.5", async () => {
     const { today, released } = hosts;
     const backup = join(released.dir, 'backup.json');
     await older(today, 'secret', 'set', 'key', file('key', 'third'));
@@ -232,7 +234,7 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.4', () => {
     await older(today, 'rm', 'shop_web');
   });
 
-  it('has an object of a new type passed on and ended by the host of 0.4, and restores it from a backup', async () => {
+  it('has an object of a new type passed on and ended by the host of 0.5, and restores it from a backup', async () => {
     const { today, released, third } = hosts;
     const put = (url: string) =>
       createClient(today.socket).call('POST /objects', {

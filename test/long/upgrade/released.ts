@@ -7,9 +7,9 @@ import { must, run } from '../../hosts/run.ts';
 import { type Availability, available } from '../../hosts/setup.ts';
 import { type AgentLaunch, BEDS_DIR } from '../../hosts/state.ts';
 
-/** The commits of the previous release, which mixes with today's, and of the one before it, which does not. */
-const RELEASES = { '0.3.0': '8504f90f', '0.4.0': 'b4f8590a' };
-const PREVIOUS = '0.4.0';
+/** The commits of earlier releases. Only the previous one mixes with today's. 0.3.0 makes the stored restic repository. */
+const RELEASES = { '0.3.0': '8504f90f', '0.4.0': 'b4f8590a', '0.5.0': 'ce0cc843' };
+const PREVIOUS = '0.5.0';
 export type Release = keyof typeof RELEASES;
 
 const CACHE = join(BEDS_DIR, '.releases');
