@@ -2,6 +2,7 @@
  * The data that users have stored with each release opens whole: the disk of a host, a backup and an invite.
  * From 0.3.0 on, the disk also has a standby, an alert target and a revocation. `long/upgrade/repository.test.ts` opens its restic repository.
  * From 0.4.0 on, it has a user, an access rule, a DNS zone, a stopped stack, a stack that expires, and a mute.
+ * From 0.5.0 on, it has grants, rules on domains, a failover, and a repository for the whole mesh.
  * `stored/make.ts` has made them with agents of that release, and noted what their command line answered.
  */
 import { execFileSync } from 'node:child_process';
@@ -13,8 +14,9 @@ import type { Risk } from '../../protocol/base/contract/status.ts';
 import { aboutLossOf, type Receiver, startReceiver } from '../receivers.ts';
 import { madeUpKey } from '../unit/made-up-key.ts';
 import { createHost, endAgent, endAll, type Host, on, startAgent, until, volumeFolder } from './hosts.ts';
+import { json, restoreBackup, untilMounted, untilReadsLedger } from './stored/ask.ts';
 import { lasting, missingIn, settings, specOf, tasksOf, without } from './stored/compare.ts';
-import { LEDGER, RECEIVER_PORT, RELEASES } from './stored/releases.ts';
+import { RECEIVER_PORT, RELEASES, repositoryAt } from './stored/releases.ts';
 import { socketOfKey, usersFlags } from './user-socket.ts';
 
 interface Answers {
@@ -25,22 +27,6 @@ interface Answers {
   revokedInvites?: string[];
   /** documents of `--json` for each command */
   answers: Record<string, { data: unknown }>;
-}
-
-const json = async (host: Host, command: string): Promise<{ data: unknown }> => {
-  const { code, out, err } = await on(host, ...command.split(' '), '--json');
-  expect(code, err).toBe(0);
-  return JSON.parse(out);
-};
-
-/** Waits until blog_db has the content of its two secrets and two configs. The process engine names files by variables. */
-function untilMounted(host: Host, password: string): Promise<void> {
-  const files =
-    '$MOUNT_RUN_SECRETS_PASSWORD $MOUNT_RUN_SECRETS_TOKEN $MOUNT_GREETING $MOUNT_ETC_CONF_D/site.conf';
-  return until(`blog_db has ${password}`, async () => {
-    const { out } = await on(host, 'exec', 'blog_db', 'sh', '-c', `cat ${files}`);
-    return out === `${password}\nfrom-a-file\ngood-morning\nfrom-a-folder\n`;
-  });
 }
 
 const hostIds: string[] = [];
@@ -63,8 +49,10 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
   const isRich = 'secret ls' in answers;
   /** Release 0.3.0 added standbys, alert targets and revocations. */
   const hasStandby = 'notify ls' in answers;
-  /** Release 0.4.0 added users, and mixes with today's. The members of earlier ones are too old for it. */
+  /** Release 0.4.0 added users. */
   const hasUsers = 'user ls' in answers;
+  /** Release 0.5.0 added grants, and mixes with today's. The members of earlier ones are too old for it. */
+  const hasGrants = 'stack grants' in answers;
   const hostNamed = async (name: string, dir = name): Promise<Host> => ({
     ...(await createHost(`${dir}-${release}`)),
     name,
@@ -197,14 +185,19 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
     await expect.poll(async () => missingIn(await json(ant, command), answers[command])).toEqual([]);
   });
 
-  /** Compares the user, the access rule and the zone with the answers of release 0.4.0. */
+  /** Compares the user, the access rule and the zone with what was stored. */
   async function expectAccess(host: Host): Promise<void> {
     const user = { name: 'ci', role: 'deploy', stacks: ['pr-*'], domains: ['ci.test'], mounts: ['/srv/ci'] };
     expect((await json(host, 'user ls')).data).toMatchObject({ users: [{ ...user, access: 'testers' }] });
+    const onDomains = [
+      { name: '*.staging.test', rule: 'testers', except: ['/health'] },
+      { name: 'ci.test', rule: 'testers' },
+    ];
     expect((await json(host, 'access ls')).data).toMatchObject({
       rules: [{ name: 'testers', allow: ['192.0.2.0/24'], users: ['qa'] }],
       locks: [
         { name: 'ops.test', isConsole: true, rule: 'testers' },
+        ...(hasGrants ? onDomains : []),
         { name: 'resting_app', rule: 'testers' },
       ],
     });
@@ -212,6 +205,34 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
     const zones = (await json(host, 'domains zone ls')).data;
     expect(zones).toMatchObject([{ name: 'zone.test', provider: 'cloudflare' }]);
   }
+
+  async function expectGrantsAndHeaders(host: Host, added: string[] = []): Promise<void> {
+    const grants = (await json(host, 'stack grants')).data as { name: string }[];
+    expect(grants.filter(({ name }) => !added.includes(name))).toMatchObject(
+      answers['stack grants']!.data as object,
+    );
+    expect((await json(host, 'domain set')).data).toMatchObject({ keptHeaders: ['api_key'] });
+  }
+
+  describe.runIf(hasGrants)('what release 0.5.0 added', () => {
+    it('the grants of stacks and the kept headers are there', () => expectGrantsAndHeaders(ant));
+
+    it("the mesh's backups have their settings and their password, and stay paused", async () => {
+      const plans = without(answers['backups ls']!.data, 'error') as object[];
+      expect(plans[0]).toMatchObject({ kind: 'mesh', to: repositoryAt(subnet), isHeld: true });
+      expect((await json(ant, 'backups ls')).data).toMatchObject(plans);
+      const { out, err } = await on(ant, 'secret', 'ls');
+      expect(out + err).toContain("the password and credentials of the mesh's backups");
+    });
+
+    it('a stack that has failed over runs with its data, and the failover can be kept', async () => {
+      await untilReadsLedger(ant, 'till_db');
+      const status = async () => (await on(ant, 'status', '--all')).out;
+      await expect.poll(status).toContain('till has failed over from eel to ant');
+      expect(await on(ant, 'failover', '--keep', '--yes', 'till')).toMatchObject({ code: 0 });
+      await expect.poll(status).not.toContain('till has failed over');
+    });
+  });
 
   describe.runIf(hasUsers)('what release 0.4.0 added', () => {
     const stackOf = ({ data }: { data: unknown }, name: string) =>
@@ -276,10 +297,7 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
       // The alert above has shown that the owner counts as failed.
       const used = await on(ant, 'volume', 'use', 'vault_data', 'ant');
       expect(used, used.err).toMatchObject({ code: 0 });
-      await until('its task reads the last row', async () => {
-        const { out } = await on(ant, 'exec', 'vault_db', 'sh', '-c', 'cat $MOUNT_DATA/ledger');
-        return out === `${LEDGER}the last row\n`;
-      });
+      await untilReadsLedger(ant, 'vault_db');
       const data = volumeFolder(ant, 'vault_data');
       expect([readlinkSync(join(data, 'link')), statSync(join(data, 'ledger')).mode & 0o777]).toEqual([
         'ledger',
@@ -318,18 +336,21 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
   });
 
   describe('changes to services', () => {
-    it.runIf(!hasUsers)('are refused until the members of that release are upgraded or removed', async () => {
-      const refused = await on(ant, 'rollback', '-d', 'shop_changed');
-      expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('shoal host upgrade bee') });
-      // Where its disk is stored, cat has come back with today's agent.
-      const absent = hasStandby ? ['bee'] : ['bee', 'cat'];
-      await until('the absent members count as failed', async () => {
-        const hosts = (await json(ant, 'hosts')).data as HostInfo[];
-        return hosts.every(({ name, state }) => !absent.includes(name) || state !== 'alive');
-      });
-      const removed = await on(ant, 'host', 'remove', '--force', ...absent);
-      expect(removed, removed.err).toMatchObject({ code: 0 });
-    });
+    it.runIf(!hasGrants)(
+      'are refused until the members of that release are upgraded or removed',
+      async () => {
+        const refused = await on(ant, 'rollback', '-d', 'shop_changed');
+        expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('shoal host upgrade bee') });
+        // Where its disk is stored, cat has come back with today's agent.
+        const absent = hasStandby ? ['bee'] : ['bee', 'cat'];
+        await until('the absent members count as failed', async () => {
+          const hosts = (await json(ant, 'hosts')).data as HostInfo[];
+          return hosts.every(({ name, state }) => !absent.includes(name) || state !== 'alive');
+        });
+        const removed = await on(ant, 'host', 'remove', '--force', ...absent);
+        expect(removed, removed.err).toMatchObject({ code: 0 });
+      },
+    );
 
     it('take a service back to the version before the last one', async () => {
       expect(await on(ant, 'rollback', '-d', 'shop_changed')).toMatchObject({ code: 0 });
@@ -355,17 +376,13 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
     const fresh = await hostNamed('ant', 'fresh');
     await startAgent(fresh, ['--socket', fresh.socket, ...usersFlags(fresh.dir)]);
     expect(await on(fresh, 'init')).toMatchObject({ code: 0 });
-    const restore = async () => {
-      const args = ['--json', '--users', '--host', 'bee=', '--host', 'cat=', join(folder, 'backup.json')];
-      const rows: { name: string; action: string; error: string | null }[] = JSON.parse(
-        (await on(fresh, 'restore', ...args)).out,
-      ).data;
-      return rows.map(({ name, action, error }) => `${name}: ${error ?? action}`);
-    };
+    const restore = () => restoreBackup(fresh, join(folder, 'backup.json'));
     const volumes = (answers['volume ls']?.data ?? []) as VolumeInfo[];
     const lost = [...new Set(volumes.map(({ name }) => `${name}: impossible`))];
     expect((await restore()).filter((row) => !/: (create|update)$/.test(row))).toEqual(lost);
-    expect((await restore()).filter((row) => !row.endsWith(': same'))).toEqual(lost);
+    // A backup does not say that pr-7 has created its volume, so the first restore has added a grant for that.
+    const changed = hasGrants ? [...lost, 'stack-grants pr-7: newer'] : lost;
+    expect((await restore()).filter((row) => !row.endsWith(': same'))).toEqual(changed);
     hostIds.push(...((await json(fresh, 'hosts')).data as HostInfo[]).map(({ id }) => id));
     for (const command of commandsOf('inspect'))
       expect(specOf(await json(fresh, command))).toEqual(specOf(answers[command]!));
@@ -377,5 +394,6 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
     expect(await on(fresh, 'notify', 'test', 'team')).toMatchObject({ code: 0 });
     expect(receiver.hooked('/hook').filter(({ state }) => state === 'test')).toHaveLength(1);
     if (hasUsers) await expectAccess(fresh);
+    if (hasGrants) await expectGrantsAndHeaders(fresh, ['pr-7_data']);
   });
 });

@@ -7,13 +7,15 @@ import { type ChildProcess, execFile, execFileSync } from 'node:child_process';
 import { appendFileSync, cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
+import { createClient } from '../../../cli/connection/client/client.ts';
 import type { VolumeInfo } from '../../../protocol/base/contract/api.ts';
+import { encode } from '../../../protocol/base/wire/codec.ts';
 import { startCloudflare, TOKENS } from '../../hosts/public/cloudflare.ts';
 import { aboutLossOf, startReceiver } from '../../receivers.ts';
 import { madeUpKey } from '../../unit/made-up-key.ts';
 import { createHost, endAgent, endAll, type Host, startAgent, until, volumeFolder } from '../hosts.ts';
 import { usersFlags } from '../user-socket.ts';
-import { LEDGER, RECEIVER_PORT, RELEASES, ZONE_API_PORT } from './releases.ts';
+import { LEDGER, RECEIVER_PORT, RELEASES, repositoryAt, ZONE_API_PORT } from './releases.ts';
 
 const release = RELEASES.find(({ name }) => name === process.argv[2]);
 if (!release) throw new Error(`name a release: ${RELEASES.map(({ name }) => name).join(' or ')}`);
@@ -75,19 +77,20 @@ function storeNewerKinds(ant: Host, bee: Host): string[] {
   return [...inspections, ...lists, 'history blog_db', 'history blog_site', 'history shop_changed'];
 }
 
-/** Gives ant a standby of bee's volume: a first copy, and a change to it. */
-async function storeStandby(ant: Host, bee: Host): Promise<void> {
-  const deploy = ['--socket', ant.socket, 'deploy', '-f', join(import.meta.dirname, 'compose-0.3.0.yml')];
-  for (const WHERE of ['== bee', '!= cat'])
-    execFileSync(launcher, [...deploy, 'vault'], { env: { ...process.env, WHERE } });
-  const folder = volumeFolder(bee, 'vault_data');
+/** Gives ant a standby of the primary's volume: a first copy, and a change to it. */
+async function storeStandby(ant: Host, primary: Host, file: string, stack: string): Promise<void> {
+  const deploy = ['--socket', ant.socket, 'deploy', '-f', join(import.meta.dirname, file), stack];
+  for (const WHERE of [`== ${primary.name}`, '!= cat'])
+    execFileSync(launcher, deploy, { env: { ...process.env, WHERE } });
+  const volume = `${stack}_data`;
+  const folder = volumeFolder(primary, volume);
   symlinkSync('ledger', join(folder, 'link'));
   for (const text of [LEDGER, 'the last row\n']) {
     appendFileSync(join(folder, 'ledger'), text, { mode: 0o640 });
     const since = Date.now();
     await until('ant has a newer standby', async () => {
       const volumes: VolumeInfo[] = JSON.parse(shoal(ant, 'volume', 'ls', '--json')).data;
-      const copy = volumes.find(({ name }) => name === 'vault_data')?.standby?.copies[0];
+      const copy = volumes.find(({ name }) => name === volume)?.standby?.copies[0];
       return copy?.host === 'ant' && Date.parse(copy.takenAt ?? '') > since;
     });
   }
@@ -129,7 +132,36 @@ function storeStacks(ant: Host): string[] {
   return ['inspect resting_app', 'inspect pr-7_app', 'history resting', 'stack config resting'];
 }
 
-/** Lets eel join and set a config. Then an alert target is told of its loss, and ant removes it while cat is away. Returns its invites. */
+/** Stores grants, an access rule on a domain, and a header that proxies keep. Returns the commands that show them. */
+function storeGrants(ant: Host): string[] {
+  shoal(ant, 'stack', 'grant', 'pr-7', '--port', '18080', '--secret', 'password');
+  shoal(ant, 'access', 'set', 'testers', '--domain', '*.staging.test', '--except', '/health');
+  shoal(ant, 'domain', 'set', '--keep-headers', 'api_key');
+  return ['stack grants'];
+}
+
+/**
+ * Stores the mesh's repository, paused as after an incomplete restore. `shoal backups set` and `shoal restore --from` need Docker
+ * for restic, so this gives their objects to the agent directly. Returns the commands that show them.
+ */
+async function storeMeshBackup(ant: Host, to: string): Promise<string[]> {
+  const credentials = 'AWS_ACCESS_KEY_ID=tester\nAWS_SECRET_ACCESS_KEY=only-for-tests\n';
+  const objects = {
+    'backup-hold': [{ addresses: [to], answersAt: null, moments: [['blog_data', Date.now()]] }],
+    'backup-password': { to, password: 'backup-password', credentials },
+    'mesh-backup': { to, schedule: '0 0 29 2 *', timezone: 'Europe/Berlin', exclude: ['resting_data'] },
+  };
+  for (const [type, value] of Object.entries(objects)) {
+    const content = Buffer.from(encode(value)).toString('base64');
+    await createClient(ant.socket).call('POST /objects', { body: { type, name: 'mesh', content } });
+  }
+  return ['backups ls'];
+}
+
+/**
+ * Lets eel join and set a config. Then an alert target is told of its loss, and ant removes it while cat is away. Returns its invites.
+ * From 0.5.0 on, a stack of eel fails over to ant.
+ */
 async function storeRevocation(ant: Host, eel: Host, catAgent: ChildProcess): Promise<string[]> {
   const agent = await start(eel, 4);
   const admitting = shoal(ant, 'invite', '--expires', '7000d').trim();
@@ -139,9 +171,11 @@ async function storeRevocation(ant: Host, eel: Host, catAgent: ChildProcess): Pr
   shoal(eel, 'config', 'set', 'before-removal', join(eel.dir, 'config'));
   await until('ant has the config', async () => shoal(ant, 'config', 'ls').includes('before-removal'));
   shoal(ant, 'notify', 'add', '--name', 'team', `${receiver.url}/hook`);
+  if (isAtLeast('0.5.0')) await storeStandby(ant, eel, 'compose-0.5.0.yml', 'till');
   await endAgent(agent, 'SIGKILL');
   await until('the loss of eel is told', async () => aboutLossOf('eel', receiver.hooked('/hook')).length > 0);
   if (isAtLeast('0.4.0')) shoal(ant, 'alerts', 'mute', 'eel', '--for', '30d');
+  if (isAtLeast('0.5.0')) shoal(ant, 'failover', '--yes', 'till');
   await endAgent(catAgent, 'SIGTERM');
   shoal(ant, 'host', 'remove', '--force', 'eel');
   return [admitting, own];
@@ -190,9 +224,12 @@ try {
   const more = isFirst ? [] : storeNewerKinds(ant, bee);
   const eel = isAtLeast('0.3.0') ? { ...(await createHost('eel')), launcher } : null;
   if (isAtLeast('0.4.0')) more.push(...storeStacks(ant), ...(await storeAccess(ant, `${release.subnet}.1`)));
-  if (eel) await storeStandby(ant, bee);
+  if (isAtLeast('0.5.0'))
+    more.push(...storeGrants(ant), ...(await storeMeshBackup(ant, repositoryAt(release.subnet))));
+  if (eel) await storeStandby(ant, bee, 'compose-0.3.0.yml', 'vault');
   const revokedInvites = eel ? await storeRevocation(ant, eel, agents.pop()!) : undefined;
   if (eel) more.push('notify ls', 'inspect vault_db');
+  if (isAtLeast('0.5.0')) more.push('inspect till_db');
 
   mkdirSync(target, { recursive: true });
   rmSync(join(target, 'backup.json'), { force: true });

@@ -4,6 +4,7 @@ export const RELEASES = [
   { name: '0.2', commit: '3940b113', subnet: '127.83.8', prints: '0.2 (prints 0.1.0)' },
   { name: '0.3.0', commit: '8504f90f', subnet: '127.83.9', prints: '0.3.0 (8504f90f)' },
   { name: '0.4.0', commit: 'b4f8590a', subnet: '127.83.10', prints: '0.4.0 (b4f8590a)' },
+  { name: '0.5.0', commit: 'ce0cc843', subnet: '127.83.11', prints: '0.5.0 (ce0cc843)' },
 ];
 
 /** The stored alert target names this port, at the address of the first host. */
@@ -11,6 +12,9 @@ export const RECEIVER_PORT = 7947;
 
 /** The stored DNS zone names this port for Cloudflare's API, at the same address. */
 export const ZONE_API_PORT = 7948;
+
+/** The address of the mesh's stored backup repository. Nothing listens there. */
+export const repositoryAt = (subnet: string): string => `s3:http://${subnet}.1:7949/backups`;
 
 /** The content of the volume with a standby. It spans several blocks of a copy. */
 export const LEDGER = 'one row\n'.repeat(20_000);

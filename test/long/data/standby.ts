@@ -54,9 +54,7 @@ export async function untilRandomMoment(bed: Bed, owner: number, load: Load): Pr
 export async function takeOver(bed: Bed, index: number): Promise<{ keeper: number; takenAtMs: number }> {
   const host = bed.host(index);
   const { command } = await until('an alert names the takeover', HEAL_MS, async () =>
-    (await troublesAt(host, 'waits-for-data')).find((one) =>
-      one.command.startsWith('shoal failover'),
-    ),
+    (await troublesAt(host, 'waits-for-data')).find((one) => one.command.startsWith('shoal failover')),
   );
   const copy = await untilCopied(bed, index, 0);
   await tell(host, ...command.split(' ').slice(1), '--yes', '--detach');
