@@ -19,7 +19,7 @@ import { type State, startTimer } from './base/state.ts';
 import type { Millis } from './base/time.ts';
 import { advanceReleases } from './control/change/release.ts';
 import { carryOut } from './control/commands/execute.ts';
-import { hideLockedRoutes } from './control/commands/services/locks.ts';
+import { hideProtectedRoutes } from './control/commands/services/access-rules.ts';
 import { runDuties } from './control/duties/run.ts';
 import { forgetInvites } from './control/invites/records.ts';
 import { releaseAside, retryOrphans } from './gossip/apply.ts';
@@ -56,7 +56,7 @@ import { isTight } from './reconcile/containers/kept.ts';
 import { moveContainers } from './reconcile/containers/move.ts';
 import { onContainer, reviewChecks } from './reconcile/containers/observe.ts';
 import { rebalance } from './reconcile/containers/rebalance.ts';
-import { settleUnnamed } from './reconcile/containers/record-unnamed.ts';
+import { settleAnonymous } from './reconcile/containers/record-anonymous.ts';
 import { rejoin } from './reconcile/containers/rejoin.ts';
 import { driveRollout } from './reconcile/containers/rollout.ts';
 import { leaveRuledOut } from './reconcile/containers/ruled-out.ts';
@@ -176,7 +176,7 @@ function settleRound(state: State, touched: Set<string>): void {
     touched.add(id);
     if (!service) continue;
     evaluateService(state, service);
-    settleUnnamed(state, service);
+    settleAnonymous(state, service);
     driveRollout(state, service);
     noteRest(state, service);
     refreshStanding(state, service.ownName);
@@ -197,7 +197,7 @@ function settleSlots(state: State, slots: Set<Slot>, evaluated: Set<string>, tou
     touched.add(service.id);
     updated.add(service);
     evaluateSlot(state, service, slot);
-    settleUnnamed(state, service, slot);
+    settleAnonymous(state, service, slot);
   }
   for (const service of updated) {
     driveRollout(state, service);
@@ -339,7 +339,7 @@ function review(state: State): void {
   keepCopies(state);
   revokeRemoved(state);
   shareKeys(state);
-  hideLockedRoutes(state);
+  hideProtectedRoutes(state);
   noteAbsence(state);
   endQuarantines(state);
   seekMissing(state);

@@ -8,7 +8,7 @@ import { defaultConfig } from '../../protocol/base/config.ts';
 import type { Failure } from '../../protocol/base/contract/errors.ts';
 import type { FileInput } from '../../protocol/base/contract/files.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { lockOf } from '../../protocol/base/formats/access.ts';
+import { accessRuleOf } from '../../protocol/base/formats/access.ts';
 import { ENCRYPTED_LABEL, STACK_SITE_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { Deploy } from '../../protocol/base/input.ts';
 import type { State } from '../../protocol/base/state.ts';
@@ -17,7 +17,7 @@ import { defaultPortNotes, withDefaultPort } from '../../protocol/control/comman
 import { socketNotes } from '../../protocol/control/commands/deploy/socket-rights.ts';
 import { carryOut } from '../../protocol/control/commands/execute.ts';
 import { keyOf } from '../../protocol/control/commands/objects/new-files.ts';
-import { lockNotes } from '../../protocol/control/commands/services/locks.ts';
+import { accessRuleNotes } from '../../protocol/control/commands/services/access-rules.ts';
 import { nonceAt } from '../../protocol/membership/verdict/twin.ts';
 import { usesOf } from '../../protocol/model/files/uses.ts';
 import { backupSecretsOf } from '../../protocol/model/services/backups.ts';
@@ -69,7 +69,7 @@ function storeStandIns(state: State, { services, files = [] }: Deploy): string[]
     const file = { kind, name, bytes: Uint8Array.of(1), isFolder: false };
     orFail(carryOut(state, { command: 'setFile', file, stack: null }));
   }
-  const rules = services.flatMap((spec) => lockOf(spec)?.rule ?? []);
+  const rules = services.flatMap((spec) => accessRuleOf(spec)?.rule ?? []);
   for (const name of rules)
     orFail(carryOut(state, { command: 'putObject', type: 'access-rule', name, value: ANY_RULE }));
   return [...external.map((use) => `external ${keyOf(use)}`), ...rules.map((name) => `access rule ${name}`)];
@@ -86,7 +86,7 @@ function notesOf(state: State, services: ServiceSpec[]): string[] {
   const ofEach = services.flatMap((spec) => [
     ...socketNotes(undefined, spec),
     ...defaultPortNotes(withDefaultPort(undefined, spec)),
-    ...lockNotes(spec),
+    ...accessRuleNotes(spec),
     ...replicaNotes(state, undefined, spec, services),
   ]);
   return [...ofEach, ...openPortNotes(state, services, [])];

@@ -1,5 +1,5 @@
 /** `shoal access [ls|set|rm]`: the rules for who may visit a domain. */
-import type { AccessInfo, LockInfo } from '../../protocol/base/contract/access.ts';
+import type { AccessInfo, AccessRuleInfo } from '../../protocol/base/contract/access.ts';
 import { unconfirmedText } from '../../protocol/base/formats/domains.ts';
 import { askHidden, readContent } from '../actions/files/read.ts';
 import { badRequest, UsageError } from '../base/failure.ts';
@@ -7,7 +7,7 @@ import { oneLine, type Style } from '../base/output/output.ts';
 import { table } from '../base/output/table.ts';
 import { decodeText, TextFileError } from '../base/text/text-file.ts';
 import { type Context, show } from '../connection/context.ts';
-import { untilLocked } from '../follow/domains/locks.ts';
+import { untilProtected } from '../follow/domains/access-rules.ts';
 import { type CommandModule, collect } from './command.ts';
 
 type Flags = Partial<
@@ -17,16 +17,20 @@ type Flags = Partial<
   passwordStdin?: boolean;
 };
 
-const lockName = ({ name, isDomain, except }: LockInfo): string =>
+const accessRuleName = ({ name, isDomain, except }: AccessRuleInfo): string =>
   isDomain && except.length > 0 ? `${name} (except ${except.join(' ')})` : name;
 
 function ruleTable({ rules, locks }: AccessInfo, style: Style): string {
   const rows = rules.map(({ name, allow, users, ask }) => [
     ...[name, allow.join(', '), users.join(', '), ask ?? ''],
-    locks.flatMap((lock) => (lock.rule === name ? lockName(lock) : [])).join(', '),
+    locks.flatMap((accessRule) => (accessRule.rule === name ? accessRuleName(accessRule) : [])).join(', '),
   ]);
-  const faults = locks.flatMap((lock) =>
-    lock.fault ? `${lock.name}: ${lock.fault}` : lock.unconfirmed.length > 0 ? unconfirmedText(lock) : [],
+  const faults = locks.flatMap((accessRule) =>
+    accessRule.fault
+      ? `${accessRule.name}: ${accessRule.fault}`
+      : accessRule.unconfirmed.length > 0
+        ? unconfirmedText(accessRule)
+        : [],
   );
   const head =
     rows.length > 0
@@ -74,7 +78,7 @@ async function set(context: Context, name: string, flags: Flags): Promise<number
     context.tell(
       'note: existing WebSockets and streams of a service stay open until you run `shoal restart SERVICE`',
     );
-  return untilLocked(context, ({ rule }) => rule === name);
+  return untilProtected(context, ({ rule }) => rule === name);
 }
 
 export const examples: CommandModule['examples'] = [

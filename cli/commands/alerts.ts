@@ -1,4 +1,4 @@
-/** `shoal alerts`: shows what is wrong now, whether or not a target is told, and mutes known troubles. */
+/** `shoal alerts`: shows what is wrong now, whether or not a target is told, and mutes known problems. */
 import { MAX_PAUSE_MS } from '../../protocol/base/contract/notify.ts';
 import { span } from '../base/output/output.ts';
 import { type Context, show } from '../connection/context.ts';

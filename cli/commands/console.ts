@@ -5,7 +5,7 @@ import { limited } from '../../protocol/base/formats/rights.ts';
 import { type Context, sayJson, show, userOf } from '../connection/context.ts';
 import { checkOthers, chooseAgents, type Named } from '../console/server/choose.ts';
 import { serveConsole, USUAL_PORT } from '../console/server/serve.ts';
-import { untilLocked } from '../follow/domains/locks.ts';
+import { untilProtected } from '../follow/domains/access-rules.ts';
 import { untilServed } from '../follow/domains/wait.ts';
 import { type WaitOptions, withWaitOptions } from '../follow/wait/settle.ts';
 import type { CommandModule } from './command.ts';
@@ -54,7 +54,7 @@ async function publish(
   );
   const text = `the console is at https://${domain}, read-only`;
   const served = await untilServed(context, { answer, text }, [domain], options);
-  return (await untilLocked(context, ({ isConsole }) => isConsole)) || served;
+  return (await untilProtected(context, ({ isConsole }) => isConsole)) || served;
 }
 
 const unpublish = async (context: Context): Promise<void> =>

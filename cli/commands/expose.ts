@@ -1,10 +1,10 @@
 /** `shoal expose SERVICE NAME...`: gives a service domains, and waits until they are served. */
 
-import { readLock } from '../../protocol/base/formats/access.ts';
+import { readAccessRule } from '../../protocol/base/formats/access.ts';
 import { isWildcard, type Route, readRoutes, routeText } from '../../protocol/base/formats/route.ts';
 import { UsageError } from '../base/failure.ts';
 import { type Context, show } from '../connection/context.ts';
-import { untilServicesLocked } from '../follow/domains/locks.ts';
+import { untilServicesProtected } from '../follow/domains/access-rules.ts';
 import { untilServed } from '../follow/domains/wait.ts';
 import { type WaitOptions, withWaitOptions } from '../follow/wait/settle.ts';
 import { type CommandModule, collect } from './command.ts';
@@ -47,9 +47,9 @@ const expose = async (
   const routes = routesIn(words).flatMap((route) => withFlags(route, options));
   const { sticky, stripPath, httpsTask, except = [] } = options;
   const access = options.access === undefined ? undefined : [options.access, ...except].join(', except ');
-  const lock = readLock(access ?? '');
-  if ('why' in lock && (access !== undefined || except.length > 0))
-    throw new UsageError(`--access: ${lock.why}`);
+  const accessRule = readAccessRule(access ?? '');
+  if ('why' in accessRule && (access !== undefined || except.length > 0))
+    throw new UsageError(`--access: ${accessRule.why}`);
   const chosen = Object.entries({ sticky, 'strip-path': stripPath, 'https-task': httpsTask }).flatMap(
     ([name, isOn]) => (isOn ? name : []),
   );
@@ -75,7 +75,7 @@ const expose = async (
       ? 0
       : await untilServed(context, { answer, text, service: answer.data.service }, names, options);
   const own = [answer.data.service];
-  return (await untilServicesLocked(context, access === undefined ? [] : own, own)) || served;
+  return (await untilServicesProtected(context, access === undefined ? [] : own, own)) || served;
 };
 
 export const examples: CommandModule['examples'] = [

@@ -1,4 +1,4 @@
-/** `shoal hosts`: lists hosts with the columns that show trouble at a glance. `shoal host inspect` has the rest. */
+/** `shoal hosts`: lists hosts with the columns that show problems at a glance. `shoal host inspect` has the rest. */
 
 import type { HostInfo } from '../../protocol/base/contract/api.ts';
 import { bytes } from '../../protocol/base/text/bytes.ts';

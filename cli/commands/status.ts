@@ -10,8 +10,8 @@ import { describeProblem } from '../follow/problem-text.ts';
 import { statusAfterTrial } from '../follow/wait/trial.ts';
 import type { CommandModule } from './command.ts';
 
-/** More troubles than this would not fit on one screen with their causes. */
-const MAX_TROUBLES = 4;
+/** More problems than this would not fit on one screen with their causes. */
+const MAX_PROBLEMS = 4;
 
 interface Options {
   all?: boolean;
@@ -42,16 +42,16 @@ const riskLines = ({ kind, text, fix, isDismissed }: Risk): string =>
   `${isDismissed ? 'dismissed ' : ''}risk ${kind}: ${oneLine(text)}\n  fix:   ${fix}`;
 
 function draw(status: StatusInfo, isAll: boolean, style: Style): string {
-  const troubles = isAll ? status.troubles : status.troubles.slice(0, MAX_TROUBLES);
+  const problems = isAll ? status.troubles : status.troubles.slice(0, MAX_PROBLEMS);
   const risks = status.risks.filter(({ isDismissed }) => isAll || !isDismissed);
-  const [more, dismissed] = [status.troubles.length - troubles.length, status.risks.length - risks.length];
+  const [more, dismissed] = [status.troubles.length - problems.length, status.risks.length - risks.length];
   const rest = [
     more > 0 && count(more, 'more problem'),
     dismissed > 0 && count(dismissed, 'dismissed risk'),
   ].filter(Boolean);
   const parts = [
     [verdictOf(status, style)],
-    troubles.map((one) => describeProblem(one, style)),
+    problems.map((one) => describeProblem(one, style)),
     risks.map(riskLines),
     rest.length > 0 ? [style.dim(`--all also shows ${rest.join(' and ')}`)] : [],
   ];

@@ -1,8 +1,8 @@
-import type { Trouble } from '../../protocol/base/contract/troubles.ts';
+import type { Problem } from '../../protocol/base/contract/problems.ts';
 import { oneLine, type Style, span } from '../base/output/output.ts';
 
 export function describeProblem(
-  { severity, text, cause, done, command, mutedUntil }: Trouble,
+  { severity, text, cause, done, command, mutedUntil }: Problem,
   style: Style,
 ): string {
   const paint = severity === 'critical' ? style.bad : style.bold;

@@ -52,8 +52,8 @@ export interface ContainerPlan {
   volumes?: VolumePlan[];
   /** the files and folders of the host that the container mounts (rule D25) */
   folders?: FolderPlan[];
-  /** volumes without a name, whose paths only the engine knows (rule D18) */
-  unnamed?: UnnamedPlan;
+  /** anonymous volumes, whose paths only the engine knows (rule D18) */
+  unnamed?: AnonymousPlan;
   /** the engine starts the container only if no other writer of its volumes blocks it (rule D16) */
   soleWriter?: SoleWriter;
   /** configs and secrets, whose content the agent reads from the core and mounts */
@@ -93,7 +93,7 @@ export interface FolderFindings {
 }
 
 /** A volume that the image declares, or a mount without a source. `isKept`: it outlives updates, and its container's removal. */
-export interface UnnamedVolume {
+export interface AnonymousVolume {
   path: string;
   volume: string;
   isKept: boolean;
@@ -103,9 +103,9 @@ export interface UnnamedVolume {
   hasRdb?: boolean | undefined;
 }
 
-export interface UnnamedPlan {
+export interface AnonymousPlan {
   /** volumes of earlier containers; the engine mounts those at whose paths the container would get a new one */
-  inherited: UnnamedVolume[];
+  inherited: AnonymousVolume[];
   /** false: all volumes end with the task's last container */
   mayKeep: boolean;
   /** the Compose container whose volumes a slot's first task takes over; `mayWait`: the start is blocked while it runs */
@@ -243,9 +243,9 @@ export interface ObservedContainer {
   resolvers?: string[];
   /** content of its label `shoal.joined`: the containers that it shares a network, processes or volumes with */
   joined?: string;
-  /** absent: it has no volume without a name */
-  unnamed?: UnnamedVolume[];
-  /** by `volumes_from` it may have a volume without a name that must outlive it */
+  /** absent: it has no anonymous volume */
+  unnamed?: AnonymousVolume[];
+  /** by `volumes_from` it may have an anonymous volume that must outlive it */
   borrowsData?: true;
   /** published ports, with the numbers that the engine chose */
   ports: ObservedPort[];

@@ -73,7 +73,7 @@ type Order =
       edit?: Edit;
       /** content of configs and secrets that the services use */
       files?: Content[];
-      /** unnamed volumes of a Compose project on this host, which the deploy replaces */
+      /** anonymous volumes of a Compose project on this host, which the deploy replaces */
       handovers?: Handover[];
       /** how long the stack lives after each deploy; null: for ever; absent: as before */
       expiresMs?: Millis | null;
@@ -100,7 +100,7 @@ type Order =
   /** `type`: the word of a type in `objects/index.ts` */
   | { command: 'putObject'; type: string; name: string; value: unknown }
   | { command: 'removeObject'; type: string; name: string }
-  /** `name`: the subject or kind of present troubles; `forMs` 0 ends their mutes (rule U9) */
+  /** `name`: the subject or kind of present problems; `forMs` 0 ends their mutes (rule U9) */
   | { command: 'mute'; name: string; forMs: Millis }
   /** `name`: a kind of risk, or `KIND:SUBJECT` */
   | { command: 'dismiss'; name: string; stack?: string | undefined; isDismissed: boolean }
@@ -147,11 +147,11 @@ type Order =
   | { command: 'removeHost'; host: string; others?: string[]; force?: boolean }
   /** `isThere`: the host has just answered that it has the volume */
   | { command: 'useVolume'; volume: string; host: string; isThere: boolean; isShared?: boolean }
-  /** the standby on `host` becomes the data; `isAuto`: that host has decided so itself; `isForced`: even if the owner may still write */
+  /** the standby on `host` becomes the data; `isAuto`: that host has decided so itself; `isForced`: even if the primary may still write */
   | { command: 'takeOver'; volume: string; host: string; isAuto?: boolean; isForced?: boolean }
   | { command: 'keepFailover'; stack: string }
   | { command: 'undoFailover'; stack: string; isForced: boolean }
-  /** `volume`: one that was taken over or set aside */
+  /** `volume`: one that has failed over or was set aside */
   | { command: 'acceptTakeover' | 'revertVolume'; volume: string }
   /** a restore on this host has put the former files of `of` into this volume */
   | { command: 'volumeAside'; volume: string; of: string; batch?: number | undefined }

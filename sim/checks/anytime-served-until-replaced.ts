@@ -12,7 +12,7 @@ import { addressOf, hostBody, hostState, isDrained } from '../../protocol/member
 import { ownRun } from '../../protocol/model/schedules/runs.ts';
 import { GROUPS, replicasOf, type Service } from '../../protocol/model/services/read.ts';
 import { isExclusive } from '../../protocol/model/volumes/replacement.ts';
-import { isOnGivenUpData } from '../../protocol/model/volumes/takeover.ts';
+import { isOnGivenUpData } from '../../protocol/model/volumes/volume-failover.ts';
 import { type ClaimBody, RUN } from '../../protocol/rows/records/claim.ts';
 import type { Generation } from '../../protocol/rows/records/generation.ts';
 import { KINDS } from '../../protocol/rows/records/index.ts';
@@ -35,7 +35,7 @@ const recall = remembering(() => new Set<string>());
 
 /**
  * A host gives up a slot that is wanted and served only if another host serves it, at an endpoint that was
- * reached. A task whose data a takeover has given up waits for nobody (rule F5).
+ * reached. A task whose data a failover has given up waits for nobody (rule F5).
  */
 export const servedUntilReplaced: Check = {
   name: 'a task is not stopped before its replacement serves',

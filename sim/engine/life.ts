@@ -4,7 +4,7 @@ import type { ContainerPlan, ObservedContainer, PortPlan } from '../../protocol/
 import { JOINED_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { isAnonymous } from '../../protocol/model/services/options/mounts.ts';
-import { isScratchPath } from '../../protocol/model/volumes/unnamed.ts';
+import { isScratchPath } from '../../protocol/model/volumes/anonymous.ts';
 import { whenAwake } from './calls.ts';
 import { observe } from './driver.ts';
 import { about, type Container, type EngineModel, imageOf } from './model.ts';
@@ -37,7 +37,7 @@ export function create(engine: EngineModel, plan: ContainerPlan): Container {
     health: 'none',
     ports,
     ...grace,
-    ...unnamedOf(plan),
+    ...anonymousOf(plan),
     hostname: options.Hostname ?? id,
     ...(plan.labels[JOINED_LABEL] && { joined: plan.labels[JOINED_LABEL] }),
   };
@@ -46,10 +46,10 @@ export function create(engine: EngineModel, plan: ContainerPlan): Container {
   return container;
 }
 
-/** Simulated images declare no volumes, so only mounts without a source get volumes without a name. */
-function unnamedOf({ name, options, unnamed: plan }: ContainerPlan): Pick<ObservedContainer, 'unnamed'> {
+/** Simulated images declare no volumes, so only mounts without a source get anonymous volumes. */
+function anonymousOf({ name, options, unnamed: plan }: ContainerPlan): Pick<ObservedContainer, 'unnamed'> {
   const mounts = options.HostConfig?.['Mounts'];
-  const unnamed = (Array.isArray(mounts) ? mounts : []).filter(isAnonymous).map(
+  const anonymous = (Array.isArray(mounts) ? mounts : []).filter(isAnonymous).map(
     ({ Target: path }, at) =>
       plan?.inherited.find((one) => one.path === path) ?? {
         path,
@@ -57,7 +57,7 @@ function unnamedOf({ name, options, unnamed: plan }: ContainerPlan): Pick<Observ
         isKept: plan?.mayKeep === true && !isScratchPath(path),
       },
   );
-  return unnamed.length > 0 ? { unnamed } : {};
+  return anonymous.length > 0 ? { unnamed: anonymous } : {};
 }
 
 /** Returns why the container cannot be started now, or null. */

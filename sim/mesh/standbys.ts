@@ -1,6 +1,6 @@
 /** Does the work of `agent/data/standby/`: makes the syncs, and carries out the core's actions. It trusts the core, so that checks find its faults. */
 
-import { whyNotAccepted } from '../../protocol/auction/standby/keeper.ts';
+import { whyNotAccepted } from '../../protocol/auction/standby/standby-host.ts';
 import type { HeldCopy, StandbyAction, StandbySend } from '../../protocol/base/contract/standby.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { Outcome } from '../../protocol/control/duties/duty.ts';
@@ -130,7 +130,7 @@ function follow(mesh: Mesh, from: Host, sends: StandbySend[]): void {
       });
       after(mesh.world, send.everyMs, () => round(id));
     };
-    // Each keeper has syncs of its own, so their standbys differ.
+    // Each standby host has syncs of its own, so their standbys differ.
     for (const [at, id] of send.to.entries()) after(mesh.world, at * SYNC_MS, () => round(id));
   }
 }

@@ -116,7 +116,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
       ...(nextBelow(revocations, 5) === 0 ? [REVOKE] : []),
       ...(nextBelow(targets, 4) === 0 ? [NOTIFY] : []),
       ...(nextBelow(jobs, 4) === 0 ? JOBS : []),
-      // Each of these comes twice, since a takeover needs several of them in a row.
+      // Each of these comes twice, since a failover needs several of them in a row.
       ...(hosts > 1 && nextBelow(standbys, 4) === 0 ? [...STANDBYS, ...STANDBYS] : []),
     ],
     rest: (rest.length < hosts ? rest : rest.slice(1)).map((name) => `${name} ${pick(ways, BROKEN)}`),

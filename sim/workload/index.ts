@@ -24,7 +24,7 @@ import { rollback } from './rollback.ts';
 import { scale } from './scale.ts';
 import { deployJob, runJob } from './schedule.ts';
 import { secret } from './secret.ts';
-import { deployStandby, loseOwner } from './standbys.ts';
+import { deployStandby, losePrimary } from './standbys.ts';
 
 /** Everyday work on databases. A run has all of these operations or none, since each needs the others' services. */
 export const ON_STORES: Record<string, Action> = {
@@ -37,7 +37,7 @@ export const ON_STORES: Record<string, Action> = {
 
 export const ON_STANDBYS: Record<string, Action> = {
   'deploy-standby': deployStandby,
-  'lose-owner': loseOwner,
+  'lose-owner': losePrimary,
 };
 
 export const ON_JOBS: Record<string, Action> = { 'deploy-job': deployJob, 'run-job': runJob };

@@ -1,4 +1,4 @@
-/** Deploys services whose volumes have standby copies, loses their owners, and takes over. */
+/** Deploys services whose volumes have standby copies, loses their primaries, and fails over. */
 
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { GivenStandby } from '../../protocol/base/contract/standby.ts';
@@ -53,15 +53,15 @@ const standbysIn = (mesh: Mesh): { volume: string; keeper: string }[] =>
     [...engine.standbys.keys()].map((volume) => ({ volume, keeper: name })),
   );
 
-/** Switches off or cuts off the host that writes a volume with a standby. An operator may take over meanwhile, on any host, and half of the time by force. */
-export const loseOwner: Action = {
+/** Switches off or cuts off the host that writes a volume with a standby. An operator may fail over meanwhile, on any host, and half of the time by force. */
+export const losePrimary: Action = {
   draw: (mesh, random) => {
     const standbys = standbysIn(mesh);
     if (standbys.length === 0) return [];
     const { volume, keeper } = pick(random, standbys);
-    const owner = mesh.hosts.find(({ engine }) => runningPlans(engine).flatMap(writtenBy).includes(volume));
-    const others = mesh.hosts.filter((host) => host !== owner).map(({ name }) => name);
-    const [host, backMs] = [owner?.name ?? '', 3_000 + nextBelow(random, 30_000)];
+    const primary = mesh.hosts.find(({ engine }) => runningPlans(engine).flatMap(writtenBy).includes(volume));
+    const others = mesh.hosts.filter((host) => host !== primary).map(({ name }) => name);
+    const [host, backMs] = [primary?.name ?? '', 3_000 + nextBelow(random, 30_000)];
     const loss: Step[] = chance(random, 0.5)
       ? [
           { afterMs: 0, what: 'power', args: { host } },
@@ -73,8 +73,8 @@ export const loseOwner: Action = {
         ];
     const command = { command: 'takeOver', volume, host: keeper, isForced: backMs % 2 === 0 } as const;
     const args = { host: pick(random, reachable(mesh)).name, command };
-    const takeover = { afterMs: wait(random, 3_000, 20_000), what: 'lose-owner', args };
-    return [...(owner ? loss : []), ...(chance(random, 0.6) ? [takeover] : [])];
+    const failover = { afterMs: wait(random, 3_000, 20_000), what: 'lose-owner', args };
+    return [...(primary ? loss : []), ...(chance(random, 0.6) ? [failover] : [])];
   },
   act: give,
 };

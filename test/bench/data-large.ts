@@ -58,20 +58,20 @@ async function speedOf(bed: Bed, pg: Postgres, runs: number): Promise<number> {
 
 async function database(bed: Bed, runs: number, add: Add): Promise<void> {
   const pg = postgresOn(bed);
-  const owner = bed.host(await pg.deploy(postgresFile(), Math.ceil((GIGABYTES * 1_000) / 15)));
+  const primary = bed.host(await pg.deploy(postgresFile(), Math.ceil((GIGABYTES * 1_000) / 15)));
   const onExt4 = await speedOf(bed, pg, runs);
-  for (const index of [owner.index, 3 - owner.index]) await moveToFile(bed, index);
+  for (const index of [primary.index, 3 - primary.index]) await moveToFile(bed, index);
   add('pgbench_on_volumes_file_vs_ext4', 'ratio', (await speedOf(bed, pg, runs)) / onExt4);
   await pg.sql('checkpoint');
   const load = pg.load();
   try {
-    const restart = await gapOf(load, () => tell(owner, 'restart', pg.service));
+    const restart = await gapOf(load, () => tell(primary, 'restart', pg.service));
     const move = await gapOf(load, () =>
-      sh(bed, owner.index, `shoal volume move ${pg.volume} -d --to h${3 - owner.index}`),
+      sh(bed, primary.index, `shoal volume move ${pg.volume} -d --to h${3 - primary.index}`),
     );
     add('restart_downtime_s', 's', restart);
     add(`move_downtime_${SIZE}_s`, 's', move - restart);
-    await tell(owner, 'volume', 'rm', pg.volume, '--host', owner.name);
+    await tell(primary, 'volume', 'rm', pg.volume, '--host', primary.name);
     await deploy(
       bed,
       1,
@@ -86,7 +86,7 @@ async function database(bed: Bed, runs: number, add: Add): Promise<void> {
   } finally {
     await load.stop();
   }
-  await tell(owner, 'rm', '--stack', 'pg');
+  await tell(primary, 'rm', '--stack', 'pg');
   await sh(bed, 1, `shoal volume rm ${pg.volume}`);
 }
 
@@ -98,7 +98,7 @@ async function manyFiles(bed: Bed, runs: number, add: Add): Promise<void> {
   const file = (settings?: object) =>
     JSON.stringify({ services: { keep }, volumes: { data: { 'x-shoal': settings } } });
   await deploy(bed, 1, 'many', file());
-  const owner = Number(
+  const primary = Number(
     (await volumesAt(bed.host(1))).find(({ name }) => name === 'many_data')?.host?.slice(1),
   );
   for (const [name, from, to] of [
@@ -106,12 +106,12 @@ async function manyFiles(bed: Bed, runs: number, add: Add): Promise<void> {
     ['million', 101, 1_000],
   ] as const) {
     const fill = `for at in $(seq ${from} ${to}); do mkdir $at; seq -f $at/%g.jpg 1000 | xargs touch; done; sync; sleep 2`;
-    await sh(bed, owner, `cd "$(docker volume inspect -f '{{.Mountpoint}}' many_data)"; ${fill}`);
+    await sh(bed, primary, `cd "$(docker volume inspect -f '{{.Mountpoint}}' many_data)"; ${fill}`);
     await deploy(bed, 1, 'many', file({ copies: 1, every: '10s', max_pause: '1m' }));
     await nextPause(bed, 'many_data');
     for (let run = 0; run < runs; run++)
       add(`standby_pause_${name}_files_s`, 's', await nextPause(bed, 'many_data'));
-    add(`standby_memory_${name}_files`, 'MB', Number(await sh(bed, owner, CHILDREN_MB)));
+    add(`standby_memory_${name}_files`, 'MB', Number(await sh(bed, primary, CHILDREN_MB)));
   }
 }
 

@@ -113,11 +113,11 @@ async function database(bed: Bed, runs: number, add: Add): Promise<void> {
 }
 
 async function standby(bed: Bed, pg: Postgres, runs: number, add: Add): Promise<void> {
-  const keeper = bed.host(3 - (await pg.place()));
+  const standbyHost = bed.host(3 - (await pg.place()));
   const copyEvery = (seconds: number) =>
     deploy(bed, 1, 'pg', postgresFile({ volume: { 'x-shoal': { copies: 1, every: `${seconds}s` } } }));
   /** Waits for a copy that is taken from now on, and returns its time. */
-  const nextCopy = async (since = Date.now()) => (await untilCopied(bed, keeper.index, since)).takenAtMs;
+  const nextCopy = async (since = Date.now()) => (await untilCopied(bed, standbyHost.index, since)).takenAtMs;
 
   const without = await pg.tps(TPS_EVERY_S);
   const deployedAt = Date.now();
@@ -132,14 +132,14 @@ async function standby(bed: Bed, pg: Postgres, runs: number, add: Add): Promise<
     for (let run = 0; run < runs; run++) add('standby_pause_s', 's', await gapOf(load, nextCopy));
     const takenAt = await nextCopy();
     let askedAt = 0;
-    const takeOver = async (): Promise<void> => {
-      await bed.kill(3 - keeper.index);
+    const failOver = async (): Promise<void> => {
+      await bed.kill(3 - standbyHost.index);
       await until('the takeover is accepted', HEAL_MS, async () => {
         askedAt = Date.now();
-        return (await cli(keeper, 'volume', 'use', pg.volume, keeper.name)).code === 0;
+        return (await cli(standbyHost, 'volume', 'use', pg.volume, standbyHost.name)).code === 0;
       });
     };
-    add('failover_from_loss_s', 's', await gapOf(load, takeOver));
+    add('failover_from_loss_s', 's', await gapOf(load, failOver));
     add('failover_s', 's', (load.rows.find(({ atMs }) => atMs > askedAt)!.atMs - askedAt) / 1_000);
     await pg.check(load.rows.filter(({ atMs }) => atMs < takenAt));
   } finally {

@@ -21,7 +21,7 @@ export const LAYOUT = { home: [HOME] };
 /** Each run plays each fault so many times. */
 const FAULTS = 3;
 const VISIT_EVERY_MS = 100;
-const PATIENCE_MS = 2_000;
+const TIMEOUT_MS = 2_000;
 /** A fault is over once no request has failed for this long. A host that is wrongly declared failed shows within it. */
 const STEADY_MS = 12_000;
 const MAX_GAP_MS = 120_000;
@@ -88,7 +88,7 @@ async function losePower(bed: Bed, stack: string): Promise<number | 'never'> {
 }
 
 async function isServed(bed: Bed, stack: string): Promise<boolean> {
-  const signal = AbortSignal.timeout(PATIENCE_MS);
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
   const asked = visit(bed.host(1).address, `http://${stack}.test/cgi-bin/host`, { signal });
   return (await asked.catch(() => null))?.status === 200;
 }

@@ -14,14 +14,14 @@ const LONGEST_MS = 300_000;
 const ADVICE =
   /`shoal ((?:rollback|restart|start|drill|update --force|backups run|volume (?:use|accept)) [^`A-Z]+|failover \w+(?: --keep)?)`/g;
 
-/** Lists the advice in the troubles of which an alert has come, and in the commands that have failed since `since`. */
+/** Lists the advice in the problems of which an alert has come, and in the commands that have failed since `since`. */
 function adviceOf({ look, alerts, commands }: History, since: number): string[] {
   const told = (look?.troubles ?? []).filter(({ key, text }) =>
     alerts.some((alert) => alert.key === key && (alert.at > since || alert.text === text)),
   );
   const failed = commands.filter(({ at, code }) => at > since && code !== 0 && look?.servesSince === null);
   const texts = [...failed.map(({ output }) => output), ...told.map(({ text }) => text)];
-  // A loss is accepted only once an alert has named it, since its trouble then ends.
+  // A loss is accepted only once an alert has named it, since its problem then ends.
   const isTold = ({ text }: { text: string }): boolean =>
     alerts.some((alert) => alert.text.startsWith(text.split(';')[0] ?? ''));
   const isKnown = (words: string): boolean =>
@@ -51,7 +51,7 @@ async function restartDocker(world: World, done: Set<string>): Promise<void> {
   }
 }
 
-/** A release that was rolled back is a trouble until the next one, and `status` could then never be wrongly green. */
+/** A release that was rolled back is a problem until the next one, and `status` could then never be wrongly green. */
 async function releaseAgain({ world, operator }: Calm, done: Set<string>): Promise<void> {
   for (const { text, subject } of world.history.look?.troubles ?? []) {
     const stack = STACKS.find((one) => subject.startsWith(one));

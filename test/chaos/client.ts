@@ -1,6 +1,6 @@
 // A customer: `node client.ts NAME FILE NAME-SERVER ADDRESS...` orders from each stack, by port and by domain, until it is killed.
 // Each order takes a new connection and is never repeated. Its outcome becomes a line of FILE.
-// With a name server, an order by domain goes to the first address that it gives. The client also tries the locked domain.
+// With a name server, an order by domain goes to the first address that it gives. The client also tries the protected domain.
 import { randomUUID } from 'node:crypto';
 import { appendFileSync } from 'node:fs';
 import { firstAddress } from '../hosts/public/bind.ts';
@@ -9,7 +9,7 @@ import { messageOf } from '../hosts/run.ts';
 import { ADMIN, BELOW_ADMIN, type Order, PORTS, STACKS } from './history.ts';
 
 const EVERY_MS = 500;
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 const WAYS = STACKS.flatMap((stack) => (['port', 'domain'] as const).map((way) => ({ stack, way })));
 
 const [client = '', file = '', server = '', ...addresses] = process.argv.slice(2);
@@ -20,7 +20,7 @@ async function outcomeOf(
   url: string,
 ): Promise<Pick<Order, 'outcome' | 'signers'> & Partial<Order>> {
   try {
-    const signal = AbortSignal.timeout(PATIENCE_MS);
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
     const { status, headers, text } = await visit(await resolve(), url, { body: '', signal });
     const signers = [headers['x-web'], headers['x-app']].flatMap((name) => name ?? []);
     if (status !== 201) return { outcome: 'unknown', signers, error: `status ${status}` };
@@ -45,7 +45,7 @@ async function order(turn: number): Promise<void> {
 }
 
 async function tryAdmin(turn: number, below?: string): Promise<void> {
-  const [at, signal] = [Date.now(), AbortSignal.timeout(PATIENCE_MS)];
+  const [at, signal] = [Date.now(), AbortSignal.timeout(TIMEOUT_MS)];
   const answer = await visit(addresses[turn % addresses.length]!, `${below ?? ADMIN}/none`, { signal }).catch(
     () => null,
   );

@@ -32,7 +32,7 @@ export interface Order extends Span {
   error?: string;
 }
 
-/** A request for the locked domain, by a client that its rule does not admit, which a task has answered. */
+/** A request for the protected domain, by a client that its rule does not admit, which a task has answered. */
 export interface Entry extends Span {
   /** the address, if it was one of `BELOW_ADMIN` */
   below?: string;
@@ -68,7 +68,7 @@ const ADMITS =
 
 export const mayHaveActed = ({ code, output }: Command): boolean => !code || ADMITS.test(output);
 
-/** A trouble, from `shoal status` or from the webhook. */
+/** A problem, from `shoal status` or from the webhook. */
 export interface Told {
   key: string;
   subject: string;

@@ -72,7 +72,7 @@ async function meshFacts(hosts: Host[], stacks: string[]): Promise<Look['facts']
   return Object.fromEntries(all.flatMap(Object.keys).map((fact) => [fact, answersTo(fact)]));
 }
 
-async function troublesOf({ bed, history }: World, at: number): Promise<Lasting[]> {
+async function problemsOf({ bed, history }: World, at: number): Promise<Lasting[]> {
   const told = await Promise.all(
     bed.hosts().map(async (host): Promise<Told[]> => {
       const unread = { key: host.name, subject: host.name, text: `${host.name} lists no alerts` };
@@ -126,7 +126,7 @@ export async function lookAt(world: World, host: Host, calmAt: number): Promise<
     ...{ at, items, containers },
     facts: { ...facts, ...(await meshFacts(hosts, meant)) },
     servesSince: isRead ? servedSince(world, meant, calmAt, at) : null,
-    troubles: await troublesOf(world, at),
+    troubles: await problemsOf(world, at),
     volumes: engines.flatMap(({ volumes }) => volumes),
     agents: engines.map(({ agent }) => agent),
   };

@@ -47,9 +47,9 @@ export interface Planner {
 export function planned({ world, steps, seed }: Planner, round: number, name: string): Planned {
   const [kind = '', wanted] = name.split(':');
   const step = steps.get(kind)!;
-  const owner = world.facts['home:production'] ?? 'h1';
+  const primary = world.facts['home:production'] ?? 'h1';
   const named = wanted === 'owner' ? undefined : wanted;
-  const target = named ?? { stack: 'production', host: owner, mesh: '' }[step.on];
+  const target = named ?? { stack: 'production', host: primary, mesh: '' }[step.on];
   const pick = chooserOf(seed, round, kind, target);
   const turn: Turn = {
     ...world,

@@ -12,7 +12,7 @@ import { type Operator, operatorOf } from './operator.ts';
 import { chooseRound, chooserOf, type Planned, type Planner, planned, readRounds } from './plan.ts';
 import type { Breach } from './promises/index.ts';
 import { loadSteps, runs } from './step.ts';
-import { lockAdmin } from './steps/lock.ts';
+import { protectAdmin } from './steps/access-rule.ts';
 import { timelineOf } from './timeline.ts';
 import { startWatch } from './watch.ts';
 import { type Setting, type World, withWorld } from './world.ts';
@@ -34,7 +34,7 @@ export interface Outcome {
   folder: string;
 }
 
-/** Plays steps that overlap. The faults last long enough for a takeover, or end before anybody has noticed them. */
+/** Plays steps that overlap. The faults last long enough for a failover, or end before anybody has noticed them. */
 async function playRound(world: World, round: number, all: Planned[], seed: number): Promise<void> {
   const faultsEnd = Date.now() + chooserOf(seed, round, 'length')([10_000, 25_000, 50_000]);
   world.history.look = null;
@@ -126,7 +126,7 @@ export async function runChaos(run: Run): Promise<Outcome> {
     const pick = chooserOf(seed, 'calm');
     const [operator, rounds] = [operatorOf(world, pick), [] as string[]];
     await openShops(world, operator);
-    succeeded(await lockAdmin(operator));
+    succeeded(await protectAdmin(operator));
     run.say('both shops are open');
     const watch = startWatch(world);
     const breaches = await playRounds(

@@ -12,8 +12,8 @@ const CLIENT = join(import.meta.dirname, 'client.ts');
 const STATUS_EVERY_MS = 5_000;
 const DAY_MS = 86_400_000;
 
-/** A trouble, as `--json` and the webhook have it. */
-interface Trouble {
+/** A problem, as `--json` and the webhook have it. */
+interface Problem {
   key: string;
   subject?: { name: string };
   text: string;
@@ -22,7 +22,7 @@ interface Trouble {
   command: string;
 }
 
-export const toldOf = ({ key, subject, text, cause, done, command }: Trouble): Told => ({
+export const toldOf = ({ key, subject, text, cause, done, command }: Problem): Told => ({
   key,
   subject: subject?.name ?? '',
   text: [text, cause, done, `\`${command}\``].filter(Boolean).join('; '),

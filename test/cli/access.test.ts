@@ -27,7 +27,7 @@ beforeAll(async () => {
 });
 afterAll(endAll);
 
-it('lists the rules with what they lock, and no hash', async () => {
+it('lists the rules with what they protect, and no hash', async () => {
   expect((await line('access')).out).toMatch(
     /office +198.51.100.0\/24, 203.0.113.7.*\nstaff +10.0.0.0\/8 +ops .*ops.test\ntesters .* qa .*test_web/,
   );

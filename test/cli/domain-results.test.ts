@@ -44,9 +44,9 @@ it('`domain add` fails if HTTPS keeps failing from outside, but not after one fa
 it.each(['deploy -d -c shop.yaml shop', 'domain add -d shop_web a.test'])(
   '`%s` confirms the rules of its own domains',
   async (line) => {
-    const lock = { name: 'a.test', isDomain: true, unconfirmed: [], fault: 'admits everybody' };
+    const accessRule = { name: 'a.test', isDomain: true, unconfirmed: [], fault: 'admits everybody' };
     const over = (service: string) =>
-      run(line, { 'GET /access': () => ({ locks: [{ ...lock, services: [service] }] }) });
+      run(line, { 'GET /access': () => ({ locks: [{ ...accessRule, services: [service] }] }) });
     expect(await over('shop_web')).toMatchObject({
       code: 1,
       err: expect.stringContaining('a.test: admits everybody'),

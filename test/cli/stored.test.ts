@@ -294,7 +294,7 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
       // A further pass may have ended between the answer and the end of the agents.
       const answered = vault(answers['volume ls']!)?.standby?.copies[0]?.takenAt;
       expect(Date.parse(copy?.takenAt ?? '')).toBeGreaterThanOrEqual(Date.parse(answered ?? ''));
-      // The alert above has shown that the owner counts as failed.
+      // The alert above has shown that the primary counts as failed.
       const used = await on(ant, 'volume', 'use', 'vault_data', 'ant');
       expect(used, used.err).toMatchObject({ code: 0 });
       await untilReadsLedger(ant, 'vault_db');

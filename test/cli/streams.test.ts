@@ -226,9 +226,9 @@ describe('events', () => {
     const served = told('task.healthy').filter(({ service }) => service === 'test_count');
     expect(new Set(served.map(({ host }) => host))).toEqual(new Set(['first', 'second']));
     // An earlier test has restarted the second host's agent. The other host may or may not have noticed.
-    const trouble = ['host.suspect', 'host.stalled', 'host.agent-down', 'host.failed'].flatMap(told);
+    const problem = ['host.suspect', 'host.stalled', 'host.agent-down', 'host.failed'].flatMap(told);
     const isBack = told('host.back').some(({ host }) => host === 'second');
-    expect(isBack).toBe(trouble.some(({ host }) => host === 'second'));
+    expect(isBack).toBe(problem.some(({ host }) => host === 'second'));
     const keys = new Set(all.map((event) => Object.keys(event).toSorted().join()));
     expect(keys.size).toBe(1);
   });

@@ -104,7 +104,7 @@ it('the removal of a stack claims to delete no folder', async () => {
   expect(removed).not.toContain('volume rm');
 });
 
-it('a standby that is asked for is listed with its age, is not deleted, and takes over from no healthy owner', async () => {
+it('a standby that is asked for is listed with its age, is not deleted, and takes over from no healthy primary', async () => {
   fill(first, 'pg_data', 'copied');
   expect(await deploy('pg', 'data', { 'x-shoal': { copies: 1, every: '1h' } })).toMatch(/^exit 0/);
   const takenAt = async () => {
@@ -135,7 +135,7 @@ it.each([
   expect(await shoal('failover', ...words.split(' '))).toMatch(answer);
 });
 
-it('the standby of a volume that its owner has lost is kept, and takes over', async () => {
+it('the standby of a volume that its primary has lost is kept, and takes over', async () => {
   expect(await lose(first, 'pg')).toContain('`shoal failover pg`');
   expect(await shoal('volume', 'rm', 'pg_data')).toMatch(/^exit 1.*last copy/);
   expect(await shoal('failover', 'pg')).toMatch(/^exit 2.*pg fails over to second, and loses .*add --yes/);

@@ -8,6 +8,7 @@ import { readContent } from '../../protocol/model/objects/files/content.ts';
 import { TYPES } from '../../protocol/model/objects/index.ts';
 import { list } from '../../protocol/model/objects/store.ts';
 import { rowKey } from '../../protocol/rows/records/row.ts';
+import { listProblems } from '../../protocol/views/problems/index.ts';
 import {
   backupHosts,
   backupNetworks,
@@ -27,7 +28,6 @@ import { swarmNetworks } from '../../protocol/views/swarm/networks.ts';
 import { swarmNodes } from '../../protocol/views/swarm/nodes.ts';
 import { swarmService } from '../../protocol/views/swarm/services.ts';
 import { swarmTasks } from '../../protocol/views/swarm/tasks.ts';
-import { listTroubles } from '../../protocol/views/troubles/index.ts';
 import { hostIdOf } from '../../sim/machine/crypto.ts';
 import { createHost, type Host, killAgent, startAgent } from '../../sim/machine/host.ts';
 import { stateOf } from '../../sim/mesh/mesh.ts';
@@ -82,7 +82,7 @@ export function examine(host: Host): void {
 
 // biome-ignore format: one line for each family
 const OF_MESH = [
-  listHosts, freshness, listVolumes, listDomains, listTroubles,
+  listHosts, freshness, listVolumes, listDomains, listProblems,
   agentFaults, listInvites, overuseTexts,
   backupHosts, backupNetworks, backupServices, backupVolumes,
   swarmCluster, swarmNetworks, swarmNodes,

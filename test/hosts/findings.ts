@@ -1,4 +1,4 @@
-// What a host finds wrong, as data: the result of `shoal doctor`, troubles, warnings, events, and the codes of errors.
+// What a host finds wrong, as data: the result of `shoal doctor`, problems, warnings, events, and the codes of errors.
 import type { EventInfo, NetworkInfo } from '../../protocol/base/contract/api.ts';
 import type { EntryInfo } from '../../protocol/base/contract/domains.ts';
 import type { Host } from './bed.ts';
@@ -22,8 +22,8 @@ export async function doctorAt(host: Host, ...flags: string[]): Promise<Checkup>
 export const faultsOf = ({ hosts }: Checkup, name: string): string[] =>
   hosts.find(({ host }) => host === name)?.faults ?? [];
 
-/** Lists the troubles by kind and subject, such as `engine-down h2`. */
-export async function troublesAt(host: Host): Promise<string[]> {
+/** Lists the problems by kind and subject, such as `engine-down h2`. */
+export async function problemsAt(host: Host): Promise<string[]> {
   const { data } = await api(host).call('GET /status', {});
   return data.troubles.map(({ kind, subject }) => `${kind} ${subject.name}`);
 }

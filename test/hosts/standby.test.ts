@@ -1,7 +1,7 @@
 // PostgreSQL under pgbench loses its host at a random moment, and goes on from its standby copy.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Load, postgresOn } from '../long/data/postgres.ts';
-import { rowsUpTo, standbyFile, takeOver, untilRandomMoment } from '../long/data/standby.ts';
+import { failOver, rowsUpTo, standbyFile, untilRandomMoment } from '../long/data/standby.ts';
 import type { Bed } from './bed.ts';
 import * as scene from './scenario.ts';
 import { available } from './setup.ts';
@@ -21,13 +21,13 @@ describe.skipIf(!available().ok)('a database with a standby copy', () => {
 
   it('recovers on the other host with all rows up to the stated age', async () => {
     const pg = postgresOn(bed);
-    const owner = await pg.deploy(standbyFile());
+    const primary = await pg.deploy(standbyFile());
     load = pg.load({ rate: 20 });
-    const keeper = await untilRandomMoment(bed, owner, load);
+    const standbyHost = await untilRandomMoment(bed, primary, load);
 
-    await bed.kill(owner);
-    const { takenAtMs } = await takeOver(bed, keeper);
-    expect(await pg.place()).toBe(keeper);
+    await bed.kill(primary);
+    const { takenAtMs } = await failOver(bed, standbyHost);
+    expect(await pg.place()).toBe(standbyHost);
     await pg.check(rowsUpTo(load.rows, takenAtMs));
     await load.more();
   });

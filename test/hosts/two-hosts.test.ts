@@ -39,7 +39,7 @@ describe.skipIf(!ready.ok)('two hosts', () => {
     await bed?.down();
   });
 
-  // One of the two is the host that tells of troubles.
+  // One of the two is the host that tells of problems.
   for (const index of [1, 2]) {
     it(`survive the loss of h${index} and its return, and tell of it once`, async () => {
       const took = async (what: string, action: () => Promise<unknown>) =>

@@ -10,7 +10,7 @@ import { changesFor, openingsOf } from '../../agent/base/system/firewall-opening
 import { beginRun } from '../../agent/base/system/last-run.ts';
 import { reasonIn } from '../../agent/base/system/tools.ts';
 import { delay } from '../../agent/base/waiting.ts';
-import { inTime } from '../../agent/between/calls/patience.ts';
+import { inTime } from '../../agent/between/calls/timeouts.ts';
 import { affectedIn } from '../../agent/drivers/engine/docker/chains-gone.ts';
 import { dialDocker } from '../../agent/drivers/engine/docker/dial.ts';
 import { askEcho } from '../../agent/drivers/network/echo.ts';

@@ -6,8 +6,8 @@ import { textOf } from '../../base/system/error-text.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { unlessSilent } from './hurry.ts';
 import type { Peer } from './opening.ts';
-import { inTime } from './patience.ts';
 import { peerOf, type Reaching, reach } from './reach.ts';
+import { inTime } from './timeouts.ts';
 
 /** The answer of a host, or the reason why there is none. */
 export type Asked<T> = { host: HostId; answer: T } | { host: HostId; reason: string };

@@ -5,7 +5,7 @@ import { hostBody, hostName, hostState } from '../../../protocol/membership/verd
 import type { CallStream, Mesh } from '../../drivers/mesh/mesh.ts';
 import type { Loop } from '../../loop/loop.ts';
 import type { Peer } from './opening.ts';
-import { inTime } from './patience.ts';
+import { inTime } from './timeouts.ts';
 
 /** The parts of a member that calls to other hosts use. */
 export interface Reaching {

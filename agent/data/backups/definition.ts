@@ -16,7 +16,7 @@ import { backupSecretsOf } from '../../../protocol/model/services/backups.ts';
 import { isBuilt } from '../../../protocol/model/services/options/built.ts';
 import type { Service } from '../../../protocol/model/services/read.ts';
 import { usersOf } from '../../../protocol/model/volumes/of-slot.ts';
-import { domainLocksOf } from '../../../protocol/network/domains/access/names.ts';
+import { domainAccessRulesOf } from '../../../protocol/network/domains/access/names.ts';
 import { backupNetworks, backupServices, backupVolumes } from '../../../protocol/views/queries/backup.ts';
 import { meshNetworksOf } from '../../../protocol/views/swarm/networks.ts';
 import { VERSION } from '../../base/system/version.ts';
@@ -47,9 +47,11 @@ export async function describeStack(
 
 export function definitionOf(state: State, stack: string): Definition {
   const services = [...state.services.values()].filter((one) => one.stack === stack && !isOneOff(one));
-  const locked = services.flatMap(({ spec }) => domainLocksOf(state, spec)).map(({ domain }) => domain);
+  const covered = services
+    .flatMap(({ spec }) => domainAccessRulesOf(state, spec))
+    .map(({ domain }) => domain);
   const objects = objectsOf(state, false).filter(
-    ({ type, name }) => type === domainRule.type && locked.includes(name),
+    ({ type, name }) => type === domainRule.type && covered.includes(name),
   );
   const networks = services.flatMap(meshNetworksOf);
   return {

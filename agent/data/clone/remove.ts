@@ -47,7 +47,7 @@ export async function removeDrill(member: Cloning, stack: string): Promise<strin
       ? await commandAt<{ volumes: string[] }>(member, { command: 'removeStack', stack })
       : { data: { volumes: [] } };
   const named = read(listVolumes).flatMap(({ name }) => (name.startsWith(`${stack}_`) ? name : []));
-  // The answer also has the volumes without a name.
+  // The answer also has the anonymous volumes.
   return removeVolumes(
     member,
     [...new Set([...named, ...data.volumes])].filter((name) => !isFolder(name)),

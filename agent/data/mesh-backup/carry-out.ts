@@ -6,7 +6,7 @@ import { lostAdvice } from '../../../protocol/base/words/lost-advice.ts';
 import { routesUnder } from '../../../protocol/network/domains/access/names.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { OwnRoutes } from '../../between/operations/own-routes.ts';
-import { type Change, lockedDomain } from './change.ts';
+import { type Change, protectedDomain } from './change.ts';
 import { availabilityIn, labelsToSet } from './difference.ts';
 import { HELD_BACK, isSetting, restoreEncryption } from './encryption.ts';
 import type { StoredBackup } from './request.ts';
@@ -62,7 +62,7 @@ const restoreNetwork = (routes: OwnRoutes, { networks = [] }: StoredBackup, { at
 
 const restoreObject = (routes: OwnRoutes, { objects = [] }: StoredBackup, change: Change) => {
   const { type, name: saved, content } = objects[change.at]!;
-  const name = lockedDomain(change) ?? saved;
+  const name = protectedDomain(change) ?? saved;
   return routes.call('POST /objects', { body: { type, name, content: content ?? '' } });
 };
 
@@ -73,10 +73,10 @@ const restorerOf = ({ type }: Change) => {
 };
 
 /** Finds a domain of these services that would be open, since its rule could not be attached. */
-const unlockedDomain = (results: readonly Result[], specs: readonly ServiceSpec[]): string | undefined =>
+const unprotectedDomain = (results: readonly Result[], specs: readonly ServiceSpec[]): string | undefined =>
   results
     .filter(({ error, action }) => error !== null || action === 'impossible')
-    .flatMap((result) => lockedDomain(result) ?? [])
+    .flatMap((result) => protectedDomain(result) ?? [])
     .find((domain) => specs.some((spec) => routesUnder(domain, spec).length > 0));
 
 /** Records which host has the volume's files, or that none has them. A dry run asks too, since only the hosts know. */
@@ -137,7 +137,7 @@ export async function carryOut(
     if (change.type === 'service') {
       if (results.some((one) => isSetting(one) && one.error !== null)) return { ...change, error: HELD_BACK };
       const specs = withSharers(stored, change.at, changes);
-      const open = unlockedDomain(results, specs);
+      const open = unprotectedDomain(results, specs);
       if (open)
         return { ...change, error: `the access rule of ${open} was not restored: fix that error first` };
       const [missing] = specs.flatMap((spec) => volumeOf(spec, failed.keys()) ?? []);

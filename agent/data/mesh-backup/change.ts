@@ -8,7 +8,7 @@ export interface Change extends Omit<Restored, 'error' | 'waits'> {
 }
 
 /** Returns the domain that a change attaches an access rule to, or null. */
-export function lockedDomain({ type, name }: Change): string | null {
+export function protectedDomain({ type, name }: Change): string | null {
   const [kind, domain = ''] = name.split(' ');
   return type === 'object' && kind === domainRule.type ? domain : null;
 }

@@ -14,7 +14,7 @@ import {
 } from '../../../protocol/control/commands/deploy/replace-compose.ts';
 import {
   type ComposeContainer,
-  isUnnamed,
+  isAnonymousName,
   namesOf,
   runningInOrder,
 } from '../../../protocol/model/volumes/compose-project.ts';
@@ -126,7 +126,7 @@ async function scratchOf(
   const scratch: string[] = [];
   for (const { imageId, data } of containers)
     for (const { source, target } of data)
-      if (isUnnamed(source) && !(await isKeptPath({ connection, owner }, imageId, target)))
+      if (isAnonymousName(source) && !(await isKeptPath({ connection, owner }, imageId, target)))
         scratch.push(source);
   return scratch;
 }

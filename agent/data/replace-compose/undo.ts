@@ -18,7 +18,7 @@ import type { Entry, Replacing } from './journal.ts';
 
 const AGAIN_MS = 500;
 /** Timeout for a host that does not say whether its tasks have ended, for the start of a container, and for its first health check. */
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /** Returns the state in which it leaves the project, in words. Rejects only if the agent ends. */
 export async function undo(
@@ -41,11 +41,11 @@ export async function undo(
   const since = performance.now();
   await insist(async () => {
     await removeStack(member, stack);
-    await expectEnded(member, stack, performance.now() - since < PATIENCE_MS);
+    await expectEnded(member, stack, performance.now() - since < TIMEOUT_MS);
   });
   const faults: string[] = [];
   const attempt = (container: ComposeContainer, action: () => Promise<unknown>) =>
-    insist(action, PATIENCE_MS).catch((error) => {
+    insist(action, TIMEOUT_MS).catch((error) => {
       member.closing.throwIfAborted();
       faults.push(`${container.name}: ${oneLineOf(error)}`);
     });
@@ -57,7 +57,7 @@ export async function undo(
     report({ step: `starting ${namesOf(group)}` });
     await Promise.all(group.map((one) => attempt(one, () => startContainer(docker, one))));
     await Promise.all(
-      group.map((one) => insist(() => expectChecked(docker, one), PATIENCE_MS).catch(() => null)),
+      group.map((one) => insist(() => expectChecked(docker, one), TIMEOUT_MS).catch(() => null)),
     );
   }
   const gone = entry.containers.filter((one) => one.isRunning && !containers.includes(one));
@@ -75,8 +75,8 @@ async function removeStack(member: Replacing, stack: string): Promise<void> {
   if (isThere) await commandAt(member, { command: 'removeStack', stack });
 }
 
-/** Throws while a task of the stack may run. This host has the data, so it must answer; others only while `isPatient`. */
-async function expectEnded(member: Replacing, stack: string, isPatient: boolean): Promise<void> {
+/** Throws while a task of the stack may run. This host has the data, so it must answer; others only while `awaitsAll`. */
+async function expectEnded(member: Replacing, stack: string, awaitsAll: boolean): Promise<void> {
   const { self, live, isStartingOne } = member.loop.read((state) => ({
     self: state.self,
     live: liveHosts(state),
@@ -86,7 +86,7 @@ async function expectEnded(member: Replacing, stack: string, isPatient: boolean)
     ),
   }));
   const asked = await askForProject(member, stack, [...new Set([self, ...live])]);
-  const silent = asked.filter((one) => 'reason' in one && (isPatient || one.host === self));
+  const silent = asked.filter((one) => 'reason' in one && (awaitsAll || one.host === self));
   const hosts = [
     ...hostsWith(asked, 'tasks'),
     ...silent.map(({ host }) => host),

@@ -32,7 +32,7 @@ function look(state: State, wanted: readonly Wanted[]): Look {
 }
 
 /** Tasks that merely wait for others come last, since the cause is elsewhere. */
-const troubles = (standings: readonly Standing[]): string[] => [
+const problems = (standings: readonly Standing[]): string[] => [
   ...standings
     .flatMap(({ troubled }) => troubled)
     .toSorted((a, b) => Number(a.state === 'pending') - Number(b.state === 'pending'))
@@ -68,7 +68,7 @@ export async function untilRunning(
   try {
     await watch(member, wanted, limits, stop, (standings) => {
       for (const id of jobs.begun(standings)) void follow(id);
-      report({ progress: troubles(standings), rows: standings.flatMap(rowsOf) });
+      report({ progress: problems(standings), rows: standings.flatMap(rowsOf) });
     });
   } finally {
     // Undoing the replacement removes the containers, and with them the output of a failed job.
@@ -109,10 +109,10 @@ async function watch(
       tasks: withActivity(member, seen.tasks),
     });
     see(standings);
-    last = troubles(standings.filter(({ isWatched }) => !isWatched))[0] ?? last;
+    last = problems(standings.filter(({ isWatched }) => !isWatched))[0] ?? last;
     if (isOver && standings.every(({ isDone }) => isDone)) return;
     const lost = standings.filter(({ isLost }) => isLost);
-    if (lost.length > 0) throw new Error(troubles(lost)[0]);
+    if (lost.length > 0) throw new Error(problems(lost)[0]);
     const seconds = Math.round((limits.timeoutMs ?? performance.now() - start) / 1000);
     if (isOver)
       throw new Error(

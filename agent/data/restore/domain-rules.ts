@@ -1,4 +1,4 @@
-/** Keeps the rule of a wildcard in a stack's backup from locking the sites of other stacks (rule E22). Pure. */
+/** Keeps the rule of a wildcard in a stack's backup from closing the sites of other stacks (rule E22). Pure. */
 
 import type { Backup } from '../../../protocol/base/contract/api.ts';
 import { isWildcard } from '../../../protocol/base/formats/route.ts';
@@ -8,13 +8,13 @@ import { decode } from '../../../protocol/base/wire/codec.ts';
 import type { ObjectType } from '../../../protocol/model/objects/type.ts';
 import { domainRule, publishedConsole } from '../../../protocol/model/objects/types/access.ts';
 import {
+  accessRulesOver,
   covers,
-  type DomainLock,
-  locksOver,
+  type DomainAccessRule,
   servedRoutes,
 } from '../../../protocol/network/domains/access/names.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { type Change, lockedDomain } from '../mesh-backup/change.ts';
+import { type Change, protectedDomain } from '../mesh-backup/change.ts';
 import type { StoredBackup } from '../mesh-backup/request.ts';
 
 type Contents = Pick<Backup | StoredBackup, 'services' | 'objects'>;
@@ -26,7 +26,7 @@ function objectsIn<Value>({ objects = [] }: Contents, wanted: ObjectType<Value>)
   });
 }
 
-const locksIn = (contents: Contents): DomainLock[] =>
+const accessRulesIn = (contents: Contents): DomainAccessRule[] =>
   objectsIn(contents, domainRule).map(({ name, value }) => ({ ...value, domain: name, stamp: 0 }));
 
 const namesIn = (services: Contents['services']): string[] => [
@@ -40,22 +40,24 @@ const namesOfOthers = (held: Contents, stack: string): string[] => [
 
 /** Replaces a new wildcard that would cover other sites by the stack's own names. Throws if those cannot stand in for it. */
 export function sparingOtherSites(change: Change, stack: string, stored: Contents, held: Contents): Change[] {
-  const domain = lockedDomain(change);
+  const domain = protectedDomain(change);
   if (domain === null || change.action !== 'create' || !isWildcard(domain)) return [change];
   const others = namesOfOthers(held, stack).filter((name) => covers(domain, name));
   if (others.length === 0) return [change];
-  const present = locksIn(held);
-  const missing = locksIn(stored).filter((lock) => present.every((one) => one.domain !== lock.domain));
+  const present = accessRulesIn(held);
+  const missing = accessRulesIn(stored).filter((accessRule) =>
+    present.every((one) => one.domain !== accessRule.domain),
+  );
   return namesIn(stored.services).flatMap((name) => {
-    const over = locksOver([...present, ...missing], name);
-    const lock = over.find((one) => one.domain === domain);
-    if (!lock) return [];
+    const over = accessRulesOver([...present, ...missing], name);
+    const accessRule = over.find((one) => one.domain === domain);
+    if (!accessRule) return [];
     // Only one rule can be attached to the name itself.
-    const isTaken = over.some((one) => one !== lock && (one.domain === name || missing.includes(one)));
+    const isTaken = over.some((one) => one !== accessRule && (one.domain === name || missing.includes(one)));
     if (isTaken || others.some((other) => covers(name, other)))
       throw new ApiError(
         'NOT_ALLOWED',
-        `${stack} needs the access rule ${lock.rule} on ${domain}, which would also cover ${fewOf(others)}: move those sites, or attach the rule first with \`shoal access set ${lock.rule} --domain '${domain}'\``,
+        `${stack} needs the access rule ${accessRule.rule} on ${domain}, which would also cover ${fewOf(others)}: move those sites, or attach the rule first with \`shoal access set ${accessRule.rule} --domain '${domain}'\``,
       );
     const detail = `instead of ${domain}, which would also cover ${fewOf(others)}`;
     return { ...change, name: `${domainRule.type} ${name}`, detail };

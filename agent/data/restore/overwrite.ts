@@ -7,7 +7,7 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { isFolder } from '../../../protocol/base/formats/folder.ts';
 import { BACKUP_LABEL, STOPPED_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { withExposed, withLockOf } from '../../../protocol/control/change/labels.ts';
+import { withAccessRuleOf, withExposed } from '../../../protocol/control/change/labels.ts';
 import { runsOnce } from '../../../protocol/control/commands/services/stack-rollback.ts';
 import { isAtStop, isGlobal, type Service } from '../../../protocol/model/services/read.ts';
 import { withLabels } from '../../../protocol/model/services/write.ts';
@@ -49,7 +49,7 @@ function withPresentSettings(state: State, stack: string, saved: ServiceSpec): S
   const held = membersOf(state, stack).find(({ name }) => name === saved.Name);
   if (!held) return saved;
   const spec = isGlobal(held.spec) && jobsOf(state, stack).includes(held) ? held.spec : saved;
-  return withLabels(withLockOf(held.spec, withExposed(held.spec, spec)), {
+  return withLabels(withAccessRuleOf(held.spec, withExposed(held.spec, spec)), {
     [BACKUP_LABEL]: held.spec.Labels?.[BACKUP_LABEL],
     [STOPPED_LABEL]: saved.Labels?.[STOPPED_LABEL],
   });

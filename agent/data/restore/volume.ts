@@ -4,7 +4,7 @@ import { z } from 'zod';
 import type { RestoredVolume } from '../../../protocol/base/contract/recover.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Refill } from '../../../protocol/control/commands/volumes/refill.ts';
-import { refuseUnnamed } from '../../../protocol/control/commands/volumes/volumes.ts';
+import { refuseAnonymous } from '../../../protocol/control/commands/volumes/volumes.ts';
 import { findHost } from '../../../protocol/model/services/find.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import { lostWorkWarnings } from '../../../protocol/views/queries/lost-jobs.ts';
@@ -39,7 +39,7 @@ export function beginVolumeRestore(
   refuseWorker(member);
   const given = orFail(
     member.loop.read(
-      (state) => refuseUnnamed(state, volume) ?? (named === undefined ? undefined : findHost(state, named)),
+      (state) => refuseAnonymous(state, volume) ?? (named === undefined ? undefined : findHost(state, named)),
     ),
   );
   return {

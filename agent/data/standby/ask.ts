@@ -42,7 +42,7 @@ export function withTimes(volume: VolumeInfo, times: StandbyTimes): VolumeInfo {
   const copies = standby.copies.map((copy) => {
     const held = times.get(copy.hostId);
     const takenAt = held?.get(name);
-    // A first copy can take over only once it is in the records.
+    // A failover can use a first copy only once it is in the records.
     if (!held || copy.stage === 'first') return copy;
     return takenAt === undefined
       ? { ...copy, stage: 'first' as const, takenAt: null }

@@ -1,6 +1,6 @@
-/** The calls `standby` and `removeStandby`: take the syncs of a volume's owner, and delete a standby. */
+/** The calls `standby` and `removeStandby`: take the syncs of a volume's primary, and delete a standby. */
 
-import { whyNotAccepted } from '../../../protocol/auction/standby/keeper.ts';
+import { whyNotAccepted } from '../../../protocol/auction/standby/standby-host.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { refuse } from '../../between/calls/opening.ts';
 import { order } from '../../between/calls/order.ts';
@@ -14,7 +14,7 @@ import type { Keeping } from './open.ts';
 import { originIn } from './origin.ts';
 import { sweepSoon } from './sweep.ts';
 
-/** Any host may call, since volumes may lie on workers. The core takes syncs only from the owner. */
+/** Any host may call, since volumes may lie on workers. The core takes syncs only from the primary. */
 export async function serveStandby(
   member: Keeping,
   request: unknown,

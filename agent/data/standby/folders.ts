@@ -1,4 +1,4 @@
-/** Keeps a standby whose owner now has another folder, as when its task has begun anew on a disk that is not mounted (rule F6). */
+/** Keeps a standby whose primary now has another folder, as when its task has begun anew on a disk that is not mounted (rule F6). */
 import { sourceOf } from '../../../protocol/auction/standby/sets.ts';
 import { object, text } from '../../../protocol/base/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
@@ -13,7 +13,7 @@ import { isOtherFolder, noteOf, type Origin, originIn, sourceAt } from './origin
 
 const ASK_MS = 10_000;
 
-/** Returns why these folders of the owner must not replace the standbys, or null. The core then sets such a standby aside. */
+/** Returns why these folders of the primary must not replace the standbys, or null. The core then sets such a standby aside. */
 export async function guardFolders(member: Keeping, sync: Origin): Promise<string | null> {
   const others = (await listHeld(member)).filter(({ volume, origin }) => isOtherFolder(origin, sync, volume));
   const [first] = others;
@@ -27,13 +27,13 @@ export async function guardFolders(member: Keeping, sync: Origin): Promise<strin
     : `the folder of ${first.volume} on its primary has been replaced, so the old standby copy is set aside before the next sync`;
 }
 
-/** Throws unless the owner still has the standby's folder. A former keeper gets no sync that would tell it. */
+/** Throws unless the primary still has the standby's folder. A former standby host gets no sync that would tell it. */
 export async function expectSameFolder(member: Keeping, volume: string): Promise<void> {
-  const owner = member.loop.read((state) => sourceOf(state, volume)?.host);
+  const primary = member.loop.read((state) => sourceOf(state, volume)?.host);
   const held = (await listHeld(member)).find((one) => one.volume === volume);
-  if (owner === undefined || held?.origin.from !== owner) return;
-  const stream = await reach(member, owner, AbortSignal.timeout(ASK_MS));
-  await begin(stream, 'standbyFolder', { volume }, peerOf(member, owner));
+  if (primary === undefined || held?.origin.from !== primary) return;
+  const stream = await reach(member, primary, AbortSignal.timeout(ASK_MS));
+  await begin(stream, 'standbyFolder', { volume }, peerOf(member, primary));
   const origin = originIn(object({ note: text(1_000) })(await receive(stream), 'standbyFolder').note);
   const why = origin ? await guardFolders(member, origin) : 'the primary did not identify its folder';
   if (why !== null) throw new Error(why);

@@ -1,4 +1,4 @@
-/** Puts a standby or a set-aside volume into the place of its volume, at a takeover. */
+/** Puts a standby or a set-aside volume into the place of its volume, at a failover. */
 import { existsSync, readFileSync } from 'node:fs';
 import type { StandbyAction } from '../../../protocol/base/contract/standby.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
@@ -7,7 +7,7 @@ import { hasVolume, setAside } from './aside.ts';
 import { listHeld } from './held.ts';
 import type { Keeping } from './open.ts';
 
-/** A takeover whose former volume is out of the way. */
+/** A failover whose former volume is out of the way. */
 interface Cleared {
   id: number;
   isKept: boolean;
@@ -26,12 +26,12 @@ export async function install(
   const isHeld = from
     ? await hasVolume(engine, from)
     : (await listHeld(member)).some((one) => one.volume === volume);
-  let cleared = readTakeovers(standby.takeoversFile).get(volume);
+  let cleared = readFailovers(standby.takeoversFile).get(volume);
   if (cleared?.id !== id) {
     if (!isHeld) throw gone;
     cleared = { id, isKept: await setAside(engine, volume, aside) };
-    const takeovers = readTakeovers(standby.takeoversFile).set(volume, cleared);
-    writePrivateFile(standby.takeoversFile, JSON.stringify([...takeovers]));
+    const failovers = readFailovers(standby.takeoversFile).set(volume, cleared);
+    writePrivateFile(standby.takeoversFile, JSON.stringify([...failovers]));
   }
   if (isHeld) {
     // Docker takes the labels of a volume only when it creates that.
@@ -45,5 +45,5 @@ export async function install(
   return { isKept: cleared.isKept };
 }
 
-const readTakeovers = (file: string): Map<string, Cleared> =>
+const readFailovers = (file: string): Map<string, Cleared> =>
   new Map(existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : []);

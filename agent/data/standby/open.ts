@@ -26,14 +26,14 @@ export interface Sending {
 }
 
 export interface Standby {
-  /** file that lists the last takeover of each volume on this host */
+  /** file that lists the last failover of each volume on this host */
   takeoversFile: string;
   sendings: Map<string, Sending>;
   /** the last report of this host's standbys to the core; the next one waits for it */
   report: Promise<unknown>;
   /** repeats the report while this host has standbys */
   watch?: NodeJS.Timeout;
-  /** the standbys whose owner now has another folder, by volume */
+  /** the standbys whose primary now has another folder, by volume */
   orphans: Map<string, Pick<HeldCopy, 'takenAt' | 'newFolder'>>;
 }
 

@@ -1,6 +1,6 @@
 /** Deletes the standby copies of a volume, for `volume rm`. */
 import type { StandbyCopy, VolumeInfo } from '../../../protocol/base/contract/volume-info.ts';
-import { planOf, takeoverAdvice } from '../../../protocol/model/volumes/standbys.ts';
+import { failoverAdvice, planOf } from '../../../protocol/model/volumes/standbys.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { until } from '../../base/waiting.ts';
 import type { Asked } from '../../between/calls/ask-hosts.ts';
@@ -32,7 +32,7 @@ export async function removeStandbys(
   const { name, services, hostId: home } = volume;
   const isAtHome = asked.some((one) => one.host === home && 'answer' in one && one.answer.length > 0);
   if (!isAtHome && services.length > 0 && doomed.some(({ stage }) => stage !== 'first')) {
-    const advice = member.loop.read((state) => takeoverAdvice(state, name));
+    const advice = member.loop.read((state) => failoverAdvice(state, name));
     throw new ApiError(
       'BUSY',
       `the standby may be the last copy of ${name}${advice ? `: ${advice}` : ''}. To delete it anyway, remove ${services.join(', ')} first`,
@@ -45,7 +45,7 @@ export async function removeStandbys(
       'BUSY',
       `${services.join(', ')} requires the standby of ${name} on ${wanted.host}: deploy the service without \`copies\`, or remove the service first`,
     );
-  // Just after `shoal rm` the owner still sends, and its next sync would begin a new standby.
+  // Just after `shoal rm` the primary still sends, and its next sync would begin a new standby.
   const isSent = (): boolean =>
     member.loop
       .read((state) => planOf(state, name)?.keepers ?? [])

@@ -1,9 +1,9 @@
-/** Deletes first copies that never became whole, once this host is no longer their keeper. The core knows only of whole ones. */
+/** Deletes first copies that never became whole, once this host is no longer their standby host. The core knows only of whole ones. */
 import { planOf } from '../../../protocol/model/volumes/standbys.ts';
 import { listMirrors, removeMirror } from '../mirror/copies.ts';
 import type { Keeping } from './open.ts';
 
-/** The owner's new plan arrives within this time after it has ended its sync. */
+/** The primary's new plan arrives within this time after it has ended its sync. */
 const WAIT_MS = 30_000;
 
 export function sweepSoon(member: Keeping): void {
@@ -13,10 +13,10 @@ export function sweepSoon(member: Keeping): void {
 
 async function sweep(member: Keeping): Promise<void> {
   if (member.closing.aborted) return;
-  const isKeeper = (volume: string): boolean =>
+  const isStandbyHost = (volume: string): boolean =>
     member.loop.read((state) => planOf(state, volume)?.keepers.includes(state.self) === true);
   const stale = (await listMirrors(member)).find(
-    ({ volume, purpose, takenAtMs }) => purpose === 'standby' && takenAtMs === null && !isKeeper(volume),
+    ({ volume, purpose, takenAtMs }) => purpose === 'standby' && takenAtMs === null && !isStandbyHost(volume),
   );
   if (!stale) return;
   await removeMirror(member, stale.volume, 'standby');

@@ -9,7 +9,7 @@ import { type Slot, slotIndex, slotService } from '../../../protocol/base/slot.t
 import type { State } from '../../../protocol/base/state.ts';
 import { isGlobal } from '../../../protocol/model/services/read.ts';
 import { lostVolumesOf } from '../../../protocol/model/volumes/lost.ts';
-import { unnamedUseOf, usersOf, volumesOf } from '../../../protocol/model/volumes/of-slot.ts';
+import { anonymousUseOf, usersOf, volumesOf } from '../../../protocol/model/volumes/of-slot.ts';
 import { entriesOf } from '../../../protocol/rows/records/table.ts';
 
 /** The slots that have the volume. A global service has other data on each host, so only its slot on `host` counts. */
@@ -18,7 +18,7 @@ export const slotsWithVolume = (state: State, volume: string, host: HostId): Slo
     desiredSlots(state, service).filter(
       (slot) =>
         (!isGlobal(service.spec) || slotIndex(slot) === host) &&
-        (unnamedUseOf(state, volume)?.slot === slot ||
+        (anonymousUseOf(state, volume)?.slot === slot ||
           volumesOf(state, service, slot).some(({ name }) => name === volume)),
     ),
   );

@@ -19,6 +19,6 @@ export function watchStopped(engine: Pick<Engine, 'volumes'>, loop: Pick<Loop, '
     )
       loop.post({ kind: 'missing', names });
   }
-  // An engine that does not answer is a trouble of its own.
+  // An engine that does not answer is a problem of its own.
   return everySeconds(15, () => void look().catch(() => undefined));
 }

@@ -177,7 +177,7 @@ export interface Engine {
     book: { knows(path: string): boolean; isBare(path: string): boolean; accept(path: string): void };
     find(paths: readonly string[], services: readonly string[]): Promise<FolderFindings>;
   };
-  /** Tells for each path at which a container would get a volume without a name whether that outlives updates. Empty if the image is not here. */
+  /** Tells for each path at which a container would get an anonymous volume whether that outlives updates. Empty if the image is not here. */
   unnamedPaths?(image: string, options: ContainerOptions): Promise<Map<string, boolean>>;
   /** Lists the requirements that this host does not meet. Absent: the engine runs no tasks. */
   lacks?(requirements: readonly Requirement[]): Promise<Requirement[]>;

@@ -7,6 +7,7 @@ import type {
 import { settledWithin } from '../../base/waiting.ts';
 import { openCallers } from './callers.ts';
 import type { Engine, EngineSetup } from './contract.ts';
+import { pathsOfImage } from './docker/anonymous.ts';
 import { checkLogin } from './docker/check-login.ts';
 import { type Connection, connectDocker, type DockerTarget } from './docker/connection.ts';
 import { containerFor, dockerCopy } from './docker/copy.ts';
@@ -30,7 +31,6 @@ import { puller } from './docker/pull.ts';
 import { startContainer } from './docker/start.ts';
 import { stopContainer } from './docker/stop.ts';
 import { tagReader } from './docker/tags.ts';
-import { pathsOfImage } from './docker/unnamed.ts';
 import { dockerUsage } from './docker/usage.ts';
 import { listVolumes, removeVolume, volumeFolder } from './docker/volumes.ts';
 import { watchDocker } from './docker/watch.ts';

@@ -53,7 +53,7 @@ const STARTS = { width: 4, releaseAfterMs: 15_000 };
 const STOPS = { width: 16, releaseAfterMs: 1_000 };
 const PULLS = { width: 3, releaseAfterMs: 60_000 };
 
-/** A program fills its volumes without a name soon after its start. Later the regular inventory shows what they hold. */
+/** A program fills its anonymous volumes soon after its start. Later the regular inventory shows what they hold. */
 const FILLED_MS = [1_000, 4_000, 15_000];
 
 interface OperationContext {

@@ -124,7 +124,7 @@ export function openNetwork(options: NetworkOptions): Network {
   let bridge: Bridge | null = null;
   let isBridgeSure = false;
   let told = '';
-  let trouble = '';
+  let problem = '';
   let isDue = true;
   /** runs one job after the other; a plan that comes meanwhile is used by the next */
   let work = Promise.resolve();
@@ -158,8 +158,8 @@ export function openNetwork(options: NetworkOptions): Network {
     report(up, null);
   };
   const succeed = (found: Bridge, { peers }: NetworkPlan, routed: NetworkPeer[]): void => {
-    if (trouble !== '') log('info', 'the overlay network works again');
-    trouble = '';
+    if (problem !== '') log('info', 'the overlay network works again');
+    problem = '';
     const encryptedTo = peers.flatMap(({ block, encryption }) => (encryption?.sends ? block : []));
     bridge = { ...found, encryptedTo };
     paths.follow(peers, routed);
@@ -167,8 +167,8 @@ export function openNetwork(options: NetworkOptions): Network {
   };
   const fail = (error: unknown): void => {
     const reason = textOf(error);
-    if (reason === trouble) return;
-    trouble = reason;
+    if (reason === problem) return;
+    problem = reason;
     log('warn', `the overlay network cannot be checked or repaired: ${reason}`);
     // Docker will come back, and containers wait for it anyway. A missing tool needs an operator.
     const isAway = error instanceof CallFailed && error.status === 0;
@@ -248,7 +248,7 @@ export function openNetwork(options: NetworkOptions): Network {
     tryWireGuard: wireGuard.tryOut,
     status: () => ({
       plan: plan?.whole ?? null,
-      trouble,
+      trouble: problem,
       lost: paths.lost(),
       blocked: [...wireGuard.faults(), ...ports.faults()],
       hindrance: kernel.hindrance(),

@@ -35,7 +35,7 @@ export function openPorts(docker: Connection, log: Log, again: () => void): Open
   let ways = '';
   const reflectOwn = openReflector();
   const flows = openFlows(log);
-  let trouble = '';
+  let problem = '';
   let before: NetworkPlan | undefined;
   let changedAt = Number.NEGATIVE_INFINITY;
   let putOff: NodeJS.Timeout | undefined;
@@ -84,14 +84,14 @@ export function openPorts(docker: Connection, log: Log, again: () => void): Open
       try {
         await bring(plan, plan.entries, isTouched);
         if (held.faults().length === 0) done = plan;
-        trouble = '';
+        problem = '';
       } catch (error) {
         const line = `published ports work only on the hosts that run the service's tasks: ${textOf(error)}`;
-        if (line !== trouble) log('warn', line);
-        trouble = line;
+        if (line !== problem) log('warn', line);
+        problem = line;
       }
     },
-    faults: () => [...held.faults(), ...flows.faults(), ...(trouble === '' ? [] : [trouble])],
+    faults: () => [...held.faults(), ...flows.faults(), ...(problem === '' ? [] : [problem])],
     close: held.close,
   };
 }

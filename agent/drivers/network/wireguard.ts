@@ -65,7 +65,7 @@ export function openWireGuard(
   /** what the device was last brought to; '': unknown */
   let programmed = '';
   let held = NO_PEERS;
-  let trouble = '';
+  let problem = '';
   let looksLeft = 0;
   let timer: NodeJS.Timeout | undefined;
   let unwatch = (): void => undefined;
@@ -102,12 +102,12 @@ export function openWireGuard(
       try {
         found = await findDriver();
         await (usesWireGuard(plan) ? bring(found, plan, isTouched) : takeDown());
-        if (trouble !== '' && usesWireGuard(plan)) log('info', 'WireGuard works again');
-        trouble = '';
+        if (problem !== '' && usesWireGuard(plan)) log('info', 'WireGuard works again');
+        problem = '';
       } catch (error) {
         const line = `encrypted packets cannot reach other hosts: ${causeOf(error)}`;
-        if (line !== trouble) log('warn', line);
-        trouble = line;
+        if (line !== problem) log('warn', line);
+        problem = line;
       }
     },
     tryOut: () => findDriver(true).then((now) => ('lack' in now ? lackHere(now) : null)),
@@ -115,7 +115,7 @@ export function openWireGuard(
       ...(found && newsOf(found, options.keys)),
       ...handshakesOf(held),
     }),
-    faults: () => (trouble === '' ? [] : [trouble]),
+    faults: () => (problem === '' ? [] : [problem]),
     close: () => {
       unwatch();
       clearTimeout(timer);

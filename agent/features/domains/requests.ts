@@ -34,7 +34,7 @@ const UNSUPPORTED = [501, 505];
 /** Caddy logs one of these when the visitor has left before the answer began. */
 const ABANDONED = [0, 499];
 /** A visitor who leaves sooner has more likely followed another link. A client's timeout of 5 s begins before the proxy's count. */
-const PATIENCE_SECONDS = 4;
+const HUNG_SECONDS = 4;
 
 export function add(sums: Map<string, Totals>, { domain, all, failed, ms }: Totals): void {
   const sum = sums.get(domain) ?? { domain, all: 0, failed: 0, ms: 0 };
@@ -68,7 +68,7 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     if (typeof domain !== 'string' || typeof status !== 'number') return;
     const place = domain + withoutIds(String(asked).split('/', 3).join('/'));
     const isOfTask = typeof waited === 'number';
-    const hasHung = !isOfTask && ABANDONED.includes(status) && duration >= PATIENCE_SECONDS;
+    const hasHung = !isOfTask && ABANDONED.includes(status) && duration >= HUNG_SECONDS;
     const isSuccess = isOfTask && status < 400;
     if (isSuccess) working.add(place);
     if (isSuccess) served.add(domain);

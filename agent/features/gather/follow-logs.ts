@@ -35,7 +35,7 @@ export async function* logOf(
   signal: AbortSignal,
 ): AsyncGenerator<LogLine> {
   const following = begin(member, serviceId, query, signal);
-  yield* await troubles(following);
+  yield* await problems(following);
   yield* await beginning(following);
   yield* inOrder(logsOfTasks(following, sourcesOf(following) ?? []));
 }
@@ -53,7 +53,7 @@ export async function followLogs(
   const writeAll = async (lines: AsyncIterable<LogLine> | Iterable<LogLine>): Promise<void> => {
     for await (const line of lines) await write(line);
   };
-  await writeAll(await troubles(following));
+  await writeAll(await problems(following));
   await writeAll(await beginning(following));
   await writeAll(inOrder(await logsOfEnded(following, sourcesOf(following) ?? [])));
   while (!signal.aborted) {
@@ -81,7 +81,7 @@ const begin = (member: Logging, serviceId: string, query: LogQuery, signal: Abor
 });
 
 /** Looks for ended containers on all hosts, and returns a line for each host that did not answer. */
-async function troubles({ ended, reader, query }: Following): Promise<LogLine[]> {
+async function problems({ ended, reader, query }: Following): Promise<LogLine[]> {
   await ended.look();
   return ended
     .silent(query.slot)

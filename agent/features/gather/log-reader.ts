@@ -110,7 +110,7 @@ export function logReader(member: Logging, query: LogQuery, signal: AbortSignal)
       yield* unread(source, progress, tail);
       progress.isWhole = true;
     } catch (error) {
-      if (!signal.aborted) yield* tellTrouble(source, progress, error);
+      if (!signal.aborted) yield* tellProblem(source, progress, error);
     } finally {
       progress.isReading = false;
       progress.notBefore = performance.now() + AGAIN_MS;
@@ -162,9 +162,9 @@ export function logReader(member: Logging, query: LogQuery, signal: AbortSignal)
     return { tail: isNew ? undefined : tail, sinceMs: query.sinceMs };
   }
 
-  function* tellTrouble(source: TaskContainer, progress: Progress, error: unknown): Generator<LogLine> {
+  function* tellProblem(source: TaskContainer, progress: Progress, error: unknown): Generator<LogLine> {
     if (!(error instanceof LogFailed) && source.hostId !== member.identity.host) {
-      yield* trouble(source, error);
+      yield* problem(source, error);
       return;
     }
     const broken = query.follow ? 'was interrupted and is being reopened' : 'is not complete';
@@ -173,7 +173,7 @@ export function logReader(member: Logging, query: LogQuery, signal: AbortSignal)
     progress.failed = true;
   }
 
-  function* trouble(source: Origin, error: unknown): Generator<LogLine> {
+  function* problem(source: Origin, error: unknown): Generator<LogLine> {
     if (silent.has(source.hostId)) return;
     silent.add(source.hostId);
     const then = query.follow ? 'will continue when it answers' : 'are not complete';
@@ -197,7 +197,7 @@ export function logReader(member: Logging, query: LogQuery, signal: AbortSignal)
     read: readOn,
     isDue,
     isReading: () => [...read.values()].some(({ isReading }) => isReading),
-    trouble,
+    trouble: problem,
   };
 }
 

@@ -16,8 +16,8 @@ import { probeTcp } from '../../drivers/mesh/probe.ts';
 import type { Core } from '../../loop/core.ts';
 import type { Loop } from '../../loop/loop.ts';
 import type { Advertised } from './advertised.ts';
-import { CONNECT_MS } from './patience.ts';
 import { isPublicAddress } from './route.ts';
+import { CONNECT_MS } from './timeouts.ts';
 
 const MAX_ASKED = 3;
 const ANSWER_MS = 8_000;

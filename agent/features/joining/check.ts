@@ -9,7 +9,7 @@ import { type Unproven, unprovenMembers } from '../../../protocol/membership/ver
 import { knownHosts } from '../../../protocol/membership/verdict/view.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
 import type { Joining } from './meet.ts';
-import { CONNECT_MS, createPatience, isSlow, type Patience } from './patience.ts';
+import { CONNECT_MS, createFaultTimeout, type FaultTimeout, isSlow } from './timeouts.ts';
 
 const LOOK_MS = 50;
 const RETRY_MS = 1_000;
@@ -25,7 +25,7 @@ type Finding = 'reached' | 'absent' | 'closed' | 'silent' | 'busy';
 
 interface Trial {
   finding: Finding;
-  patience: Patience;
+  patience: FaultTimeout;
   isRunning: boolean;
   silences: number;
 }
@@ -55,7 +55,7 @@ export async function checkMembers(member: Joining, deadline: number): Promise<C
     for (const one of awaited.slice(0, AT_ONCE)) {
       const trial = trials.get(one.host) ?? {
         finding: 'busy',
-        patience: createPatience(),
+        patience: createFaultTimeout(),
         isRunning: false,
         silences: 0,
       };

@@ -10,7 +10,7 @@ import { type CalledBack, isCalledBack } from './call-back.ts';
 import { checkMembers } from './check.ts';
 import { cutOffText, type Encrypting, encryptForSite } from './encryption.ts';
 import { type Joining, meetAgain, meetMembers } from './meet.ts';
-import { JOIN_MS } from './patience.ts';
+import { JOIN_MS } from './timeouts.ts';
 
 /** Timeout for members to confirm that this host has left. */
 const WITHDRAW_MS = 5_000;

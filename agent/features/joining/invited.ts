@@ -5,7 +5,7 @@ import { addressOf, hostBody } from '../../../protocol/membership/verdict/view.t
 import { outerAddressOf, wayTo } from '../../../protocol/membership/verdict/way.ts';
 import { retry } from '../../base/waiting.ts';
 import type { Mesh } from '../../drivers/mesh/mesh.ts';
-import { JOIN_MS } from './patience.ts';
+import { JOIN_MS } from './timeouts.ts';
 
 const OTHERS_IN_INVITE = 3;
 /** An invite with more than 32 addresses is refused. */

@@ -11,8 +11,8 @@ import type { Mesh } from '../../drivers/mesh/mesh.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
 import type { Core } from '../../loop/core.ts';
 import type { Advertised } from './advertised.ts';
-import { CONNECT_MS, createPatience, FAULT_MS, isSlow, JOIN_MS } from './patience.ts';
 import { isPublicAddress, sourceFor } from './route.ts';
+import { CONNECT_MS, createFaultTimeout, FAULT_MS, isSlow, JOIN_MS } from './timeouts.ts';
 
 export interface Joining extends Core {
   mesh: Mesh;
@@ -64,12 +64,12 @@ const knowsMember = ({ loop }: Joining, doors: Door[]): boolean =>
 /** Throws one line with the fault of each address. One connection is not enough: that member may die before it has sent its list. */
 export async function meetMembers(member: Joining, addresses: string[], deadline: number): Promise<void> {
   const doors = addresses.map(doorOf);
-  const patience = createPatience();
+  const timeout = createFaultTimeout();
   const hasMet = (): boolean => knowsMember(member, doors);
   let dialledAt = 0;
   while (!hasMet()) {
-    if (patience.isOver() || performance.now() > deadline) {
-      const seconds = (patience.isOver() ? FAULT_MS : JOIN_MS) / 1000;
+    if (timeout.isOver() || performance.now() > deadline) {
+      const seconds = (timeout.isOver() ? FAULT_MS : JOIN_MS) / 1000;
       throw new Error(
         `no host of the mesh answered within ${seconds} s: ${doors.map(({ fault }) => fault).join('; ')}${natHint(member, doors)}`,
       );
@@ -80,10 +80,10 @@ export async function meetMembers(member: Joining, addresses: string[], deadline
     } else if (performance.now() - dialledAt > LIST_MS)
       for (const { host } of doors) if (host) member.mesh.drop(host);
     const isBusy = doors.some((door) => door.isBusy);
-    if (isBusy || isLinked(member, doors)) patience.renew();
-    else patience.fail();
+    if (isBusy || isLinked(member, doors)) timeout.renew();
+    else timeout.fail();
     const forMs = isBusy ? Math.random() * BUSY_PAUSE_MS : RETRY_MS;
-    await until(() => hasMet() || patience.isOver(), { everyMs: LOOK_MS, forMs });
+    await until(() => hasMet() || timeout.isOver(), { everyMs: LOOK_MS, forMs });
   }
 }
 

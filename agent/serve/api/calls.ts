@@ -34,9 +34,9 @@ import { replaceCompose } from '../../data/replace-compose/replace.ts';
 import { writeFromBackup } from '../../data/restore/write.ts';
 import { standbysCall } from '../../data/standby/ask.ts';
 import { removeStandbyCall, serveStandby } from '../../data/standby/calls.ts';
+import { failOverCall } from '../../data/standby/fail-over.ts';
 import { serveStandbyFolder } from '../../data/standby/folders.ts';
 import type { Keeping } from '../../data/standby/open.ts';
-import { takeOverCall } from '../../data/standby/take-over.ts';
 import { serveVolumeData } from '../../data/tar/call-data.ts';
 import type { Arrivals } from '../../data/volumes/arrivals.ts';
 import { presentFilesCall } from '../../data/volumes/call-files.ts';
@@ -174,7 +174,7 @@ export const CALLS: Record<string, Call> = {
   writers: forAdmins('ask other hosts for their containers', writersCall.serve),
   removeVolume: forAdmins('remove the volumes of other hosts', onceStarted(removeVolumeCall.serve)),
   volumeData: forAdmins('read or write the volumes of other hosts', onceStarted(serveVolumeData)),
-  takeOver: forAdmins('fail volumes over', onceStarted(takeOverCall.serve)),
+  takeOver: forAdmins('fail volumes over', onceStarted(failOverCall.serve)),
   removeStandby: forAdmins('remove the standbys of other hosts', onceStarted(removeStandbyCall.serve)),
   mirror: forAdmins('copy volumes to other hosts', onceStarted(serveMirrorCall)),
   moveLive: moveCall,

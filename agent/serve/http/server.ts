@@ -1,7 +1,7 @@
 /** Serves `/healthz` and `/metrics` over HTTP to everybody who can reach `--http`. These pages change nothing. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Address } from '../../../protocol/base/identity.ts';
-import { ownTroubles } from '../../../protocol/views/queries/hosts.ts';
+import { ownProblems } from '../../../protocol/views/queries/hosts.ts';
 import type { Log } from '../../base/system/log.ts';
 import { holderText } from '../../base/system/port-holder.ts';
 import { keepRoom } from '../../base/system/room.ts';
@@ -79,7 +79,7 @@ function write(response: ServerResponse, { status, type, text }: Page): void {
 
 /** Answers 200 while this host works as it should, else 503 with one reason a line. */
 function health(host: Host): Page {
-  const troubles = host.member?.loop.read(ownTroubles) ?? ['not a member of a mesh yet'];
-  if (troubles.length === 0) return { status: 200, type: PLAIN, text: 'ok\n' };
-  return { status: 503, type: PLAIN, text: `${troubles.join('\n')}\n` };
+  const problems = host.member?.loop.read(ownProblems) ?? ['not a member of a mesh yet'];
+  if (problems.length === 0) return { status: 200, type: PLAIN, text: 'ok\n' };
+  return { status: 503, type: PLAIN, text: `${problems.join('\n')}\n` };
 }

@@ -25,7 +25,7 @@ export async function confirmCopies(
   else if (!(await ask(context, what, `This ${what}. Continue?`))) throw badRequest('nothing was changed');
 }
 
-const unnamedLines = ({ unnamed }: Replacement, verb: string): string[] =>
+const anonymousLines = ({ unnamed }: Replacement, verb: string): string[] =>
   unnamed.map(
     ({ task, path, volume }) => `${task} ${verb} the anonymous volume ${volume.slice(0, 12)} at ${path}`,
   );
@@ -34,7 +34,7 @@ const dryText = (context: Context, stack: string, data: Replacement): string =>
   [
     `These containers of the Compose project ${stack} on ${data.host} would stop, in this order:`,
     ...data.stopped.map((name) => `  ${name}`),
-    ...unnamedLines(data, 'would take over'),
+    ...anonymousLines(data, 'would take over'),
     '',
     planText(data.services as DeployPlan[], context.style),
   ].join('\n');
@@ -58,7 +58,7 @@ export const replaceCompose = async (
   if (context.json) sayJson(context, { ...envelope, data: services, ...outcome, replaced });
   else if (body.dryRun) context.say(dryText(context, body.stack, data));
   else {
-    context.say([tableOf(services), ...unnamedLines(data, 'has taken over')].join('\n'));
+    context.say([tableOf(services), ...anonymousLines(data, 'has taken over')].join('\n'));
     context.say(
       context.style.good(`the stack ${body.stack} has replaced the Compose project on ${data.host}`),
     );

@@ -8,14 +8,15 @@ import { EXIT } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
 import { type Context, show } from '../../connection/context.ts';
 import { createDetails, type Details } from '../../connection/details.ts';
+import { untilDeployProtected } from '../../follow/domains/access-rules.ts';
 import { type Deployed, domainsAnswer } from '../../follow/domains/deployed.ts';
-import { untilDeployLocked } from '../../follow/domains/locks.ts';
 import { recordNotes } from '../../follow/domains/records.ts';
 import { resultTable, tellDeployed, tellResults } from '../../follow/results.ts';
 import { untilOldEnded } from '../../follow/wait/old-containers.ts';
 import { monitorQuery, type ReleaseOptions, settle } from '../../follow/wait/settle.ts';
 import { watchTrials } from '../backup/trials.ts';
 import { storeFile, wayBack } from './after-deploy.ts';
+import { listAnonymous, tellAnonymous } from './anonymous-notes.ts';
 import { withClientProxies } from './client-proxies.ts';
 import { showPlan } from './dry-run.ts';
 import { checkExternalNetworks } from './external-networks.ts';
@@ -29,7 +30,6 @@ import { oldTaskNotes } from './old-task-notes.ts';
 import { confirmCopies, replaceCompose } from './replace-compose.ts';
 import { tellServerErrors } from './server-errors.ts';
 import { confirmUnmounts } from './unmounted.ts';
-import { listUnnamed, tellUnnamed } from './unnamed-notes.ts';
 
 export interface DeployOptions extends ReleaseOptions {
   /** `orphans` spares the services of inactive profiles, as Compose does */
@@ -124,7 +124,7 @@ async function carryOut(
     if (body.named || options.isEdited) return;
     tellResults(context, [{ notes: await storeFile(context, stack, loaded.merged(services)) }]);
   };
-  const confirm = () => untilDeployLocked(context, services);
+  const confirm = () => untilDeployProtected(context, services);
   const isVisited = !options.detach && !options.skipsDomains;
   const isReachable = async (results: readonly Deployed[]) =>
     !isVisited || domainsAnswer(context, stack, results, options.timeout);
@@ -146,7 +146,7 @@ async function carryOut(
   }
   if (options.dryRun) return showPlan(context, body);
   if (!options.yes) await confirmUnmounts(context, body);
-  const unnamed = options.detach ? null : await listUnnamed(context);
+  const anonymous = options.detach ? null : await listAnonymous(context);
   const envelope = await context.call('POST /deploy', { body, query: monitorQuery(options) });
   if (!context.json) tellDeployed(context, details, envelope.data);
   tellLeftovers(context, envelope.notInFile ?? [], loaded.inactive, options.pruneFlag);
@@ -165,7 +165,7 @@ async function carryOut(
   const changed = envelope.data.filter(({ result }) => result === 'updated' || result === 'removed');
   if (options.awaitsOld && code === EXIT.done) await untilOldEnded(context, changed);
   const ofOld = options.detach || code !== EXIT.done ? [] : oldTaskNotes(context, wanted);
-  if (!options.detach) await tellUnnamed(context, unnamed, envelope.data);
+  if (!options.detach) await tellAnonymous(context, anonymous, envelope.data);
   const ofRecords = options.detach ? [] : await recordNotes(context, services);
   tellResults(context, [{ notes: [...(await foreign), ...ofRecords, ...(await ofOld)] }]);
   if (isVisited && code === EXIT.done) await tellServerErrors(context, stack);

@@ -1,4 +1,4 @@
-/** Tells events that need attention from events that end a trouble or a wait, for clients that mark them. */
+/** Tells events that need attention from events that end a problem or a wait, for clients that mark them. */
 
 const BAD =
   /\.(failed|suspect|stalled|agent-down|gone|killed|quarantined|out-of-memory|conflict|overwritten|refused)$|^rollout\.paused$/;

@@ -40,11 +40,11 @@ const shortOptions = (type: 'volume' | 'bind', words: string[]): object | string
 const readShort = (value: Value, scope: Scope): MountDraft | undefined => {
   const text = readText(value, scope);
   if (text === undefined) return undefined;
-  const isUnnamed = /^\/[^:]+$/.test(text);
-  const [source = '', target, last = '', ...rest] = isUnnamed ? ['', text] : text.split(':');
+  const isAnonymous = /^\/[^:]+$/.test(text);
+  const [source = '', target, last = '', ...rest] = isAnonymous ? ['', text] : text.split(':');
   const type = isPath(source) ? 'bind' : 'volume';
   if (
-    (type === 'volume' && !isUnnamed && !VOLUME_NAME.test(source)) ||
+    (type === 'volume' && !isAnonymous && !VOLUME_NAME.test(source)) ||
     !target?.startsWith('/') ||
     rest.length > 0
   )

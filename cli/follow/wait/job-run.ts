@@ -18,7 +18,7 @@ import { orLast } from './look.ts';
 
 const POLL_MS = 250;
 /** timeout for an agent that restarts, and for a host that takes the run */
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 /** a shorter wait is not reported, since a host may take the run at any moment */
 const TELL_AFTER_MS = 2_000;
 const LAST_LINES_MS = 15_000;
@@ -43,7 +43,7 @@ async function awaitEnd(
       : (job.waiting?.why ?? (isBegun || job.waiting ? null : 'no host has started it'));
     if (why === null) goodAt = performance.now();
     const waitedMs = performance.now() - goodAt;
-    if (waitedMs >= PATIENCE_MS) {
+    if (waitedMs >= TIMEOUT_MS) {
       const message = `stopped waiting for ${service} after ${span(waitedMs)}: ${why}; the run is not cancelled, and \`shoal job ls ${service}\` shows it`;
       throw new CommandError({ code: 'NOT_RUNNING', message });
     }

@@ -58,7 +58,7 @@ export const withWaitOptions = (command: Command, forWhat = ''): Command =>
     )
     .option('-d, --detach', `do not wait${forWhat}`);
 
-const withPatientTimeout = (command: Command): Command =>
+const withWaitTimeout = (command: Command): Command =>
   command.option(
     '--timeout <duration>',
     'longest time to wait (default: 60s after the last progress)',
@@ -66,10 +66,10 @@ const withPatientTimeout = (command: Command): Command =>
   );
 
 export const withScaleOptions = (command: Command): Command =>
-  withPatientTimeout(command).option('-d, --detach', 'do not wait');
+  withWaitTimeout(command).option('-d, --detach', 'do not wait');
 
 export const withReleaseOptions = (command: Command): Command =>
-  withPatientTimeout(command)
+  withWaitTimeout(command)
     .option(
       '--monitor <duration>',
       'how long to monitor new tasks (default: 10s for the first, 5s for the others)',

@@ -22,21 +22,21 @@ import {
 import { whyUnreadable } from '../../model/objects/readers.ts';
 import { describeHost } from '../../model/services/constraints/describe.ts';
 import { hostPortsOf, isGlobal, reservationsOf, type Service } from '../../model/services/read.ts';
+import { handsOver } from '../../model/volumes/anonymous.ts';
 import { homesElsewhere } from '../../model/volumes/home.ts';
 import { lostVolumesOf } from '../../model/volumes/lost.ts';
 import { replacementOf } from '../../model/volumes/replacement.ts';
-import { handsOver } from '../../model/volumes/unnamed.ts';
 import { RUN, takenPort } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus, isLost } from '../claims/status.ts';
 import { failureText, reasonText } from '../claims/texts.ts';
+import { anonymousElsewhere } from './anonymous-home.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { quarantineIn } from './quarantine.ts';
 import { isWantedIn } from './rollout-rows.ts';
 import { taskName } from './task-name.ts';
 import { leaderElsewhere } from './together.ts';
-import { unnamedElsewhere } from './unnamed-home.ts';
 
 /** `isLeftOut`: claims whose tasks are about to leave their hosts. */
 export function candidatesOf(state: State, isLeftOut?: (entry: ClaimEntry) => boolean): Candidate[] {
@@ -239,6 +239,6 @@ export function dataElsewhere(
   const [home] = service ? homesElsewhere(state, service, slot, host, except) : [];
   // A task whose named volumes move goes with them.
   const other =
-    home ?? (service && except.length === 0 ? unnamedElsewhere(state, service, slot, host) : undefined);
+    home ?? (service && except.length === 0 ? anonymousElsewhere(state, service, slot, host) : undefined);
   return other === undefined ? null : `its data is on ${hostName(state, other)}`;
 }

@@ -4,8 +4,8 @@ import { UNHEALTHY_LABEL } from '../../base/formats/labels.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
+import { anonymousFor } from '../../model/volumes/anonymous.ts';
 import { writesData } from '../../model/volumes/of-slot.ts';
-import { unnamedFor } from '../../model/volumes/unnamed.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
@@ -18,7 +18,7 @@ export function whyNeverStopped(state: State, service: Service, slot: Slot): 'se
   const setting = service.spec.Labels?.[UNHEALTHY_LABEL];
   if (setting === 'restart' && !isAwaitedToListen(state, slot)) return null;
   if (setting === 'keep') return 'setting';
-  const hasData = writesData(serviceInSlot(state, service, slot)) || unnamedFor(state, slot).length > 0;
+  const hasData = writesData(serviceInSlot(state, service, slot)) || anonymousFor(state, slot).length > 0;
   return hasData ? 'data' : null;
 }
 

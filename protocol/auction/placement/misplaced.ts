@@ -3,8 +3,8 @@
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
+import { anonymousFor } from '../../model/volumes/anonymous.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
-import { unnamedFor } from '../../model/volumes/unnamed.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { bareCandidate, candidatesOf, itemOf } from './candidates.ts';
 import { unmetConstraint } from './constraints/expression.ts';
@@ -41,7 +41,7 @@ export function misplacedTasks(state: State, service: Service): MisplacedTask[] 
 export function whyTied(state: State, service: Service, slot: Slot): string | null {
   const endsForGood = service.spec.TaskTemplate.RestartPolicy?.Condition === 'none';
   if (isJob(service.spec) || isOneOff(service) || endsForGood) return 'it is a job';
-  if (hasVolumes(service) || unnamedFor(state, slot).length > 0) return 'its data is there';
+  if (hasVolumes(service) || anonymousFor(state, slot).length > 0) return 'its data is there';
   return state.groups.has(slot) ? 'it must run on the same host as a task of another service' : null;
 }
 

@@ -13,7 +13,7 @@ import { ownRun } from '../../model/schedules/runs.ts';
 import { isRollback } from '../../model/services/history.ts';
 import { isAtStop, isGlobal, type Service } from '../../model/services/read.ts';
 import { isUndone } from '../../model/volumes/repeat.ts';
-import { isOnGivenUpData } from '../../model/volumes/takeover.ts';
+import { isOnGivenUpData } from '../../model/volumes/volume-failover.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';

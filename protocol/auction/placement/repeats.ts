@@ -4,10 +4,10 @@ import type { Dependency } from '../../base/contract/services.ts';
 import type { Slot } from '../../base/slot.ts';
 import { lookAgainAt, type State } from '../../base/state.ts';
 import { idOfName, type Service } from '../../model/services/read.ts';
-import { homeOf, lastTakeover } from '../../model/volumes/home.ts';
+import { homeOf, lastFailover } from '../../model/volumes/home.ts';
 import { writtenVolumesOf } from '../../model/volumes/of-slot.ts';
 import { type Repeat, repeatOf } from '../../model/volumes/repeat.ts';
-import { mustInstall } from '../../model/volumes/takeover.ts';
+import { mustInstall } from '../../model/volumes/volume-failover.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { claimStatus } from '../claims/status.ts';
@@ -69,7 +69,7 @@ function isOnNewData(
   if (dependency.condition === 'service_completed_successfully') return true;
   const home = homeOf(state, volume);
   const isInstalled =
-    home !== null && lastTakeover(state, volume) >= stamp && !mustInstall(state, volume, home);
+    home !== null && lastFailover(state, volume) >= stamp && !mustInstall(state, volume, home);
   const isReady = (slot: Slot): boolean =>
     entriesOf(state.table, 'claim', slot).some((claim) => {
       const { finished, run } = claim.body;

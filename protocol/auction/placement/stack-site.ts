@@ -9,9 +9,9 @@ import { presentHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { leaderOf, slotsWith } from '../../model/services/groups.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
-import { homeOf, homesElsewhere, lastTakeover } from '../../model/volumes/home.ts';
+import { databasesOf } from '../../model/volumes/anonymous.ts';
+import { homeOf, homesElsewhere, lastFailover } from '../../model/volumes/home.ts';
 import { hasVolumes, volumesOf } from '../../model/volumes/of-slot.ts';
-import { databasesOf } from '../../model/volumes/unnamed.ts';
 import { bareCandidate, itemOf } from './candidates.ts';
 import { expression } from './constraints/expression.ts';
 import type { Item } from './constraints/filter.ts';
@@ -98,11 +98,11 @@ export function preferredSite(state: State, service: Service): string | null {
   const volumes = stackVolumesOf(state, service);
   const named = namedSite(state, service);
   const [latest] = volumes.toSorted(
-    (a, b) => lastTakeover(state, b.volume) - lastTakeover(state, a.volume) || (a.volume < b.volume ? -1 : 1),
+    (a, b) => lastFailover(state, b.volume) - lastFailover(state, a.volume) || (a.volume < b.volume ? -1 : 1),
   );
   if (!latest) return named ?? siteForNewData(state, stackOf(state, service));
   // A failover leaves the volumes without a standby behind, and those matter less.
-  const hasFailedOver = lastTakeover(state, latest.volume) > 0;
+  const hasFailedOver = lastFailover(state, latest.volume) > 0;
   return hasFailedOver || volumes.every(({ site }) => site === latest.site) ? latest.site : named;
 }
 

@@ -2,17 +2,17 @@
 
 import type { State } from '../../base/state.ts';
 import { isAtStop, type Service } from '../../model/services/read.ts';
+import { anonymousOf } from '../../model/volumes/anonymous.ts';
 import { holdersOf, homeOf } from '../../model/volumes/home.ts';
 import { isOnEachHost } from '../../model/volumes/known.ts';
 import { volumesOf } from '../../model/volumes/of-slot.ts';
-import { unnamedOf } from '../../model/volumes/unnamed.ts';
 import { specifiedSlots } from './slots.ts';
 
 /** Lists the volumes and folders that the tasks of a service get at their next start, with or without a name. */
 export function dataOf(state: State, service: Service): string[] {
   const names = specifiedSlots(state, service).flatMap((slot) => [
     ...volumesOf(state, service, slot).map(({ name }) => name),
-    ...unnamedOf(state, slot).flatMap(({ volume, isFormer }) => (isFormer ? [] : volume)),
+    ...anonymousOf(state, slot).flatMap(({ volume, isFormer }) => (isFormer ? [] : volume)),
   ]);
   return [...new Set(names)];
 }

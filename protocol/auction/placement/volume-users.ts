@@ -45,7 +45,7 @@ export function whyNoRoom(state: State, host: HostId, users: readonly VolumeUser
   const [found] = candidatesOf(state, ({ row }) => isMoved(row.id)).filter((one) => one.host === host);
   const candidate: Candidate = {
     ...(found ?? bareCandidate(state, host)),
-    // The named volumes all move, and a volume without a name does not hold its task against them (rule D19).
+    // The named volumes all move, and an anonymous volume does not hold its task against them (rule D19).
     dataElsewhere: () => null,
     leaderElsewhere: () => null,
   };

@@ -6,11 +6,11 @@ import { hash32 } from '../../base/random.ts';
 import { emit, log, type State } from '../../base/state.ts';
 import { hlcWall } from '../../base/time.ts';
 import { happened } from '../../membership/verdict/happened.ts';
-import { allAside, asideName, noteAside, recordedTakeovers } from '../../model/volumes/aside.ts';
+import { allAside, asideName, noteAside, recordedFailovers } from '../../model/volumes/aside.ts';
 import {
   homeOf,
   isSuperseded,
-  lastTakeover,
+  lastFailover,
   noteGone,
   ownCopy,
   writeCopy,
@@ -18,18 +18,18 @@ import {
 import { latestHome } from '../../model/volumes/home-row.ts';
 import { copyHostnames } from '../../model/volumes/hostnames.ts';
 import { volumesOf } from '../../model/volumes/of-slot.ts';
-import { formerOwner, mustInstall } from '../../model/volumes/takeover.ts';
+import { formerPrimary, mustInstall } from '../../model/volumes/volume-failover.ts';
 import type { Aside } from '../../rows/records/copy.ts';
 import { isMounted, ownMark } from './final.ts';
-import { fateOf, noteHeld } from './keeper.ts';
 import { hasFirstLease } from './lease.ts';
 import { setOf, sourceOf } from './sets.ts';
+import { fateOf, noteHeld } from './standby-host.ts';
 
 const RETRY_MS = 5_000;
 /** An action may have to finish a large journal first. */
 const TIMEOUT_MS = 10 * 60_000;
 
-/** The volumes of one takeover have one stamp, and the action of each needs an id of its own. */
+/** The volumes of one failover have one stamp, and the action of each needs an id of its own. */
 const saltOf = (volume: string): number => hash32(volume) % 2 ** 24;
 
 const volumeOfAction = (action: StandbyAction): string => (action.do === 'follow' ? '' : action.volume);
@@ -60,7 +60,7 @@ function nameForFormerData(state: State, volume: string): string {
 
 /** Returns the action that is due for a volume on this host. */
 export function actionFor(state: State, volume: string): StandbyAction | null {
-  const takeover = lastTakeover(state, volume);
+  const failover = lastFailover(state, volume);
   const aside = (): string => nameForFormerData(state, volume);
   if (mustInstall(state, volume)) {
     const { awaitsLease, fromAside } = latestHome(state.table, volume) ?? {};
@@ -69,7 +69,7 @@ export function actionFor(state: State, volume: string): StandbyAction | null {
       volumesOf(state, service, slot),
     );
     const labels = mounted.find(({ name }) => name === volume)?.how.labels;
-    const id = takeover + saltOf(volume);
+    const id = failover + saltOf(volume);
     return {
       do: 'install',
       id,
@@ -94,29 +94,29 @@ export function actionFor(state: State, volume: string): StandbyAction | null {
   return fate ? { do: 'discard', volume } : null;
 }
 
-/** Describes this host's copy from before the last takeover. `writtenAt`: the last change of its files. */
+/** Describes this host's copy from before the last failover. `writtenAt`: the last change of its files. */
 function formerData(state: State, of: string, writtenAt = 0): Aside {
   const since = ownCopy(state, of)?.takeover ?? 0;
-  const taken = recordedTakeovers(state)
+  const taken = recordedFailovers(state)
     .filter(({ volume, fromId, stamp }) => volume === of && fromId === state.self && stamp > since)
     .toSorted((a, b) => b.stamp - a.stamp)[0];
-  // A former owner that takes over again has set its data aside long ago, and that volume must keep its description.
+  // A former primary that takes over again has set its data aside long ago, and that volume must keep its description.
   const isDealtWith = ownCopy(state, of)?.gone === true && mustInstall(state, of);
-  if (isDealtWith || (!taken && formerOwner(state, of) !== state.self))
+  if (isDealtWith || (!taken && formerPrimary(state, of) !== state.self))
     return {
       of,
       kind: 'copy',
-      at: writtenAt || (ownCopy(state, of)?.since ?? hlcWall(lastTakeover(state, of))),
+      at: writtenAt || (ownCopy(state, of)?.since ?? hlcWall(lastFailover(state, of))),
     };
   // After a loss of power the times of files may lack the last seconds.
   let at = Math.max(writtenAt, state.standbys.leases.ranUntil.get(of) ?? taken?.until ?? 0);
   if (taken?.finalMark !== undefined) {
     const syncedAt = taken.until ?? 0;
     const isUntouched = ownMark(state, of) === taken.finalMark && writtenAt <= syncedAt;
-    // Only a later second than was told opens the takeover (rule D43).
+    // Only a later second than was told opens the failover (rule D43).
     at = isUntouched ? syncedAt : Math.max(at, syncedAt + 1_000);
   }
-  return { of, kind: 'owner', at, takeover: taken?.stamp ?? lastTakeover(state, of) };
+  return { of, kind: 'owner', at, takeover: taken?.stamp ?? lastFailover(state, of) };
 }
 
 function describe(state: State, action: Exclude<StandbyAction, { do: 'follow' }>, writtenAt?: number): Aside {

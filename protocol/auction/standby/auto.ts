@@ -1,4 +1,4 @@
-/** Decides when this host takes over by itself, for `failover: auto` and `fenced` (rules F7, F8). */
+/** Decides when volumes fail over to this host automatically, for `failover: auto` and `fenced` (rules F7, F8). */
 
 import type { StandbySettings } from '../../base/contract/standby.ts';
 import { timeWord } from '../../base/formats/auto-update.ts';
@@ -19,7 +19,7 @@ import { setsInSamePause } from './together.ts';
 
 /** After a longer gap between two looks, this host's verdicts may be old. */
 const STANDSTILL_MS = 5_000;
-/** Each keeper leaves this time to the one with the next younger copy. */
+/** Each standby host leaves this time to the one with the next younger copy. */
 const TURN_MS = 5_000;
 
 /** Checks and executes a command like an operator's. */
@@ -37,15 +37,15 @@ export function watchMajority(state: State): void {
   else if (isBroken || majority.since === null) majority.since = state.now;
 }
 
-/** Takes over each set whose conditions hold, and notes why the others wait. */
-export function failOver(state: State, carryOut: CarryOut): void {
+/** Fails over each set whose conditions hold, and notes why the others wait. */
+export function failOverIfDue(state: State, carryOut: CarryOut): void {
   const { held, refusals } = state.standbys;
   const isOrphan = (volume: string): boolean =>
     hostState(state, homeOf(state, volume) ?? state.self) === 'failed';
   const orphans = [...(held?.keys() ?? [])].filter(isOrphan);
   refusals.clear();
   for (const { volumes, settings } of setsOf(state, orphans)) {
-    // The takeover of one set may have taken others along.
+    // The failover of one set may have taken others along.
     const volume = volumes.find((one) => orphans.includes(one) && isOrphan(one));
     if (volume === undefined || !settings?.isAuto) continue;
     // The other sets of the same pause go along, so the conditions must hold for each of them.
@@ -65,7 +65,7 @@ function whyNotYet(
   { afterMs, maxAgeMs, isFenced }: StandbySettings,
 ): string | null {
   const { now, self, membership, standbys } = state;
-  const owner = homeOf(state, volume) ?? self;
+  const primary = homeOf(state, volume) ?? self;
   const here = hostName(state, self);
   if (state.identity.role !== 'operator') return `${here} is a worker`;
   const suspension = refuseWhileTooOld(state, 'automatic failover is suspended');
@@ -79,14 +79,14 @@ function whyNotYet(
     return `the copy is older than max_age (${timeWord(maxAgeMs)})`;
   const fault = ranked[turn]?.fault;
   if (fault !== undefined) return fault;
-  const failedMs = now - Math.max(since, membership.peers.get(owner)?.stateSince ?? now);
+  const failedMs = now - Math.max(since, membership.peers.get(primary)?.stateSince ?? now);
   if (failedMs < afterMs + turn * TURN_MS)
-    return `${hostName(state, owner)} has not been down for ${timeWord(afterMs)} yet`;
+    return `${hostName(state, primary)} has not been down for ${timeWord(afterMs)} yet`;
   const { fence } = planOf(state, volume) ?? {};
   if (isFenced && !fence?.heirs.includes(self))
-    return `${hostName(state, owner)} has not confirmed that it will pause its tasks, and may still be writing`;
-  // An owner that has not heard of a change of `failover` still counts on its lease.
+    return `${hostName(state, primary)} has not confirmed that it will pause its tasks, and may still be writing`;
+  // A primary that has not heard of a change of `failover` still counts on its lease.
   if (fence?.heirs.includes(self) && !isClear(state, volume))
-    return `${hostName(state, owner)} may not have paused its tasks yet`;
+    return `${hostName(state, primary)} may not have paused its tasks yet`;
   return seesImages(state, volume) ? null : `${here} is checking the images`;
 }

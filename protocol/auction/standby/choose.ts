@@ -18,7 +18,7 @@ import { requirements } from '../placement/constraints/requirements.ts';
 import { whyNoRoom } from '../placement/volume-users.ts';
 import type { VolumeSet } from './sets.ts';
 
-/** A keeper that is away is not replaced at once, since a new one needs all data while a reboot is soon over. */
+/** A standby host that is away is not replaced at once, since a new one needs all data while a reboot is soon over. */
 const AWAY_MS = 60_000;
 /** Most hosts whose reasons one line names. */
 const MAX_REASONS = 3;
@@ -34,41 +34,41 @@ export function whyUnfit(state: State, { users }: VolumeSet, host: HostId): stri
   return refusals[0] ?? null;
 }
 
-/** Returns why the host is no good keeper at present, or null. `isKeeper`: it was chosen before. */
-function whyNotNow(state: State, host: HostId, isKeeper: boolean): string | null {
+/** Returns why the host is no good standby host at present, or null. `isStandbyHost`: it was chosen before. */
+function whyNotNow(state: State, host: HostId, isStandbyHost: boolean): string | null {
   const { isShuttingDown, paused, engineUp, disk } = bareCandidate(state, host);
   if (isDrained(state, host)) return 'drained';
-  if (isKeeper && isRebooting(state, host)) return null;
+  if (isStandbyHost && isRebooting(state, host)) return null;
   if (isShuttingDown) return 'shut down';
-  if (paused && !isKeeper) return 'paused';
+  if (paused && !isStandbyHost) return 'paused';
   if (disk?.isFull) return 'its disk is full';
   const isLive = liveHosts(state).includes(host);
   if (isLive && engineUp) return null;
   const { peers, engineGone, startedAt } = state.membership;
   const since = (isLive ? engineGone.get(host) : peers.get(host)?.stateSince) ?? startedAt;
-  if (isKeeper && state.now - since < AWAY_MS) return null;
+  if (isStandbyHost && state.now - since < AWAY_MS) return null;
   return isLive ? 'its container engine does not answer' : hostState(state, host);
 }
 
-const othersThan = (state: State, owner: HostId): HostId[] =>
-  presentHosts(state).filter((host) => host !== owner);
+const othersThan = (state: State, primary: HostId): HostId[] =>
+  presentHosts(state).filter((host) => host !== primary);
 
-/** Returns the keepers, sorted. `before`: the present ones, which stay unless a better host can replace them. */
-export function chooseKeepers(
+/** Returns the standby hosts, sorted. `before`: the present ones, which stay unless a better host can replace them. */
+export function chooseStandbyHosts(
   state: State,
   set: VolumeSet,
   { copies, isAuto, isFenced }: StandbySettings,
-  owner: HostId,
+  primary: HostId,
   before: readonly HostId[],
 ): HostId[] {
   const isFit = (host: HostId): boolean => whyUnfit(state, set, host) === null;
   const isReady = (host: HostId): boolean => whyNotNow(state, host, before.includes(host)) === null;
   const canDecide = (host: HostId): boolean => !isAuto || isOperator(state, host);
-  const others = othersThan(state, owner);
+  const others = othersThan(state, primary);
   const staying = before.filter((host) => others.includes(host) && isFit(host));
   const isApart = (host: HostId): boolean =>
-    !isSameSite(state, owner, host) && confirmedSiteOf(state, owner) !== confirmedSiteOf(state, host);
-  // If a cut leaves neither side a majority, a fenced owner runs on only while it reaches its keepers (rule F8).
+    !isSameSite(state, primary, host) && confirmedSiteOf(state, primary) !== confirmedSiteOf(state, host);
+  // If a cut leaves neither side a majority, a fenced primary runs on only while it reaches its standby hosts (rule F8).
   const staysNear = isFenced === true && 2 * others.filter(isApart).length === others.length + 1;
   const isAtBestSite = (host: HostId): boolean => (staysNear ? !isApart(host) : isApart(host));
   const hasRoom = (host: HostId): boolean => whyNoRoom(state, host, set.users) === null;
@@ -98,7 +98,7 @@ export function chooseKeepers(
   const best = hosts.slice(0, copies);
   const better = hosts.find((host) => isWellPlaced(host) && isReady(host) && canDecide(host));
   if (better === undefined || best.some(isAtBestSite)) return best.sort();
-  // The first sync to another site may take hours, so the present keepers go on until it is done.
+  // The first sync to another site may take hours, so the present standby hosts go on until it is done.
   return [...best.slice(0, MAX_COPIES - 1), better].sort();
 }
 
@@ -107,25 +107,25 @@ const hasCurrentCopy = (state: State, { volumes }: VolumeSet, host: HostId): boo
     standbysOf(state, volume).some((copy) => copy.host === host && copy.isCurrent && !copy.fault),
   );
 
-/** Says why there are fewer keepers than copies. Null: there are enough. */
+/** Says why there are fewer standby hosts than copies. Null: there are enough. */
 export function whyTooFew(
   state: State,
   set: VolumeSet,
   { copies }: StandbySettings,
-  owner: HostId,
-  keepers: readonly HostId[],
+  primary: HostId,
+  standbyHosts: readonly HostId[],
 ): string | null {
-  if (keepers.length >= copies) return null;
-  const reasons = othersThan(state, owner)
-    .filter((host) => !keepers.includes(host))
+  if (standbyHosts.length >= copies) return null;
+  const reasons = othersThan(state, primary)
+    .filter((host) => !standbyHosts.includes(host))
     .flatMap((host) => {
       const why = whyUnfit(state, set, host) ?? whyNotNow(state, host, false);
       return why === null ? [] : `${hostName(state, host)}: ${why}`;
     })
     .slice(0, MAX_REASONS);
   const what =
-    keepers.length === 0
+    standbyHosts.length === 0
       ? 'no host can keep a standby'
-      : `only ${keepers.length} of ${copies} standby copies could be placed on a host`;
+      : `only ${standbyHosts.length} of ${copies} standby copies could be placed on a host`;
   return `${what}: ${reasons.join('; ') || 'add a host to the mesh'}`;
 }

@@ -16,7 +16,7 @@ import { homeOf, homeSince, isSuperseded } from '../../model/volumes/home.ts';
 import { latestHome } from '../../model/volumes/home-row.ts';
 import { volumesOf } from '../../model/volumes/of-slot.ts';
 import { isLostHost, planOf, standbyRow } from '../../model/volumes/standbys.ts';
-import { mustInstall } from '../../model/volumes/takeover.ts';
+import { mustInstall } from '../../model/volumes/volume-failover.ts';
 import type { StandbyPlan } from '../../rows/records/standby.ts';
 import { askForLeases, hasLease, heirsOf, mayGoOn } from './lease.ts';
 import { setOf } from './sets.ts';
@@ -36,8 +36,8 @@ function possibleHeirs(state: State, volume: string): HostId[] {
   if (hosts.length < 3 || hasTooOldHost(state)) return [];
   return hosts.filter((host) => {
     const { held = null, accepts = null } = standbyRow(state, volume, host) ?? {};
-    const isKeeper = held !== null || accepts !== null;
-    return host !== state.self && isKeeper && isOperator(state, host);
+    const isStandbyHost = held !== null || accepts !== null;
+    return host !== state.self && isStandbyHost && isOperator(state, host);
   });
 }
 
@@ -79,7 +79,7 @@ function volumesIn(state: State, { claim }: ObservedContainer): string[] {
   return service ? volumesOf(state, service, slot).map(({ name }) => name) : [];
 }
 
-/** True if another host has taken over a fenced volume from this one. */
+/** True if a fenced volume has failed over from this host to another. */
 const isGivenUp = (state: State, volume: string): boolean =>
   isSuperseded(state, volume, state.self) && setOf(state, volume).settings?.isFenced === true;
 
@@ -102,7 +102,7 @@ export function whyNoLease(state: State, volumes: readonly string[]): string | n
 export const whyFrozen = (state: State, container: ObservedContainer): string =>
   `is paused: ${whyNoLease(state, volumesIn(state, container)) ?? 'its data has failed over to another host'}`;
 
-/** Warns an operator who chooses the owner of a fenced volume while other hosts could take over. */
+/** Warns an operator who chooses the primary of a fenced volume while it could fail over to other hosts. */
 export function choiceWarning(state: State, volume: string, host: HostId): string[] {
   const away = planOf(state, volume)?.fence?.heirs.filter((one) => hostState(state, one) !== 'alive') ?? [];
   if (homeOf(state, volume) !== host || away.length === 0) return [];
@@ -113,11 +113,11 @@ export function choiceWarning(state: State, volume: string, host: HostId): strin
   ];
 }
 
-/** True if this host is an heir of a lost owner, or has taken the volume over and waits for its first lease. */
+/** True if this host is an heir of a lost primary, or is the new one and waits for its first lease. */
 function wantsFirstLease(state: State, volume: string): boolean {
   const isHeir = planOf(state, volume)?.fence?.heirs.includes(state.self);
-  const owner = homeOf(state, volume) ?? state.self;
-  if (isHeir && isLostHost(state, owner)) return true;
+  const primary = homeOf(state, volume) ?? state.self;
+  if (isHeir && isLostHost(state, primary)) return true;
   return mustInstall(state, volume) && Boolean(latestHome(state.table, volume)?.awaitsLease);
 }
 
@@ -164,7 +164,7 @@ function mayThaw(state: State, volumes: readonly string[]): boolean {
 const mayKeepRunning = (state: State, volumes: readonly string[]): boolean =>
   volumes.every((volume) => mayGoOn(state, volume) && !isGivenUp(state, volume));
 
-/** Notes until when the task could write. A takeover reports that time as the end of the lost writes (rule F10). */
+/** Notes until when the task could write. A failover reports that time as the end of the lost writes (rule F10). */
 function noteLastRun(state: State, { volumes, wasFrozen, mayRun }: Decision): void {
   const { ranUntil } = state.standbys.leases;
   for (const volume of volumes) {

@@ -1,4 +1,4 @@
-/** The owner's mark that no task has used a volume since some moment. A standby with that mark has every write (rules D40, D41). */
+/** The primary's mark that no task has used a volume since some moment. A standby with that mark has every write (rules D40, D41). */
 
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
@@ -51,23 +51,27 @@ function nextMark(state: State, volume: string): number | undefined {
   const mark = ownMark(state, volume);
   const isLeaving = isDrained(state, state.self) || isStoppingAll(state);
   if ((mark === undefined && !isLeaving) || isMounted(state, volume)) return undefined;
-  // A former owner needs its mark until it has set its data aside (rule D43).
+  // A former primary needs its mark until it has set its data aside (rule D43).
   if (homeOf(state, volume) !== state.self) return isSuperseded(state, volume, state.self) ? mark : undefined;
   if (isLeaving) return mark ?? wholeWall(state);
-  // An owner without a lease may not have heard of a takeover yet.
+  // A primary without a lease may not have heard of a failover yet.
   return hasLease(state, volume) ? undefined : mark;
 }
 
-/** Lists the standbys of this owner's volumes that are not final. `isPossible`: both hosts are able to make that sync. */
+/** Lists the standbys of this primary's volumes that are not final. `isPossible`: both hosts are able to make that sync. */
 export function missingFinals(
   state: State,
-  owner: HostId,
+  primary: HostId,
 ): { volume: string; keeper: HostId; isPossible: boolean }[] {
   const isAble = (host: HostId): boolean => liveHosts(state).includes(host);
-  const owned = volumesWithRows(state).filter((volume) => homeOf(state, volume) === owner);
+  const owned = volumesWithRows(state).filter((volume) => homeOf(state, volume) === primary);
   return owned.flatMap((volume) => {
     const done = standbysOf(state, volume).flatMap(({ host, isFinal }) => (isFinal ? host : []));
-    const keepers = planOf(state, volume)?.keepers.filter((host) => !done.includes(host)) ?? [];
-    return keepers.map((keeper) => ({ volume, keeper, isPossible: isAble(owner) && isAble(keeper) }));
+    const standbyHosts = planOf(state, volume)?.keepers.filter((host) => !done.includes(host)) ?? [];
+    return standbyHosts.map((standbyHost) => ({
+      volume,
+      keeper: standbyHost,
+      isPossible: isAble(primary) && isAble(standbyHost),
+    }));
   });
 }

@@ -1,4 +1,4 @@
-/** Keeps the images of a standby's tasks on its host, so that a takeover needs no registry (rule F2). */
+/** Keeps the images of a standby's tasks on its host, so that a failover needs no registry (rule F2). */
 
 import type { State } from '../../base/state.ts';
 import { shorten } from '../../base/text/shorten.ts';
@@ -7,7 +7,7 @@ import { MAX_WHY } from '../../rows/records/standby.ts';
 import { fetchImage, isSeen, pullOf } from '../placement/images.ts';
 import { setOf } from './sets.ts';
 
-/** Docker's prune deletes an image that no container uses, so a keeper looks again after this time. */
+/** Docker's prune deletes an image that no container uses, so a standby host looks again after this time. */
 const LOOK_EVERY_MS = 60_000;
 /** With `pull_policy: always` each look asks the registry, which may limit requests. */
 const PULL_EVERY_MS = 30 * 60_000;

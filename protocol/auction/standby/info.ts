@@ -14,8 +14,8 @@ import {
 } from '../../model/volumes/standbys.ts';
 import type { StandbyPlan } from '../../rows/records/standby.ts';
 import { whyTooFew } from './choose.ts';
-import { ageOf } from './keeper.ts';
 import { allAskedVolumes, lateMs, setsOf, sourceOf, type VolumeSet } from './sets.ts';
+import { ageOf } from './standby-host.ts';
 import { allCopiedWith } from './together.ts';
 import { volumesWithRows } from './write.ts';
 
@@ -39,44 +39,45 @@ export function standbyOf(state: State, volume: string): StandbyInfo | null {
   const settings = set.volumes.includes(volume) ? set.settings : null;
   if (!settings && held.length === 0) return null;
   const plan = planOf(state, volume);
-  const keepers = (plan?.keepers ?? []).filter((host) => !isOut(state, host));
-  const hosts = new Set([...keepers, ...held.map(({ host }) => host)]);
+  const standbyHosts = (plan?.keepers ?? []).filter((host) => !isOut(state, host));
+  const hosts = new Set([...standbyHosts, ...held.map(({ host }) => host)]);
   const copies = [...hosts].map((host) =>
     copyInfo(
       state,
       volume,
       host,
-      keepers.includes(host),
+      standbyHosts.includes(host),
       held.find((one) => one.host === host),
     ),
   );
-  const owner = sourceOf(state, volume)?.host;
-  const isHeard = owner !== undefined && !isLostHost(state, owner) && hostState(state, owner) !== 'unknown';
+  const primary = sourceOf(state, volume)?.host;
+  const isHeard =
+    primary !== undefined && !isLostHost(state, primary) && hostState(state, primary) !== 'unknown';
   const about = { settings, volumes: set.volumes, copies };
   if (!settings || !isHeard) return { ...about, isLate: false, why: null };
-  const why = whyBehind(state, set, owner, plan);
+  const why = whyBehind(state, set, primary, plan);
   const graceMs = Math.min(lateMs(settings.everyMs), why === null ? Number.POSITIVE_INFINITY : HINDERED_MS);
   const isDue = plan !== null && Math.abs(state.wall - plan.since) >= graceMs;
   const isLate = isDue && copies.filter(({ stage }) => stage === 'current').length < settings.copies;
   const unready = isLate
-    ? keepers.find((host) => typeof standbyRow(state, volume, host)?.accepts !== 'number')
+    ? standbyHosts.find((host) => typeof standbyRow(state, volume, host)?.accepts !== 'number')
     : undefined;
-  const ofKeeper =
+  const ofStandbyHost =
     unready && `${hostName(state, unready)} does not accept copies: the log of its agent says why`;
-  return { ...about, isLate, why: why ?? ofKeeper ?? null };
+  return { ...about, isLate, why: why ?? ofStandbyHost ?? null };
 }
 
 function copyInfo(
   state: State,
   volume: string,
   host: HostId,
-  isKeeper: boolean,
+  isStandbyHost: boolean,
   held: KnownStandby | undefined,
 ): Copy {
   const fault = held?.fault ?? null;
   const about = { host: hostName(state, host), hostId: host, state: hostState(state, host), fault };
   if (!held) return { ...about, stage: 'first', takenAt: null, lostMs: null };
-  const stage = !isKeeper
+  const stage = !isStandbyHost
     ? 'former'
     : held.isCurrent && liveHosts(state).includes(host)
       ? 'current'
@@ -91,12 +92,13 @@ function copyInfo(
   };
 }
 
-function whyBehind(state: State, set: VolumeSet, owner: HostId, plan: StandbyPlan | null): string | null {
-  const name = hostName(state, owner);
-  if (!liveHosts(state).includes(owner)) return `${name} is ${hostState(state, owner)}, so it cannot sync`;
+function whyBehind(state: State, set: VolumeSet, primary: HostId, plan: StandbyPlan | null): string | null {
+  const name = hostName(state, primary);
+  if (!liveHosts(state).includes(primary))
+    return `${name} is ${hostState(state, primary)}, so it cannot sync`;
   if (!plan || !set.settings) return null;
   const away = plan.keepers.find((host) => !liveHosts(state).includes(host));
   if (away !== undefined)
     return `${hostName(state, away)}, which keeps a standby, is ${hostState(state, away)}`;
-  return plan.error ?? whyTooFew(state, set, set.settings, owner, plan.keepers);
+  return plan.error ?? whyTooFew(state, set, set.settings, primary, plan.keepers);
 }

@@ -8,9 +8,9 @@ import { homeOf } from '../../model/volumes/home.ts';
 import { standbyRow } from '../../model/volumes/standbys.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 
-/** Counted from the owner's request. A restart of another agent fits into this time. */
+/** Counted from the primary's request. A restart of another agent fits into this time. */
 const LEASE_MS = 15_000;
-/** Counted from the grant. The margin is for the owner's next look, its engine, and clocks that run at different speeds. */
+/** Counted from the grant. The margin is for the primary's next look, its engine, and clocks that run at different speeds. */
 export const GRANT_MS = LEASE_MS + 5_000;
 const RENEW_MS = 3_000;
 /** The heirs are asked first. All hosts are asked once the lease is this old. */
@@ -19,7 +19,7 @@ const ASK_ALL_MS = 5_000;
 const ASK_PAUSE_MS = 900;
 const NEVER = Number.NEGATIVE_INFINITY;
 
-/** Returns the hosts that may take over from this host by themselves. Without any, its tasks need no lease. */
+/** Returns the hosts to which this host's volume may fail over automatically. Without any, its tasks need no lease. */
 export const heirsOf = (state: State, volume: string): HostId[] =>
   standbyRow(state, volume, state.self)?.plan?.fence?.heirs.filter(
     (host) => !isRemovedHost(state.table, host),
@@ -67,7 +67,7 @@ export const isClear = (state: State, volume: string): boolean =>
   !hasGranted(state, volume, state.self) &&
   state.now - byMajority(state, answersIn(state.standbys.leases.clear, volume)) < RENEW_MS;
 
-/** True if a majority has stored that this host is the home, and so grants the former owner no lease again. */
+/** True if a majority has stored that this host is the home, and so grants the former primary no lease again. */
 export function hasFirstLease(state: State, volume: string): boolean {
   const { owned, clear } = state.standbys.leases;
   const both: Answers = (host) => {
@@ -77,7 +77,7 @@ export function hasFirstLease(state: State, volume: string): boolean {
   return !hasGranted(state, volume, state.self) && state.now - byMajority(state, both) < RENEW_MS;
 }
 
-/** Renews the leases on `owned` that are due, each with the hosts that could take it over. Asks all hosts about `wanted`. */
+/** Renews the leases on `owned` that are due, each with the hosts that it could fail over to. Asks all hosts about `wanted`. */
 export function askForLeases(state: State, owned: ReadonlyMap<string, HostId[]>, wanted: string[]): void {
   const { leases } = state.standbys;
   const age = Math.max(0, ...[...owned].map(([volume, heirs]) => ageOfLease(state, volume, heirs)));
@@ -103,7 +103,7 @@ export function grantLease(
 ): void {
   const { granted } = state.standbys.leases;
   const owned = volumes.filter((volume) => homeOf(state, volume) === from);
-  // A host that cannot store would forget a takeover at its next start.
+  // A host that cannot store would forget a failover at its next start.
   const clear = volumes.filter(
     (volume) => state.commands.readOnly === null && !hasGranted(state, volume, from),
   );

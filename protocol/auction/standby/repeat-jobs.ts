@@ -59,7 +59,7 @@ export function lastJobEnd(state: State, { users }: VolumeSet): Millis {
   return Math.max(0, ...runs.filter(hasSucceeded).map(endOf));
 }
 
-/** Orders the jobs to run again whose work these takeovers may have given up. An undo takes such orders back. */
+/** Orders the jobs to run again whose work these failovers may have given up. An undo takes such orders back. */
 export function planRepeats(state: State, taken: readonly Taken[], isUndo: boolean): void {
   for (const job of state.services.values()) {
     const own = isMigration(state, job) ? taken.filter(({ volume }) => worksOn(state, job, volume)) : [];

@@ -2,11 +2,11 @@
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { actionFor, beginAction, mayTry } from './actions.ts';
-import { type CarryOut, failOver, watchMajority } from './auto.ts';
+import { type CarryOut, failOverIfDue, watchMajority } from './auto.ts';
 import { reviewMarks } from './final.ts';
-import { reportStandby } from './keeper.ts';
 import { planSends } from './sender.ts';
 import { askedBy } from './sets.ts';
+import { reportStandby } from './standby-host.ts';
 import { volumesWithRows } from './write.ts';
 
 /** In a mesh that never had a standby this costs one lookup for each service. */
@@ -29,8 +29,8 @@ export function reviewStandbys(state: State, carryOut: CarryOut): void {
     if (running.length === 0 && standbys.held) beginNext(state, volumes);
   }
   for (const volume of volumes) reportStandby(state, volume);
-  // The takeover comes last, since it reads the ages that were just written.
-  failOver(state, carryOut);
+  // The failover comes last, since it reads the ages that were just written.
+  failOverIfDue(state, carryOut);
 }
 
 /** Begins one action, since each may rename volumes. */

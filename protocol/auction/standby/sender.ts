@@ -1,4 +1,4 @@
-/** The owner's part: chooses keepers for its volumes, and lists the syncs that its agent is to make. */
+/** The primary's part: chooses standby hosts for its volumes, and lists the syncs that its agent is to make. */
 
 import type { StandbySend } from '../../base/contract/standby.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -13,7 +13,7 @@ import { homeOf } from '../../model/volumes/home.ts';
 import { standbyRow } from '../../model/volumes/standbys.ts';
 import { MAX_WHY, type StandbyPlan } from '../../rows/records/standby.ts';
 import { isStopping } from '../placement/stopping.ts';
-import { chooseKeepers } from './choose.ts';
+import { chooseStandbyHosts } from './choose.ts';
 import { fencesFor } from './fence.ts';
 import { ownMark } from './final.ts';
 import { lastJobEnd } from './repeat-jobs.ts';
@@ -33,17 +33,17 @@ export function planSends(state: State): StandbySend[] {
     const volumes = set.volumes.filter((volume) => sourceOf(state, volume)?.host === self);
     if (!set.settings || volumes.length === 0) return [];
     const before = new Set(volumes.flatMap((one) => standbyRow(state, one, self)?.plan?.keepers ?? []));
-    const keepers = chooseKeepers(state, set, set.settings, self, [...before].sort());
+    const standbyHosts = chooseStandbyHosts(state, set, set.settings, self, [...before].sort());
     const fences = fencesFor(state, volumes, set.settings.isFenced === true);
     for (const [at, volume] of volumes.entries())
-      writePlan(state, volume, { keepers, fence: fences[at], everyMs: set.settings.everyMs });
+      writePlan(state, volume, { keepers: standbyHosts, fence: fences[at], everyMs: set.settings.everyMs });
     const isReady = (host: HostId): boolean =>
       liveHosts(state).includes(host) &&
       volumes.every((one) => standbyRow(state, one, host)?.accepts === sourceOf(state, one)?.since);
     const jobEndedAt = lastJobEnd(state, set);
     return {
       volumes,
-      to: keepers.filter(isReady),
+      to: standbyHosts.filter(isReady),
       everyMs: set.settings.everyMs,
       ...(set.settings.maxPauseMs && { maxPauseMs: set.settings.maxPauseMs }),
       line: lineOf(state, volumes),

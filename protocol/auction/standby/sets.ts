@@ -1,4 +1,4 @@
-/** Finds the sets of volumes that are copied and taken over together, and their settings (rule F1). */
+/** Finds the sets of volumes that are copied and failed over together, and their settings (rule F1). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { StandbySettings } from '../../base/contract/standby.ts';

@@ -17,7 +17,7 @@ export interface StandbysState {
   errors: Map<string, string | null>;
   /** what to do about pauses that are near their limit, by volume */
   warnings: Map<string, string | undefined>;
-  /** why the last automatic takeover was refused, by volume */
+  /** why the last automatic failover was refused, by volume */
   refusals: Map<string, string>;
   /** the last pull of each image of the kept volumes' tasks: its start, and why it has failed; `refusal`: the registry's, while other hosts are asked */
   pulls: Map<string, { at: Millis; error: string | null; refusal?: string }>;

@@ -18,7 +18,7 @@ import { askedVolumes, setOf, setsOf, type VolumeSet } from './sets.ts';
 /** The first volume of a set stands for all of them, since they share a host. */
 const firstVolume = (set: VolumeSet): string => set.volumes[0] ?? '';
 
-const ownerOf = (state: State, set: VolumeSet): HostId | null => homeOf(state, firstVolume(set));
+const primaryOf = (state: State, set: VolumeSet): HostId | null => homeOf(state, firstVolume(set));
 
 const writtenBy = (state: State, { service, slot }: VolumeUser): string[] =>
   writtenVolumesOf(state, service, slot);
@@ -42,10 +42,10 @@ export function owningStack(state: State, { users }: VolumeSet): string | null {
     written: own.flatMap((user) => writtenBy(state, user)),
   }));
   const allWritten = stacks.flatMap(({ written }) => written);
-  const owners = stacks.filter(({ mounted, written }) =>
+  const primaries = stacks.filter(({ mounted, written }) =>
     mounted.every((name) => written.includes(name) || !allWritten.includes(name)),
   );
-  return owners.length === 1 ? owners[0]!.stack : null;
+  return primaries.length === 1 ? primaries[0]!.stack : null;
 }
 
 /** Lists the sets for which a stack asks for copies, without those that other services write too. */
@@ -70,14 +70,14 @@ function possibleCopies(state: State, set: VolumeSet, hosts: readonly HostId[]):
   return Math.min(wanted, suitable.length);
 }
 
-/** Returns why sets with the same owner and equal settings cannot share a pause, or null if they can. */
+/** Returns why sets with the same primary and equal settings cannot share a pause, or null if they can. */
 function whyApart(state: State, sets: readonly VolumeSet[]): string | null {
   const volumes = sets.flatMap((set) => set.volumes);
   const wasPauseTooLong = volumes.some((volume) => planOf(state, volume)?.isApart);
   if (wasPauseTooLong)
     return 'pausing them together would take too long: shorten the pause with `shoal host volumes`, or raise `max_pause`';
-  const owner = ownerOf(state, sets[0]!);
-  const otherHosts = presentHosts(state).filter((host) => host !== owner);
+  const primary = primaryOf(state, sets[0]!);
+  const otherHosts = presentHosts(state).filter((host) => host !== primary);
   const copiesTogether = possibleCopies(state, mergeSets(sets), otherHosts);
   const wouldLoseCopies = sets.some((set) => possibleCopies(state, set, otherHosts) !== copiesTogether);
   return wouldLoseCopies
@@ -85,12 +85,12 @@ function whyApart(state: State, sets: readonly VolumeSet[]): string | null {
     : null;
 }
 
-const hasOwnerAndSettings = (
+const hasPrimaryAndSettings = (
   state: State,
   set: VolumeSet,
-  owner: HostId | null,
+  primary: HostId | null,
   settings: VolumeSet['settings'],
-): boolean => ownerOf(state, set) === owner && sameValue(set.settings, settings);
+): boolean => primaryOf(state, set) === primary && sameValue(set.settings, settings);
 
 /** Returns the volume's own set, followed by the other sets that are copied in the same pause. */
 export function setsInSamePause(state: State, volume: string): [VolumeSet, ...VolumeSet[]] {
@@ -98,9 +98,9 @@ export function setsInSamePause(state: State, volume: string): [VolumeSet, ...Vo
   const isCopied = own.settings !== null && own.volumes.includes(volume);
   const stack = isCopied ? owningStack(state, own) : null;
   if (stack === null) return [own];
-  const owner = ownerOf(state, own);
+  const primary = primaryOf(state, own);
   const others = copiedInStack(state, stack).filter((set) => !set.volumes.includes(volume));
-  const partners = others.filter((set) => hasOwnerAndSettings(state, set, owner, own.settings));
+  const partners = others.filter((set) => hasPrimaryAndSettings(state, set, primary, own.settings));
   if (partners.length === 0) return [own];
   const canSharePause = whyApart(state, [own, ...partners]) === null;
   return canSharePause ? [own, ...partners] : [own];
@@ -110,26 +110,26 @@ export function setsInSamePause(state: State, volume: string): [VolumeSet, ...Vo
 export const allCopiedWith = (state: State, volume: string): VolumeSet =>
   mergeSets(setsInSamePause(state, volume));
 
-/** Says why `other` is not copied in the same pause as `first`, and how to change that. Both must have an owner. */
+/** Says why `other` is not copied in the same pause as `first`, and how to change that. Both must have a primary. */
 function explainSeparation(
   state: State,
   first: VolumeSet,
   other: VolumeSet,
   setsOfStack: readonly VolumeSet[],
 ): string | null {
-  const owner = ownerOf(state, first)!;
-  const otherOwner = ownerOf(state, other)!;
-  const isSameOwner = otherOwner === owner;
-  const move = `\`shoal volume move ${firstVolume(other)} --to ${hostWord(state, owner)}\``;
+  const primary = primaryOf(state, first)!;
+  const otherPrimary = primaryOf(state, other)!;
+  const isSamePrimary = otherPrimary === primary;
+  const move = `\`shoal volume move ${firstVolume(other)} --to ${hostWord(state, primary)}\``;
   if (!sameValue(other.settings, first.settings)) {
-    const advice = isSameOwner
+    const advice = isSamePrimary
       ? 'use the same settings for both'
       : `use the same settings for both, and run ${move}`;
     return `their settings differ: ${advice}`;
   }
-  if (!isSameOwner)
-    return `they are on ${hostName(state, owner)} and ${hostName(state, otherOwner)}: ${move} puts them on one host`;
-  const alike = setsOfStack.filter((set) => hasOwnerAndSettings(state, set, owner, other.settings));
+  if (!isSamePrimary)
+    return `they are on ${hostName(state, primary)} and ${hostName(state, otherPrimary)}: ${move} puts them on one host`;
+  const alike = setsOfStack.filter((set) => hasPrimaryAndSettings(state, set, primary, other.settings));
   return whyApart(state, alike);
 }
 
@@ -145,7 +145,7 @@ export function momentNotes(state: State, stack: string | null): { volumes: stri
     .filter(({ settings }) => settings !== null);
   // No move reaches a lost host, and a failover or restore will give its volumes another one.
   const live = liveHosts(state);
-  const [first, ...others] = sets.filter((set) => live.includes(ownerOf(state, set) ?? ''));
+  const [first, ...others] = sets.filter((set) => live.includes(primaryOf(state, set) ?? ''));
   if (!first) return [];
   const volume = firstVolume(first);
   return others.flatMap((set) => {

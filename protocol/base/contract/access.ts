@@ -31,7 +31,7 @@ export interface RuleChange {
   removeDomains?: string[];
 }
 
-export interface LockInfo {
+export interface AccessRuleInfo {
   /** the name of a service, or a domain */
   name: string;
   isConsole: boolean;
@@ -50,5 +50,5 @@ export interface LockInfo {
 
 export interface AccessInfo {
   rules: { name: string; allow: string[]; users: string[]; ask: string | null; headers: string[] }[];
-  locks: LockInfo[];
+  locks: AccessRuleInfo[];
 }

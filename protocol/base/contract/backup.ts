@@ -34,7 +34,7 @@ export interface BackupService {
   spec: ServiceSpec;
   /** services that have left the compose file and write its volumes, so that the two never run together */
   succeeds?: string[];
-  /** paths at which its tasks keep files in volumes without a name, which no restore brings back */
+  /** paths at which its tasks keep files in anonymous volumes, which no restore brings back */
   unnamed?: string[];
   /** digests that its automatic updates do not try again */
   refused?: string[];

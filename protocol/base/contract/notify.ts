@@ -1,5 +1,5 @@
 /** Targets of alerts, the messages that they get, and the routes for both. No answer contains the address of a target. */
-import type { Trouble, TroubleKind } from './troubles.ts';
+import type { Problem, ProblemKind } from './problems.ts';
 
 /** A watcher gets no alerts. The mesh calls it regularly, and it raises its own alarm when the calls stop. */
 export const TARGET_KINDS = ['webhook', 'ntfy', 'slack', 'discord', 'mail', 'watcher'] as const;
@@ -16,11 +16,11 @@ export interface Target {
   everyMs?: number | undefined;
 }
 
-export interface AlertItem extends Omit<Trouble, 'kind' | 'severity' | 'subject'> {
+export interface AlertItem extends Omit<Problem, 'kind' | 'severity' | 'subject'> {
   state: 'firing' | 'resolved' | 'test';
-  kind: TroubleKind | 'test';
-  severity?: Trouble['severity'];
-  subject?: Trouble['subject'];
+  kind: ProblemKind | 'test';
+  severity?: Problem['severity'];
+  subject?: Problem['subject'];
   /** the screen of the subject, if the console is published */
   link?: string;
 }
@@ -64,9 +64,9 @@ export interface TestedTarget {
 }
 
 export interface NotifyRoutes {
-  /** Lists what is wrong in the mesh now, the critical troubles first. */
-  'GET /alerts': { out: Trouble[] };
-  /** Tells no target of the present troubles whose subject or kind is `name`, for `forMs`. With 0 it ends that. `names` has each as `KIND:SUBJECT`. */
+  /** Lists what is wrong in the mesh now, the critical problems first. */
+  'GET /alerts': { out: Problem[] };
+  /** Tells no target of the present problems whose subject or kind is `name`, for `forMs`. With 0 it ends that. `names` has each as `KIND:SUBJECT`. */
   'POST /alerts/mute': { body: { name: string; forMs: number }; out: { names: string[] } };
   /** Lists the targets of alerts, without their addresses. */
   'GET /notify': { out: ListedTarget[] };

@@ -76,7 +76,7 @@ export interface Replacement {
   host: string;
   /** containers that ran, in the order in which they stop */
   stopped: string[];
-  /** unnamed volumes of these containers, with the tasks that take them over */
+  /** anonymous volumes of these containers, with the tasks that take them over */
   unnamed: { task: string; path: string; volume: string }[];
   /** plans in a dry run */
   services: DeployResult[] | DeployPlan[];

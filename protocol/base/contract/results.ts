@@ -89,7 +89,7 @@ export interface ReplacementInfo {
   onFailure: 'wait' | 'pause' | 'continue' | 'rollback';
   /** named volumes and bind mounts that hold the tasks' data */
   volumes: string[];
-  /** whether new containers get the files of volumes without a name; null: the tasks have no such volumes */
+  /** whether new containers get the files of anonymous volumes; null: the tasks have no such volumes */
   unnamed: 'kept' | 'empty' | null;
 }
 

@@ -7,13 +7,13 @@ export interface StandbySettings {
   copies: number;
   /** time between two syncs */
   everyMs: number;
-  /** a standby takes over by itself */
+  /** the volume fails over automatically */
   isAuto: boolean;
-  /** for `isAuto`: the owner runs the tasks only under a lease */
+  /** for `isAuto`: the primary runs the tasks only under a lease */
   isFenced?: boolean | undefined;
-  /** for `isAuto`: how long the owner must have been failed */
+  /** for `isAuto`: how long the primary must have been failed */
   afterMs: number;
-  /** for `isAuto`: the most writes that a takeover may give up */
+  /** for `isAuto`: the most writes that a failover may give up */
   maxAgeMs: number;
   /** the longest pause of a sync; absent: 2 s */
   maxPauseMs?: number | undefined;
@@ -34,7 +34,7 @@ export interface HeldCopy {
   takenAt: number;
   /** as in the `StandbySend` of its sync */
   finalMark?: number | undefined;
-  /** set if its owner now has another folder under this name */
+  /** set if its primary now has another folder under this name */
   newFolder?: 'empty' | 'filled' | undefined;
 }
 
@@ -70,7 +70,7 @@ export type StandbyAction =
       labels?: Record<string, string>;
       from?: string;
     }
-  /** Renames the volume of a former owner. Result: as for `install`; `isKept` is false if neither name exists. */
+  /** Renames the volume of a former primary. Result: as for `install`; `isKept` is false if neither name exists. */
   | { do: 'set-aside'; volume: string; as: string }
   /** Makes a volume of a standby that may be the last copy of its data. */
   | { do: 'keep'; volume: string; as: string }
@@ -90,7 +90,7 @@ export interface StandbyHost {
 export interface StandbyInfo {
   /** null: no service asks for copies any more */
   settings: StandbySettings | null;
-  /** all volumes that are copied and taken over together with this one */
+  /** all volumes that are copied and failed over together with this one */
   volumes: string[];
   /** too few live hosts have a copy that is younger than three intervals */
   isLate: boolean;
@@ -99,7 +99,7 @@ export interface StandbyInfo {
   copies: (StandbyHost & {
     /** Unix ms; null: there is no whole copy, or only its host knows the exact time */
     takenAt: number | null;
-    /** a takeover gives up at most the writes of this time; null: there is no whole copy */
+    /** a failover gives up at most the writes of this time; null: there is no whole copy */
     lostMs: number | null;
     /** why its host could not start the tasks */
     fault: string | null;

@@ -4,8 +4,8 @@ import type { Freshness } from './api.ts';
 import type { DomainInfo } from './domains.ts';
 import type { StoredFile } from './files.ts';
 import type { HostInfo } from './hosts.ts';
+import type { Problem } from './problems.ts';
 import type { ServiceInfo, TaskInfo } from './services.ts';
-import type { Trouble } from './troubles.ts';
 import type { VolumeInfo } from './volume-info.ts';
 
 export interface StateRoutes {
@@ -34,7 +34,7 @@ export interface MeshState {
   domains: Keyed<KnownDomain>[];
   /** configs and secrets, without their content */
   files: Keyed<StoredFile>[];
-  troubles: Trouble[];
+  troubles: Problem[];
 }
 
 /** A domain without what only proxies and public DNS can tell. `GET /domains` asks those too. */

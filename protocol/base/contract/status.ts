@@ -1,5 +1,5 @@
 /** The answer to "is all well?". */
-import type { Trouble } from './troubles.ts';
+import type { Problem } from './problems.ts';
 
 /** Something that would hurt on a bad day. */
 export interface Risk {
@@ -21,10 +21,10 @@ export interface TrialStatus {
 }
 
 export interface StatusInfo {
-  /** true if there is no trouble; risks do not count */
+  /** true if there is no problem; risks do not count */
   isWell: boolean;
   /** the critical ones first */
-  troubles: Trouble[];
+  troubles: Problem[];
   risks: Risk[];
   hosts: { alive: number; all: number };
   /** `running` includes jobs that have finished */
@@ -37,7 +37,7 @@ export interface StatusInfo {
 }
 
 export interface StatusRoutes {
-  /** Returns the troubles and the risks of the mesh, or those that concern one `stack`. */
+  /** Returns the problems and the risks of the mesh, or those that concern one `stack`. */
   'GET /status': { query: { stack?: string }; out: StatusInfo };
   /** Dismisses the present risks whose kind or subject is `name`, or restores them. `names` has each as `KIND:SUBJECT`. */
   'POST /status/dismiss': {

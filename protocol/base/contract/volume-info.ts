@@ -28,7 +28,7 @@ export interface VolumeInfo {
   /** the volume is on a file server, which other hosts reach as well */
   isRemote: boolean;
   /**
-   * Only for a volume without a name. `isFormer`: its task has gone on without it, so `prune` deletes it; `isDatabase`: its task waits for it;
+   * Only for an anonymous volume. `isFormer`: its task has gone on without it, so `prune` deletes it; `isDatabase`: its task waits for it;
    * `losesFiles`: it has files, and a drain would not keep its task on their host for them.
    */
   unnamed?: { task: string; path: string; isFormer: boolean; isDatabase?: true; losesFiles?: true };

@@ -2,12 +2,12 @@
 import type { ServiceSpec } from '../contract/spec.ts';
 import { hint } from '../text/nearest.ts';
 import { FILE_NAME } from './files.ts';
-import { ACCESS_LABEL, LOCK_LABEL } from './labels.ts';
+import { ACCESS_LABEL, ACCESS_RULE_LABEL } from './labels.ts';
 
 /** The word that takes a rule away. */
 export const PUBLIC = 'public';
 
-export interface Lock {
+export interface AccessRule {
   rule: string;
   /** the paths that stay open; `/hooks/*` stands for all below `/hooks/` */
   except: string[];
@@ -19,7 +19,7 @@ const OPEN_PATH = new RegExp(String.raw`^(?=.{1,200}$)(?:/|(?:${SEGMENT})+(?:/\*
 
 const wordsOf = (text: string): string[] => text.split(/[\s,]+/).filter((word) => word !== '');
 
-export function readLock(text: string): Lock | { why: string } {
+export function readAccessRule(text: string): AccessRule | { why: string } {
   const [rule = '', ...rest] = wordsOf(text);
   if (!FILE_NAME.test(rule) || (rest.length > 0 && (rest[0] !== 'except' || rule === PUBLIC)))
     return { why: `write the name of a rule, as in 'staff' or 'staff, except /api/health', or '${PUBLIC}'` };
@@ -31,7 +31,7 @@ export function readLock(text: string): Lock | { why: string } {
   };
 }
 
-export const textOfLock = ({ rule, except }: Lock): string => [rule, ...except].join(', except ');
+export const textOfAccessRule = ({ rule, except }: AccessRule): string => [rule, ...except].join(', except ');
 
 export const writtenLabel = ({ Labels, TaskTemplate }: ServiceSpec, key: string): string | undefined =>
   Labels?.[key] ?? TaskTemplate.ContainerSpec.Labels?.[key];
@@ -42,20 +42,20 @@ export const unlessPublic = (text: string | undefined): string | undefined =>
 /** Beside a host of 0.4, release 0.5 has stored this before the rule of a service (rule E23). */
 const CLOSED_MARK = '(domain)';
 
-export function storedLock(spec: ServiceSpec | undefined): string | undefined {
-  const text = spec?.Labels?.[LOCK_LABEL];
+export function storedAccessRule(spec: ServiceSpec | undefined): string | undefined {
+  const text = spec?.Labels?.[ACCESS_RULE_LABEL];
   return text?.startsWith(CLOSED_MARK) ? text.slice(CLOSED_MARK.length) || undefined : text;
 }
 
 /** Releases before 0.4 have stored `shoal.access` like any other label, so that one counts too. */
-export const lockText = (spec: ServiceSpec): string | undefined =>
-  storedLock(spec) ?? unlessPublic(writtenLabel(spec, ACCESS_LABEL));
+export const accessRuleText = (spec: ServiceSpec): string | undefined =>
+  storedAccessRule(spec) ?? unlessPublic(writtenLabel(spec, ACCESS_LABEL));
 
 /** A text that cannot be read stands for a rule that is missing. */
-export function lockOf(spec: ServiceSpec): Lock | undefined {
-  const text = lockText(spec);
-  const lock = text === undefined ? undefined : readLock(text);
-  return lock && 'why' in lock ? { rule: '?', except: [] } : lock;
+export function accessRuleOf(spec: ServiceSpec): AccessRule | undefined {
+  const text = accessRuleText(spec);
+  const accessRule = text === undefined ? undefined : readAccessRule(text);
+  return accessRule && 'why' in accessRule ? { rule: '?', except: [] } : accessRule;
 }
 
 export const PROXY_OPTIONS = ['sticky', 'strip-path', 'https-task'] as const;

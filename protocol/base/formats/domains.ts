@@ -1,6 +1,6 @@
 /** The certificate authorities and the proxy image that shoal knows, and the faults of domains as lines. */
 
-import type { LockInfo } from '../contract/access.ts';
+import type { AccessRuleInfo } from '../contract/access.ts';
 import type { KnownDomain } from '../contract/state.ts';
 
 /** Directories of the certificate authorities that have a short name. */
@@ -25,7 +25,10 @@ export function faultLines(all: readonly { name: string; faults: readonly string
   );
 }
 
-export const unconfirmedText = ({ name, unconfirmed }: Pick<LockInfo, 'name' | 'unconfirmed'>): string =>
+export const unconfirmedText = ({
+  name,
+  unconfirmed,
+}: Pick<AccessRuleInfo, 'name' | 'unconfirmed'>): string =>
   `the access rule of ${name} has not been confirmed by ${unconfirmed.map(({ host, state }) => `${host} (${state})`).join(', ')}`;
 
 export const NO_PORT = -1;

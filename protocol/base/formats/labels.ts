@@ -88,7 +88,7 @@ export const EXPOSED_LABEL = 'shoal.exposed';
 /** the proxy options of `shoal domain add`; a deploy keeps them */
 export const EXPOSED_OPTIONS_LABEL = 'shoal.exposed-options';
 /** the access rule in force, from `shoal.access` or `shoal domain add --access` */
-export const LOCK_LABEL = 'shoal.locked'; // rule E17
+export const ACCESS_RULE_LABEL = 'shoal.locked'; // rule E17
 /** written by `shoal stop`: the service runs no task. A deploy removes it. */
 export const STOPPED_LABEL = 'shoal.stopped'; // rule C50
 /** marks the one-off service of `shoal run`, and names the original service */
@@ -168,10 +168,10 @@ export const MESH_LABEL = 'shoal.mesh';
 export const CLAIM_LABEL = 'shoal.claim';
 /** the name that the container was created with */
 export const CONTAINER_LABEL = 'shoal.container';
-/** `true` if `volumes_from` gives it a volume without a name that outlives updates */
+/** `true` if `volumes_from` gives it an anonymous volume that outlives updates */
 export const BORROWS_LABEL = 'shoal.borrows-data';
-/** the paths of its volumes without a name, as JSON: `true` for those that outlive updates */
-export const UNNAMED_LABEL = 'shoal.unnamed';
+/** the paths of its anonymous volumes, as JSON: `true` for those that outlive updates */
+export const ANONYMOUS_LABEL = 'shoal.unnamed';
 /** the files and folders that its bind mounts led to at its start, as JSON */
 export const FOLDERS_LABEL = 'shoal.folders';
 /** the containers whose network, processes or volumes this one shares, if any */

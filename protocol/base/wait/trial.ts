@@ -1,10 +1,11 @@
 /** Decides when `shoal status --wait` has waited enough (rule C59). */
-import type { StatusInfo } from '../contract/status.ts';
-import type { TroubleKind } from '../contract/troubles.ts';
 
-/** These troubles settle the result at once. */
-const FAILED_RELEASE: readonly TroubleKind[] = ['path-fails', 'rolled-back', 'job-failed'];
-/** Another trouble may heal, as a single crash does, so it ends the wait only once it has lasted this long. */
+import type { ProblemKind } from '../contract/problems.ts';
+import type { StatusInfo } from '../contract/status.ts';
+
+/** These problems settle the result at once. */
+const FAILED_RELEASE: readonly ProblemKind[] = ['path-fails', 'rolled-back', 'job-failed'];
+/** Another problem may heal, as a single crash does, so it ends the wait only once it has lasted this long. */
 const HEAL_MS = 30_000;
 
 /** Returns a function that takes the agent's answers one after the other. `now`: milliseconds of a clock that never jumps. */

@@ -1,5 +1,10 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { ACCESS_LABEL, EXPOSED_LABEL, EXPOSED_OPTIONS_LABEL, LOCK_LABEL } from '../../base/formats/labels.ts';
+import {
+  ACCESS_LABEL,
+  ACCESS_RULE_LABEL,
+  EXPOSED_LABEL,
+  EXPOSED_OPTIONS_LABEL,
+} from '../../base/formats/labels.ts';
 import { withLabels } from '../../model/services/write.ts';
 
 /** Keeps what `shoal expose` has set in a specification that comes from a file. */
@@ -11,10 +16,13 @@ export function withExposed({ Labels = {} }: ServiceSpec, given: ServiceSpec): S
 }
 
 /** Gives a specification the rule of another, if that has one. */
-export const withLockOf = (
+export const withAccessRuleOf = (
   { Labels = {} }: Pick<ServiceSpec, 'Labels'> = {},
   spec: ServiceSpec,
 ): ServiceSpec =>
-  LOCK_LABEL in Labels
-    ? withLabels(spec, { [LOCK_LABEL]: Labels[LOCK_LABEL], [ACCESS_LABEL]: Labels[ACCESS_LABEL] })
+  ACCESS_RULE_LABEL in Labels
+    ? withLabels(spec, {
+        [ACCESS_RULE_LABEL]: Labels[ACCESS_RULE_LABEL],
+        [ACCESS_LABEL]: Labels[ACCESS_LABEL],
+      })
     : spec;

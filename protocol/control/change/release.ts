@@ -31,7 +31,7 @@ import { isOfSource, sourcesOf } from '../../model/volumes/of-slot.ts';
 import { writingAsOf } from '../../rows/records/write.ts';
 import { tellRows } from '../../views/events/rows.ts';
 import { chooseHomes } from './homes.ts';
-import { withExposed, withLockOf } from './labels.ts';
+import { withAccessRuleOf, withExposed } from './labels.ts';
 import { groupsToWrite, writeChanges, writeLabels, writeMode } from './spec-rows.ts';
 
 /** The services whose containers one deploy renews, by name, and the stamp at which it began. */
@@ -95,7 +95,7 @@ export function writeRelease(
     found: Object.fromEntries(own),
     ...callerOf(state),
   } satisfies NextValue);
-  writeLabels(state, held.id, withLockOf(spec, held.spec));
+  writeLabels(state, held.id, withAccessRuleOf(spec, held.spec));
   // Like an access rule, scaling waits for nothing: further tasks start in the present release.
   if (spec.Mode && groups.includes(GROUPS.mode) && modeOf(spec) === modeOf(held.spec))
     writeMode(state, held.id, spec.Mode);
@@ -108,7 +108,10 @@ export function amendRelease(state: State, { id, spec: held, next }: Service, sp
   const Mode = modeOf(spec) === modeOf(held) ? held.Mode : spec.Mode;
   const stop = held.Labels?.[STOPPED_LABEL];
   const Labels = { ...spec.Labels, ...(stop !== undefined && { [STOPPED_LABEL]: stop }) };
-  const amended = { ...withLockOf(held, withExposed(held, { ...spec, Labels })), ...(Mode && { Mode }) };
+  const amended = {
+    ...withAccessRuleOf(held, withExposed(held, { ...spec, Labels })),
+    ...(Mode && { Mode }),
+  };
   writeGroup(state, id, NEXT_GROUP, {
     awaits: next.awaits,
     spec: amended,

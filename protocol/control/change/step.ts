@@ -4,7 +4,7 @@ import { isStopped } from '../../auction/placement/rollout-rows.ts';
 import { viewsOf } from '../../auction/placement/watch.ts';
 import type { DeployResult } from '../../base/contract/api.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { LOCK_LABEL, STOPPED_LABEL, WATCH_REQUESTS_LABEL } from '../../base/formats/labels.ts';
+import { ACCESS_RULE_LABEL, STOPPED_LABEL, WATCH_REQUESTS_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { makesVersion } from '../../base/wait/standing.ts';
 import { changesOf } from '../../model/services/changes.ts';
@@ -71,7 +71,7 @@ function writePart(state: State, held: Service, spec: ServiceSpec, part: NonNull
     case 'lock': {
       const changed = writeLabels(state, held.id, spec);
       if (!changed.includes(ACCESS_GROUP))
-        writeGroup(state, held.id, ACCESS_GROUP, spec.Labels?.[LOCK_LABEL]);
+        writeGroup(state, held.id, ACCESS_GROUP, spec.Labels?.[ACCESS_RULE_LABEL]);
       return { changed };
     }
     case 'stop':

@@ -1,8 +1,8 @@
 /** Executes a command by writing rows. The answer waits for the disk, and briefly for neighbours (rule R9). */
 
-import { noteHeld } from '../../auction/standby/keeper.ts';
+import { failOver } from '../../auction/standby/fail-over.ts';
 import { noteSent } from '../../auction/standby/sender.ts';
-import { takeOver } from '../../auction/standby/take-over.ts';
+import { noteHeld } from '../../auction/standby/standby-host.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { DeployResult } from '../../base/contract/results.ts';
 import { failure } from '../../base/failures/errors.ts';
@@ -44,7 +44,7 @@ import { editFile } from './objects/edit-file.ts';
 import { removeFile, setFile } from './objects/files.ts';
 import { grant, revoke } from './objects/grants.ts';
 import { executeOnInvites } from './objects/invites.ts';
-import { dismissRisks, muteTroubles } from './objects/mutes.ts';
+import { dismissRisks, muteProblems } from './objects/mutes.ts';
 import { createNetwork, removeNetwork } from './objects/networks.ts';
 import { putObject, removeObject } from './objects/objects.ts';
 import { addUser, removeUser, updateUser } from './objects/users.ts';
@@ -58,7 +58,7 @@ import { rollbackStack } from './services/stack-rollback.ts';
 import { startServices, stopServices } from './services/stop.ts';
 import { rollbackService, scaleService, updateService } from './services/update.ts';
 import { keepFailover, undoFailover } from './volumes/after-failover.ts';
-import { acceptTakeover, revertTo } from './volumes/aside.ts';
+import { acceptFailover, revertTo } from './volumes/aside.ts';
 import { moveVolumes } from './volumes/move.ts';
 import { loseVolume, noteRestored, restoreSuccessions, settleRestore } from './volumes/restore.ts';
 import { forgetVolume, useVolume } from './volumes/volumes.ts';
@@ -169,7 +169,7 @@ function execute(state: State, command: Decision): unknown | Failure {
     case 'removeObject':
       return removeObject(state, command);
     case 'mute':
-      return muteTroubles(state, command);
+      return muteProblems(state, command);
     case 'dismiss':
       return dismissRisks(state, command);
     case 'setGuest':
@@ -273,13 +273,13 @@ function executeOnVolume(state: State, command: OnVolume): unknown | Failure {
     case 'useVolume':
       return useVolume(state, command);
     case 'takeOver':
-      return takeOver(state, command);
+      return failOver(state, command);
     case 'keepFailover':
       return keepFailover(state, command.stack);
     case 'undoFailover':
       return undoFailover(state, command.stack, command.isForced);
     case 'acceptTakeover':
-      return acceptTakeover(state, command.volume);
+      return acceptFailover(state, command.volume);
     case 'revertVolume':
       return revertTo(state, command.volume);
     case 'volumeAside':

@@ -14,8 +14,8 @@ import type { State } from '../../base/state.ts';
 import { isFailure } from '../../model/services/find.ts';
 import type { Service } from '../../model/services/read.ts';
 import { holdersOf } from '../../model/volumes/home.ts';
-import { isOfSource, unnamedUseOf } from '../../model/volumes/of-slot.ts';
-import { endingLocks, lockedByHand } from '../../network/domains/access/kept.ts';
+import { anonymousUseOf, isOfSource } from '../../model/volumes/of-slot.ts';
+import { endingAccessRules, protectedByHand } from '../../network/domains/access/kept.ts';
 import { givenRoutes, writtenRoutes } from '../../network/domains/routes.ts';
 import { membersOf } from '../../views/queries/stacks.ts';
 import { listVolumes } from '../../views/queries/volumes.ts';
@@ -90,7 +90,7 @@ function refuseDown(
   if (!deployer) return null;
   for (const { id } of removed) after.services.delete(id);
   const specs = meant.map(({ spec, next }) => next?.spec ?? spec);
-  const [byHand] = meant.flatMap((one) => [...exposedDomains(one), ...lockedByHand(one).map(routeKey)]);
+  const [byHand] = meant.flatMap((one) => [...exposedDomains(one), ...protectedByHand(one).map(routeKey)]);
   const later = byHand
     ? refusal(deployer, `repeat the \`shoal domain add\` for the domain ${byHand}`)
     : (refuseReturn(after, deployer, stack, specs) ?? refuseReopening(after, deployer, specs));
@@ -116,7 +116,9 @@ function exposedDomains({ spec }: Service): string[] {
 }
 
 const unprotectedDomains = (state: State, service: Service, removed: Service[]): string[] =>
-  endingLocks(state, service, removed).flatMap(({ route, canStay }) => (canStay ? [] : routeKey(route)));
+  endingAccessRules(state, service, removed).flatMap(({ route, canStay }) =>
+    canStay ? [] : routeKey(route),
+  );
 
 /** A host that was removed from the mesh holds nothing that could be deleted. */
 function hostsOf({ copies, standby }: VolumeInfo): string[] {
@@ -147,7 +149,7 @@ function ownVolumes(
   const mounted = removed.flatMap(({ spec }) => ownSourcesOf(spec));
   const sources = declared ?? mounted.filter((source) => source.startsWith(`${stack}_`));
   const isAnonymous = (name: string): boolean =>
-    removed.some(({ id }) => id === slotService(unnamedUseOf(state, name)?.slot ?? ''));
+    removed.some(({ id }) => id === slotService(anonymousUseOf(state, name)?.slot ?? ''));
   const own = all.filter(({ name }) => isAnonymous(name) || sources.some((one) => isOfSource(one, name)));
   return firstOf(own, (volume) => refuseShared(state, stack, volume)) ?? own;
 }

@@ -28,7 +28,7 @@ export function listTargets(state: State): ListedTarget[] {
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** Returns a line if troubles would be told to nobody. */
+/** Returns a line if problems would be told to nobody. */
 export function targetWarnings(state: State): string[] {
   const targets = listTargets(state).filter(({ kind }) => kind !== 'watcher');
   if (targets.length === 0) return ['alerts are sent to nobody: add a target with `shoal notify add`'];

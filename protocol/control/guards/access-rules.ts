@@ -4,12 +4,12 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
 import {
   accessOf,
+  accessRuleOf,
+  accessRuleText,
   labelKeysOf,
-  lockOf,
-  lockText,
   optionsFault,
   PUBLIC,
-  readLock,
+  readAccessRule,
   unlessPublic,
   writtenLabel,
 } from '../../base/formats/access.ts';
@@ -21,7 +21,7 @@ import type { State } from '../../base/state.ts';
 import { nearest } from '../../base/text/nearest.ts';
 import { misfitOf, policyOf } from '../../network/domains/access/fit.ts';
 import {
-  domainLocksOf,
+  domainAccessRulesOf,
   hasDomainRule,
   openBesidePrivate,
   servedRoutes,
@@ -48,9 +48,9 @@ const faultsOfServices: Guard = (state, change) =>
   faultsOfEach(change, (step) => {
     const { spec } = step;
     if (writtenLabel(spec, ONE_OFF_LABEL) !== undefined) return null;
-    const text = lockText(spec);
+    const text = accessRuleText(spec);
     const common = [labelFault(state, spec), ...domainFaults(state, spec)];
-    if (text !== undefined) return [...common, lockFault(state, spec, text)];
+    if (text !== undefined) return [...common, ruleFault(state, spec, text)];
     // `shoal expose` drops a rule only if it is asked to.
     const isMeant = change.origin === 'label' || accessOf(spec) !== undefined;
     return isMeant
@@ -64,10 +64,10 @@ const faultsOfServices: Guard = (state, change) =>
   });
 
 function domainFaults(state: State, spec: ServiceSpec): (string | null)[] {
-  return domainLocksOf(state, spec).map((lock) => {
-    const rule = findRule(state, lock.rule);
-    const fault = typeof rule === 'string' ? rule : misfitOf(policyOf(state), lock, spec);
-    return fault && `${fault} (${lock.domain} has the access rule ${lock.rule})`;
+  return domainAccessRulesOf(state, spec).map((accessRule) => {
+    const rule = findRule(state, accessRule.rule);
+    const fault = typeof rule === 'string' ? rule : misfitOf(policyOf(state), accessRule, spec);
+    return fault && `${fault} (${accessRule.domain} has the access rule ${accessRule.rule})`;
   });
 }
 
@@ -83,7 +83,7 @@ export function newOpenPath(state: State, change: Change, spec: ServiceSpec): st
   const after = [...untouchedBy(state, change), ...change.services].map((one) => one.spec);
   const isOpenNow = (key: string): boolean =>
     [...state.services.values()].some(
-      (one) => lockText(one.spec) === undefined && servedRoutes(one.spec).map(routeKey).includes(key),
+      (one) => accessRuleText(one.spec) === undefined && servedRoutes(one.spec).map(routeKey).includes(key),
     );
   return openBesidePrivate(state, spec, after)
     .map(routeKey)
@@ -98,7 +98,7 @@ function openPathFault(state: State, change: Change, spec: ServiceSpec): string 
 
 /** Finds a domain without a rule for a service that has been private through the rules of its domains. */
 export function newOpenName(state: State, { held, spec }: Step): string | undefined {
-  if (!held || lockText(spec) !== undefined || accessOf(spec) !== undefined) return undefined;
+  if (!held || accessRuleText(spec) !== undefined || accessOf(spec) !== undefined) return undefined;
   const isOpen = ({ name }: Route): boolean => !hasDomainRule(state, name);
   const before = servedRoutes(held.spec);
   if (before.length === 0 || before.some(isOpen)) return undefined;
@@ -127,32 +127,34 @@ function labelFault(state: State, spec: ServiceSpec): string | null {
   return taken ? `${taken.name} belongs to the console: choose another name` : null;
 }
 
-function lockFault(state: State, spec: ServiceSpec, text: string): string | null {
-  const lock = readLock(text);
-  if ('why' in lock) return `label ${ACCESS_LABEL}: ${lock.why}`;
-  const rule = findRule(state, lock.rule);
+function ruleFault(state: State, spec: ServiceSpec, text: string): string | null {
+  const accessRule = readAccessRule(text);
+  if ('why' in accessRule) return `label ${ACCESS_LABEL}: ${accessRule.why}`;
+  const rule = findRule(state, accessRule.rule);
   return typeof rule === 'string' ? rule : accessRuleFault(rule, spec);
 }
 
-const lockedRoutes = (specs: readonly ServiceSpec[]): string[] =>
-  specs.filter((spec) => lockText(spec) !== undefined).flatMap((spec) => routesOf(spec).map(routeKey));
+const protectedRoutes = (specs: readonly ServiceSpec[]): string[] =>
+  specs.filter((spec) => accessRuleText(spec) !== undefined).flatMap((spec) => routesOf(spec).map(routeKey));
 
 /** Finds a route that has a rule now, in this service or another, and would have none after the change. */
 function openingFault(state: State, change: Change, { held, spec }: Step): string | null {
   const own = routesOf(spec).map(routeKey);
-  const wasLocked = held !== undefined && lockText(held.spec) !== undefined;
-  if (own.length === 0 && !wasLocked) return null;
+  const wasProtected = held !== undefined && accessRuleText(held.spec) !== undefined;
+  if (own.length === 0 && !wasProtected) return null;
   const keepsItsRule = (route: Route): boolean => {
     const holder = [...state.services.values()].find((one) =>
       routesOf(one.spec).map(routeKey).includes(routeKey(route)),
     );
-    return [holder, held].every((one) => hasDomainRule(state, route.name, one && lockOf(one.spec)?.rule));
+    return [holder, held].every((one) =>
+      hasDomainRule(state, route.name, one && accessRuleOf(one.spec)?.rule),
+    );
   };
   if (own.length > 0 && routesOf(spec).every(keepsItsRule)) return null;
-  const before = lockedRoutes([...state.services.values()].map((one) => one.spec));
-  const after = lockedRoutes([...untouchedBy(state, change), ...change.services].map((one) => one.spec));
+  const before = protectedRoutes([...state.services.values()].map((one) => one.spec));
+  const after = protectedRoutes([...untouchedBy(state, change), ...change.services].map((one) => one.spec));
   const route = own.find((key) => before.includes(key) && !after.includes(key));
-  if (route === undefined && !wasLocked) return null;
+  if (route === undefined && !wasProtected) return null;
   return `${route ?? 'it'} would lose its access rule: name one in the label ${ACCESS_LABEL}, or write \`${ACCESS_LABEL}: ${PUBLIC}\``;
 }
 

@@ -1,7 +1,7 @@
 /** Finds private paths that lose their route, so that an open service would get their requests (rule E17). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { lockText, unlessPublic } from '../../base/formats/access.ts';
+import { accessRuleText, unlessPublic } from '../../base/formats/access.ts';
 import { baseName } from '../../base/formats/grants.ts';
 import { routeKey } from '../../base/formats/route.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
@@ -17,7 +17,7 @@ export type OpenedPath = { stack: string | null; path: string; heir: string; isS
 function privatePaths(state: State, { services, removed = [] }: Change) {
   const changed = [...removed, ...services.flatMap(({ held }) => held ?? [])];
   const served = changed
-    .filter(({ spec }) => lockText(spec) !== undefined)
+    .filter(({ spec }) => accessRuleText(spec) !== undefined)
     .flatMap(({ spec, stack }) =>
       servedRoutes(spec).map((route) => ({ stack, path: routeKey(route), isDropped: false })),
     );
@@ -39,7 +39,7 @@ const routeFor = (specs: readonly ServiceSpec[], path: string) =>
 export function openHeirOf(state: State, specs: readonly ServiceSpec[], path: string): ServiceSpec | null {
   const route = routeFor(specs, path);
   if (!route || routeKey(route) === path || route.redirect !== null) return null;
-  return lockText(route.spec) === undefined && !hasDomainRule(state, route.name) ? route.spec : null;
+  return accessRuleText(route.spec) === undefined && !hasDomainRule(state, route.name) ? route.spec : null;
 }
 
 export function openedPaths(state: State, change: Change): OpenedPath[] {

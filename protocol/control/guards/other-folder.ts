@@ -15,10 +15,10 @@ import { serviceNamed } from '../../model/services/find.ts';
 import { imageIn } from '../../model/services/image.ts';
 import { allMountsIn } from '../../model/services/options/mounts.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
+import { isDatabasePath } from '../../model/volumes/anonymous.ts';
 import { homeOf, isCreated } from '../../model/volumes/home.ts';
 import { sourcesByTarget, sourcesOf } from '../../model/volumes/of-slot.ts';
 import { filledHosts } from '../../model/volumes/search.ts';
-import { isDatabasePath } from '../../model/volumes/unnamed.ts';
 import type { Change, Guard } from './change.ts';
 import { faultsOfEach, untouchedBy } from './change.ts';
 

@@ -1,4 +1,4 @@
-/** Finds standby copies that could never take over (rule F1). */
+/** Finds standby copies that no failover could ever use (rule F1). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { isFolder } from '../../base/formats/folder.ts';

@@ -6,7 +6,7 @@
 import type { Failure } from '../../base/contract/errors.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { lockText, writtenLabel } from '../../base/formats/access.ts';
+import { accessRuleText, writtenLabel } from '../../base/formats/access.ts';
 import { ACCESS_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import { hasStack } from '../../base/formats/rights.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
@@ -171,7 +171,7 @@ export function withGrantedRule(state: State, user: User, command: Deploy): Depl
       routesOf(spec).some(
         ({ name }) => isGranted(user, name) && isNew(name) && !hasDomainRule(state, name, access),
       ) ||
-      (held && lockText(held) === access);
+      (held && accessRuleText(held) === access);
     return needs && writtenLabel(spec, ACCESS_LABEL) === undefined
       ? withLabels(spec, { [ACCESS_LABEL]: access })
       : spec;

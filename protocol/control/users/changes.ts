@@ -6,7 +6,7 @@
 import type { Failure } from '../../base/contract/errors.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { lockText } from '../../base/formats/access.ts';
+import { accessRuleText } from '../../base/formats/access.ts';
 import { isFolder } from '../../base/formats/folder.ts';
 import { baseName } from '../../base/formats/grants.ts';
 import { hasStack } from '../../base/formats/rights.ts';
@@ -50,8 +50,8 @@ const obstaclesOf = (place: Place, held: Service | undefined, spec: ServiceSpec)
 ];
 
 function refuseOtherRule(user: User, held: Service | undefined, spec: ServiceSpec): Failure | null {
-  const lock = held && lockText(held.spec);
-  if (lock === undefined || lockText(spec) === lock) return null;
+  const accessRule = held && accessRuleText(held.spec);
+  if (accessRule === undefined || accessRuleText(spec) === accessRule) return null;
   return refusal(user, `change or remove the access rule of ${spec.Name}`);
 }
 

@@ -42,11 +42,11 @@ export const ownGrants = (state: State, stack: string): StoredGrant[] =>
 
 /** Gives each open domain the access rule that it has in the stack now, so that it cannot be dropped and come back open. */
 export function withPresentRules(state: State, stack: string, grants: StoredGrant[]): StoredGrant[] {
-  const locked = membersOf(state, stack)
+  const inForce = membersOf(state, stack)
     .flatMap((one) => exclusiveGrants(wantedSpec(one)))
     .filter(({ access }) => unlessPublic(access) !== undefined);
   return grants.map((grant) => {
-    const present = locked.find((one) => subjectOf(one) === subjectOf(grant));
+    const present = inForce.find((one) => subjectOf(one) === subjectOf(grant));
     const isOpen = unlessPublic(grant.access) === undefined;
     return present && isOpen ? { ...grant, access: present.access } : grant;
   });

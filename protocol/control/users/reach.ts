@@ -54,7 +54,7 @@ const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
       label.DOMAINS_LABEL,
       label.EXPOSED_LABEL,
       label.EXTERNAL_LABEL,
-      label.LOCK_LABEL,
+      label.ACCESS_RULE_LABEL,
       label.READS_FOLDERS_LABEL,
     ],
     ...[

@@ -4,7 +4,7 @@ import { isOneOff } from '../../auction/placement/one-off.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { Grant } from '../../base/contract/users.ts';
-import { lockOf, lockText, writtenLabel } from '../../base/formats/access.ts';
+import { accessRuleOf, accessRuleText, writtenLabel } from '../../base/formats/access.ts';
 import { readDependsOn } from '../../base/formats/depends-on.ts';
 import { baseName, grantText } from '../../base/formats/grants.ts';
 import { ACCESS_LABEL, DEPENDS_ON_LABEL, EXTERNAL_LABEL } from '../../base/formats/labels.ts';
@@ -147,7 +147,9 @@ function ownsDomain(place: Place, spec: ServiceSpec, name: string): boolean {
   const holders = servicesWith(place, (one) => routesOf(one).some((route) => names.includes(route.name)));
   return (
     isGranted(user, name) &&
-    (user.access === null || lockText(spec) === user.access || hasDomainRule(state, name, user.access)) &&
+    (user.access === null ||
+      accessRuleText(spec) === user.access ||
+      hasDomainRule(state, name, user.access)) &&
     holders.every((one) => isOwn(place, one)) &&
     !names.some((one) => isReserved(place, one)) &&
     openings(spec).length === 0 &&
@@ -158,8 +160,8 @@ function ownsDomain(place: Place, spec: ServiceSpec, name: string): boolean {
 /** Only an admin leaves paths open, or writes `public`. */
 function openings(spec: ServiceSpec): string[] {
   const written = writtenLabel(spec, ACCESS_LABEL);
-  const isOpen = lockOf(spec)?.except.length ?? written !== undefined;
-  return isOpen ? [`\`${ACCESS_LABEL}: ${lockText(spec) ?? written}\``] : [];
+  const isOpen = accessRuleOf(spec)?.except.length ?? written !== undefined;
+  return isOpen ? [`\`${ACCESS_LABEL}: ${accessRuleText(spec) ?? written}\``] : [];
 }
 
 const foreignFiles = (place: Place, spec: ServiceSpec): Grant[] =>

@@ -1,8 +1,8 @@
 /** Tells what the standby copy of a task's data would do in a trial. */
 
+import { whyNotThere } from '../../auction/standby/fail-over.ts';
 import { GRANT_MS } from '../../auction/standby/lease.ts';
 import { setOf } from '../../auction/standby/sets.ts';
-import { whyNotThere } from '../../auction/standby/take-over.ts';
 import { momentNotes } from '../../auction/standby/together.ts';
 import { volumesWithRows } from '../../auction/standby/write.ts';
 import { timeWord } from '../../base/formats/auto-update.ts';
@@ -15,7 +15,7 @@ import { isOperator } from '../../model/objects/readers.ts';
 import { failoverCommand } from '../../model/volumes/failover-name.ts';
 import { whyFenceFails } from '../../model/volumes/fenced.ts';
 import { homeOf } from '../../model/volumes/home.ts';
-import { bestStandby, isLostHost, planOf, volumeToTakeOver } from '../../model/volumes/standbys.ts';
+import { bestStandby, isLostHost, planOf, volumeToFailOver } from '../../model/volumes/standbys.ts';
 import { spanText } from '../../rows/trust/certificate.ts';
 
 /** The times of the whole standbys, by host and volume, as their hosts have just told them. */
@@ -25,7 +25,7 @@ const ageText = (ms: Millis): string => (ms < 300_000 ? `${Math.ceil(ms / 1_000)
 
 /** Null if no live host would have a standby, or if the host with the data is only drained. */
 export function standbyText(trial: State, slot: Slot, times: StandbyTimes): string | null {
-  const volume = volumeToTakeOver(trial, slot);
+  const volume = volumeToFailOver(trial, slot);
   if (volume === undefined) return null;
   const [home, best] = [homeOf(trial, volume), bestStandby(trial, volume)];
   if (home === null || !best || !isLostHost(trial, home)) return null;

@@ -3,13 +3,13 @@
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
 import { lastFailureText, reasonText } from '../../auction/claims/texts.ts';
+import { awaitedDatabase } from '../../auction/placement/anonymous-home.ts';
 import { lastFailure } from '../../auction/placement/auction.ts';
 import { hasBegun, isAtWork } from '../../auction/placement/one-off.ts';
 import { awaitedInSlot } from '../../auction/placement/order.ts';
 import { isWantedIn, updateFailures } from '../../auction/placement/rollout-rows.ts';
 import { desiredSlots } from '../../auction/placement/slots.ts';
 import { taskName } from '../../auction/placement/task-name.ts';
-import { awaitedDatabase } from '../../auction/placement/unnamed-home.ts';
 import type { WhatIfTask } from '../../base/contract/whatif.ts';
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
@@ -17,9 +17,9 @@ import type { State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { hostName, isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
+import { anonymousFor, isScratchPath } from '../../model/volumes/anonymous.ts';
 import { homesElsewhere } from '../../model/volumes/home.ts';
 import { whyLost } from '../../model/volumes/lost.ts';
-import { isScratchPath, unnamedFor } from '../../model/volumes/unnamed.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { whyNowhere } from '../../views/queries/open-task.ts';
@@ -118,7 +118,7 @@ function moveOf(trial: State, { service, view }: Vacancy, claim: ClaimEntry | un
   const failed = claim?.body.run === RUN.healthy ? undefined : lastFailure(trial, service, view.slot);
   const isOld = claim !== undefined && !isWantedIn(trial, service, view.slot, claim.row.group);
   const updateFault = isOld ? updateFailures(trial, service).why : null;
-  const left = unnamedFor(trial, view.slot).filter(({ host, path }) => host !== to && !isScratchPath(path));
+  const left = anonymousFor(trial, view.slot).filter(({ host, path }) => host !== to && !isScratchPath(path));
   const warnings = [
     failed && `is already failing: ${lastFailureText(trial, failed)}`,
     isOld && `gets the new version${updateFault ? `, which has failed: ${updateFault}` : ' immediately'}`,

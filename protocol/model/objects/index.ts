@@ -13,6 +13,7 @@ import { dnsZone, zoneCheck } from './types/dns-zone.ts';
 import { domainSettings } from './types/domain-settings.ts';
 import { drillResult } from './types/drill-result.ts';
 import { encryption } from './types/encryption.ts';
+import { failover } from './types/failover.ts';
 import { madeInvites, removedInvite } from './types/invite.ts';
 import { login } from './types/login.ts';
 import { backupHold, meshBackup, meshBackupKey } from './types/mesh-backup.ts';
@@ -25,7 +26,6 @@ import { stackDeploys } from './types/stack-deploys.ts';
 import { stackFile } from './types/stack-file.ts';
 import { stackGrants } from './types/stack-grants.ts';
 import { stackVolumes } from './types/stack-volumes.ts';
-import { takeover } from './types/takeover.ts';
 import { target } from './types/target.ts';
 import { removedUser, user } from './types/user.ts';
 
@@ -57,7 +57,7 @@ export const TYPES: ObjectType[] = [
   meshBackup,
   meshBackupKey,
   drillResult,
-  takeover,
+  failover,
   stackDeploys,
   stackFile,
   dnsZone,

@@ -1,4 +1,4 @@
-/** Reads the mutes of troubles and the dismissals of risks. */
+/** Reads the mutes of problems and the dismissals of risks. */
 import type { State } from '../../base/state.ts';
 import { list } from './store.ts';
 import { mute } from './types/mute.ts';

@@ -1,6 +1,6 @@
 /** A service with an access rule has its routes in field groups that releases before 0.4 do not read, so that such a host serves none (rule E17). */
 
-import { DOMAINS_LABEL, EXPOSED_LABEL, LOCK_LABEL } from '../../base/formats/labels.ts';
+import { ACCESS_RULE_LABEL, DOMAINS_LABEL, EXPOSED_LABEL } from '../../base/formats/labels.ts';
 import { labelGroup } from '../../rows/records/label.ts';
 import { latest, type Table } from '../../rows/records/table.ts';
 
@@ -9,7 +9,7 @@ type Labels = Readonly<Record<string, string>>;
 export const ACCESS_GROUP = 'Access';
 
 const GROUPS = {
-  [LOCK_LABEL]: ACCESS_GROUP,
+  [ACCESS_RULE_LABEL]: ACCESS_GROUP,
   [DOMAINS_LABEL]: 'PrivateDomains',
   [EXPOSED_LABEL]: 'PrivateExposed',
 };
@@ -20,21 +20,21 @@ const textIn = (table: Table, id: string, group: string): string | undefined => 
 };
 
 /** Returns the stamp of the last change of the rule, or of its routes. */
-export const lockStamp = (table: Table, id: string): number =>
+export const accessRuleStamp = (table: Table, id: string): number =>
   Math.max(...Object.values(GROUPS).map((group) => latest(table, 'service', id, group)?.row.hlc ?? 0));
 
 export const isPrivateGroup = (group: string): boolean => Object.values(GROUPS).includes(group);
 
 /** The routes count only with their rule, whichever row arrives first. */
 export function privateLabels(table: Table, id: string): Labels {
-  if (textIn(table, id, GROUPS[LOCK_LABEL]) === undefined) return {};
+  if (textIn(table, id, GROUPS[ACCESS_RULE_LABEL]) === undefined) return {};
   const all = Object.entries(GROUPS).map(([label, group]) => [label, textIn(table, id, group)]);
   return Object.fromEntries(all.filter(([, text]) => text !== undefined));
 }
 
 /** Returns the field group of each label, with its value. */
 export function labelGroups(labels: Labels): [group: string, value: string | undefined][] {
-  const isPrivate = (key: string): boolean => LOCK_LABEL in labels && Object.hasOwn(GROUPS, key);
+  const isPrivate = (key: string): boolean => ACCESS_RULE_LABEL in labels && Object.hasOwn(GROUPS, key);
   return [
     ...Object.entries(GROUPS).map(([key, group]) => [group, isPrivate(key) ? labels[key] : undefined]),
     ...Object.entries(labels).flatMap(([key, value]) => (isPrivate(key) ? [] : [[labelGroup(key), value]])),

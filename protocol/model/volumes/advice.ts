@@ -16,7 +16,7 @@ import { allAside } from './aside.ts';
 import { copiesOf, holdersOf, homeOf, isCreated, leftBehindAt } from './home.ts';
 import { isOnEachHost, namesOfVolumes } from './known.ts';
 import { isOfSource, isRemoteVolume, madeOf, usersOf } from './of-slot.ts';
-import { takeoverAdvice } from './standbys.ts';
+import { failoverAdvice } from './standbys.ts';
 
 /** True for a host that no task may wait for, since it does not come back by itself. */
 export const isOut = (state: State, host: HostId): boolean =>
@@ -45,7 +45,7 @@ export function olderCopies(state: State, volume: string, lost: HostId): string 
 
 /** A standby comes first, since it is younger than any copy that a move has left behind. */
 const otherData = (state: State, volume: string, lost: HostId): string | null =>
-  takeoverAdvice(state, volume) ?? olderCopies(state, volume, lost);
+  failoverAdvice(state, volume) ?? olderCopies(state, volume, lost);
 
 /** Matches the error of an engine that lacks a volume. */
 const MISSING = /(?<=start failed[^:]*: )(?:volume|bind mount) (\S.*?) is missing.*$/;
@@ -83,7 +83,7 @@ function restoreCommand(state: State, volume: string, lost: HostId, hostFlag = '
     );
   });
   // A stack's restore gives way to a standby.
-  if (owner && takeoverAdvice(state, volume) === null) return `shoal restore ${owner.stack}`;
+  if (owner && failoverAdvice(state, volume) === null) return `shoal restore ${owner.stack}`;
   const isSaved = users.some(({ spec }) =>
     [...backupSettingsOf(spec), ...(ofMesh ? [ofMesh] : [])].some(hasIt),
   );

@@ -1,6 +1,6 @@
 /** Records the copy that a move or a restore has written on this host. */
 import type { State } from '../../base/state.ts';
-import { copiesOf, holdersOf, lastTakeover, writeCopy } from './home.ts';
+import { copiesOf, holdersOf, lastFailover, writeCopy } from './home.ts';
 
 /**
  * Lists the copy before any task uses it, so that `volume rm` finds it if the command breaks off (rule D21). The copy
@@ -9,6 +9,6 @@ import { copiesOf, holdersOf, lastTakeover, writeCopy } from './home.ts';
 export function noteArrived(state: State, volume: string): null {
   if (holdersOf(state, volume).includes(state.self)) return null;
   const since = Math.max(state.wall, ...copiesOf(state, volume).map(({ body }) => body.since + 1));
-  writeCopy(state, volume, lastTakeover(state, volume), since);
+  writeCopy(state, volume, lastFailover(state, volume), since);
   return null;
 }

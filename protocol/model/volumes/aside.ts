@@ -1,4 +1,4 @@
-/** Names and records set-aside volumes, and pairs those of former owners with their takeovers (rules F5, F10). */
+/** Names and records set-aside volumes, and pairs those of former primaries with their failovers (rules F5, F10). */
 
 import { isSetAside } from '../../base/formats/standby.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -12,7 +12,7 @@ import { entriesOf, idsOf } from '../../rows/records/table.ts';
 import { volumeId } from '../../rows/records/volume.ts';
 import { writeRow } from '../../rows/records/write.ts';
 import { list, put } from '../objects/store.ts';
-import { type Takeover, takeover } from '../objects/types/takeover.ts';
+import { failover, type VolumeFailover } from '../objects/types/failover.ts';
 import { homeOf, isSuperseded, ownCopy } from './home.ts';
 import { copyHostnames } from './hostnames.ts';
 
@@ -33,7 +33,7 @@ export function asideName(
   return isTaken ? asideName(state, volume, at + 1_000, isFree) : name;
 }
 
-/** The way back for the volume of a global service, which has no home that could be taken over. */
+/** The way back for the volume of a global service, which has no home to fail over from. */
 export const copyBack = (aside: string, volume: string, host: string): string =>
   `\`shoal volume backup ${aside} | shoal volume restore ${volume} --host ${host}\` goes back to the previous files`;
 
@@ -65,27 +65,27 @@ export function asideOf(state: State, name: string): SetAside | null {
 export const allAside = (state: State): SetAside[] =>
   idsOf(state.table, 'copy').flatMap((name) => asideOf(state, name) ?? []);
 
-const nameOfTakeover = ({ volume, stamp }: Pick<Takeover, 'volume' | 'stamp'>): string =>
+const nameOfFailover = ({ volume, stamp }: Pick<VolumeFailover, 'volume' | 'stamp'>): string =>
   `${stamp}-${hash32(volume).toString(36)}`;
 
-export const recordTakeover = (state: State, one: Takeover): unknown =>
-  put(state, takeover, nameOfTakeover(one), one);
+export const recordFailover = (state: State, one: VolumeFailover): unknown =>
+  put(state, failover, nameOfFailover(one), one);
 
-export const recordedTakeovers = (state: State): Takeover[] =>
-  list(state, takeover).flatMap(({ value }) => value ?? []);
+export const recordedFailovers = (state: State): VolumeFailover[] =>
+  list(state, failover).flatMap(({ value }) => value ?? []);
 
-/** A takeover, with the former owner's data once that is set aside. */
-export type Taken = Takeover & { aside: SetAside | undefined };
+/** A failover, with the former primary's data once that is set aside. */
+export type Taken = VolumeFailover & { aside: SetAside | undefined };
 
-/** Lists all takeovers. An older version records none, so its takeover counts once the data is set aside. */
-export function allTakeovers(state: State): Taken[] {
+/** Lists all failovers. An older version records none, so its failover counts once the data is set aside. */
+export function allFailovers(state: State): Taken[] {
   const all = new Map<string, Taken>(
-    recordedTakeovers(state).map((one) => [nameOfTakeover(one), { ...one, aside: undefined }]),
+    recordedFailovers(state).map((one) => [nameOfFailover(one), { ...one, aside: undefined }]),
   );
   for (const aside of allAside(state)) {
     const { of: volume, takeover: stamp, host } = aside;
     if (stamp === undefined) continue;
-    const name = nameOfTakeover({ volume, stamp });
+    const name = nameOfFailover({ volume, stamp });
     const bare = {
       volume,
       stamp,
@@ -103,19 +103,19 @@ export function allTakeovers(state: State): Taken[] {
   return [...all.values()];
 }
 
-/** True until a person has accepted the loss, and again if the former owner returns with later writes than were told (rule D28). */
-export function isOpenTakeover({ aside, until, isLossAccepted, isDataAccepted }: Taken): boolean {
+/** True until a person has accepted the loss, and again if the former primary returns with later writes than were told (rule D28). */
+export function isOpenFailover({ aside, until, isLossAccepted, isDataAccepted }: Taken): boolean {
   if (!aside) return !isLossAccepted;
   if (aside.isGone || isDataAccepted) return false;
   const toldUntil = Math.ceil((until ?? 0) / 1_000) * 1_000;
   return !isLossAccepted || aside.at > toldUntil;
 }
 
-export const openTakeovers = (state: State): Taken[] => allTakeovers(state).filter(isOpenTakeover);
+export const openVolumeFailovers = (state: State): Taken[] => allFailovers(state).filter(isOpenFailover);
 
-/** True for a former owner that has not set its data aside yet. */
+/** True for a former primary that has not set its data aside yet. */
 export const hasLostWrites = (state: State, volume: string, host: HostId): boolean =>
   isSuperseded(state, volume, host) &&
-  recordedTakeovers(state).some(
+  recordedFailovers(state).some(
     (one) => one.volume === volume && one.fromId === host && one.finalMark === undefined,
   );

@@ -22,7 +22,7 @@ export interface ComposeContainer {
   data: { source: string; target: string }[];
 }
 
-/** An unnamed volume of a container, and the replica that takes it over. */
+/** An anonymous volume of a container, and the replica that takes it over. */
 export interface Handover {
   service: string;
   replica: number;
@@ -33,7 +33,7 @@ export interface Handover {
 }
 
 /** Docker names a volume by 64 hex digits if nobody else has named it. */
-export const isUnnamed = (source: string): boolean => /^[0-9a-f]{64}$/.test(source);
+export const isAnonymousName = (source: string): boolean => /^[0-9a-f]{64}$/.test(source);
 
 /** Groups containers so that each group needs only earlier ones. Containers in a circle make up the last group. */
 function startOrder(containers: readonly ComposeContainer[]): ComposeContainer[][] {

@@ -1,11 +1,11 @@
-/** Groups the takeovers of volumes into the failovers of stacks (rules D27, D28). */
+/** Groups the failovers of volumes into those of stacks (rules D27, D28). */
 import type { State } from '../../base/state.ts';
 import { secondText } from '../../base/words/volume-info.ts';
-import { allAside, openTakeovers, type Taken } from './aside.ts';
+import { allAside, openVolumeFailovers, type Taken } from './aside.ts';
 import { failoverNameOf } from './failover-name.ts';
-import { lastTakeover } from './home.ts';
+import { lastFailover } from './home.ts';
 
-/** The open takeovers of one stack from one host. */
+/** The open failovers of one stack's volumes from one host. */
 export interface Failover {
   id: string;
   stack: string;
@@ -13,13 +13,13 @@ export interface Failover {
   takeovers: Taken[];
 }
 
-export const stackOfTakeover = (state: State, { stack, volume }: Taken): string =>
+export const stackOfFailover = (state: State, { stack, volume }: Taken): string =>
   stack ?? failoverNameOf(state, volume);
 
 export function openFailovers(state: State): Failover[] {
   const all = new Map<string, Failover>();
-  for (const taken of openTakeovers(state)) {
-    const stack = stackOfTakeover(state, taken);
+  for (const taken of openVolumeFailovers(state)) {
+    const stack = stackOfFailover(state, taken);
     const id = `${stack}/${taken.fromId}`;
     const failover = all.get(id) ?? { id, stack, from: taken.from, takeovers: [] };
     failover.takeovers.push(taken);
@@ -28,14 +28,14 @@ export function openFailovers(state: State): Failover[] {
   return [...all.values()];
 }
 
-/** Only the last takeover of a volume can be undone, and an undo cannot: a repeated command must not swap the data again. */
+/** Only the last failover of a volume can be undone, and an undo cannot: a repeated command must not swap the data again. */
 export const isUndoable = (state: State, { volume, stamp, isUndo }: Taken): boolean =>
-  !isUndo && stamp === lastTakeover(state, volume);
+  !isUndo && stamp === lastFailover(state, volume);
 
-/** Returns the moment of the oldest data that these takeovers have brought, or null if that is not known. */
-export function oldestData(takeovers: readonly Taken[]): number | null {
-  const known = takeovers.flatMap(({ since }) => since ?? []);
-  return known.length === takeovers.length ? Math.min(...known) : null;
+/** Returns the moment of the oldest data that these failovers have brought, or null if that is not known. */
+export function oldestData(volumeFailovers: readonly Taken[]): number | null {
+  const known = volumeFailovers.flatMap(({ since }) => since ?? []);
+  return known.length === volumeFailovers.length ? Math.min(...known) : null;
 }
 
 /** Warns if a standby of the moment `since` may have the data that a restore up to `until` has replaced. */
@@ -55,10 +55,10 @@ export function lostRestoreWarnings(
   ];
 }
 
-/** Words one span that covers the lost writes of all these takeovers. It is rounded outwards, to whole seconds. */
-export function lostWritesText(takeovers: readonly Taken[]): string {
-  const since = oldestData(takeovers);
-  const ends = takeovers.map(({ aside, until }) => aside?.at ?? until ?? 0);
+/** Words one span that covers the lost writes of all these failovers. It is rounded outwards, to whole seconds. */
+export function lostWritesText(volumeFailovers: readonly Taken[]): string {
+  const since = oldestData(volumeFailovers);
+  const ends = volumeFailovers.map(({ aside, until }) => aside?.at ?? until ?? 0);
   const start = since === null ? 'its last standby copy' : secondText(since);
   return `the writes from ${start} to ${secondText(Math.max(since ?? 0, ...ends) + 999)}`;
 }

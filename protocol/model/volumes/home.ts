@@ -15,7 +15,7 @@ import { slotsWith } from '../services/groups.ts';
 import { isRemote } from '../services/options/mounts.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import { followedFoldersOf } from '../services/read-folders.ts';
-import { homeRows, latestHome, takeoverIn } from './home-row.ts';
+import { failoverIn, homeRows, latestHome } from './home-row.ts';
 import { foldersReadBy, hasVolumes, volumesOf } from './of-slot.ts';
 
 /** The latest record counts, but a mere choice, as by a host that was cut off, never replaces a home that has the data (rule D23). */
@@ -209,13 +209,13 @@ export const ownCopy = ({ table, self }: State, volume: string): CopyBody | unde
 
 const isNoted = (state: State, volume: string): boolean => ownCopy(state, volume)?.gone === false;
 
-/** Returns the stamp of the volume's last takeover, or 0. */
-export const lastTakeover = ({ table }: State, volume: string): Hlc => takeoverIn(latestHome(table, volume));
+/** Returns the stamp of the volume's last failover, or 0. */
+export const lastFailover = ({ table }: State, volume: string): Hlc => failoverIn(latestHome(table, volume));
 
-/** True if the host has a copy from before the last takeover, which it must set aside (rule F5). */
+/** True if the host has a copy from before the last failover, which it must set aside (rule F5). */
 export function isSuperseded(state: State, volume: string, host: HostId): boolean {
   const copy = ownerBody(state.table, 'copy', volumeId(volume), host, host);
-  if (!copy || copy.gone || (copy.takeover ?? 0) >= lastTakeover(state, volume)) return false;
+  if (!copy || copy.gone || (copy.takeover ?? 0) >= lastFailover(state, volume)) return false;
   return homeOf(state, volume) !== host;
 }
 
@@ -223,14 +223,14 @@ export function isSuperseded(state: State, volume: string, host: HostId): boolea
 export function writeCopy(
   state: State,
   volume: string,
-  takeover = lastTakeover(state, volume),
+  failover = lastFailover(state, volume),
   at = state.wall,
 ): void {
   const since = Math.max(at, (ownCopy(state, volume)?.since ?? 0) + 1);
   writeRow(state, 'copy', volumeId(volume), state.self, {
     since,
     gone: false,
-    takeover: takeover || undefined,
+    takeover: failover || undefined,
   });
 }
 
@@ -253,7 +253,7 @@ export function noteCopies(state: State, service: Service, slot: Slot): void {
     if (isRemote(how.made) || holdersOf(state, name).includes(state.self)) continue;
     if (isSuperseded(state, name, state.self) && !isGlobal(service.spec)) continue;
     const isHome = (homeOf(state, name) ?? state.self) === state.self && !homeRow(state, name)?.isStandby;
-    if (isHome || lastTakeover(state, name) === 0 || isGlobal(service.spec)) writeCopy(state, name);
+    if (isHome || lastFailover(state, name) === 0 || isGlobal(service.spec)) writeCopy(state, name);
     else if (!isNoted(state, name) && homeOf(state, name) !== state.self) writeCopy(state, name, 0);
   }
 }

@@ -8,7 +8,7 @@ import { hasTemplate, withSlot } from '../../base/formats/templates.ts';
 import { type Slot, slotIndex, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { readStored } from '../../base/wire/shape.ts';
-import type { UnnamedUse } from '../../rows/records/copy.ts';
+import type { AnonymousUse } from '../../rows/records/copy.ts';
 import { entriesOf, idsOf, latest } from '../../rows/records/table.ts';
 import { joinsOf } from '../services/options/joins.ts';
 import {
@@ -88,7 +88,7 @@ export const sourcesByTarget = (spec: ServiceSpec): Map<string, string> =>
 
 export const hasVolumes = ({ spec }: Pick<Service, 'spec'>): boolean => mountsOf(spec).length > 0;
 
-/** True also for volumes on a file server and for volumes without a name, which tie no task to a host. */
+/** True also for volumes on a file server and for anonymous volumes, which tie no task to a host. */
 export const writesData = (service: Pick<Service, 'spec'>): boolean =>
   writesVolumes(service) ||
   hasAnonymousVolumes(service.spec.TaskTemplate) ||
@@ -216,7 +216,7 @@ export const ownVolumesOf = ({ table }: State, source: string): string[] =>
 
 /** Services that have this volume, or had it when they ran more tasks. */
 export function usersOf(state: State, volume: string): Service[] {
-  const slot = slotOfUnnamed(state, volume);
+  const slot = slotOfAnonymous(state, volume);
   return [...state.services.values()].filter(
     ({ id, spec }) =>
       (slot && id === slotService(slot)) ||
@@ -224,16 +224,16 @@ export function usersOf(state: State, volume: string): Service[] {
   );
 }
 
-const recordedUse = ({ table }: State, volume: string): UnnamedUse | undefined =>
+const recordedUse = ({ table }: State, volume: string): AnonymousUse | undefined =>
   entriesOf(table, 'copy', volume).find(({ body }) => body.unnamed)?.body.unnamed;
 
-/** Tells which task has or had a volume without a name. Undefined for other volumes, and once a service names this one (rule D18). */
-export function unnamedUseOf(state: State, volume: string): UnnamedUse | undefined {
+/** Tells which task has or had an anonymous volume. Undefined for other volumes, and once a service names this one (rule D18). */
+export function anonymousUseOf(state: State, volume: string): AnonymousUse | undefined {
   const use = recordedUse(state, volume);
   return use && !specsIn(state).some((spec) => sourcesOf(spec).includes(volume)) ? use : undefined;
 }
 
-function slotOfUnnamed(state: State, volume: string): Slot | undefined {
+function slotOfAnonymous(state: State, volume: string): Slot | undefined {
   const use = recordedUse(state, volume);
   return use?.isFormer === false ? use.slot : undefined;
 }
@@ -250,8 +250,8 @@ export const isUsedBy = (state: State, service: Service, volume: string): boolea
   service.slots.some((slot) =>
     [...volumesOf(state, service, slot), ...freeVolumesOf(service, slot)].some(({ name }) => name === volume),
   ) ||
-  service.slots.includes(slotOfUnnamed(state, volume) ?? '') ||
-  (isGlobal(service.spec) && (sourcesOf(service.spec).includes(volume) || !!slotOfUnnamed(state, volume)));
+  service.slots.includes(slotOfAnonymous(state, volume) ?? '') ||
+  (isGlobal(service.spec) && (sourcesOf(service.spec).includes(volume) || !!slotOfAnonymous(state, volume)));
 
 /** Returns the bind mounts that this service reads and that another service writes on a single host. */
 export const foldersReadBy = (state: State, { spec, requirements }: Service): string[] => [

@@ -20,7 +20,7 @@ const shape = object({
   firstEnd: optional(integer()),
   /** tells the runs after this order from those before it */
   stamp: integer(),
-  /** the volumes that the job works on, each with the stamp of its takeover */
+  /** the volumes that the job works on, each with the stamp of its failover */
   taken: list(object({ volume: text(200), stamp: integer() }), 1_000),
 });
 export type Repeat = ReturnType<typeof shape>;

@@ -18,7 +18,7 @@ interface Replacement {
   makesRoom: boolean;
 }
 
-/** `handsOver`: the new container takes over volumes without a name, which no specification shows (rule D18). */
+/** `handsOver`: the new container takes over anonymous volumes, which no specification shows (rule D18). */
 export function replacementOf(service: Service, handsOver = false): Replacement {
   const isAsked = updatePolicyOf(service).isStopFirst || holdsPartOfHost(service);
   const needsData = writesVolumes(service) || handsOver;

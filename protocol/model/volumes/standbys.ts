@@ -1,4 +1,4 @@
-/** Reads from the rows which hosts have standby copies of a volume, and what a takeover would give up. */
+/** Reads from the rows which hosts have standby copies of a volume, and what a failover would give up. */
 
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
@@ -27,7 +27,7 @@ import { volumesOf } from './of-slot.ts';
 export const standbyRow = ({ table }: State, volume: string, host: HostId): StandbyBody | undefined =>
   ownerBody(table, 'standby', volumeId(volume), host, host);
 
-/** Returns the keepers that the volume's home has chosen. */
+/** Returns the standby hosts that the volume's home has chosen. */
 export function planOf(state: State, volume: string): StandbyPlan | null {
   const home = homeOf(state, volume);
   return (home !== null && standbyRow(state, volume, home)?.plan) || null;
@@ -41,17 +41,17 @@ export interface KnownStandby extends Standby {
   host: HostId;
   /** 0 only for a final one */
   lostMs: Millis;
-  /** it has every write, as far as this host has heard from the owner (rule D40) */
+  /** it has every write, as far as this host has heard from the primary (rule D40) */
   isFinal: boolean;
 }
 
-/** An owner that has started again may be writing, although none of its rows arrive. A drained one starts no task (rule D41). */
-function validMark(state: State, volume: string, owner: HostId): number | undefined {
-  const mark = standbyRow(state, volume, owner)?.finalMark;
-  if (mark === undefined || isDrained(state, owner)) return mark;
-  const heard = state.membership.peers.get(owner)?.heardIncarnation ?? 0;
-  const hasStarted = heard > (hostBody(state, owner)?.incarnation ?? 0);
-  return isShuttingDown(state, owner) && !hasStarted ? mark : undefined;
+/** A primary that has started again may be writing, although none of its rows arrive. A drained one starts no task (rule D41). */
+function validMark(state: State, volume: string, primary: HostId): number | undefined {
+  const mark = standbyRow(state, volume, primary)?.finalMark;
+  if (mark === undefined || isDrained(state, primary)) return mark;
+  const heard = state.membership.peers.get(primary)?.heardIncarnation ?? 0;
+  const hasStarted = heard > (hostBody(state, primary)?.incarnation ?? 0);
+  return isShuttingDown(state, primary) && !hasStarted ? mark : undefined;
 }
 
 /** Lists the whole standbys on members of the mesh, the youngest first. */
@@ -60,7 +60,7 @@ export function standbysOf(state: State, volume: string): KnownStandby[] {
   const known = entriesOf(state.table, 'standby', volumeId(volume)).flatMap(({ row, body: { held } }) => {
     const host = row.origin;
     if (!held || isRemovedHost(state.table, host) || hostState(state, host) === 'left') return [];
-    // The row of a keeper that is away tells nothing about the time since.
+    // The row of a standby host that is away tells nothing about the time since.
     const isHeard = liveHosts(state).includes(host);
     const isValid = isHeard && (held.isCurrent || (home !== null && isLostHost(state, home)));
     const lostMs = (isValid ? held.lostMs : null) ?? Math.ceil(Math.abs(state.wall - held.takenAt));
@@ -71,7 +71,7 @@ export function standbysOf(state: State, volume: string): KnownStandby[] {
   return known.sort((a, b) => a.lostMs - b.lostMs || (a.host < b.host ? -1 : 1));
 }
 
-/** Returns the standby that a takeover should use: the youngest one on a live host, and if possible on one that can start the tasks under the fence. */
+/** Returns the standby that a failover should use: the youngest one on a live host, and if possible on one that can start the tasks under the fence. */
 export function bestStandby(state: State, volume: string): KnownStandby | null {
   const home = homeOf(state, volume);
   const live = standbysOf(state, volume).filter(
@@ -82,7 +82,7 @@ export function bestStandby(state: State, volume: string): KnownStandby | null {
 }
 
 /** Returns a volume with a standby among those that a task, or a co-located one, has on a host that is to be replaced. */
-export const volumeToTakeOver = (state: State, slot: Slot): string | undefined =>
+export const volumeToFailOver = (state: State, slot: Slot): string | undefined =>
   slotsWith(state, slot)
     .flatMap((one) => {
       const service = state.services.get(slotService(one));
@@ -90,7 +90,7 @@ export const volumeToTakeOver = (state: State, slot: Slot): string | undefined =
     })
     .find(({ name }) => bestStandby(state, name) !== null)?.name;
 
-/** Says which writes a takeover gives up. A failed owner may only be cut off, so nobody knows its later writes. */
+/** Says which writes a failover gives up. A failed primary may only be cut off, so nobody knows its later writes. */
 export function lossText(state: State, volume: string, lostMs: Millis): string {
   if (lostMs === 0) return 'no writes';
   const home = homeOf(state, volume);
@@ -99,26 +99,26 @@ export function lossText(state: State, volume: string, lostMs: Millis): string {
   return `at most the last ${span} of writes${before}`;
 }
 
-/** Matches the reasons of a keeper that only has to wait. They are texts in its row, and the same in all versions. */
+/** Matches the reasons of a standby host that only has to wait. They are texts in its row, and the same in all versions. */
 const ONLY_WAITS = / yet$|is checking the images$/;
 
-/** True if this standby will take over by itself. */
-export const isTakeoverDue = ({ waits }: KnownStandby): boolean => ONLY_WAITS.test(waits ?? '');
+/** True if the volume will fail over to this standby automatically. */
+export const isFailoverDue = ({ waits }: KnownStandby): boolean => ONLY_WAITS.test(waits ?? '');
 
-/** Names the command that takes over, and what it gives up, unless that would break a fence (rule D30). Null: no live host has a standby. */
-export function takeoverAdvice(state: State, volume: string): string | null {
+/** Names the command that fails over, and what it gives up, unless that would break a fence (rule D30). Null: no live host has a standby. */
+export function failoverAdvice(state: State, volume: string): string | null {
   const best = bestStandby(state, volume);
   if (!best) return null;
-  const keeper = hostName(state, best.host);
+  const standbyHost = hostName(state, best.host);
   const unsafe = whyFenceFails(state, volume, best.host);
-  if (unsafe !== null) return `${keeper} has a standby copy, but ${unsafe}`;
+  if (unsafe !== null) return `${standbyHost} has a standby copy, but ${unsafe}`;
   const command = `\`${failoverCommand(state, volume)}\``;
   const loses = `loses ${lossText(state, volume, best.lostMs)}`;
-  if (isTakeoverDue(best))
-    return `${keeper} will take over by itself, but ${best.waits}: wait, or run ${command}; either way that ${loses}`;
-  // One of two hosts is never a majority, so it never takes over by itself.
+  if (isFailoverDue(best))
+    return `${standbyHost} will take over by itself, but ${best.waits}: wait, or run ${command}; either way that ${loses}`;
+  // One of two hosts is never a majority, so there is no automatic failover.
   const waits = presentHosts(state).length < 3 ? null : best.waits;
   const fault = best.fault && best.fault !== waits ? `; but ${best.fault}` : '';
   const auto = waits === null ? '' : `; the automatic failover is waiting, since ${waits}`;
-  return `${command} fails over to the standby copy on ${keeper}, and ${loses}${fault}${auto}`;
+  return `${command} fails over to the standby copy on ${standbyHost}, and ${loses}${fault}${auto}`;
 }

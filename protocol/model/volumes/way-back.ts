@@ -5,7 +5,7 @@ import { hlcWall, type Millis } from '../../base/time.ts';
 import { allAside, type SetAside } from './aside.ts';
 import { usersOf, writtenVolumesOf } from './of-slot.ts';
 
-/** Volumes that one takeover or one restore has given up are of one moment, so they go back together. */
+/** Volumes that one failover or one restore has given up are of one moment, so they go back together. */
 export function asideWith(state: State, first: SetAside): SetAside[] {
   const { batch, takeover, host } = first;
   if (batch === undefined && takeover === undefined) return [first];

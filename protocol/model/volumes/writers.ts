@@ -29,16 +29,16 @@ const allowsOthers = ({ Labels }: ServiceSpec): boolean =>
 
 /**
  * Undefined: the task waits for no other writer. `inherited`: volumes of a container that was stopped for this task. Their other writers ran
- * beside that container, and waiting for them now would turn an update into an outage. `unnamed`: the task's volumes without a name.
+ * beside that container, and waiting for them now would turn an update into an outage. `anonymous`: the task's anonymous volumes.
  */
 export function soleWriterOf(
   state: State,
   service: Service,
   slot: Slot,
   inherited: readonly string[] = [],
-  unnamed: readonly string[] = [],
+  anonymous: readonly string[] = [],
 ): SoleWriter | undefined {
-  const volumes = [...writtenVolumesOf(state, service, slot), ...unnamed].filter(
+  const volumes = [...writtenVolumesOf(state, service, slot), ...anonymous].filter(
     (volume) => !inherited.includes(volume),
   );
   if (volumes.length === 0 || allowsOthers(service.spec)) return undefined;

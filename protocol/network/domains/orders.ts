@@ -121,8 +121,8 @@ export function overdueSince(state: State, name: string): Millis | null {
   const failing = [order?.failingSince ?? []].flat().filter((at) => at > (certificate?.at ?? 0));
   if (planned === null && failing.length === 0) return null;
   const since = Math.min(...failing, planned ?? Number.POSITIVE_INFINITY);
-  const patience = certificate ? Math.min(DAY, (certificate.notAfter - since) / 2) : DAY;
-  return state.wall >= since + patience ? since : null;
+  const timeout = certificate ? Math.min(DAY, (certificate.notAfter - since) / 2) : DAY;
+  return state.wall >= since + timeout ? since : null;
 }
 
 /**

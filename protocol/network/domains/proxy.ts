@@ -1,6 +1,6 @@
 /** Derives the configuration of this host's proxy. */
 
-import { type Lock, lockOf, type ProxyOption } from '../../base/formats/access.ts';
+import { type AccessRule, accessRuleOf, type ProxyOption } from '../../base/formats/access.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';
@@ -10,7 +10,7 @@ import { idOfName, isAtStop } from '../../model/services/read.ts';
 import { backendKey, backendOf, localBackends } from '../overlay/backends.ts';
 import { grantedPrivatePaths, withDroppedPaths } from './access/dropped.ts';
 import { consoleGuard, guardsOf, servesConsole } from './access/guards.ts';
-import { withDomainLocks } from './access/sites.ts';
+import { withDomainAccessRules } from './access/sites.ts';
 import { type Certificate, certificateOf, isImageSet, readDocument, settingsOf } from './documents.ts';
 import { isOrdered } from './orders.ts';
 import { domainsOf, optionsOf, type ServiceRoute } from './routes.ts';
@@ -25,9 +25,9 @@ export type Tasks = { prefix: string } | { slots: string[] } | { endpoints: stri
 export interface SiteRoute {
   path: string;
   to: Tasks | { redirect: string } | { isConsole: true } | { isStopped: true };
-  lock?: Lock;
+  lock?: AccessRule;
   /** the rules of the name, which hold besides that of the service */
-  domainLocks?: Lock[];
+  domainLocks?: AccessRule[];
   options?: ProxyOption[];
 }
 
@@ -69,7 +69,7 @@ export interface ProxyPlan {
 /** A provider that is down delays a new image by this time and the TTL. */
 const REMOVAL_MS = 60_000;
 
-function patienceOf(state: State): Millis | null {
+function turnDelayOf(state: State): Millis | null {
   if (renewingHosts(state)[0] !== state.self) return null;
   const own = publicAddressesOf(state, state.self);
   if ([...fitnessByAddress(state).keys()].every((address) => own.includes(address))) return 0;
@@ -109,7 +109,7 @@ export function proxyPlan(state: State): ProxyPlan | null {
     return {
       path,
       to: isAtStop(service) ? { isStopped: true } : tasksOf(service.id, port, options.includes('sticky')),
-      lock: lockOf(service.spec),
+      lock: accessRuleOf(service.spec),
       options,
     };
   };
@@ -127,13 +127,13 @@ export function proxyPlan(state: State): ProxyPlan | null {
   return {
     image,
     isImageSet: isImageSet(state),
-    patienceMs: patienceOf(state),
+    patienceMs: turnDelayOf(state),
     isShuttingDown: isShuttingDown(state, state.self),
     trusted: rangesOf(trustedProxies),
     keptHeaders,
     // Accept only base64url: Caddy would expand placeholders in any other text.
     thumbprint: /^[\w-]+$/.test(thumbprint) ? thumbprint : null,
-    sites: withDomainLocks(
+    sites: withDomainAccessRules(
       state,
       domains.map((domain) => ({
         name: domain.name,

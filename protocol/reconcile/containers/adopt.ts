@@ -38,7 +38,7 @@ export function adoptInventory(state: State, containers: ObservedContainer[]): v
   // and idle services are evaluated only for marked slots.
   for (const { name, claim, state: was } of before.values())
     if (state.local.containers.get(name)?.state !== was) state.dirty.slots.add(splitClaimId(claim).slot);
-  // Containers of an older agent have no records of their volumes without a name yet (rule D18).
+  // Containers of an older agent have no records of their anonymous volumes yet (rule D18).
   for (const { claim, unnamed } of containers) if (unnamed) state.dirty.slots.add(splitClaimId(claim).slot);
   for (const name of state.local.ending.keys())
     if (!state.local.containers.has(name)) state.local.ending.delete(name);

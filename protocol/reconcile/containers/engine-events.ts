@@ -52,7 +52,7 @@ export function onEngineEvent(state: State, event: EngineEvent): void {
       state.local.containers.set(event.container.name, event.container);
       // An ended container may be kept (rule C19), so no `gone` follows. DNS and the network must forget its
       // address now.
-      // A volume without a name may hold something else now.
+      // An anonymous volume may hold something else now.
       if (event.container.state === 'exited' || event.container.unnamed)
         state.dirty.slots.add(splitClaimId(event.container.claim).slot);
       if (!isGathered) onContainer(state, event.container);

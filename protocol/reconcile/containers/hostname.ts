@@ -1,7 +1,7 @@
 /** Gives a task that writes a volume the same hostname in all its containers (rule D24). */
 
 import { isOneOff } from '../../auction/placement/one-off.ts';
-import type { ObservedContainer, UnnamedVolume } from '../../base/engine.ts';
+import type { AnonymousVolume, ObservedContainer } from '../../base/engine.ts';
 import { hash32 } from '../../base/random.ts';
 import { type Slot, slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -29,11 +29,11 @@ function namedVolumes(
   state: State,
   service: Service,
   slot: Slot,
-  unnamed: readonly UnnamedVolume[],
+  anonymous: readonly AnonymousVolume[],
 ): string[] {
   const all = [
     ...writtenVolumesOf(state, service, slot),
-    ...unnamed.flatMap(({ volume, isKept }) => (isKept ? volume : [])),
+    ...anonymous.flatMap(({ volume, isKept }) => (isKept ? volume : [])),
   ];
   return all.length === 0 || hasOwnWay(service) ? [] : all;
 }
@@ -65,9 +65,9 @@ export function hostnameFor(
   state: State,
   service: Service,
   slot: Slot,
-  unnamed: readonly UnnamedVolume[],
+  anonymous: readonly AnonymousVolume[],
 ): string | undefined {
-  const volumes = namedVolumes(state, service, slot, unnamed);
+  const volumes = namedVolumes(state, service, slot, anonymous);
   if (volumes.length === 0) return undefined;
   const digits = (salt: number): string =>
     hash32(`${salt} ${volumes.toSorted()[0]} ${taskOf(state, service, slot)}`)

@@ -6,9 +6,9 @@ import { REBALANCE_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { hasAnonymousVolumes } from '../../model/services/options/mounts.ts';
 import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
+import { anonymousFor } from '../../model/volumes/anonymous.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
 import { replacementOf } from '../../model/volumes/replacement.ts';
-import { unnamedFor } from '../../model/volumes/unnamed.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { hasOldRows } from './rollout.ts';
 
@@ -16,7 +16,7 @@ export function isMovable(state: State, service: Service): boolean {
   const { spec, slots } = service;
   if (isGlobal(spec) || isJob(spec) || isOneOff(service)) return false;
   const hasData = hasVolumes(service) || hasAnonymousVolumes(spec.TaskTemplate);
-  if (hasData || slots.some((slot) => state.groups.has(slot) || unnamedFor(state, slot).length > 0))
+  if (hasData || slots.some((slot) => state.groups.has(slot) || anonymousFor(state, slot).length > 0))
     return false;
   if (spec.UpdateConfig?.Order === 'stop-first' || replacementOf(service).isStopFirst) return false;
   const setting = spec.Labels?.[REBALANCE_LABEL];

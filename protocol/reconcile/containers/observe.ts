@@ -28,7 +28,7 @@ import { noteHostname } from './hostname.ts';
 import { joinedBy } from './joined.ts';
 import { isRollbackStarting, missingPorts } from './listening.ts';
 import { serviceOfWork } from './put-back.ts';
-import { noteStarted } from './record-unnamed.ts';
+import { noteStarted } from './record-anonymous.ts';
 import { failedCheckOf, isStoppedFor, startLimitMs } from './unhealthy.ts';
 
 export function onPullFailed(state: State, image: string, reason: string): void {

@@ -38,10 +38,10 @@ import { hasData } from '../../model/volumes/home.ts';
 import { freeVolumesOf, type SlotVolume, volumesOf } from '../../model/volumes/of-slot.ts';
 import { soleWriterOf } from '../../model/volumes/writers.ts';
 import { checkLabel } from '../../network/domains/check-port.ts';
+import { anonymousPlan } from './anonymous-plan.ts';
 import { hostnameFor } from './hostname.ts';
 import { type Joined, joinedText, withJoined } from './joined.ts';
 import { type Fill, filledOptions, filler } from './templates.ts';
-import { unnamedPlan } from './unnamed-plan.ts';
 
 /** `joined`: containers of this host whose network, processes or volumes the new one uses. */
 export function containerPlan(
@@ -54,8 +54,8 @@ export function containerPlan(
   const [tied, free] = [volumesOf(state, service, work.slot), freeVolumesOf(service, work.slot)];
   const read = foldersCreatedBy(service.spec).map((name) => ({ source: name, name, how: {} }));
   const volumes = [...tied, ...free, ...read];
-  const unnamed = unnamedPlan(state, service, work);
-  const kept = unnamed.inherited.flatMap(({ volume, isKept }) => (isKept ? volume : []));
+  const anonymous = anonymousPlan(state, service, work);
+  const kept = anonymous.inherited.flatMap(({ volume, isKept }) => (isKept ? volume : []));
   const soleWriter = soleWriterOf(state, service, work.slot, work.inherited, kept);
   const files = filePlans(service.spec).map((file) => withLivePath(state, service, file));
   const own = {
@@ -66,7 +66,7 @@ export function containerPlan(
   const run = ownRun(state, service, work.slot) ?? dueTaskIn(state, service, work.slot);
   const fill = filler(state, service, work);
   const folders = foldersOf(service.spec).map((folder) => ({ ...folder, path: fill(folder.path) }));
-  const Hostname = hostnameFor(state, service, work.slot, unnamed.inherited);
+  const Hostname = hostnameFor(state, service, work.slot, anonymous.inherited);
   const options = filledOptions(
     withVolumes({ ...containerOptions(service.spec), ...(Hostname && { Hostname }) }, volumes),
     fill,
@@ -86,7 +86,7 @@ export function containerPlan(
       volumes: volumes.map((volume) => volumePlan(state, volume, free.includes(volume))),
     }),
     ...(folders.length > 0 && { folders }),
-    unnamed,
+    unnamed: anonymous,
     ...(soleWriter && { soleWriter }),
     ...(files.length > 0 && { files }),
     ...relabelling(service, fill),

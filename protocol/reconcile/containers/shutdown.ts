@@ -89,7 +89,7 @@ export function awaitedByShutdown(state: State, shutdown: Shutdown): string | nu
   const own = missingFinals(state, state.self);
   const busy = own.filter(({ volume }) => isMounted(state, volume)).map(({ volume }) => volume);
   if (busy.length > 0) return `the job that uses ${listed(busy)} to finish`;
-  // An owner that shuts down at the same time still needs this host.
+  // A primary that shuts down at the same time still needs this host.
   const kept = liveHosts(state)
     .filter((host) => isShuttingDown(state, host))
     .flatMap((host) => missingFinals(state, host))

@@ -4,8 +4,8 @@ import { flag, integer, object, oneOf, optional, text } from '../../base/wire/sh
 import type { RecordKind } from './kind.ts';
 import { isVolumeId } from './volume.ts';
 
-/** The task of a volume without a name. `isFormer`: the task has gone on without it; `holds`: as the engine last saw it (rule D18). */
-const unnamed = object({
+/** The task of an anonymous volume. `isFormer`: the task has gone on without it; `holds`: as the engine last saw it (rule D18). */
+const anonymous = object({
   slot: text(200),
   task: text(400),
   path: text(4_096),
@@ -15,11 +15,11 @@ const unnamed = object({
   /** no value of `holds`, since older hosts would refuse the row */
   hasRdb: optional(flag),
 });
-type Use = ReturnType<typeof unnamed>;
-export type UnnamedUse = Omit<Use, 'holds' | 'hasRdb'> & Partial<Use>;
+type Use = ReturnType<typeof anonymous>;
+export type AnonymousUse = Omit<Use, 'holds' | 'hasRdb'> & Partial<Use>;
 
 /**
- * Describes a set-aside volume. The volume holds the former owner's data after a `takeover`, a copy left by a move, a standby, or files
+ * Describes a set-aside volume. The volume holds the former primary's data after a `takeover`, a copy left by a move, a standby, or files
  * replaced by a restore. It has the writes up to `at` (rule F5).
  */
 const aside = object({
@@ -37,13 +37,13 @@ export type Aside = Omit<ParsedAside, 'takeover' | 'batch'> & Partial<ParsedAsid
 const parse = object({
   since: integer(0, LAST_DATE_MS),
   gone: flag,
-  unnamed: optional(unnamed),
+  unnamed: optional(anonymous),
   takeover: optional(integer()),
   aside: optional(aside),
 });
 type Parsed = ReturnType<typeof parse>;
 export interface CopyBody extends Pick<Parsed, 'since' | 'gone'> {
-  unnamed?: UnnamedUse | undefined;
+  unnamed?: AnonymousUse | undefined;
   takeover?: number | undefined;
   aside?: Aside | undefined;
 }

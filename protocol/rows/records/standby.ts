@@ -13,14 +13,14 @@ const time = integer(0, LAST_DATE_MS);
 
 const plan = object({
   keepers: list(text(40), MAX_COPIES),
-  /** when the keepers or the interval last changed, in Unix ms */
+  /** when the standby hosts or the interval last changed, in Unix ms */
   since: time,
   everyMs: integer(),
-  /** why the last sync has failed, or why keepers are missing */
+  /** why the last sync has failed, or why standby hosts are missing */
   error: nullable(text(MAX_WHY)),
   /** set while the pauses take half of their limit or more: what to do (rule M5) */
   warning: optional(text(MAX_WHY)),
-  /** for `failover: fenced`: the hosts that may take over, and the `since` of the home that they were counted for (rule F8) */
+  /** for `failover: fenced`: the hosts that the volume may fail over to, and the `since` of the home that they were counted for (rule F8) */
   fence: optional(object({ heirs: list(text(40), 100), home: time })),
   /** the pause together with other volumes of the stack was too long (rule F9) */
   isApart: optional(flag),
@@ -33,23 +33,23 @@ const held = object({
   /** the copy is younger than three intervals; `takenAt` is then that of some earlier sync (rule F3) */
   isCurrent: flag,
   takenAt: time,
-  /** the most writes that a takeover gives up; null: all since `takenAt` */
+  /** the most writes that a failover gives up; null: all since `takenAt` */
   lostMs: nullable(integer()),
-  /** for `failover: auto` while the owner is failed: why this host has not taken over */
+  /** for `failover: auto` while the primary is failed: why the volume has not failed over to this host */
   waits: nullable(text(MAX_WHY)),
   /** why this host could not start the tasks */
   fault: optional(text(MAX_WHY)),
-  /** the mark that the owner had when the sync began (rule D40) */
+  /** the mark that the primary had when the sync began (rule D40) */
   finalMark: optional(integer()),
 });
 export type Standby = ReturnType<typeof held>;
 
-/** id = volume, group = host; `accepts`: `since` of the owner's copy whose syncs this host is ready for */
+/** id = volume, group = host; `accepts`: `since` of the primary's copy whose syncs this host is ready for */
 const parse = object({
   plan: nullable(plan),
   accepts: nullable(time),
   held: nullable(held),
-  /** set by the owner once its tasks have ended for a drain or a shutdown, until one starts again (rule D41) */
+  /** set by the primary once its tasks have ended for a drain or a shutdown, until one starts again (rule D41) */
   finalMark: optional(integer()),
 });
 type Parsed = ReturnType<typeof parse>;

@@ -30,7 +30,7 @@ export interface Table {
   byOrigin: Map<HostId, Entries>;
   /** the claims in `byOrigin`, which are read constantly */
   claimsByOrigin: Map<HostId, Entries>;
-  /** copies of volumes without a name, by their slot */
+  /** copies of anonymous volumes, by their slot */
   unnamedBySlot: Map<string, Entries>;
   /** the host records, which are read even more */
   hosts: Map<HostId, Entry<Bodies['host']>>;
@@ -183,7 +183,7 @@ function serviceOf(row: Row): string | undefined {
 const slotOfCopy = (entry: Entry | undefined): string | undefined =>
   entry?.row.kind === 'copy' ? (entry.body as Bodies['copy'] | undefined)?.unnamed?.slot : undefined;
 
-export const unnamedOfSlot = (table: Table, slot: string): readonly Entry<Bodies['copy']>[] =>
+export const anonymousOfSlot = (table: Table, slot: string): readonly Entry<Bodies['copy']>[] =>
   listOf(table.unnamedBySlot.get(slot)) as readonly Entry<Bodies['copy']>[];
 
 type Index = Map<string, Entries>;

@@ -35,7 +35,7 @@ export const MAX_LEFT = 16;
  * id = volume, group 'home'. `host`: null once its data was deleted; `since`: Unix ms; `filled`: the volume
  * exists there already, so that it is never passed on; `forgotten`: copies that an operator has given up, as
  * host and `since` of the copy; `isShared`: all tasks share this volume, else each replica has its own; null:
- * not settled yet; `isStandby`: the host has taken over with its standby, or with the volume `fromAside`; `awaitsLease`: it has done so by `failover: fenced`;
+ * not settled yet; `isStandby`: the volume has failed over to the host's standby, or to the volume `fromAside`; `awaitsLease`: it has done so by `failover: fenced`;
  * `movedFrom`: the host whose data it has got by a move; `dataSince`: when its data began, on whichever host;
  * `left`: copies that were out of use before this choice, as host and the time from which they lack the writes
  */

@@ -93,7 +93,7 @@ export const awaitsStacks = (state: State, { kind }: BackupPlan): boolean =>
   });
 
 const MAX_GRACE_MS = 3_600_000;
-/** The last deadline of each plan, since the calendar may take a millisecond and troubles are listed each second. */
+/** The last deadline of each plan, since the calendar may take a millisecond and problems are listed each second. */
 const deadlines = new WeakMap<Calendar, Map<string, { key: string; at: Millis }>>();
 
 /** A backup is late an hour after its tick, or three intervals if that is less, plus twice the time that the last one took. */

@@ -75,9 +75,9 @@ function savedPlaces(state: State, stores: readonly Store[], preferred: DataSour
     const group = standby?.volumes.includes(volume)
       ? standby.volumes.filter((name) => used.has(name))
       : [volume];
-    const keeper = standby && bestStandby(state, group.toSorted()[0] ?? volume);
-    if (keeper && (preferred === 'standby' || !group.every((name) => saved.has(name))))
-      return placeOn(state, 'standby', keeper.host);
+    const standbyHost = standby && bestStandby(state, group.toSorted()[0] ?? volume);
+    if (standbyHost && (preferred === 'standby' || !group.every((name) => saved.has(name))))
+      return placeOn(state, 'standby', standbyHost.host);
     if (standby && (preferred === 'standby' || !saved.has(volume)))
       return 'no live host has a complete standby of it';
     if (!saved.has(volume)) return NO_SOURCE;

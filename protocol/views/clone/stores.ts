@@ -8,6 +8,7 @@ import { slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isGlobal, replicasOf, type Service, shortName } from '../../model/services/read.ts';
 import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
+import { anonymousFor, isScratchPath } from '../../model/volumes/anonymous.ts';
 import {
   decideSharing,
   freeSourcesOf,
@@ -16,10 +17,9 @@ import {
   nameOfReplica,
   sourcesOf,
 } from '../../model/volumes/of-slot.ts';
-import { isScratchPath, unnamedFor } from '../../model/volumes/unnamed.ts';
 
 export interface Store {
-  /** a volume or writable bind mount as specifications name it, or `SERVICE:PATH` for volumes without a name */
+  /** a volume or writable bind mount as specifications name it, or `SERVICE:PATH` for anonymous volumes */
   source: string;
   /** the volume that the clone's specifications name */
   as: string;
@@ -27,9 +27,9 @@ export interface Store {
   users: Service[];
   /** the volume of each replica, and its name in the clone */
   volumes: { name: string; as: string }[];
-  /** only for volumes without a name: their path in the container */
+  /** only for anonymous volumes: their path in the container */
   path?: string;
-  /** only for volumes without a name: none of them has files */
+  /** only for anonymous volumes: none of them has files */
   isBlank?: boolean;
   /** why no copy can be made */
   obstacle?: string | undefined;
@@ -79,9 +79,9 @@ function namedStore(state: State, source: string, as: string, users: Service[]):
   return { source, as, isShared, users, volumes, obstacle };
 }
 
-function unnamedStores(state: State, service: Service, nameOf: (source: string) => string): Store[] {
+function anonymousStores(state: State, service: Service, nameOf: (source: string) => string): Store[] {
   const all = lastingSlots(state, service)
-    .flatMap((slot) => unnamedFor(state, slot))
+    .flatMap((slot) => anonymousFor(state, slot))
     .filter(({ path }) => !isScratchPath(path));
   return [...Map.groupBy(all, ({ path }) => path)].map(([path, found]) => {
     const as = nameOf(`${shortName(service)}${path}`);
@@ -112,6 +112,6 @@ export function storesOf(state: State, stack: string, clone: string, services: r
       const users = services.filter((one) => mountedBy(one).includes(source));
       return namedStore(state, source, nameOf(source), users);
     }),
-    ...services.flatMap((service) => unnamedStores(state, service, nameOf)),
+    ...services.flatMap((service) => anonymousStores(state, service, nameOf)),
   ];
 }

@@ -7,12 +7,12 @@ import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { viewOf } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
+import { listProblems } from '../problems/index.ts';
 import { listDomains } from '../queries/domains.ts';
 import { listFiles } from '../queries/files.ts';
 import { listHosts } from '../queries/hosts.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
 import { listVolumes } from '../queries/volumes.ts';
-import { listTroubles } from '../troubles/index.ts';
 import { renewed } from './change.ts';
 import { hasSameFacts, hasSimilarLoad } from './hosts.ts';
 
@@ -87,7 +87,7 @@ export function nextOverview(state: State, last: Overview, grain: Grain): Overvi
     files: isNew ? renewed(old.files, files()) : old.files,
     troubles: renewed(
       old.troubles,
-      listTroubles(
+      listProblems(
         state,
         all.map(({ report }) => report),
       ),

@@ -1,28 +1,29 @@
 /** Answers "is all well?" for the mesh or for one stack. */
+
+import type { Problem } from '../../base/contract/problems.ts';
 import type { StatusInfo, TrialStatus } from '../../base/contract/status.ts';
-import type { Trouble } from '../../base/contract/troubles.ts';
 import type { State } from '../../base/state.ts';
 import { hostState, presentHosts } from '../../membership/verdict/view.ts';
 import { usersOf } from '../../model/volumes/of-slot.ts';
 import { routesOf } from '../../network/domains/routes.ts';
 import { backupPlans } from '../backups/plans.ts';
+import { listProblems } from '../problems/index.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
 import { listRisks } from '../risks/index.ts';
-import { listTroubles } from '../troubles/index.ts';
 
 export function statusOf(state: State, stack?: string): StatusInfo {
   const reports = [...state.services.values()]
     .filter((service) => stack === undefined || service.stack === stack)
     .map((service) => serviceReport(state, service));
-  const troubles = listTroubles(state, reports)
-    .filter((trouble) => stack === undefined || concerns(state, trouble, stack, reports))
+  const problems = listProblems(state, reports)
+    .filter((problem) => stack === undefined || concerns(state, problem, stack, reports))
     .sort((a, b) => rankOf(a) - rankOf(b));
   const hosts = presentHosts(state);
   const stopped = reports.flatMap(({ info }) => (info.stopped ? info.name : [])).sort();
   const sum = (key: 'running' | 'desired'): number => reports.reduce((all, { info }) => all + info[key], 0);
   return {
-    isWell: troubles.length === 0,
-    troubles,
+    isWell: problems.length === 0,
+    troubles: problems,
     risks: listRisks(state, stack),
     hosts: { alive: hosts.filter((host) => hostState(state, host) === 'alive').length, all: hosts.length },
     tasks: { running: sum('running'), desired: sum('desired') },
@@ -33,7 +34,7 @@ export function statusOf(state: State, stack?: string): StatusInfo {
 }
 
 /** A reboot comes first, since it explains the others. */
-function rankOf({ kind, severity }: Trouble): number {
+function rankOf({ kind, severity }: Problem): number {
   if (kind === 'host-rebooting') return 0;
   return severity === 'critical' ? 1 : 2;
 }
@@ -45,7 +46,7 @@ function trialOf({ info: { name, update, trialEndsAt } }: ServiceReport): TrialS
 
 function concerns(
   state: State,
-  { kind, subject: { type, name } }: Trouble,
+  { kind, subject: { type, name } }: Problem,
   stack: string,
   reports: ServiceReport[],
 ): boolean {

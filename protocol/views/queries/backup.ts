@@ -10,11 +10,11 @@ import { updateSets } from '../../model/autoupdate/sets.ts';
 import { list } from '../../model/objects/store.ts';
 import { network } from '../../model/objects/types/network.ts';
 import { serviceRows } from '../../model/services/rows.ts';
+import { allAnonymous } from '../../model/volumes/anonymous.ts';
 import { filledHome } from '../../model/volumes/home.ts';
 import { hostnamesOf } from '../../model/volumes/hostnames.ts';
 import { isGivenUpSince, lostHome } from '../../model/volumes/lost.ts';
-import { heldSharing, unnamedUseOf } from '../../model/volumes/of-slot.ts';
-import { allUnnamed } from '../../model/volumes/unnamed.ts';
+import { anonymousUseOf, heldSharing } from '../../model/volumes/of-slot.ts';
 import { succeededBy } from '../../model/volumes/writers.ts';
 import type { Entry } from '../../rows/records/kind.ts';
 import { entriesOf, latest } from '../../rows/records/table.ts';
@@ -23,7 +23,9 @@ import { listVolumes } from './volumes.ts';
 
 /** Lists the services. One-off commands (`shoal run`) are left out, since a restore would run them again. */
 export function backupServices(state: State): BackupService[] {
-  const inUse = allUnnamed(state).filter(({ volume, isFormer }) => !isFormer && unnamedUseOf(state, volume));
+  const inUse = allAnonymous(state).filter(
+    ({ volume, isFormer }) => !isFormer && anonymousUseOf(state, volume),
+  );
   const sets = updateSets(state);
   return [...state.services.values()]
     .filter((service) => !isOneOff(service))
@@ -32,12 +34,14 @@ export function backupServices(state: State): BackupService[] {
       const set = sets.find(({ members }) => members.includes(service));
       const refused = set ? refusedDigests(state, set, service) : [];
       const succeeds = succeededBy(state, id).flatMap((other) => state.services.get(other)?.name ?? []);
-      const unnamed = [...new Set(inUse.flatMap(({ slot, path }) => (slotService(slot) === id ? path : [])))];
+      const anonymous = [
+        ...new Set(inUse.flatMap(({ slot, path }) => (slotService(slot) === id ? path : []))),
+      ];
       return {
         name,
         spec,
         ...(succeeds.length > 0 && { succeeds }),
-        ...(unnamed.length > 0 && { unnamed }),
+        ...(anonymous.length > 0 && { unnamed: anonymous }),
         ...(refused.length > 0 && { refused }),
         stamp: stampOf(serviceRows(state.table, id)),
       };
@@ -60,7 +64,7 @@ export const backupHosts = (state: State): BackupHost[] =>
 
 /** Lists where the data of services is. Without this a restored service would begin with an empty volume on another host. */
 export const backupVolumes = (state: State): BackupVolume[] =>
-  // No task would follow a volume without a name to a new host.
+  // No task would follow an anonymous volume to a new host.
   listVolumes(state)
     .filter(({ unnamed }) => !unnamed)
     .flatMap(({ name, host, hostId, copies, lostOn }): BackupVolume[] => {

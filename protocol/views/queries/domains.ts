@@ -2,7 +2,7 @@
 
 import type { CertificateInfo } from '../../base/contract/domains.ts';
 import type { KnownDomain } from '../../base/contract/state.ts';
-import { lockText, textOfLock } from '../../base/formats/access.ts';
+import { accessRuleText, textOfAccessRule } from '../../base/formats/access.ts';
 import { isWildcard } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { shellWord } from '../../base/text/shell-word.ts';
@@ -12,7 +12,7 @@ import { hostName, liveHosts } from '../../membership/verdict/view.ts';
 import { versions } from '../../model/objects/files/versions.ts';
 import { isAtStop } from '../../model/services/read.ts';
 import { servesConsole } from '../../network/domains/access/guards.ts';
-import { domainLocks, locksOver } from '../../network/domains/access/names.ts';
+import { accessRulesOver, domainAccessRules } from '../../network/domains/access/names.ts';
 import { type Certificate, certificateOf, type Order } from '../../network/domains/documents.ts';
 import { entranceFault } from '../../network/domains/entrances.ts';
 import {
@@ -52,8 +52,8 @@ export const listDomains = (state: State): KnownDomain[] =>
 function routeInfo(state: State, route: ServiceRoute): KnownDomain['routes'][number] {
   const { path, service, port, redirect } = route;
   const rules = new Set([
-    ...locksOver(domainLocks(state), route.name).map(textOfLock),
-    lockText(service.spec),
+    ...accessRulesOver(domainAccessRules(state), route.name).map(textOfAccessRule),
+    accessRuleText(service.spec),
   ]);
   const access = redirect === null && [...rules].filter((text) => text !== undefined).join(' + ');
   return {

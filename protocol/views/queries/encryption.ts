@@ -23,7 +23,7 @@ import { networksNeedingEncryption } from '../../network/overlay/needs-encryptio
 
 const MAX_PAIRS = 100;
 /** Time that a changeover or a new host may take before it counts as a fault. */
-const PATIENCE_MS = 20_000;
+const GRACE_MS = 20_000;
 
 export function encryptionInfo(state: State): EncryptionInfo {
   const { isOn, members, unable, open } = changeoverOf(state);
@@ -52,7 +52,7 @@ export function encryptionInfo(state: State): EncryptionInfo {
 const isDue = (state: State, host: HostId): boolean =>
   hostState(state, host) !== 'failed' &&
   !isStarting(state, host) &&
-  state.wall - (leasesOf(state).of.get(host)?.since ?? 0) > PATIENCE_MS;
+  state.wall - (leasesOf(state).of.get(host)?.since ?? 0) > GRACE_MS;
 
 interface Fault {
   isCutOff: boolean;
@@ -73,7 +73,7 @@ export function encryptionFault(state: State, host: HostId): Fault | null {
   const others = open.get(host)?.filter((other) => isDue(state, other)) ?? [];
   if (
     others.length === 0 ||
-    state.wall - pastTime(state, hlcWall(list(state, encryption)[0]?.stamp ?? 0)) < PATIENCE_MS
+    state.wall - pastTime(state, hlcWall(list(state, encryption)[0]?.stamp ?? 0)) < GRACE_MS
   )
     return null;
   return {

@@ -4,23 +4,23 @@ import type { FailoverProgress } from '../../base/contract/failovers.ts';
 import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isAtStop, isGlobal, type Service } from '../../model/services/read.ts';
-import { allTakeovers, type Taken } from '../../model/volumes/aside.ts';
+import { allFailovers, type Taken } from '../../model/volumes/aside.ts';
 import { failoverNameOfService } from '../../model/volumes/failover-name.ts';
-import { oldestData, stackOfTakeover } from '../../model/volumes/failovers.ts';
-import { homesElsewhere, lastTakeover } from '../../model/volumes/home.ts';
+import { oldestData, stackOfFailover } from '../../model/volumes/failovers.ts';
+import { homesElsewhere, lastFailover } from '../../model/volumes/home.ts';
 import { latestHome } from '../../model/volumes/home-row.ts';
-import { mustInstall } from '../../model/volumes/takeover.ts';
+import { mustInstall } from '../../model/volumes/volume-failover.ts';
 import { jobsAfterLoss } from './lost-jobs.ts';
 import { tasksOf } from './tasks.ts';
 
-/** Words what has become of the jobs whose work these takeovers may have lost. */
-export function jobsAfterTakeovers(state: State, takeovers: readonly Taken[]) {
+/** Words what has become of the jobs whose work these failovers may have lost. */
+export function jobsAfterFailovers(state: State, failovers: readonly Taken[]) {
   const { repeating, repeated, failed, named } = jobsAfterLoss(state, {
-    volumes: takeovers.map(({ volume }) => volume),
-    since: oldestData(takeovers),
-    stamp: Math.min(...takeovers.map(({ stamp }) => stamp)),
+    volumes: failovers.map(({ volume }) => volume),
+    since: oldestData(failovers),
+    stamp: Math.min(...failovers.map(({ stamp }) => stamp)),
   });
-  const isLossless = takeovers.every(({ finalMark }) => finalMark !== undefined);
+  const isLossless = failovers.every(({ finalMark }) => finalMark !== undefined);
   const doubts = isLossless ? [] : named.map(({ text }) => text);
   const running = repeating.map((job) => `${job} is running again`);
   return {
@@ -44,14 +44,14 @@ function lateTasks(state: State, service: Service): string[] {
 }
 
 export function failoverProgress(state: State, stack: string): FailoverProgress {
-  const takeovers = allTakeovers(state).filter(
-    (one) => stackOfTakeover(state, one) === stack && one.stamp === lastTakeover(state, one.volume),
+  const failovers = allFailovers(state).filter(
+    (one) => stackOfFailover(state, one) === stack && one.stamp === lastFailover(state, one.volume),
   );
   const jobs =
-    takeovers.length > 0 ? jobsAfterTakeovers(state, takeovers) : { running: [], failures: [], notes: [] };
+    failovers.length > 0 ? jobsAfterFailovers(state, failovers) : { running: [], failures: [], notes: [] };
   const services = [...state.services.values()].filter((one) => failoverNameOfService(one) === stack);
   const tasks = services.flatMap((service) => lateTasks(state, service));
-  const volumes = takeovers
+  const volumes = failovers
     .filter(({ volume }) => mustInstall(state, volume, latestHome(state.table, volume)?.host ?? ''))
     .map(({ volume }) => `the data of ${volume} is not in place yet`);
   const [waitsFor = null] = [...jobs.failures, ...tasks, ...volumes, ...jobs.running];

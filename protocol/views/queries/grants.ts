@@ -1,7 +1,7 @@
 /** Describes what a specification uses in the form of grants, and lists the stored grants (rule A10). */
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { Grant } from '../../base/contract/users.ts';
-import { accessOf, lockText } from '../../base/formats/access.ts';
+import { accessOf, accessRuleText } from '../../base/formats/access.ts';
 import { AUTO_PORT, subjectOf, uniqueGrants } from '../../base/formats/grants.ts';
 import { PORT_ADDRESSES_LABEL } from '../../base/formats/labels.ts';
 import { type Route, routeText } from '../../base/formats/route.ts';
@@ -35,7 +35,7 @@ export function portGrants(spec: ServiceSpec): Grant[] {
 
 export function domainGrant(spec: ServiceSpec, route: Route): Grant {
   const name = routeText({ ...route, port: null, redirect: null });
-  return { kind: 'domain', name, access: lockText(spec) ?? accessOf(spec) };
+  return { kind: 'domain', name, access: accessRuleText(spec) ?? accessOf(spec) };
 }
 
 export const exclusiveGrants = (spec: ServiceSpec): Grant[] => [

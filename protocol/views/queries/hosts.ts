@@ -134,25 +134,25 @@ export const listHosts = (state: State): HostInfo[] =>
 
 /** Lists the faults of this host's agent, one line each. */
 export function agentFaults(state: State): string[] {
-  const troubles: string[] = [];
+  const problems: string[] = [];
   const twin = twinText(state);
-  if (twin) troubles.push(twin);
-  troubles.push(...disputeTexts(state));
-  if (state.commands.readOnly) troubles.push(`store: ${state.commands.readOnly}; this host is read-only`);
-  return troubles;
+  if (twin) problems.push(twin);
+  problems.push(...disputeTexts(state));
+  if (state.commands.readOnly) problems.push(`store: ${state.commands.readOnly}; this host is read-only`);
+  return problems;
 }
 
 /** Lists the faults of this host, one line each. */
-export function ownTroubles(state: State): string[] {
-  const troubles = agentFaults(state);
-  if (state.local.engineDown !== '') troubles.push(`container engine: ${state.local.engineDown}`);
+export function ownProblems(state: State): string[] {
+  const problems = agentFaults(state);
+  if (state.local.engineDown !== '') problems.push(`container engine: ${state.local.engineDown}`);
   else if (!state.local.isReady)
-    troubles.push('this host has just started and is asking the others what runs where');
-  return troubles;
+    problems.push('this host has just started and is asking the others what runs where');
+  return problems;
 }
 
 /** Lists faults of a host that operators should see on every host. */
-function troublesOf(state: State, host: HostId): string[] {
+function problemsOf(state: State, host: HostId): string[] {
   const disk = loadOf(state, host)?.disk;
   return [
     ...(host !== state.self && isEngineGone(state, host)
@@ -191,8 +191,8 @@ export function freshness(state: State): Freshness {
       .map((host) => hostName(state, host))
       .sort(),
     warnings: [
-      ...ownTroubles(state),
-      ...[state.self, ...others].flatMap((host) => troublesOf(state, host)),
+      ...ownProblems(state),
+      ...[state.self, ...others].flatMap((host) => problemsOf(state, host)),
       ...renewalWarnings(state),
       ...encryptionWarnings(state),
     ],

@@ -15,7 +15,7 @@ interface Loss {
   volumes: readonly string[];
   /** the moment of the data that has come back; null: not known */
   since: Millis | null;
-  /** the stamp of the takeover; a restore has none */
+  /** the stamp of the failover; a restore has none */
   stamp?: Hlc | undefined;
 }
 

@@ -2,6 +2,7 @@
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { lastFailureText, reasonText } from '../../auction/claims/texts.ts';
+import { awaitedDatabase } from '../../auction/placement/anonymous-home.ts';
 import { lastFailure } from '../../auction/placement/auction.ts';
 import { unmetEverywhere } from '../../auction/placement/constraints/expression.ts';
 import { missingEverywhere } from '../../auction/placement/constraints/requirements.ts';
@@ -11,7 +12,6 @@ import { wantedClaims } from '../../auction/placement/rollout-rows.ts';
 import { desiredSlots, type SlotView } from '../../auction/placement/slots.ts';
 import { taskName } from '../../auction/placement/task-name.ts';
 import { hasQueue } from '../../auction/placement/turns.ts';
-import { awaitedDatabase } from '../../auction/placement/unnamed-home.ts';
 import type { TaskInfo } from '../../base/contract/api.ts';
 import { digestOf, withoutDigest } from '../../base/formats/image-name.ts';
 import { type Slot, slotIndex } from '../../base/slot.ts';
@@ -24,7 +24,7 @@ import { forgetAdvice, isOut, lostHomeAdvice, rejoinAdvice, volumesAt } from '..
 import { homesElsewhere } from '../../model/volumes/home.ts';
 import { whyLost } from '../../model/volumes/lost.ts';
 import { volumesOf } from '../../model/volumes/of-slot.ts';
-import { takeoverAdvice, volumeToTakeOver } from '../../model/volumes/standbys.ts';
+import { failoverAdvice, volumeToFailOver } from '../../model/volumes/standbys.ts';
 import { RUN } from '../../rows/records/claim.ts';
 
 /** Tells how the auction of a slot would end now. */
@@ -138,9 +138,9 @@ function awaitedHost(
   const waits = `waiting for ${hostName(state, home)}, which has its data`;
   if (database)
     return `${waits} in ${database.path}: ${rejoinAdvice(state, database.volume, home) ?? `if that host is lost, ${forgetAdvice(state, database.volume, home)}`}`;
-  const copied = volumeToTakeOver(state, slot);
+  const copied = volumeToFailOver(state, slot);
   if (copied !== undefined && !rejoinAdvice(state, copied, home))
-    return `${waits}: ${takeoverAdvice(state, copied)}`;
+    return `${waits}: ${failoverAdvice(state, copied)}`;
   if (!isOut(state, home)) return waits;
   const lost = volumesAt(state, home);
   // The volume may be one of a task that this one runs together with.

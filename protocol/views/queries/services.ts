@@ -61,7 +61,7 @@ export function serviceInfo(state: State, service: Service): ServiceInfo {
     networks: attachmentsOf(service.spec).map(({ network }) => network),
     dependsOn: [...service.dependsOn],
     updated: update.update === null ? null : updatedCount(service, views),
-    message: troubleOf(state, service, views),
+    message: problemOf(state, service, views),
     ...(cloneOf(service.spec) !== undefined && { cloneOf: cloneOf(service.spec) }),
     ...(expiry && { expiresAt: isoText(expiry.at) }),
     ...scheduleInfo(state, service),
@@ -126,7 +126,7 @@ export function lostPortText(state: State, service: Service): string | null {
 /** Most slots that are explained: each needs an auction, and the first ones speak for the others. */
 const MAX_LOOKED_AT = 3;
 
-function troubleOf(state: State, service: Service, views: SlotView[]): string | null {
+function problemOf(state: State, service: Service, views: SlotView[]): string | null {
   const lost = lostPortText(state, service);
   if (lost) return lost;
   const first = updatedBefore(state, service);

@@ -12,16 +12,16 @@ import { historyOf, versionsOf, withMade } from '../../model/services/history.ts
 import { isJob } from '../../model/services/parts.ts';
 import type { Service } from '../../model/services/read.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
+import { anonymousOf, startsFirst } from '../../model/volumes/anonymous.ts';
 import { sourcesOf } from '../../model/volumes/of-slot.ts';
 import { holdsPartOfHost, needsHostPort, replacementOf } from '../../model/volumes/replacement.ts';
-import { startsFirst, unnamedOf } from '../../model/volumes/unnamed.ts';
 
 export function detailedHistory(state: State, service: Service, right: Right): VersionInfo[] {
   const versions = versionsOf(state, service.id);
   const compare = (before: ServiceSpec | undefined, after: ServiceSpec): Difference[] =>
     differencesOf(before, after).map((one) => (right === 'admin' ? one : withoutValues(one)));
-  const hasUnnamed = desiredSlots(state, service).some((slot) =>
-    unnamedOf(state, slot).some(({ isFormer }) => !isFormer),
+  const hasAnonymous = desiredSlots(state, service).some((slot) =>
+    anonymousOf(state, slot).some(({ isFormer }) => !isFormer),
   );
   return historyOf(state, service.id).map((info) => {
     const at = versions.findIndex(({ number }) => number === info.number);
@@ -32,7 +32,7 @@ export function detailedHistory(state: State, service: Service, right: Right): V
     const details = {
       differences: compare(before && specOfMade(before), specOfMade(made)),
       fromNow: compare(service.spec, spec),
-      replacement: replacementInfo(state, then, hasUnnamed),
+      replacement: replacementInfo(state, then, hasAnonymous),
     };
     return { ...info, details };
   });
@@ -50,16 +50,16 @@ const withoutValues = ({ key, before, after }: Difference): Difference =>
     ? { key, before: before === null ? null : '(hidden)', after: after === null ? null : '(hidden)' }
     : { key, before, after };
 
-function replacementInfo(state: State, service: Service, hasUnnamed: boolean): ReplacementInfo {
+function replacementInfo(state: State, service: Service, hasAnonymous: boolean): ReplacementInfo {
   const { parallelism, delayMs, onFailure } = updatePolicyOf(service);
-  const handsOver = hasUnnamed && !startsFirst(service);
+  const handsOver = hasAnonymous && !startsFirst(service);
   return {
     stopsFirst: whyStopsFirst(state, service, handsOver),
     parallelism: Number.isFinite(parallelism) ? parallelism : null,
     delayMs,
     onFailure,
     volumes: [...new Set(sourcesOf(service.spec))],
-    unnamed: hasUnnamed ? (handsOver ? 'kept' : 'empty') : null,
+    unnamed: hasAnonymous ? (handsOver ? 'kept' : 'empty') : null,
   };
 }
 

@@ -10,20 +10,20 @@ import { isoText } from '../../base/time.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
 import { slotsWith } from '../../model/services/groups.ts';
 import { isGlobal } from '../../model/services/read.ts';
+import { databasesOf, keptInDrain } from '../../model/volumes/anonymous.ts';
 import { asideOf, hasLostWrites, type SetAside } from '../../model/volumes/aside.ts';
 import { copiesOf, filledHome, homeOf, homeSince, leftBehindAt } from '../../model/volumes/home.ts';
 import { isOnEachHost, namesOfVolumes } from '../../model/volumes/known.ts';
 import { lostOn } from '../../model/volumes/lost.ts';
 import {
+  anonymousUseOf,
   isOfSource,
   isRemoteVolume,
   isUsedBy,
   madeOf,
   sourcesOf,
-  unnamedUseOf,
   usersOf,
 } from '../../model/volumes/of-slot.ts';
-import { databasesOf, keptInDrain } from '../../model/volumes/unnamed.ts';
 import { asideWith, dataIn, mismatchWarnings } from '../../model/volumes/way-back.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { lostWorkWarnings } from './lost-jobs.ts';
@@ -48,7 +48,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
   // A copy that was found is recorded by its host once a task runs there.
   if (found !== null && !copies.some(({ host }) => host === found))
     copies.push({ host: found, since: homeSince(state, name) });
-  const use = unnamedUseOf(state, name);
+  const use = anonymousUseOf(state, name);
   const isAwaited = use && databasesOf(state, use.slot).some(({ volume }) => volume === name);
   const losesFiles =
     use?.isFormer === false &&

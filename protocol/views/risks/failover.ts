@@ -18,11 +18,11 @@ function automaticSets(state: State, services: readonly Service[]): VolumeSet[] 
   return setsOf(state, asked).filter(({ settings }) => settings?.isAuto);
 }
 
-/** A volume without any standby host has a trouble instead. */
+/** A volume without any standby host has a problem instead. */
 function canFailOver(state: State, volume: string): boolean {
   if (presentHosts(state).length < MIN_HOSTS) return false;
-  const keepers = planOf(state, volume)?.keepers ?? [];
-  return keepers.length === 0 || keepers.some((host) => isOperator(state, host));
+  const standbyHosts = planOf(state, volume)?.keepers ?? [];
+  return standbyHosts.length === 0 || standbyHosts.some((host) => isOperator(state, host));
 }
 
 export const volumesWithoutFailover = (state: State, services: readonly Service[]): string[] =>
@@ -35,7 +35,7 @@ export const unfencedVolumes = (state: State, services: readonly Service[]): str
     .flatMap(({ volumes, settings }) => (settings?.isFenced ? [] : volumes))
     .filter((volume) => canFailOver(state, volume));
 
-/** A first copy that is late is a trouble instead. */
+/** A first copy that is late is a problem instead. */
 export function volumesInFirstSync(state: State, services: readonly Service[]): string[] {
   return services
     .flatMap((service) => askedVolumes(state, service))

@@ -11,8 +11,8 @@ import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
 import { list } from '../../model/objects/store.ts';
 import { target } from '../../model/objects/types/target.ts';
 import type { Service } from '../../model/services/read.ts';
+import { anonymousFor, hasFiles } from '../../model/volumes/anonymous.ts';
 import { isOfSource, isShared, sourcesOf, usersOf, writesVolumes } from '../../model/volumes/of-slot.ts';
-import { hasFiles, unnamedFor } from '../../model/volumes/unnamed.ts';
 import { oldProxyFault, PROXY_UPDATE } from '../../network/domains/old-proxy.ts';
 import { routedPorts, routesOf } from '../../network/domains/routes.ts';
 import { isEncrypted } from '../../network/overlay/encrypted.ts';
@@ -40,7 +40,7 @@ const withDomains = (services: readonly Service[]): Service[] =>
 const keepsData = (state: State, service: Service): boolean =>
   writesVolumes(service) ||
   sourcesOf(service.spec).some((source) => !isShared(state, source)) ||
-  service.slots.some((slot) => unnamedFor(state, slot).some(hasFiles));
+  service.slots.some((slot) => anonymousFor(state, slot).some(hasFiles));
 
 export const RISKS: Record<string, Kind> = {
   'no-alerts': {

@@ -14,8 +14,8 @@ export function adviceWorks({ look, orders }: History): string[] {
 
 const ENDS_MS = 60_000;
 
-/** A trouble does not go on advising a command that has run. */
-export const adviceEndsTrouble = ({ look, commands }: History): string[] =>
+/** A problem does not go on advising a command that has run. */
+export const adviceEndsProblem = ({ look, commands }: History): string[] =>
   (look?.troubles ?? []).flatMap(({ text, since }) =>
     commands
       .filter(({ line, at, end }) => at > since && look!.at - end > ENDS_MS && text.includes(`\`${line}\``))

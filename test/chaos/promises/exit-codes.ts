@@ -20,7 +20,7 @@ function wrongFacts(history: History): string[] {
     const allowed = allowedOf(fact, history);
     if (!last || !allowed || allowed.has(value)) return [];
     const setAt = history.commands.findLast(({ claims, code }) => fact in claims && code === 0)?.at ?? 0;
-    // A takeover after an orderly shutdown loses nothing, so no alert tells of it.
+    // A failover after an orderly shutdown loses nothing, so no alert tells of it.
     const rebooted = history.steps.filter(({ name, end }) => name.startsWith('reboot') && end > setAt);
     if (kind === 'home' && rebooted.some(({ target }) => allowed.has(target))) return [];
     if (kind === 'home' && toldSpans(history, `${stack}_db`).some(({ end }) => end > setAt)) return [];

@@ -1,4 +1,4 @@
-// `shoal status` does not end with 0 while a domain fails, and a trouble that stays tells how it ends.
+// `shoal status` does not end with 0 while a domain fails, and a problem that stays tells how it ends.
 import {
   clockOf,
   type History,
@@ -11,7 +11,7 @@ import {
 } from '../history.ts';
 
 const FAILING_MS = 60_000;
-const TROUBLES_END_MS = 120_000;
+const PROBLEMS_END_MS = 120_000;
 /** The commands that only read. */
 const READING =
   /`shoal (ps|why|logs|events|history|inspect|hosts|top|status|doctor|domains|\w+ (ls|inspect))\b[^`]*`/g;
@@ -52,11 +52,11 @@ export function trueGreen(history: History): string[] {
   });
 }
 
-/** Lists the troubles that have lasted for two minutes in which all works. */
+/** Lists the problems that have lasted for two minutes in which all works. */
 export const lastingOf = ({ troubles, servesSince, at }: Look): Lasting[] =>
-  troubles.filter(({ since }) => at - Math.max(since, servesSince ?? at) > TROUBLES_END_MS);
+  troubles.filter(({ since }) => at - Math.max(since, servesSince ?? at) > PROBLEMS_END_MS);
 
-export const troublesEnd = ({ look }: History): string[] =>
+export const problemsEnd = ({ look }: History): string[] =>
   (look ? lastingOf(look) : [])
     .filter(({ text }) => !ENDING.test(text.replace(READING, '')))
     .map(({ text }) => `all works, and this names neither a command that ends it nor a time: ${text}`);

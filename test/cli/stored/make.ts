@@ -96,7 +96,7 @@ async function storeStandby(ant: Host, primary: Host, file: string, stack: strin
   }
 }
 
-/** Stores a user, an access rule with what it locks, and a DNS zone. Returns the commands that show them. */
+/** Stores a user, an access rule with what it protects, and a DNS zone. Returns the commands that show them. */
 async function storeAccess(ant: Host, apiHost: string): Promise<string[]> {
   const withInput = (input: string, command: string): unknown =>
     execFileSync(launcher, ['--socket', ant.socket, ...command.split(' ')], { input });

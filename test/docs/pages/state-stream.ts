@@ -1,9 +1,9 @@
 /** The section of the API's page that explains `GET /state`. */
 import { API_PREFIX } from '../../../protocol/base/contract/api.ts';
-import type { TroubleKind } from '../../../protocol/base/contract/troubles.ts';
+import type { ProblemKind } from '../../../protocol/base/contract/problems.ts';
 import { type Blocks, code, fenced, linkTo, table } from '../markdown.ts';
 
-const TROUBLES: Record<TroubleKind, string> = {
+const PROBLEMS: Record<ProblemKind, string> = {
   'host-rebooting': 'A host is shutting down or rebooting in good order. No alert is sent for it.',
   'host-failed': 'A host has failed.',
   'stack-expires': 'A stack that was deployed with `--expires` has less than a day left.',
@@ -68,7 +68,7 @@ const TROUBLES: Record<TroubleKind, string> = {
   'backups-pile-up': 'Three backups in a row could not delete the old ones.',
   'drill-failed': 'The last drill of a stack with drills on a schedule has failed.',
   'image-check': 'A service gets no automatic updates: its registry keeps failing, or something blocks them.',
-  'rolled-back': 'An update has failed and was rolled back. The next version ends this trouble.',
+  'rolled-back': 'An update has failed and was rolled back. The next version ends this problem.',
   'no-room':
     'After the loss of one more host, a task would find no room. One host looks for this while the mesh has a target of alerts.',
   'target-fails': 'A target of alerts has taken no message in six tries.',
@@ -78,7 +78,7 @@ const TROUBLES: Record<TroubleKind, string> = {
 };
 
 export const stateStream = (): Blocks => [
-  `A client that shows the mesh needs no polling. The first ${linkTo('StateLine')} has a snapshot of hosts, services, tasks, volumes, domains, configs, secrets and troubles. ` +
+  `A client that shows the mesh needs no polling. The first ${linkTo('StateLine')} has a snapshot of hosts, services, tasks, volumes, domains, configs, secrets and problems. ` +
     'Later lines have changes: for each list, remove the entries whose `key` is in `gone`, and add or replace those in `put`. ' +
     'The stream has no specifications, and no content of configs or secrets.',
   fenced(
@@ -92,10 +92,10 @@ export const stateStream = (): Blocks => [
     '* A line comes every 1.5 s even without a change. After some seconds of silence, connect to another host and begin with its snapshot.',
     '* A client that reads slowly gets several changes as one, so it may miss a short state. `GET /events` misses nothing.',
   ].join('\n'),
-  `A ${linkTo('Trouble')} is something that is wrong now. Its \`key\` stays while its \`kind\` gets more exact, as from \`host-silent\` to \`host-failed\`. ` +
-    'Troubles come from what the answering host knows, and no request is sent to your applications. `shoal doctor` and `shoal domains` also try all paths, published ports and public DNS.',
+  `A ${linkTo('Problem')} is something that is wrong now. Its \`key\` stays while its \`kind\` gets more exact, as from \`host-silent\` to \`host-failed\`. ` +
+    'Problems come from what the answering host knows, and no request is sent to your applications. `shoal doctor` and `shoal domains` also try all paths, published ports and public DNS.',
   table(
     ['kind', 'meaning'],
-    Object.entries(TROUBLES).map(([kind, about]) => [code(kind), about]),
+    Object.entries(PROBLEMS).map(([kind, about]) => [code(kind), about]),
   ),
 ];

@@ -7,7 +7,7 @@ import { tell } from '../../hosts/mesh.ts';
 import { live, mesh, untilAllAlive } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 import { volumesAt } from '../data/standby.ts';
-import { troublesAt } from '../deploy/answers.ts';
+import { problemsAt } from '../deploy/answers.ts';
 
 const WAIT = { timeout: 240_000, interval: 2_000 };
 const MEMBERS = [1, 2, 3];
@@ -150,7 +150,7 @@ describe.skipIf(!available().ok)('Redis with Sentinel, and RabbitMQ', () => {
     await expect.poll(() => master(witness), WAIT).toMatch(new RegExp(`^(?!${former})redis-\\d$`));
     expect(await redis(await master(witness), 'get', 'orders')).toBe(String(written));
     await untilQueued(without(lost)[0]!);
-    expect(await troublesAt(live(bed)[0]!)).toContainEqual(expect.objectContaining({ kind: 'taken-over' }));
+    expect(await problemsAt(live(bed)[0]!)).toContainEqual(expect.objectContaining({ kind: 'taken-over' }));
     await bed.raise(lost);
     await expectWhole();
   });

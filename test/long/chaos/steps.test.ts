@@ -12,7 +12,7 @@ const STEPS = [
 
 it.skipIf(!available().ok)('the eight promises hold through a bad day', async () => {
   const { breaches, rounds, folder } = await runChaos({
-    // It cuts the owner off alone, and lets both faults last until the takeover.
+    // It cuts the primary off alone, and lets both faults last until the failover.
     seed: 39,
     minutes: 0,
     steps: STEPS,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { TUNNEL_PORT } from '../../../agent/base/system/link-names.ts';
-import type { TroubleKind } from '../../../protocol/base/contract/troubles.ts';
+import type { ProblemKind } from '../../../protocol/base/contract/problems.ts';
 import { confirm, openDialog } from '../../console/changes.ts';
 import { ensureChromium } from '../../console/chromium.ts';
 import { launchBrowser, openLink, type RunningConsole, startConsole } from '../../console/harness.ts';
@@ -15,12 +15,12 @@ import { happenings, running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { api, cli, deploy, HEAL_MS, mesh } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
-import { troublesAt } from '../deploy/answers.ts';
+import { problemsAt } from '../deploy/answers.ts';
 import { noticeOf, toneOfEnd } from './tones.ts';
 
 const why = await ensureChromium(console.log);
 
-/** Each of these images has a volume without a name. */
+/** Each of these images has an anonymous volume. */
 const IMAGES = { 'own:1': 'LABEL v=1', 'own:2': 'LABEL v=2', 'own:bad': 'ENTRYPOINT ["false"]' };
 const STACK = `services:
   db:
@@ -58,9 +58,9 @@ const open = (address: string, tab = page) => tab.goto(`${new URL(served.url).or
 const inTask = async (task: string, script: string) =>
   (await cli(bed.host(1), 'exec', task, 'sh', '-c', script)).out;
 
-const untilTrouble = (wanted: TroubleKind) =>
+const untilProblem = (wanted: ProblemKind) =>
   until(`a trouble ${wanted}`, 2 * HEAL_MS, async () =>
-    (await troublesAt(bed.host(1))).find(({ kind }) => kind === wanted),
+    (await problemsAt(bed.host(1))).find(({ kind }) => kind === wanted),
   );
 
 describe.skipIf(why || !available().ok)('the console on two Docker hosts', () => {
@@ -84,21 +84,21 @@ describe.skipIf(why || !available().ok)('the console on two Docker hosts', () =>
     await bed?.down();
   });
 
-  describe('the map', troubles);
+  describe('the map', problems);
   describe('a service', changes);
   describe('a shell', shells);
   describe('a volume', volumes);
 });
 
-function troubles(): void {
+function problems(): void {
   const untilCalm = () => page.locator('.headline.tone-ok').waitFor({ timeout: 2 * HEAL_MS });
 
-  async function untilShown(kind: TroubleKind): Promise<void> {
-    const { text } = await untilTrouble(kind);
+  async function untilShown(kind: ProblemKind): Promise<void> {
+    const { text } = await untilProblem(kind);
     await page.locator('.troubles').getByText(text).first().waitFor();
   }
 
-  test('shows a proxy that cannot start as a trouble, until the domain is gone', async () => {
+  test('shows a proxy that cannot start as a problem, until the domain is gone', async () => {
     await open('#/');
     await untilCalm();
     const { call } = api(bed.host(1));
@@ -110,7 +110,7 @@ function troubles(): void {
     await untilCalm();
   });
 
-  test('shows a blocked overlay network as a trouble, until the firewall lets it pass', async () => {
+  test('shows a blocked overlay network as a problem, until the firewall lets it pass', async () => {
     await open('#/');
     const rule = `table inet wall { chain in { type filter hook input priority -50; udp dport ${TUNNEL_PORT} drop; }; }`;
     ok(await bed.exec(2, ['nft', rule]));
@@ -127,7 +127,7 @@ function changes(): void {
   test.each([
     ['own:2', 'ok'],
     ['own:bad', 'bad'],
-  ])('keeps the files of a volume without a name in an update to %s', async (image, tone) => {
+  ])('keeps the files of an anonymous volume in an update to %s', async (image, tone) => {
     await open('#/services/shop_db');
     await openDialog(page, 'Change image', 'Downtime');
     await page.getByRole('dialog').getByRole('textbox').fill(image);
@@ -224,6 +224,6 @@ function volumes(): void {
     await noticeOf(logs, 'warn', 'h2').waitFor();
     await logs.locator('.log-line.shoal', { hasText: 'h2' }).first().waitFor();
     await page.getByRole('row', { name: 'store_data' }).locator('.tone-bad').first().waitFor();
-    expect(await untilTrouble('waits-for-data')).toMatchObject({ subject: { name: 'store_db' } });
+    expect(await untilProblem('waits-for-data')).toMatchObject({ subject: { name: 'store_db' } });
   });
 }

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import type { EventInfo, VolumeInfo } from '../../../protocol/base/contract/api.ts';
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
-import type { Trouble, TroubleKind } from '../../../protocol/base/contract/troubles.ts';
+import type { Problem, ProblemKind } from '../../../protocol/base/contract/problems.ts';
 import type { Host } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { api, cli } from '../../hosts/scenario.ts';
@@ -25,9 +25,9 @@ export const volumesAt = async (host: Host): Promise<VolumeInfo[]> =>
 export const volumeAt = async (host: Host, volume: string): Promise<VolumeInfo | undefined> =>
   (await volumesAt(host)).find(({ name }) => name === volume);
 
-export async function troublesAt(host: Host, kind: TroubleKind): Promise<Trouble[]> {
+export async function problemsAt(host: Host, kind: ProblemKind): Promise<Problem[]> {
   const { data } = await api(host).call('GET /alerts', {});
-  return data.filter((trouble) => trouble.kind === kind);
+  return data.filter((problem) => problem.kind === kind);
 }
 
 /** Lists the events of one kind in the last hour. */

@@ -52,7 +52,7 @@ describe.skipIf(!available().ok)('backups', { timeout: 300_000 }, () => {
       services: { db: { ...IDLE, volumes: ['data:/data'] } },
       volumes: { data: { 'x-shoal': { copies: 1, every: '10s', ...to(s3.to) } } },
     });
-    const owner = (await running(bed, 'notes_db'))[0]!.host;
+    const primary = (await running(bed, 'notes_db'))[0]!.host;
     const takenAt = async () => (await volumesAt(bed.host(1)))[0]?.standby?.copies[0]?.takenAt;
     await until('a standby', HEAL_MS, takenAt);
     const since = String(Math.floor(Date.now() / 1_000));
@@ -63,16 +63,16 @@ describe.skipIf(!available().ok)('backups', { timeout: 300_000 }, () => {
     await inside('notes_db', 'echo first >/data/note');
     expect((await backUp('notes_data')).pauseMs).toBe(0);
     const filters = ['--filter', 'label=shoal.restic', '--filter', 'event=start'];
-    const events = await bed.docker(3 - owner, 'events', '--since', since, '--until', '0s', ...filters);
+    const events = await bed.docker(3 - primary, 'events', '--since', since, '--until', '0s', ...filters);
     expect(ok(events).split('\n')).toHaveLength(2);
     await inside('notes_db', 'echo later >/data/note');
     expect(await restored()).toBe('first');
 
     // The standby's host gets an image without restic.
-    ok(await bed.docker(3 - owner, 'tag', RESTIC_IMAGE, 'spare'));
-    ok(await bed.docker(3 - owner, 'tag', BUSYBOX_IMAGE, RESTIC_IMAGE));
+    ok(await bed.docker(3 - primary, 'tag', RESTIC_IMAGE, 'spare'));
+    ok(await bed.docker(3 - primary, 'tag', BUSYBOX_IMAGE, RESTIC_IMAGE));
     await inside('notes_db', 'echo second >/data/note');
-    await backUp('notes_data').finally(() => bed.docker(3 - owner, 'tag', 'spare', RESTIC_IMAGE));
+    await backUp('notes_data').finally(() => bed.docker(3 - primary, 'tag', 'spare', RESTIC_IMAGE));
     expect(await restored()).toBe('second');
     await shoal('rm', '--stack', 'notes');
   });

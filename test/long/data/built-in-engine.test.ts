@@ -95,27 +95,29 @@ it.concurrent('a standby goes from worker to worker, and the former data is set 
   const volumes = async (): Promise<VolumeInfo[]> =>
     JSON.parse(await must(boss, 'volume', 'ls', '--json')).data;
   const { host } = (await volumes())[0]!;
-  const [owner, keeper] = [
+  const [primary, standbyHost] = [
     workers.find(({ name }) => name === host)!,
     workers.find(({ name }) => name !== host)!,
   ];
   const rowsOf = (where: Host, volume = 'shop_data'): string => join(volumeFolder(where, volume), 'rows');
 
-  writeFileSync(rowsOf(owner), 'copied');
+  writeFileSync(rowsOf(primary), 'copied');
   const writtenAt = Date.now();
   await expect
     .poll(async () => Date.parse((await volumes())[0]?.standby?.copies[0]?.takenAt ?? ''))
     .toBeGreaterThan(writtenAt);
-  await endAgent(agents.get(owner)!, 'SIGKILL');
-  writeFileSync(rowsOf(owner), 'given up');
+  await endAgent(agents.get(primary)!, 'SIGKILL');
+  writeFileSync(rowsOf(primary), 'given up');
   await expect
-    .poll(async () => (await on(boss, 'volume', 'use', 'shop_data', keeper.name)).code, { interval: 500 })
+    .poll(async () => (await on(boss, 'volume', 'use', 'shop_data', standbyHost.name)).code, {
+      interval: 500,
+    })
     .toBe(0);
-  await expect.poll(() => readFileSync(rowsOf(keeper), 'utf8')).toBe('copied');
+  await expect.poll(() => readFileSync(rowsOf(standbyHost), 'utf8')).toBe('copied');
 
-  await startAgent(owner);
+  await startAgent(primary);
   await expect
-    .poll(async () => readFileSync(rowsOf(owner, (await volumes())[1]?.name ?? 'none'), 'utf8'))
+    .poll(async () => readFileSync(rowsOf(primary, (await volumes())[1]?.name ?? 'none'), 'utf8'))
     .toBe('given up');
-  expect(readFileSync(rowsOf(keeper), 'utf8')).toBe('copied');
+  expect(readFileSync(rowsOf(standbyHost), 'utf8')).toBe('copied');
 });

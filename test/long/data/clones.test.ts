@@ -11,7 +11,7 @@ import { tell } from '../../hosts/mesh.ts';
 import { run } from '../../hosts/run.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
-import { dataOf, failureOf, troublesAt, volumeAt, volumesAt } from './answers.ts';
+import { dataOf, failureOf, problemsAt, volumeAt, volumesAt } from './answers.ts';
 import { postgresFile, postgresOn, SUMS_AGREE } from './postgres.ts';
 import { meshWithWorker } from './worker-mesh.ts';
 
@@ -272,7 +272,7 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
     await bed.stopAgent(1, 'SIGKILL');
     await bed.startAgent(1);
     await until('the drill is an alert', WAIT_MS, async () =>
-      (await troublesAt(bed.host(1), 'drill-failed')).some(({ cause }) => cause?.includes('too old')),
+      (await problemsAt(bed.host(1), 'drill-failed')).some(({ cause }) => cause?.includes('too old')),
     );
     await scene.deploy(bed, 1, 'pg', file({ without: ['beside'] }, true));
     await until('nothing is left', WAIT_MS, async () => (await leftovers()).length === 0);

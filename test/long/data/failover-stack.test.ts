@@ -28,7 +28,7 @@ const shop = (version: number, place: string[] = []): string => {
 
 describe.skipIf(!available().ok)('shoal failover', () => {
   let bed: Bed;
-  let [owner, keeper, third] = [0, 0, 0];
+  let [primary, standbyHost, third] = [0, 0, 0];
   const schemaOn = async (index: number): Promise<string> =>
     (await bed.exec(index, ['tail', '-n1', `${folderOf(bed.host(index), VOLUME)}/schema`])).stdout.trim();
   const incidents = async () =>
@@ -45,48 +45,50 @@ describe.skipIf(!available().ok)('shoal failover', () => {
       const volume = await volumeAt(bed.host(1), VOLUME);
       return volume?.standby?.copies[0]?.takenAt ? volume : undefined;
     });
-    owner = Number(host?.slice(1));
-    keeper = Number(standby?.copies[0]?.host.slice(1));
-    third = 6 - owner - keeper;
+    primary = Number(host?.slice(1));
+    standbyHost = Number(standby?.copies[0]?.host.slice(1));
+    third = 6 - primary - standbyHost;
     await until('the primary is fenced', HEAL_MS, async () =>
-      (await cli(bed.host(keeper), 'whatif')).out.includes('failover would happen'),
+      (await cli(bed.host(standbyHost), 'whatif')).out.includes('failover would happen'),
     );
   });
 
   afterAll(() => bed?.down());
 
   it('is refused on a standby host that is cut off', async () => {
-    await bed.partition([[keeper], [owner, third]]);
-    await expect.poll(async () => (await failover(keeper)).stderr, WAIT).toContain('cannot reach a majority');
-    const used = await bed.shoal(keeper, 'volume', 'use', VOLUME, `h${keeper}`);
+    await bed.partition([[standbyHost], [primary, third]]);
+    await expect
+      .poll(async () => (await failover(standbyHost)).stderr, WAIT)
+      .toContain('cannot reach a majority');
+    const used = await bed.shoal(standbyHost, 'volume', 'use', VOLUME, `h${standbyHost}`);
     expect(used).toMatchObject({ code: 1, stderr: expect.stringContaining('may still be writing') });
   });
 
   it('waits for the fence, and repeats the migration that the standby has missed', async () => {
-    await deploy(bed, owner, 'shop', shop(2, [`node.hostname==h${third}`]));
-    await expect.poll(() => schemaOn(owner), WAIT).toBe('2');
-    await bed.kill(owner);
+    await deploy(bed, primary, 'shop', shop(2, [`node.hostname==h${third}`]));
+    await expect.poll(() => schemaOn(primary), WAIT).toBe('2');
+    await bed.kill(primary);
     await bed.healAll();
     await expect
       .poll(async () => (await bed.shoal(third, 'ps', 'shop_db')).stdout, WAIT)
       .toContain('`shoal failover shop`');
     const done = await failover(third);
-    expect(ok(done)).toContain(`shop runs with its data on h${keeper}`);
+    expect(ok(done)).toContain(`shop runs with its data on h${standbyHost}`);
     expect(done.stderr).toContain('shop_migrate has run again');
-    expect(await schemaOn(keeper)).toBe('2');
+    expect(await schemaOn(standbyHost)).toBe('2');
     expect(await incidents()).toHaveLength(1);
   });
 
   it('is undone once the primary is back, and leaves nothing after --keep --delete', async () => {
     const asides = async () =>
       (await volumesAt(bed.host(third))).filter(({ aside }) => aside?.kind === 'owner');
-    await bed.raise(owner);
+    await bed.raise(primary);
     await untilAllAlive(bed);
     await expect
       .poll(async () => (await bed.shoal(third, 'failover', 'shop', '--undo')).stderr, WAIT)
       .toContain('add --yes');
-    expect(ok(await failover(third, '--undo'))).toContain(`shop runs with its data on h${owner}`);
-    expect([await schemaOn(owner), await incidents()]).toEqual(['2', []]);
+    expect(ok(await failover(third, '--undo'))).toContain(`shop runs with its data on h${primary}`);
+    expect([await schemaOn(primary), await incidents()]).toEqual(['2', []]);
     await expect
       .poll(async () => (await volumeAt(bed.host(third), 'shop_logs'))?.copies, WAIT)
       .toHaveLength(1);

@@ -9,7 +9,7 @@ import { testedRestic } from '../../hosts/restic.ts';
 import { must } from '../../hosts/run.ts';
 import { cli } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
-import { dataOf, troublesAt } from './answers.ts';
+import { dataOf, problemsAt } from './answers.ts';
 import { meshWithWorker } from './worker-mesh.ts';
 
 const WAIT_MS = 150_000;
@@ -72,7 +72,7 @@ describe.skipIf(!available().ok)('repositories', { timeout: 2 * WAIT_MS }, () =>
       code: 1,
       err: expect.stringContaining('wrong password'),
     });
-    expect(await troublesAt(bed.host(1), 'backup-unusable')).toHaveLength(1);
+    expect(await problemsAt(bed.host(1), 'backup-unusable')).toHaveLength(1);
     await must(['chattr', '+i', at('own/locks')]);
     const readOnly = await setTo('own.txt').finally(() => must(['chattr', '-i', at('own/locks')]));
     expect(readOnly).toMatchObject({ code: 1, err: expect.stringContaining('lock') });

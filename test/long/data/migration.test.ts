@@ -44,9 +44,9 @@ describe.skipIf(!available().ok)('a migration of a volume with an hourly standby
     const [db] = await running(bed, 'pg_db');
     const writtenAt = statSync(join(folderOf(bed.host(db!.host), VOLUME), 'runs')).mtimeMs;
     expect(writtenAt).toBeGreaterThan(before);
-    const { keeper } = await untilCopied(bed, 1, writtenAt);
+    const { standbyHost } = await untilCopied(bed, 1, writtenAt);
     await bed.kill(db!.host);
-    const runs = () => readFileSync(join(folderOf(bed.host(keeper), VOLUME), 'runs'), 'utf8');
+    const runs = () => readFileSync(join(folderOf(bed.host(standbyHost), VOLUME), 'runs'), 'utf8');
     await expect.poll(runs, { timeout: 2 * scene.HEAL_MS, interval: 500 }).toBe('1\n2\n2\n');
   });
 });

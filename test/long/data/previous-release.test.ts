@@ -10,7 +10,7 @@ import { prepareResticImage } from '../../hosts/restic.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { prepareRelease, startReleasedAgent } from '../upgrade/released.ts';
 import { folderOf, volumesAt } from './answers.ts';
-import { takeOver, untilCopied, untilSetAside, VOLUME } from './standby.ts';
+import { failOver, untilCopied, untilSetAside, VOLUME } from './standby.ts';
 
 const ready = await prepareRelease();
 if (!ready.ok) console.warn(`left out: data beside the previous release, because ${ready.why}`);
@@ -117,7 +117,7 @@ describe.skipIf(!ready.ok)('beside a host of the previous release', () => {
     await untilCopied(bed, from, Date.now());
     await bed.kill(from);
     const unsent = write(from);
-    await takeOver(bed, to);
+    await failOver(bed, to);
     await untilRunsOn(to);
     expect(read(rowsIn(to))).toBe(rows);
     await bed.raise(from);

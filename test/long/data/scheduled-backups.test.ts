@@ -11,7 +11,7 @@ import { testedRestic } from '../../hosts/restic.ts';
 import { must } from '../../hosts/run.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
-import { eventsAt, failureOf, troublesAt } from './answers.ts';
+import { eventsAt, failureOf, problemsAt } from './answers.ts';
 import { meshWithWorker } from './worker-mesh.ts';
 
 const PASSWORD = "it's a $ecret of the test";
@@ -177,7 +177,7 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
     await until('a backup succeeds', WAIT_MS, async () => (await cli('backups', 'run', 'notes')).code === 0);
     await sftp.close();
     await until('the backup is late', WAIT_MS, async () =>
-      (await troublesAt(bed.host(1), 'backup-late')).some(({ cause }) => cause?.includes('refused')),
+      (await problemsAt(bed.host(1), 'backup-late')).some(({ cause }) => cause?.includes('refused')),
     );
     await restic(sftp.folder, 'check', '--read-data');
     expect(scene.idsOf(await running(bed, 'notes_b'))).toEqual(before);

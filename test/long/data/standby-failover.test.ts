@@ -7,7 +7,7 @@ import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
-import { folderOf, troublesAt } from './answers.ts';
+import { folderOf, problemsAt } from './answers.ts';
 import { untilSetAside, VOLUME, volumesAt } from './standby.ts';
 
 /** Each number goes to both volumes, so a copy of one moment has as many lines in both, or one more in the first. */
@@ -43,14 +43,14 @@ describe.skipIf(!available().ok)('two standbys of two volumes', () => {
     return ok(await bed.docker(host, 'exec', id, 'sh', '-c', script));
   };
 
-  /** Waits until both other hosts have a copy of both volumes from after this call. Returns the owner and one of those hosts. */
-  async function untilBothCopied(): Promise<{ owner: number; keeper: number }> {
-    const [sinceMs, { host: owner }] = [Date.now(), await task()];
+  /** Waits until both other hosts have a copy of both volumes from after this call. Returns the primary and one of those hosts. */
+  async function untilBothCopied(): Promise<{ primary: number; standbyHost: number }> {
+    const [sinceMs, { host: primary }] = [Date.now(), await task()];
     await until('both standbys are new', scene.HEAL_MS, async () => {
-      const copies = (await volumesAt(bed.host(owner))).flatMap(({ standby }) => standby?.copies ?? []);
+      const copies = (await volumesAt(bed.host(primary))).flatMap(({ standby }) => standby?.copies ?? []);
       return copies.length === 4 && copies.every(({ takenAt }) => Date.parse(takenAt ?? '') > sinceMs);
     });
-    return { owner, keeper: (owner % 3) + 1 };
+    return { primary, standbyHost: (primary % 3) + 1 };
   }
 
   beforeAll(async () => {
@@ -62,8 +62,8 @@ describe.skipIf(!available().ok)('two standbys of two volumes', () => {
 
   async function removeAsides(): Promise<void> {
     const asides = async () => (await volumesAt(bed.host(1))).filter(({ aside }) => aside);
-    const ofOwners = async () => (await asides()).filter(({ aside }) => aside?.kind === 'owner');
-    await expect.poll(ofOwners, POLL).toHaveLength(2);
+    const ofPrimaries = async () => (await asides()).filter(({ aside }) => aside?.kind === 'owner');
+    await expect.poll(ofPrimaries, POLL).toHaveLength(2);
     for (const { name } of await asides()) await tell(bed.host(1), 'volume', 'rm', name);
   }
 
@@ -71,31 +71,32 @@ describe.skipIf(!available().ok)('two standbys of two volumes', () => {
     readFileSync(join(folderOf(bed.host(index), volume), 'mark'), 'utf8').trim();
 
   it('tells of a late standby with its cause, and of the end of that', async () => {
-    const { owner } = await untilBothCopied();
-    const causes = async () => (await troublesAt(bed.host(owner), 'standby-late')).map(({ cause }) => cause);
+    const { primary } = await untilBothCopied();
+    const causes = async () =>
+      (await problemsAt(bed.host(primary), 'standby-late')).map(({ cause }) => cause);
     const writer = `--name stranger --network none -v ${VOLUME}:/data ${BUSYBOX_IMAGE} sleep 1000`;
-    ok(await bed.docker(owner, 'run', '-d', ...writer.split(' ')));
+    ok(await bed.docker(primary, 'run', '-d', ...writer.split(' ')));
     await expect.poll(causes, POLL).toEqual([expect.stringContaining('stranger')]);
-    ok(await bed.docker(owner, 'rm', '-f', 'stranger'));
+    ok(await bed.docker(primary, 'rm', '-f', 'stranger'));
     await expect.poll(causes, POLL).toEqual([]);
   });
 
   it('goes on after the death of either agent, and after the standbys were deleted by Docker', async () => {
-    const { owner, keeper } = await untilBothCopied();
-    for (const index of [owner, keeper]) await bed.stopAgent(index, 'SIGKILL');
-    ok(await bed.docker(keeper, 'volume', 'rm', 'shoal-mirrors'));
-    await Promise.all([owner, keeper].map((index) => bed.startAgent(index)));
+    const { primary, standbyHost } = await untilBothCopied();
+    for (const index of [primary, standbyHost]) await bed.stopAgent(index, 'SIGKILL');
+    ok(await bed.docker(standbyHost, 'volume', 'rm', 'shoal-mirrors'));
+    await Promise.all([primary, standbyHost].map((index) => bed.startAgent(index)));
     await untilBothCopied();
   });
 
   it('follows a move to the host of a standby, and sets nothing aside', async () => {
-    const { keeper } = await untilBothCopied();
-    await tell(bed.host(1), 'volume', 'move', VOLUME, '--to', `h${keeper}`);
-    expect((await untilBothCopied()).owner).toBe(keeper);
+    const { standbyHost } = await untilBothCopied();
+    await tell(bed.host(1), 'volume', 'move', VOLUME, '--to', `h${standbyHost}`);
+    expect((await untilBothCopied()).primary).toBe(standbyHost);
     expect((await volumesAt(bed.host(1))).map(({ name }) => name)).toEqual([VOLUME, 'pg_logs']);
   });
 
-  it('takes over both volumes as they were at one moment, with their labels and the files of a restore', async () => {
+  it('fails over both volumes as they were at one moment, with their labels and the files of a restore', async () => {
     const { host } = await task();
     await inTask('echo saved >/data/mark');
     ok(await bed.exec(host, ['sh', '-c', `shoal volume backup ${VOLUME} >/run/saved.tar`]));
@@ -105,34 +106,36 @@ describe.skipIf(!available().ok)('two standbys of two volumes', () => {
     const gap = async (): Promise<number> =>
       Number(await inTask('echo $(($(cat /data/found) - $(cat /logs/found)))'));
     const before = await gap();
-    const { owner } = await untilBothCopied();
+    const { primary } = await untilBothCopied();
 
-    await bed.kill(owner);
-    const { host: keeper } = await task();
+    await bed.kill(primary);
+    const { host: standbyHost } = await task();
     expect(await inTask('cat /data/mark')).toBe('saved');
     expect([0, 1]).toContain((await gap()) - before);
-    expect(ok(await bed.docker(keeper, 'volume', 'inspect', '-f', '{{.Labels.tier}}', VOLUME))).toBe('gold');
+    expect(ok(await bed.docker(standbyHost, 'volume', 'inspect', '-f', '{{.Labels.tier}}', VOLUME))).toBe(
+      'gold',
+    );
 
-    await bed.raise(owner);
-    const aside = await untilSetAside(bed, owner);
-    expect((await untilBothCopied()).owner).toBe(keeper);
-    expect(ok(await bed.docker(owner, 'volume', 'ls', '-q')).split('\n')).not.toContain(VOLUME);
+    await bed.raise(primary);
+    const aside = await untilSetAside(bed, primary);
+    expect((await untilBothCopied()).primary).toBe(standbyHost);
+    expect(ok(await bed.docker(primary, 'volume', 'ls', '-q')).split('\n')).not.toContain(VOLUME);
     await tell(bed.host(1), 'volume', 'prune', '--yes');
-    expect(markIn(owner, aside)).toBe('saved');
+    expect(markIn(primary, aside)).toBe('saved');
     await removeAsides();
   });
 
-  it('lets both sides of a partition write, and keeps what the former owner has written', async () => {
-    const { owner } = await untilBothCopied();
+  it('lets both sides of a partition write, and keeps what the former primary has written', async () => {
+    const { primary } = await untilBothCopied();
     const { id } = await task();
-    await bed.partition([[owner], [1, 2, 3].filter((index) => index !== owner)]);
+    await bed.partition([[primary], [1, 2, 3].filter((index) => index !== primary)]);
     await expect.poll(() => running(bed, 'pg_db'), POLL).toHaveLength(2);
-    ok(await bed.docker(owner, 'exec', id, 'sh', '-c', 'echo cut off >/data/mark'));
+    ok(await bed.docker(primary, 'exec', id, 'sh', '-c', 'echo cut off >/data/mark'));
 
     await bed.healAll();
-    const aside = await untilSetAside(bed, owner);
-    expect((await untilBothCopied()).owner).not.toBe(owner);
-    expect([await inTask('cat /data/mark'), markIn(owner, aside)]).toEqual(['saved', 'cut off']);
+    const aside = await untilSetAside(bed, primary);
+    expect((await untilBothCopied()).primary).not.toBe(primary);
+    expect([await inTask('cat /data/mark'), markIn(primary, aside)]).toEqual(['saved', 'cut off']);
     await removeAsides();
   });
 

@@ -5,7 +5,7 @@ import { tell } from '../../hosts/mesh.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 import { type Load, postgresOn, type Row } from './postgres.ts';
-import { rowsUpTo, standbyFile, takeOver, untilRandomMoment, untilSetAside } from './standby.ts';
+import { failOver, rowsUpTo, standbyFile, untilRandomMoment, untilSetAside } from './standby.ts';
 
 const KILLS = Number(process.env['SHOAL_TEST_KILLS'] ?? 2);
 /** Four rounds meet each victim on each file system. */
@@ -17,13 +17,13 @@ const ROUNDS = Array.from({ length: KILLS }, (_, at) => ({
 describe.skipIf(!available().ok)('a standby of PostgreSQL under pgbench', () => {
   let bed: Bed;
   let load: Load;
-  let owner: number;
-  /** the rows that earlier takeovers have kept */
+  let primary: number;
+  /** the rows that earlier failovers have kept */
   const kept: Row[] = [];
 
   beforeAll(async () => {
     bed = await scene.mesh('long-kills', 2, { apps: ['postgres'], xfs: [1] });
-    owner = await postgresOn(bed).deploy(standbyFile());
+    primary = await postgresOn(bed).deploy(standbyFile());
     const type = 'stat -f -c %T "$(docker info -f {{.DockerRootDir}})/volumes"';
     expect(ok(await bed.exec(1, ['sh', '-c', type]))).toBe('xfs');
     load = postgresOn(bed).load({ rate: 20 });
@@ -36,22 +36,22 @@ describe.skipIf(!available().ok)('a standby of PostgreSQL under pgbench', () => 
 
   it.each(ROUNDS)('recovers after kill $round, of the host of the $victim', async ({ victim }) => {
     const pg = postgresOn(bed);
-    const keeper = await untilRandomMoment(bed, owner, load);
-    if (victim === 'standby') await bed.kill(keeper);
-    // The owner goes in any case. Otherwise its next sync would repair a damaged standby.
-    await bed.kill(owner);
+    const standbyHost = await untilRandomMoment(bed, primary, load);
+    if (victim === 'standby') await bed.kill(standbyHost);
+    // The primary goes in any case. Otherwise its next sync would repair a damaged standby.
+    await bed.kill(primary);
     const rows = load.rows.splice(0);
-    if (victim === 'standby') await bed.raise(keeper);
-    const { takenAtMs } = await takeOver(bed, keeper);
-    // The former owner boots while the database recovers.
-    await bed.raise(owner, { agent: false });
+    if (victim === 'standby') await bed.raise(standbyHost);
+    const { takenAtMs } = await failOver(bed, standbyHost);
+    // The former primary boots while the database recovers.
+    await bed.raise(primary, { agent: false });
     kept.push(...rowsUpTo(rows, takenAtMs));
-    expect(await pg.place()).toBe(keeper);
-    await Promise.all([pg.check(kept), bed.startAgent(owner)]);
+    expect(await pg.place()).toBe(standbyHost);
+    await Promise.all([pg.check(kept), bed.startAgent(primary)]);
 
-    const aside = await untilSetAside(bed, owner);
-    expect(await pg.place()).toBe(keeper);
-    await tell(bed.host(owner), 'volume', 'rm', aside);
-    owner = keeper;
+    const aside = await untilSetAside(bed, primary);
+    expect(await pg.place()).toBe(standbyHost);
+    await tell(bed.host(primary), 'volume', 'rm', aside);
+    primary = standbyHost;
   });
 });

@@ -1,11 +1,11 @@
-// PostgreSQL with a standby copy on the hosts of a bed: its file, the time of its copy, and the takeover.
+// PostgreSQL with a standby copy on the hosts of a bed: its file, the time of its copy, and the failover.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import type { VolumeInfo } from '../../../protocol/base/contract/api.ts';
 import { type Bed, until } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { HEAL_MS } from '../../hosts/scenario.ts';
-import { folderOf, troublesAt, volumesAt } from './answers.ts';
+import { folderOf, problemsAt, volumesAt } from './answers.ts';
 import { type Load, postgresFile, type Row } from './postgres.ts';
 
 export { volumesAt } from './answers.ts';
@@ -31,30 +31,30 @@ export function untilCopied(
   bed: Bed,
   index: number,
   sinceMs: number,
-): Promise<{ keeper: number; takenAtMs: number }> {
+): Promise<{ standbyHost: number; takenAtMs: number }> {
   let seen: VolumeInfo['standby'];
   return until('a new standby', HEAL_MS, async () => {
     seen = (await volumesAt(bed.host(index))).find(({ name }) => name === VOLUME)?.standby;
     const copy = seen?.copies.find(({ takenAt }) => Date.parse(takenAt ?? '') > sinceMs);
-    return copy && { keeper: Number(copy.host.slice(1)), takenAtMs: Date.parse(copy.takenAt ?? '') };
+    return copy && { standbyHost: Number(copy.host.slice(1)), takenAtMs: Date.parse(copy.takenAt ?? '') };
   }).catch((cause) => {
     throw new Error(`no new standby: ${JSON.stringify(seen)}`, { cause });
   });
 }
 
 /** Waits for a standby with new rows, and then for a random part of two intervals. Returns the index of the standby's host. */
-export async function untilRandomMoment(bed: Bed, owner: number, load: Load): Promise<number> {
+export async function untilRandomMoment(bed: Bed, primary: number, load: Load): Promise<number> {
   await load.more();
-  const { keeper } = await untilCopied(bed, owner, Date.now());
+  const { standbyHost } = await untilCopied(bed, primary, Date.now());
   await sleep(Math.random() * 2 * EVERY_MS);
-  return keeper;
+  return standbyHost;
 }
 
-/** Runs the command that the alert names on this host. Returns the index of the new owner, and the stated time of its standby. */
-export async function takeOver(bed: Bed, index: number): Promise<{ keeper: number; takenAtMs: number }> {
+/** Runs the command that the alert names on this host. Returns the index of the new primary, and the stated time of its standby. */
+export async function failOver(bed: Bed, index: number): Promise<{ standbyHost: number; takenAtMs: number }> {
   const host = bed.host(index);
   const { command } = await until('an alert names the takeover', HEAL_MS, async () =>
-    (await troublesAt(host, 'waits-for-data')).find((one) => one.command.startsWith('shoal failover')),
+    (await problemsAt(host, 'waits-for-data')).find((one) => one.command.startsWith('shoal failover')),
   );
   const copy = await untilCopied(bed, index, 0);
   await tell(host, ...command.split(' ').slice(1), '--yes', '--detach');
@@ -68,7 +68,7 @@ export function rowsUpTo(rows: readonly Row[], takenAtMs: number): Row[] {
   return older;
 }
 
-/** Waits until a host has set data aside: that of a former owner, or a standby. Returns the name of that volume. */
+/** Waits until a host has set data aside: that of a former primary, or a standby. Returns the name of that volume. */
 export const untilSetAside = (
   bed: Bed,
   index: number,

@@ -9,7 +9,7 @@ import { CADDY_IMAGE, prepareCaddyImage } from '../../hosts/public/images.ts';
 import { visit } from '../../hosts/public/visitor.ts';
 import { ready } from '../../hosts/public/world.ts';
 import { api, cli, HEAL_MS, mesh, servicesAt, tasksAt } from '../../hosts/scenario.ts';
-import { eventsAt, troublesAt } from './answers.ts';
+import { eventsAt, problemsAt } from './answers.ts';
 
 const GOOD_RELEASES = Number(process.env.SHOAL_TEST_RELEASES ?? 1);
 const WAIT = { timeout: HEAL_MS, interval: 500 };
@@ -112,7 +112,7 @@ function releases(): void {
     const { code, err } = await release('2', 100);
     expect([code, err]).toEqual([1, expect.stringContaining('shop.test')]);
     await expect.poll(() => failuresOfNext(40), WAIT).toBeLessThan(4);
-    expect(await troublesAt(bed.host(2), 'shop')).toContainEqual(
+    expect(await problemsAt(bed.host(2), 'shop')).toContainEqual(
       expect.objectContaining({ kind: 'update-stopped', subject: { type: 'service', name: 'shop_app' } }),
     );
     const { data } = JSON.parse(await shoal('top', '--since', '1h', '--json'));

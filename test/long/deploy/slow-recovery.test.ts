@@ -7,7 +7,7 @@ import { running } from '../../hosts/containers.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 import { postgresFile, postgresOn } from '../data/postgres.ts';
-import { eventsAt, troublesAt } from './answers.ts';
+import { eventsAt, problemsAt } from './answers.ts';
 
 const WAIT = { timeout: scene.HEAL_MS, interval: 200 };
 const ROWS = 1_500_000;
@@ -66,7 +66,7 @@ describe.skipIf(!available().ok)('a failing health check', () => {
 
     ok(await bed.docker(1, 'exec', id, 'rm', '/tmp/healthz'));
     await expect.poll(() => statesOf('site_web'), WAIT).toEqual(['unhealthy']);
-    expect(await troublesAt(bed.host(1), 'site')).toMatchObject([
+    expect(await problemsAt(bed.host(1), 'site')).toMatchObject([
       { kind: 'unhealthy', cause: expect.stringContaining('404') },
     ]);
     const page = `http://${bed.host(1).address}:8081/page`;
@@ -102,7 +102,7 @@ describe.skipIf(!available().ok)('a failing health check', () => {
     }
     async function recover(id: string, file: string): Promise<void> {
       ok(await bed.docker(1, 'exec', id, 'touch', file));
-      await expect.poll(() => troublesAt(bed.host(1), 'slow'), WAIT).toEqual([]);
+      await expect.poll(() => problemsAt(bed.host(1), 'slow'), WAIT).toEqual([]);
       const info = async () => (await scene.servicesAt(bed.host(1))).find(({ name }) => name === 'slow_db');
       await expect.poll(info, WAIT).toMatchObject({ running: 1, update: null, wentBack: false });
       expect(await running(bed, 'slow_db')).toMatchObject([{ id }]);

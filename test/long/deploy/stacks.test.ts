@@ -7,7 +7,7 @@ import { tell } from '../../hosts/mesh.ts';
 import { cli, deploy, HEAL_MS, mesh, tasksAt } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 import { volumesAt } from '../data/standby.ts';
-import { troublesAt } from './answers.ts';
+import { problemsAt } from './answers.ts';
 
 const WAIT = { timeout: HEAL_MS, interval: 500 };
 
@@ -96,8 +96,8 @@ describe.skipIf(!available().ok)('a stack', () => {
       err: expect.stringContaining('/goodbye'),
     });
     for (const host of [1, 2]) expect((await bed.docker(host, 'ps', '-q')).stdout).toBe('');
-    // The one trouble is that of the running stack: no standby has its volume without a name.
-    expect(await troublesAt(bed.host(1), 'shop')).toMatchObject([{ kind: 'unsaved-data' }]);
+    // The one problem is that of the running stack: no standby has its anonymous volume.
+    expect(await problemsAt(bed.host(1), 'shop')).toMatchObject([{ kind: 'unsaved-data' }]);
     const standby = async () =>
       (await bed.exec(1, ['find', join(bed.host(1).dir, 'docker/volumes'), '-name', 'last-write'])).stdout;
     await expect.poll(standby, WAIT).toContain('last-write');
@@ -147,7 +147,7 @@ describe.skipIf(!available().ok)('a stack', () => {
     ])
       ok(await bed.docker(1, ...words));
     await expect
-      .poll(() => troublesAt(bed.host(2), 'notes'), WAIT)
+      .poll(() => problemsAt(bed.host(2), 'notes'), WAIT)
       .toContainEqual(expect.objectContaining({ kind: 'waits-for-data' }));
   });
 

@@ -9,7 +9,7 @@ import { CADDY_IMAGE, prepareCaddyImage } from '../../hosts/public/images.ts';
 import { visit } from '../../hosts/public/visitor.ts';
 import { ready } from '../../hosts/public/world.ts';
 import { cli, HEAL_MS, mesh } from '../../hosts/scenario.ts';
-import { troublesAt } from './answers.ts';
+import { problemsAt } from './answers.ts';
 
 const WAIT = { timeout: HEAL_MS, interval: 500 };
 const PATHS = ['/', '/cgi-bin/order', '/old'];
@@ -96,7 +96,7 @@ describe.skipIf(!ready.ok)('a shop on two hosts', () => {
   it('reports a release that fails its orders, until it is rolled back', async () => {
     await release({ order: 500 });
     await expectExit(1, shoal('status', 'shop', '--wait'));
-    expect(await troublesAt(bed.host(2), 'shop')).toMatchObject([
+    expect(await problemsAt(bed.host(2), 'shop')).toMatchObject([
       {
         kind: 'path-fails',
         subject: { name: 'shop_app' },
@@ -105,7 +105,7 @@ describe.skipIf(!ready.ok)('a shop on two hosts', () => {
     ]);
     await expectExit(1, deployAgain());
     await expectExit(0, shoal('rollback', 'shop'));
-    await expect.poll(() => troublesAt(bed.host(2), 'shop'), WAIT).toEqual([]);
+    await expect.poll(() => problemsAt(bed.host(2), 'shop'), WAIT).toEqual([]);
   });
 
   it('takes a release that removes a path', () => expectGood(release({ before: 'rm old' })));
@@ -113,7 +113,7 @@ describe.skipIf(!ready.ok)('a shop on two hosts', () => {
   it('reports a release whose worker crashes after its deploy', async () => {
     await release({ worker: 'sleep 15; exit 1' });
     await expectExit(1, shoal('status', 'shop', '--wait'));
-    expect(await troublesAt(bed.host(2), 'shop')).toMatchObject([
+    expect(await problemsAt(bed.host(2), 'shop')).toMatchObject([
       { kind: 'crashing', subject: { name: 'shop_worker' } },
     ]);
   });

@@ -9,7 +9,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { shoal as run } from '../../cli/run.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
-import { troublesAt } from '../../hosts/findings.ts';
+import { problemsAt } from '../../hosts/findings.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { type Authority, startAuthority } from '../../hosts/public/authority.ts';
 import { outsideOf, type PublicDns, startPublicDns } from '../../hosts/public/dns.ts';
@@ -62,7 +62,7 @@ describe.skipIf(!ready.ok)('an access rule', () => {
       socket: bed.host(1).shoalSocket,
       stdin: Readable.from([Buffer.from(password)]),
     });
-  const lockOfAdmin = async () =>
+  const accessRuleOfAdmin = async () =>
     (await api(bed.host(1)).call('GET /access', {})).data.locks.find(({ name }) => name === 'admin_web');
 
   /** Returns the status of a gRPC call, of a request by HTTP/2, and of a WebSocket. */
@@ -262,8 +262,8 @@ describe.skipIf(!ready.ok)('an access rule', () => {
     await strangersDuring(async () => {
       await bed.stopAgent(2);
       expect(await setPassword('third')).toMatchObject({ code: 1, err: expect.stringContaining('h2') });
-      expect(await lockOfAdmin()).toMatchObject({ unconfirmed: [{ host: 'h2' }] });
-      expect(await troublesAt(bed.host(1))).toContain('access admin_web');
+      expect(await accessRuleOfAdmin()).toMatchObject({ unconfirmed: [{ host: 'h2' }] });
+      expect(await problemsAt(bed.host(1))).toContain('access admin_web');
       expect(await statuses('/', basic('second'))).toEqual([401, 200]);
       await bed.startAgent(2);
       await bed.partition([[1], [2]]);
@@ -309,6 +309,6 @@ describe.skipIf(!ready.ok)('an access rule', () => {
     await cli(bed.host(1), 'restore', file);
     await untilDomain(bed.host(1), 'admin.test', ({ state }) => state === 'ready');
     expect((await ask(1, '/', basic('second'))).status).toBe(503);
-    expect((await lockOfAdmin())?.fault).toContain('shoal access set testers');
+    expect((await accessRuleOfAdmin())?.fault).toContain('shoal access set testers');
   });
 });

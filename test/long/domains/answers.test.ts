@@ -12,7 +12,7 @@ import { absentTask, startProxy, startTask } from './loopback.ts';
 const UNAVAILABLE = { status: 503, text: expect.stringContaining('unavailable') };
 const DROPPED = { status: 502, text: expect.stringContaining('did not answer') };
 const RULE = { allow: [], users: [], headers: [], ask: null };
-const lock = { rule: 'staff', except: [] };
+const accessRule = { rule: 'staff', except: [] };
 
 const ENDINGS: Record<string, (socket: Socket) => void> = {
   '/close': (socket) => socket.destroy(),
@@ -67,7 +67,7 @@ for (const [dialect, program] of [
         ask: { service: 'auth', port: 80, path: '/lost-host', mustRefuse: true },
         asked: to,
       };
-      const { ask } = await start([{ path: '', to, lock }], {
+      const { ask } = await start([{ path: '', to, lock: accessRule }], {
         rules: new Map([['staff', rule]]),
       });
       expect(await ask('/private')).toMatchObject(DROPPED);
@@ -91,7 +91,7 @@ for (const [dialect, program] of [
       const to = { isStopped: true } as const;
       const rule = { ...RULE, users: [{ name: 'admin', hash: `$2a$04$${'a'.repeat(53)}` }] };
       const routes = [
-        { path: '/staff', to, lock },
+        { path: '/staff', to, lock: accessRule },
         { path: '', to },
       ];
       const { ask } = await start(routes, { rules: new Map([['staff', rule]]) });

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { DEFAULT_PROXY_IMAGE } from '../../../protocol/base/formats/domains.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
-import { troublesAt, warningsAt } from '../../hosts/findings.ts';
+import { problemsAt, warningsAt } from '../../hosts/findings.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { type Authority, startAuthority } from '../../hosts/public/authority.ts';
 import { type Cdn, startCdn } from '../../hosts/public/cdn.ts';
@@ -140,7 +140,7 @@ describe.skipIf(!ready.ok)('a domain behind a CDN', () => {
       await expect
         .poll(() => warningsAt(host), { timeout: HEAL_MS })
         .toContainEqual(expect.stringContaining(NAME));
-      expect(await troublesAt(host)).toContain(`certificate ${NAME}`);
+      expect(await problemsAt(host)).toContain(`certificate ${NAME}`);
       expect((await cli(host, 'domains')).out).toContain(detail);
     }
     await shoal('domains', 'set', ...authority.flags);

@@ -76,8 +76,8 @@ describe.skipIf(!available().ok)('alerts on real hosts', () => {
     const { at, alerts } = await untilTold(hook!, 'firing');
     scene.measured('a dead host that was the one to tell is told after', at - began);
     expect(alerts[0]).toMatchObject({ kind: 'host-failed', subject: { name: teller.name } });
-    const { data: troubles } = await scene.api(other).call('GET /alerts', {});
-    expect(troubles).toContainEqual(expect.objectContaining({ kind: 'host-failed', severity: 'critical' }));
+    const { data: problems } = await scene.api(other).call('GET /alerts', {});
+    expect(problems).toContainEqual(expect.objectContaining({ kind: 'host-failed', severity: 'critical' }));
     await until('the watcher is called', WAIT_MS, async () => watcher!.got.some((call) => call.at > at));
     await until('the mail', WAIT_MS, () => mailsAboutTeller() > 0);
     await until('the list of targets has the failure', WAIT_MS, async () => {

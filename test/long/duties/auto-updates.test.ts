@@ -7,8 +7,8 @@ import {
   UNHEALTHY_LABEL,
   UPDATE_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
+import { listProblems } from '../../../protocol/views/problems/index.ts';
 import { listServices } from '../../../protocol/views/queries/services.ts';
-import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { die } from '../../../sim/engine/hands.ts';
 import { commandOk, heal, runFor, split } from '../../../sim/mesh/mesh.ts';
@@ -18,7 +18,7 @@ import { hostOf } from '../../unit/mesh/scenario.ts';
 describe('a check', () => {
   it('that keeps failing, or finds an image for another processor, changes nothing and is told', () => {
     const { mesh, registry, state, runs, info, until, settled } = shop([app()], 1);
-    const cause = () => listTroubles(state()).find(({ kind }) => kind === 'image-check')?.cause ?? '';
+    const cause = () => listProblems(state()).find(({ kind }) => kind === 'image-check')?.cause ?? '';
     Object.assign(registry, { has: '2', platforms: ['linux/s390x'] });
     until(() => cause().includes('is for linux/s390x'));
     expect([runs('app'), info().state]).toEqual(['11', 'blocked']);
@@ -65,7 +65,7 @@ describe('a release', () => {
       2,
     );
     registry.has = 'b';
-    until(() => listTroubles(state()).some(({ kind }) => kind === 'unhealthy'));
+    until(() => listProblems(state()).some(({ kind }) => kind === 'unhealthy'));
     runFor(mesh, 60_000);
     expect([...runs('app')].sort()).toEqual(['1', 'b']);
     for (const { engine } of mesh.hosts)
@@ -88,8 +88,8 @@ describe('a release', () => {
     registry.has = 'b';
     until(() => info().state === 'refused');
     settled('11');
-    until(() => listTroubles(state()).every(({ kind }) => kind === 'rolled-back'));
-    expect(listTroubles(state())).toHaveLength(1);
+    until(() => listProblems(state()).every(({ kind }) => kind === 'rolled-back'));
+    expect(listProblems(state())).toHaveLength(1);
     registry.has = '2';
     settled('22');
   });
@@ -117,7 +117,7 @@ describe('a release', () => {
     settled('11');
     rests();
     expect(runs('worker')).toBe('1');
-    expect(listTroubles(state())).toMatchObject([
+    expect(listProblems(state())).toMatchObject([
       { text: 'the automatic update of shop_migrate has failed', cause: expect.stringContaining('code 1') },
     ]);
   });

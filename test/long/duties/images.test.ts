@@ -9,7 +9,7 @@ import { type Bed, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { type Registry, registryAvailable, registryOf } from '../../hosts/registry.ts';
 import * as scene from '../../hosts/scenario.ts';
-import { troublesAt } from '../deploy/answers.ts';
+import { problemsAt } from '../deploy/answers.ts';
 
 const ready = await registryAvailable();
 if (!ready.ok) console.warn(`left out: automatic updates, because ${ready.why}`);
@@ -104,7 +104,7 @@ describe.skipIf(!ready.ok)('services that follow their tag', { timeout: 3 * UPDA
     await registry.push(1, 'shop', 'broken');
     await until('the image is refused', UPDATE_MS, async () => (await info()).state === 'refused');
     await untilServes('two');
-    expect(await troublesAt(bed.host(at))).toContainEqual(expect.objectContaining({ kind: 'rolled-back' }));
+    expect(await problemsAt(bed.host(at))).toContainEqual(expect.objectContaining({ kind: 'rolled-back' }));
     await expectRest();
     expect(migrations()).toEqual(['migrated one', 'migrated two', 'migrated broken']);
   });

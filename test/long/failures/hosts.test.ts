@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, type Host, until } from '../../hosts/bed.ts';
 import { happeningsOf, running } from '../../hosts/containers.ts';
-import { troublesAt } from '../../hosts/findings.ts';
+import { problemsAt } from '../../hosts/findings.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { cutInTwo } from '../../hosts/partition.ts';
 import { restore } from '../../hosts/restore.ts';
@@ -187,7 +187,7 @@ describe.skipIf(!ready.ok)('three hosts', () => {
     });
     await bed.healAll();
     await until('h1 hears of its removal', scene.HEAL_MS, async () =>
-      (await troublesAt(bed.host(1))).includes('dispute h1'),
+      (await problemsAt(bed.host(1))).includes('dispute h1'),
     );
     for (const index of [1, 2, 3]) expect((await scene.cli(bed.host(index), 'ps')).code).toBe(0);
     expect(scene.idsOf(await running(bed, 'pair_web'))).toEqual(before);

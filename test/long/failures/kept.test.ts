@@ -7,7 +7,7 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { createRandom, nextBelow, nextFraction } from '../../../protocol/base/random.ts';
 import { type Bed, type Host, ok, until } from '../../hosts/bed.ts';
 import { containersOf } from '../../hosts/containers.ts';
-import { troublesAt } from '../../hosts/findings.ts';
+import { problemsAt } from '../../hosts/findings.ts';
 import { restore } from '../../hosts/restore.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
@@ -126,7 +126,7 @@ describe.skipIf(!ready.ok)('an acknowledged command', () => {
       return why === null ? undefined : { name, why };
     });
     expect(refused.why).toBe('READ_ONLY');
-    const hasFault = async () => (await troublesAt(small)).includes('host-fault h2');
+    const hasFault = async () => (await problemsAt(small)).includes('host-fault h2');
     await until('the host reports its fault', scene.HEAL_MS, hasFault);
     const others = scene.live(bed).filter(({ index }) => index !== small.index);
     for (const each of others) {

@@ -105,13 +105,13 @@ describe.skipIf(!ready.ok)('hosts that reboot in turn', () => {
 
   it('fail no request, lose no write and send no alert', { timeout: 900_000 }, async () => {
     const db = (await tasksAt(bed.host(1))).find(({ service }) => service === 'shop_db');
-    const owner = bed.hosts().find(({ name }) => name === db?.host)!;
-    const others = bed.hosts().filter(({ name }) => name !== owner.name);
+    const primary = bed.hosts().find(({ name }) => name === db?.host)!;
+    const others = bed.hosts().filter(({ name }) => name !== primary.name);
     await untilWritten();
-    for (const host of [owner, ...others]) {
+    for (const host of [primary, ...others]) {
       const { code, err } = await shutDown(bed, host.index);
       expect(code, err).toBe(0);
-      if (host === owner) {
+      if (host === primary) {
         expect(await tell(others[0]!, 'host', 'ls')).toContain('rebooting');
         await untilWritten();
       }
@@ -122,10 +122,10 @@ describe.skipIf(!ready.ok)('hosts that reboot in turn', () => {
     await clients.stop();
     const { served, failed, saved, turnedAway } = clients.seen;
     console.info(`${served} pages were served, and ${saved.length} writes acknowledged`);
-    const stored = new Set((await ask(owner.address, 'http://db.test/data/log')).text.split('\n'));
+    const stored = new Set((await ask(primary.address, 'http://db.test/data/log')).text.split('\n'));
     const lost = saved.filter((number) => !stored.has(number));
     expect({ failed, lost, alerts: hook.hooked('/hook') }).toEqual({ failed: [], lost: [], alerts: [] });
     expect(turnedAway.size).toBe(3);
-    expect(await tell(owner, 'volume', 'ls')).toContain('shop_data-aside-');
+    expect(await tell(primary, 'volume', 'ls')).toContain('shop_data-aside-');
   });
 });

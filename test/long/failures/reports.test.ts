@@ -5,7 +5,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished }
 import type { EventInfo, LogLine } from '../../../protocol/base/contract/api.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { containersOf, running } from '../../hosts/containers.ts';
-import { eventsAt, troublesAt, warningsAt } from '../../hosts/findings.ts';
+import { eventsAt, problemsAt, warningsAt } from '../../hosts/findings.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { restore } from '../../hosts/restore.ts';
 import * as scene from '../../hosts/scenario.ts';
@@ -226,7 +226,7 @@ describe.skipIf(!ready.ok)('two hosts', () => {
   it('report an engine that hangs or is gone, and use it again when it is back', async () => {
     const untilReported = async (): Promise<void> => {
       for (const host of bed.hosts()) {
-        await poll(() => troublesAt(host)).toContain('engine-down h2');
+        await poll(() => problemsAt(host)).toContain('engine-down h2');
         expect(await warningsAt(host)).not.toEqual([]);
       }
     };

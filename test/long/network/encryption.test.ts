@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { NODE } from '../../hosts/agent.ts';
 import { type Bed, ok, prepareImages, raiseBed, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
-import { doctorAt, troublesAt } from '../../hosts/findings.ts';
+import { doctorAt, problemsAt } from '../../hosts/findings.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { gatewayOf } from '../../hosts/network.ts';
 import { fetchFrom, namesFrom, type Placed, placed, traces } from '../../hosts/reach.ts';
@@ -149,7 +149,7 @@ describe.skipIf(!available().ok)('an encrypted network', () => {
       // A new agent checks its paths at once.
       await bed.stopAgent(1);
       await start(1);
-      await poll(() => troublesAt(bed.host(1))).toContain('overlay-fault h2');
+      await poll(() => problemsAt(bed.host(1))).toContain('overlay-fault h2');
       const down = { encryption: 'down', fault: expect.stringContaining('7949') };
       await poll(() => doctorAt(bed.host(1), '--network')).toMatchObject({ code: 1, pairs: [down, down] });
       const names = await namesFrom(bed, (await taskOn(1)).container, 'tasks.two');

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type Bed, BUSYBOX_IMAGE, ok } from '../../hosts/bed.ts';
-import { doctorAt, troublesAt } from '../../hosts/findings.ts';
+import { doctorAt, problemsAt } from '../../hosts/findings.ts';
 import { block, moveAway, moveBack, secondAddress, unblock } from '../../hosts/links.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
@@ -26,7 +26,7 @@ describe.skipIf(!available().ok)('links between agents', () => {
   let bed: Bed;
   const exec = (...argv: string[]) => scene.cli(bed.host(1), 'exec', 's_app', ...argv);
   const untilExec = () => poll(() => exec('true')).toMatchObject({ code: 0 });
-  const troubles = () => troublesAt(bed.host(1));
+  const problems = () => problemsAt(bed.host(1));
   const deadLinks = (): number =>
     bed.hosts().flatMap(({ logFile }) => readFileSync(logFile, 'utf8').match(/carries nothing/g) ?? [])
       .length;
@@ -68,7 +68,7 @@ describe.skipIf(!available().ok)('links between agents', () => {
     await poll(() => doctorAt(bed.host(1), '--network')).toMatchObject({ code: 0 });
     await moveBack(bed, host);
     scene.measured('exec after the loss of that address', await scene.timed(untilExec));
-    await poll(troubles).toEqual([]);
+    await poll(problems).toEqual([]);
   });
 
   it('are a problem if they lose large packets, as is the overlay network, and no job runs twice', async () => {
@@ -81,12 +81,12 @@ describe.skipIf(!available().ok)('links between agents', () => {
       `services: { app: { image: ${BUSYBOX_IMAGE}, command: sleep 9999 } }`,
       '--detach',
     );
-    await poll(troubles).toEqual(expect.arrayContaining(['no-link h2', 'large-packets h3']));
+    await poll(problems).toEqual(expect.arrayContaining(['no-link h2', 'large-packets h3']));
     expect((await scene.cli(bed.host(1), 'status')).code).toBe(1);
     await noteRuns();
     for (const host of bed.hosts()) await unblock(bed, host);
     await untilExec();
-    await poll(troubles).toEqual([]);
+    await poll(problems).toEqual([]);
     await noteRuns();
     expect(runs.size).toBeGreaterThan(0);
     expect(new Set(runs.values()).size).toBe(runs.size);

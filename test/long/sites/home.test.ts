@@ -16,7 +16,7 @@ import { visit } from '../../hosts/public/visitor.ts';
 import { ready } from '../../hosts/public/world.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { HOME_LINE, type Sites, sitesOf } from '../../hosts/sites/sites.ts';
-import { eventsAt, troublesAt, volumeAt } from '../data/answers.ts';
+import { eventsAt, problemsAt, volumeAt } from '../data/answers.ts';
 import { postgresOn } from '../data/postgres.ts';
 import { filesFile, notesFile, on, pairFile } from './home-stacks.ts';
 
@@ -244,7 +244,7 @@ describe.skipIf(!ready.ok)('a server at home', () => {
   });
 
   it("names the pair and sends nothing plain while WireGuard's port is blocked (rule X5)", async () => {
-    const faults = (index: number) => troublesAt(bed.host(index), 'overlay-fault');
+    const faults = (index: number) => problemsAt(bed.host(index), 'overlay-fault');
     const blocked = async (): Promise<void> => {
       await sites.block('udp dport 7949');
       const fault = {

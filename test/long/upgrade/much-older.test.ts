@@ -26,13 +26,13 @@ describe.skipIf(!ready.ok)("today's agent beside two of release 0.4.0", () => {
   }
 
   async function expectTooOld(names: string[]): Promise<void> {
-    const troubles = async (): Promise<string[]> => {
+    const problems = async (): Promise<string[]> => {
       const { data } = await scene.api(bed.host(1)).call('GET /alerts', {});
       const lines = data.map(({ kind, severity, subject }) => `${kind} ${severity} ${subject.name}`);
       return lines.filter((line) => line.startsWith('host-too-old')).toSorted();
     };
     const expected = names.map((name) => `host-too-old critical ${name}`);
-    await expect.poll(troubles, { timeout: scene.HEAL_MS, interval: 300 }).toEqual(expected);
+    await expect.poll(problems, { timeout: scene.HEAL_MS, interval: 300 }).toEqual(expected);
   }
 
   beforeAll(async () => {

@@ -39,11 +39,11 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.5', () => {
   let shop: Example;
   let customers: Customers;
   /** the index of the host with the database, and of the one with its standby */
-  let owner: number;
-  let keeper: number;
+  let primary: number;
+  let standbyHost: number;
   let before: Awaited<ReturnType<typeof lasting>>;
 
-  const asked = () => api(bed.host(keeper));
+  const asked = () => api(bed.host(standbyHost));
   const backups = async () =>
     (await asked().call('GET /backups/:name', { params: { name: 'shop' } })).data.backups;
   const volume = async () =>
@@ -54,8 +54,10 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.5', () => {
     const containers = await containersOf(bed);
     const tasks = containers.filter(({ task }) => /^shop_(web|app|db|cache)\./.test(task));
     const format = ['--format', '{{.Mountpoint}}'];
-    const folder = ok(await bed.docker(keeper, 'volume', 'inspect', ...format, 'shoal-mirrors'));
-    const file = ok(await bed.exec(keeper, ['find', folder, '-name', 'pg_hba.conf', '-printf', '%i %C@']));
+    const folder = ok(await bed.docker(standbyHost, 'volume', 'inspect', ...format, 'shoal-mirrors'));
+    const file = ok(
+      await bed.exec(standbyHost, ['find', folder, '-name', 'pg_hba.conf', '-printf', '%i %C@']),
+    );
     return { ids: tasks.map(({ id }) => id).toSorted(), file };
   }
 
@@ -98,8 +100,8 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.5', () => {
     customers = startCustomers(bed.hosts(), { everyMs: 200 });
     await untilAllReached(bed, customers, 3);
     await untilSynced();
-    owner = Number((await volume()).host?.slice(1));
-    keeper = 3 - owner;
+    primary = Number((await volume()).host?.slice(1));
+    standbyHost = 3 - primary;
     await until('0.5 has made a backup', BACKUP_MS, async () => (await backups()).length > 0);
     before = await lasting();
     expect([before.ids.length, before.file]).toEqual([7, expect.stringMatching(/^\d+ /)]);
@@ -112,45 +114,45 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.5', () => {
   });
 
   it("keeps its containers and its standby, and fails no order, when the database's host is upgraded", () =>
-    replaceAgent(owner, 'today'));
+    replaceAgent(primary, 'today'));
 
   it("obeys the changes of either release, and runs commands in the other's tasks", async () => {
-    ok(await bed.exec(owner, ['shoal', 'deploy', '-f', '-', 'probe'], { input: PROBE }));
+    ok(await bed.exec(primary, ['shoal', 'deploy', '-f', '-', 'probe'], { input: PROBE }));
     for (const [index, program] of [
-      [keeper, shoalOf()],
-      [owner, 'shoal'],
+      [standbyHost, shoalOf()],
+      [primary, 'shoal'],
     ] as const) {
       const shoal = async (...args: string[]) => ok(await bed.exec(index, [program, ...args]));
       await shoal('update', '--timeout', '170s', 'probe_web', '--env', `BY=h${index}`);
       expect(await shoal('exec', `probe_web.h${3 - index}`, 'sh', '-c', 'echo $BY')).toBe(`h${index}`);
     }
-    await tell(bed.host(owner), 'rm', 'probe_web');
+    await tell(bed.host(primary), 'rm', 'probe_web');
   });
 
   it('does the same when that host goes back to 0.5, and the other is upgraded', async () => {
-    await replaceAgent(owner, 'release');
-    await replaceAgent(keeper, 'today');
+    await replaceAgent(primary, 'release');
+    await replaceAgent(standbyHost, 'today');
   });
 
   it('does the same when both are upgraded, and goes on with its backups', async () => {
     const earlier = await backups();
     const since = Date.now();
-    await replaceAgent(owner, 'today');
+    await replaceAgent(primary, 'today');
     expect((await asked().call('GET /ping', {})).data.meshLevel).toBe(LEVEL);
     await until('a new backup', BACKUP_MS, async () =>
       (await backups()).some(({ at }) => Date.parse(at) > since),
     );
     const ids = (await backups()).map(({ id }) => id);
     expect(ids).toEqual(expect.arrayContaining(earlier.map(({ id }) => id)));
-    const troubles = async () => (await asked().call('GET /alerts', {})).data;
-    await expect.poll(troubles, { interval: 1_000 }).toEqual([]);
+    const problems = async () => (await asked().call('GET /alerts', {})).data;
+    await expect.poll(problems, { interval: 1_000 }).toEqual([]);
   });
 
   it('serves its earlier orders from that standby after the loss of its database', async () => {
     const earlier = customers.orders.filter(({ receipt }) => receipt);
     await untilSynced();
-    await bed.kill(owner);
-    const survivor = bed.host(keeper);
+    await bed.kill(primary);
+    const survivor = bed.host(standbyHost);
     customers.entries = [survivor];
     await until('the host has failed', HEAL_MS, async () =>
       (await hostsAt(survivor)).some(({ state }) => state === 'failed'),

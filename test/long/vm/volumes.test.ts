@@ -161,42 +161,42 @@ describe.skipIf(!ready.ok)('volumes on two servers', () => {
     await poll(() => running(bed, 'nas_web')).toEqual([]);
   });
 
-  /** Returns while the keeper writes a journal that is not whole. Neither kernel writes anything back by itself. */
-  async function untilMidCopy(owner: number): Promise<void> {
+  /** Returns while the standby host writes a journal that is not whole. Neither kernel writes anything back by itself. */
+  async function untilMidCopy(primary: number): Promise<void> {
     await Promise.all([1, 2].map((index) => inside(index, LAZY_DISK)));
     await untilWritten();
-    await untilCopied(owner);
+    await untilCopied(primary);
     await Promise.all([
       inside(
-        owner,
+        primary,
         `head -c 60M /dev/urandom >/var/tmp/ballast; cp /var/tmp/ballast ${VOLUMES}/${VOLUME}/_data`,
       ),
       inside(
-        3 - owner,
+        3 - primary,
         `until find ${VOLUMES}/shoal-mirrors -name 'journal-*' -size +15M | grep -q .; do sleep 0.1; done`,
       ),
     ]);
   }
 
-  /** Lets the standby take over from its owner, which is off. PostgreSQL must have all rows up to the stated time. */
-  async function takeOver(keeper: number): Promise<void> {
-    const troubles = async () => JSON.parse((await bed.shoal(keeper, 'alerts', '--json')).stdout).data;
-    await poll(troubles).toContainEqual(
+  /** Fails over to the standby from the primary, which is off. PostgreSQL must have all rows up to the stated time. */
+  async function failOver(standbyHost: number): Promise<void> {
+    const problems = async () => JSON.parse((await bed.shoal(standbyHost, 'alerts', '--json')).stdout).data;
+    await poll(problems).toContainEqual(
       expect.objectContaining({ kind: 'waits-for-data', command: 'shoal failover pg' }),
     );
-    await poll(() => copiedAt(keeper)).toBeGreaterThan(0);
-    const rows = rowsUpTo(load!.rows, await copiedAt(keeper));
+    await poll(() => copiedAt(standbyHost)).toBeGreaterThan(0);
+    const rows = rowsUpTo(load!.rows, await copiedAt(standbyHost));
     await load!.stop();
-    ok(await bed.shoal(keeper, 'volume', 'use', VOLUME, `h${keeper}`));
+    ok(await bed.shoal(standbyHost, 'volume', 'use', VOLUME, `h${standbyHost}`));
     load = db.load({ rate: 1 });
     await untilWritten();
     await db.check(rows);
   }
 
-  it('start PostgreSQL from the standby after a power cut of the owner during a copy', async () => {
+  it('start PostgreSQL from the standby after a power cut of the primary during a copy', async () => {
     await untilMidCopy(1);
     await bed.kill(1);
-    await takeOver(2);
+    await failOver(2);
     await bed.raise(1);
   });
 
@@ -205,7 +205,7 @@ describe.skipIf(!ready.ok)('volumes on two servers', () => {
     await bed.kill(1);
     await bed.kill(2);
     await bed.raise(1);
-    await takeOver(1);
+    await failOver(1);
     await load!.stop();
   });
 

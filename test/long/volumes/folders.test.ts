@@ -9,7 +9,7 @@ import { tell } from '../../hosts/mesh.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 import { bedDir } from '../../hosts/state.ts';
-import { dataOf, failureOf, troublesAt, volumeAt } from '../data/answers.ts';
+import { dataOf, failureOf, problemsAt, volumeAt } from '../data/answers.ts';
 
 const POLL = { timeout: scene.HEAL_MS, interval: 500 };
 const DATABASE = ['sh', '-c', '[ -e /data/id ] || echo new >/data/id; exec sleep 1d'];
@@ -166,7 +166,7 @@ describe.skipIf(!available().ok)('the folders of hosts', () => {
     const [small, crowded] = [folder('small'), folder('crowded')];
     await sh(`mount -t tmpfs -o size=2m tmpfs ${small}; mount -t tmpfs -o nr_inodes=50 tmpfs ${crowded}`);
     await scene.deploy(bed, 1, 'full', file({ volumes: [`${small}:/data`, 'files:/files'] }, bound(crowded)));
-    const alerts = async () => (await troublesAt(bed.host(2), 'disk-full')).map(({ text }) => text).join();
+    const alerts = async () => (await problemsAt(bed.host(2), 'disk-full')).map(({ text }) => text).join();
     await sh(`cat /dev/zero >${small}/f || true`);
     await expect.poll(alerts, POLL).toContain(small);
     await sh(`rm ${small}/f; cd ${crowded}; seq 60 | xargs touch || true`);

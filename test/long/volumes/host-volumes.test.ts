@@ -90,28 +90,28 @@ describe.skipIf(!ready.ok)('the volumes of hosts in use', () => {
     expect(await typeOf(1)).not.toBe('xfs');
   });
 
-  it('move on the owner and on the keeper with the last write, and the standby follows', async () => {
+  it('move on the primary and on the standby host with the last write, and the standby follows', async () => {
     await expect.poll(() => running(bed, 'pg_db'), POLL).toHaveLength(1);
-    const { host: owner } = (await running(bed, 'pg_db'))[0]!;
-    const data = `${rootOf(owner)}/volumes/${VOLUME}/_data`;
-    await untilCopied(bed, owner, Date.now());
-    await sh(owner, `docker run -d --init --name plain -v own:/data ${BUSYBOX_IMAGE} sleep 1d`);
-    const asked = await volumes(owner, '1G');
+    const { host: primary } = (await running(bed, 'pg_db'))[0]!;
+    const data = `${rootOf(primary)}/volumes/${VOLUME}/_data`;
+    await untilCopied(bed, primary, Date.now());
+    await sh(primary, `docker run -d --init --name plain -v own:/data ${BUSYBOX_IMAGE} sleep 1d`);
+    const asked = await volumes(primary, '1G');
     expect(asked).toEqual({ code: 2, text: expect.stringMatching(/pg_db.*plain.*--yes/s) });
-    for (const index of [owner, 3 - owner]) {
+    for (const index of [primary, 3 - primary]) {
       expect(await volumes(index, '1G --yes')).toMatchObject({
         code: 0,
         text: expect.stringContaining('volumes.former'),
       });
       expect(await typeOf(index)).toBe('xfs');
-      await untilCopied(bed, owner, Date.now());
+      await untilCopied(bed, primary, Date.now());
     }
-    await expect.poll(() => running(bed, 'pg_db'), POLL).toMatchObject([{ host: owner }]);
-    const former = await sh(owner, `cat ${data.replace('/volumes/', '/volumes.former/')}/count`);
-    await expect.poll(() => sh(owner, `tail -n 1 ${data}/starts`), POLL).toBe(former);
-    expect(await sh(owner, 'docker ps --format {{.Names}}')).toContain('plain');
-    expect(await volumesAt(bed.host(owner))).toMatchObject([{ name: VOLUME, lastPause: {} }]);
-    expect(await sh(3 - owner, 'docker volume ls')).not.toContain('aside');
+    await expect.poll(() => running(bed, 'pg_db'), POLL).toMatchObject([{ host: primary }]);
+    const former = await sh(primary, `cat ${data.replace('/volumes/', '/volumes.former/')}/count`);
+    await expect.poll(() => sh(primary, `tail -n 1 ${data}/starts`), POLL).toBe(former);
+    expect(await sh(primary, 'docker ps --format {{.Names}}')).toContain('plain');
+    expect(await volumesAt(bed.host(primary))).toMatchObject([{ name: VOLUME, lastPause: {} }]);
+    expect(await sh(3 - primary, 'docker volume ls')).not.toContain('aside');
   });
 
   it('grow, take all their room on the disk, and never shrink', async () => {

@@ -129,7 +129,7 @@ describe.skipIf(!ready.ok)('the replacement of a Compose project on h2', () => {
     await project.expectStack();
   });
 
-  it('ends a stack that fails before the old containers start, and keeps an unnamed volume through that and a good replacement', async () => {
+  it('ends a stack that fails before the old containers start, and keeps an anonymous volume through that and a good replacement', async () => {
     const project = await upOnH2('unnamed', { volume: '/data' });
     project.write(FAILS);
     expect((await project.refusal(1, '--timeout', '15s')).message).toContain('unnamed_front');

@@ -51,7 +51,7 @@ it('a volume that an operator has let start empty is not left out', () => {
   expect(changesOf(meshWith(db('data')), fresh)[0]).toMatch(/^data same/);
 });
 
-it('a restored service names its volumes without a name', () => {
+it('a restored service names its anonymous volumes', () => {
   expect(changesOf(meshWith(db()), readyMesh(1))).toEqual([
     'db create: it starts with an empty /data, because that was an anonymous volume',
   ]);

@@ -52,7 +52,7 @@ const step = (from: number, to: number, effect: Played['effect'], owns = ['produ
   name: 'x',
   target: 'h1',
 });
-const takeover = (subject: string, from: number, to: number) => ({
+const failover = (subject: string, from: number, to: number) => ({
   ...{ at: s(100), key: 'k', subject },
   text: `it lacks the writes from 2026-01-01 00:00:${from} UTC to 2026-01-01 00:00:${to} UTC, which x has`,
 });
@@ -69,10 +69,10 @@ describe('an acknowledged order that is gone', () => {
 
   it.each([
     ['nobody tells', {}, [1]],
-    ['an alert names its time', { alerts: [takeover('production_db', 15, 25)] }, []],
-    ['an alert names a later time', { alerts: [takeover('production_db', 21, 25)] }, [1]],
-    ['an alert names another stack', { alerts: [takeover('staging_db', 15, 25)] }, [1]],
-    ['an alert names another volume', { alerts: [takeover('production_uploads', 15, 25)] }, [1]],
+    ['an alert names its time', { alerts: [failover('production_db', 15, 25)] }, []],
+    ['an alert names a later time', { alerts: [failover('production_db', 21, 25)] }, [1]],
+    ['an alert names another stack', { alerts: [failover('staging_db', 15, 25)] }, [1]],
+    ['an alert names another volume', { alerts: [failover('production_uploads', 15, 25)] }, [1]],
     ['a restore goes back before it', { commands: restore(15) }, []],
     ['a restore should have kept it', { commands: restore(25) }, [1]],
     ['a restore was refused', { commands: restore(15).map((one) => ({ ...one, code: 1 })) }, [1]],
@@ -140,11 +140,11 @@ describe('green', () => {
     ['it is late: raise `every`', []],
     ['`shoal volume accept x` clears this alert', []],
     ['it ends at 14:00', []],
-  ])('with the lasting trouble "%s"', (text, promises) => {
-    const troubles = [{ key: 'k', subject: 'h1', text, since: s(100) }];
-    expect(broken({ look: look({ servesSince: s(100), troubles }) })).toEqual(promises);
-    expect(broken({ look: look({ troubles }) })).toEqual([]);
-    const young = [{ ...troubles[0]!, since: s(250) }];
+  ])('with the lasting problem "%s"', (text, promises) => {
+    const problems = [{ key: 'k', subject: 'h1', text, since: s(100) }];
+    expect(broken({ look: look({ servesSince: s(100), troubles: problems }) })).toEqual(promises);
+    expect(broken({ look: look({ troubles: problems }) })).toEqual([]);
+    const young = [{ ...problems[0]!, since: s(250) }];
     expect(broken({ look: look({ servesSince: s(100), troubles: young }) })).toEqual([]);
   });
 });
@@ -173,10 +173,10 @@ it('a command that hangs has no true exit code', () => {
   expect(broken({ commands: [command(5, { code: 124 })] })).toEqual([5]);
 });
 
-it('advice that has run ends its trouble', () => {
-  const troubles = [{ key: 'k', subject: 'h1', text: '`shoal x` clears this alert', since: s(100) }];
-  expect(broken({ commands: [command(200, {})], look: look({ troubles }) })).toEqual([6]);
-  expect(broken({ commands: [command(50, {})], look: look({ troubles }) })).toEqual([]);
+it('advice that has run ends its problem', () => {
+  const problems = [{ key: 'k', subject: 'h1', text: '`shoal x` clears this alert', since: s(100) }];
+  expect(broken({ commands: [command(200, {})], look: look({ troubles: problems }) })).toEqual([6]);
+  expect(broken({ commands: [command(50, {})], look: look({ troubles: problems }) })).toEqual([]);
 });
 
 it('a restore that keeps an order from after its time has ended with a wrong 0', () => {

@@ -126,7 +126,7 @@ describe('a named volume', () => {
   });
 });
 
-describe('a volume without a name', () => {
+describe('an anonymous volume', () => {
   it.each(['/data', '{type: volume, target: /data}', '{target: /data}'])('as %s is mounted', (volume) => {
     expect(mountsOf(withVolume(volume))).toEqual([{ Type: 'volume', Target: '/data' }]);
   });

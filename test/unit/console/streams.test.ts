@@ -128,7 +128,7 @@ describe('the events of the timeline', () => {
     expect([events.length, events[0]?.id, isCut]).toEqual([MAX_EVENTS, 'e1', true]);
   });
 
-  it('never hide a trouble behind another mark', () => {
+  it('never hide a problem behind another mark', () => {
     const events = [
       event('a', 1_000, 'task.healthy'),
       event('b', 1_001, 'task.failed'),

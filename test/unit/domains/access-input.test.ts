@@ -2,12 +2,12 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { allowFault } from '../../../agent/features/domains/ranges.ts';
-import { readLock } from '../../../protocol/base/formats/access.ts';
+import { readAccessRule } from '../../../protocol/base/formats/access.ts';
 
 it.each(['staff, except /a /b/*', ' staff except /a, except /b/*\r\n', 'staff,except\t/a,/b/*,'])(
   '%j is read',
   (text) => {
-    expect(readLock(text)).toEqual({ rule: 'staff', except: ['/a', '/b/*'] });
+    expect(readAccessRule(text)).toEqual({ rule: 'staff', except: ['/a', '/b/*'] });
   },
 );
 
@@ -15,9 +15,9 @@ it('no open path has a letter that Caddy or an application would interpret', () 
   const path = fc.string({ unit: fc.constantFrom(...'//aa..*;%\\{}(|$?#'), maxLength: 8 });
   fc.assert(
     fc.property(path, (one) => {
-      const lock = readLock(`staff except /${one}`);
-      if (!('why' in lock))
-        expect(lock.except.join()).not.toMatch(/\.\.|\/\/|\/\.(\/|$)|\*.|^\/\*|[^/]\*|[;%\\{}(|$?#]/);
+      const accessRule = readAccessRule(`staff except /${one}`);
+      if (!('why' in accessRule))
+        expect(accessRule.except.join()).not.toMatch(/\.\.|\/\/|\/\.(\/|$)|\*.|^\/\*|[^/]\*|[;%\\{}(|$?#]/);
     }),
     { seed: 1, numRuns: 5_000 },
   );

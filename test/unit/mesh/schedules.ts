@@ -1,8 +1,8 @@
 /** Functions for the scenarios of scheduled jobs. */
 
 import type { JobInfo } from '../../../protocol/base/contract/jobs.ts';
+import { listProblems } from '../../../protocol/views/problems/index.ts';
 import { listJobs } from '../../../protocol/views/queries/jobs.ts';
-import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { TRUE_WALL_MS } from '../../../sim/machine/clocks.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { type Mesh, type MeshOptions, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -48,8 +48,8 @@ export const resultsOn = (host: Host): string[] => jobOn(host).runs.map(({ resul
 export const runnerOf = (mesh: Mesh, asked = hostOf(mesh, 1)): Host =>
   mesh.hosts.find(({ id }) => id === jobOn(asked).runs[0]?.hostId)!;
 
-export const troublesOn = (host: Host): string[] =>
-  listTroubles(stateOf(host))
+export const problemsOn = (host: Host): string[] =>
+  listProblems(stateOf(host))
     .filter(({ subject }) => subject.type === 'service')
     .map(({ kind, text }) => `${kind}: ${text}`);
 

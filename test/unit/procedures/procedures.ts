@@ -90,37 +90,37 @@ const move: Procedure = {
   },
 };
 
-const takeover: Procedure = {
+const failover: Procedure = {
   mesh: { hosts: 2 },
   async begin(bed, shop) {
     const settings = { copies: 1, everyMs: 3_600_000 };
     const labels = standbyLabels({ [DB]: settings, [UPLOADS]: settings });
-    const { home: owner, others } = await deploy(bed, shop, labels);
-    const [keeper = ''] = others;
+    const { home: primary, others } = await deploy(bed, shop, labels);
+    const [standbyHost = ''] = others;
     const isKept = () =>
-      standbyOf(stateOf(on(bed, keeper).host), DB)?.copies.some(({ stage }) => stage !== 'first');
+      standbyOf(stateOf(on(bed, standbyHost).host), DB)?.copies.some(({ stage }) => stage !== 'first');
     assert(await play(bed, 30_000, isKept));
     shop.sell();
-    pullPlug(bed, on(bed, owner));
+    pullPlug(bed, on(bed, primary));
     const former = shop.orders;
-    const { id } = on(bed, owner).host;
-    assert(await play(bed, 60_000, () => !liveHosts(stateOf(on(bed, keeper).host)).includes(id)));
-    const asides = () => readdirSync(on(bed, owner).docker.root).filter(isSetAside);
+    const { id } = on(bed, primary).host;
+    assert(await play(bed, 60_000, () => !liveHosts(stateOf(on(bed, standbyHost).host)).includes(id)));
+    const asides = () => readdirSync(on(bed, primary).docker.root).filter(isSetAside);
     return {
-      asker: keeper,
-      home: owner,
-      order: { route: 'POST /volumes/:volume/use', params: { volume: DB }, body: { host: keeper } },
+      asker: standbyHost,
+      home: primary,
+      order: { route: 'POST /volumes/:volume/use', params: { volume: DB }, body: { host: standbyHost } },
       async afterwards() {
         await play(bed, 60_000, () => shop.writers(DB).length > 0);
-        boot(on(bed, owner).host);
-        await play(bed, 60_000, () => asides().length === 2 && !hasVolume(on(bed, owner).docker, UPLOADS));
+        boot(on(bed, primary).host);
+        await play(bed, 60_000, () => asides().length === 2 && !hasVolume(on(bed, primary).docker, UPLOADS));
       },
       result() {
         const home = homeOf(shop);
-        assert.equal(home.host.name, keeper);
+        assert.equal(home.host.name, standbyHost);
         assert.equal(ordersOn(home, DB), ordersOn(home, UPLOADS));
         assert.match(ordersOn(home, DB), /^1 /);
-        const aside = asides().map((volume) => ordersOn(on(bed, owner), volume));
+        const aside = asides().map((volume) => ordersOn(on(bed, primary), volume));
         assert.deepEqual(aside, [former, former], 'the former data is set aside');
         return 'new';
       },
@@ -310,7 +310,7 @@ const replaceCompose: Procedure = {
 
 export const PROCEDURES = {
   move,
-  takeover,
+  takeover: failover,
   backup,
   restore,
   overwrite,

@@ -14,11 +14,11 @@ import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
 import { read } from '../../../protocol/model/objects/store.ts';
 import { meshBackupKey, OF_MESH } from '../../../protocol/model/objects/types/mesh-backup.ts';
 import { giveUpCopy, noteGone, writeCopy } from '../../../protocol/model/volumes/home.ts';
-import { writeTakeover } from '../../../protocol/model/volumes/takeover.ts';
+import { writeFailover } from '../../../protocol/model/volumes/volume-failover.ts';
 import { backupInfo } from '../../../protocol/views/backups/info.ts';
 import { backupPlans } from '../../../protocol/views/backups/plans.ts';
+import { listProblems } from '../../../protocol/views/problems/index.ts';
 import { listRisks } from '../../../protocol/views/risks/index.ts';
-import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { type MeshOptions, stateOf } from '../../../sim/mesh/mesh.ts';
 import { ask, type Order } from './ask.ts';
 import { enter } from './fakes/life.ts';
@@ -108,7 +108,7 @@ async function hosts(options: Partial<MeshOptions> = {}) {
       answerTo({ route: 'POST /backups/:name/run', params: { name }, body: { init } }),
     info: (name: string) => backupInfo(state, backupPlans(state).find((plan) => plan.name === name)!),
     risk: () => listRisks(state).find(({ kind }) => kind === 'no-backup'),
-    troubles: () => listTroubles(state).filter(({ subject }) => subject.type === 'backup'),
+    troubles: () => listProblems(state).filter(({ subject }) => subject.type === 'backup'),
     manifests: () => (bed.repository.snapshots ?? []).filter(({ tags }) => tags.includes('manifest')),
   };
 }
@@ -133,7 +133,7 @@ describe('new backup settings', () => {
     await deploy('shop', { on: 'h1', backup: {} });
     await run('shop');
     await play(bed, 2_000);
-    writeTakeover(state, 'shop_data', state.self);
+    writeFailover(state, 'shop_data', state.self);
     writeCopy(state, 'shop_data');
     expect(risk()).toBeUndefined();
     noteGone(state, 'shop_data');

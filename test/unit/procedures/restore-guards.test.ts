@@ -6,7 +6,7 @@ import http from 'node:http';
 import https from 'node:https';
 import { Readable } from 'node:stream';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { hasStandby } from '../../../protocol/auction/standby/take-over.ts';
+import { hasStandby } from '../../../protocol/auction/standby/fail-over.ts';
 import { MESH_BACKUP } from '../../../protocol/base/formats/backups.ts';
 import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { standbyLabels } from '../../../protocol/base/formats/standby.ts';

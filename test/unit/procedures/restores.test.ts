@@ -9,8 +9,8 @@ import { MESH_BACKUP } from '../../../protocol/base/formats/backups.ts';
 import { PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { whyHeld } from '../../../protocol/model/objects/mesh-backup.ts';
 import { allAside } from '../../../protocol/model/volumes/aside.ts';
+import { listProblems } from '../../../protocol/views/problems/index.ts';
 import { backupHosts } from '../../../protocol/views/queries/backup.ts';
-import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import {
   CRM,
   crm,
@@ -45,7 +45,7 @@ describe('a stack in its own mesh', () => {
       expect(notes.join()).toContain('`shoal update --force crm_migrate`');
       const services = await mesh.order<ServiceInfo[]>('GET /services');
       expect(services.map(({ update }) => update)).toEqual([null, null, null]);
-      expect(listTroubles(mesh.state())).toEqual([]);
+      expect(listProblems(mesh.state())).toEqual([]);
       await mesh.deploy('crm', crm('v2'));
       expect(mesh.started.slice(2)).toEqual(['crm_migrate v2', 'crm_app v2']);
     },
@@ -61,7 +61,7 @@ describe('a stack in its own mesh', () => {
     expect(mesh.running()).toEqual(['crm_app v2', 'crm_db v1']);
     expect(mesh.started.join()).not.toContain('migrate');
     expect(notes.join()).toContain('`shoal update --force crm_migrate`');
-    expect(listTroubles(mesh.state()).map(({ kind }) => kind)).toContain('job-undone');
+    expect(listProblems(mesh.state()).map(({ kind }) => kind)).toContain('job-undone');
   });
 
   it('does not bring back a service that a deploy has renamed, unless it goes back in time', async () => {
@@ -79,7 +79,7 @@ describe('a stack in its own mesh', () => {
     const mesh = await withCrm();
     async function kindsAfter(volume: string): Promise<string[]> {
       await mesh.order('POST /volumes/:volume/restore', { overwrite: true }, { volume });
-      return listTroubles(mesh.state()).map(({ kind }) => kind);
+      return listProblems(mesh.state()).map(({ kind }) => kind);
     }
     expect(await kindsAfter('crm_db')).toEqual([]);
     await mesh.deploy('crm', crm('v2'));
@@ -90,7 +90,7 @@ describe('a stack in its own mesh', () => {
     expect(await kindsAfter('crm_db')).toEqual(['job-undone']);
     expect(mesh.started.join()).not.toContain('migrate');
     await mesh.deploy('crm', crm('v3'));
-    expect(listTroubles(mesh.state())).toEqual([]);
+    expect(listProblems(mesh.state())).toEqual([]);
   });
 
   it('reverts all volumes of one restore together, and none of another', async () => {

@@ -8,8 +8,8 @@ import { DOMAINS_LABEL, NETWORK_LABEL, OPTIONS_LABEL } from '../../../protocol/b
 import { serviceNamed } from '../../../protocol/model/services/find.ts';
 import { explain } from '../../../protocol/network/dns/explain.ts';
 import { applyDelta, createZone } from '../../../protocol/network/dns/zone.ts';
+import { listProblems } from '../../../protocol/views/problems/index.ts';
 import { listHosts } from '../../../protocol/views/queries/hosts.ts';
-import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
 import { type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf } from '../mesh/scenario.ts';
@@ -123,7 +123,7 @@ it('reports the domains at home once the last public host has failed', () => {
   const afterLossOf = (index: number): string[] => {
     cutPower(hostOf(own, index));
     runFor(own, 30_000);
-    return listTroubles(stateOf(hostOf(own, 3))).flatMap(({ kind, text }) =>
+    return listProblems(stateOf(hostOf(own, 3))).flatMap(({ kind, text }) =>
       kind === 'domain-fault' ? text : [],
     );
   };

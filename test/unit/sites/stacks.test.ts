@@ -24,7 +24,7 @@ const why = (mesh: Mesh, name: string) =>
   whyService(first(mesh), serviceNamed(first(mesh), `shop_${name}`)!, '1')[0]!;
 const fixes = (mesh: Mesh) =>
   listRisks(first(mesh)).flatMap(({ kind, fix }) => (kind === 'split-stack' ? fix : []));
-const keepersOf = ({ hosts }: Mesh) =>
+const standbyHostsOf = ({ hosts }: Mesh) =>
   hosts.flatMap(({ name, engine }) => (engine.standbys.has('db') ? name : []));
 
 function runsOn(mesh: Mesh, limitMs: number, name: string, hosts: string): void {
@@ -249,8 +249,8 @@ describe('a stack with data', () => {
   it('is drained to a host of its own site', () => {
     const mesh = twoSites(1, 2);
     deployShop(mesh, at('home', app('web', 4), stored('db')));
-    const [owner, other] = hostsOf(mesh, 'db') === 'h2' ? [2, 3] : [3, 2];
-    expect(bestHostFor(stateOf(hostOf(mesh, owner)), 'db')).toBe(hostOf(mesh, other).id);
+    const [primary, other] = hostsOf(mesh, 'db') === 'h2' ? [2, 3] : [3, 2];
+    expect(bestHostFor(stateOf(hostOf(mesh, primary)), 'db')).toBe(hostOf(mesh, other).id);
   });
 
   it('gets a lost volume back at its own site', () => {
@@ -263,18 +263,18 @@ describe('a stack with data', () => {
   it('has its standby at another site whenever a host is there', () => {
     const mesh = twoSites(1, 2);
     deployShop(mesh, at('home', stored('db', 1)));
-    expect(keepersOf(mesh)).toEqual(['h1']);
+    expect(standbyHostsOf(mesh)).toEqual(['h1']);
     cutPower(hostOf(mesh, 1));
     runFor(mesh, 80_000);
-    expect(keepersOf(mesh)).toHaveLength(2);
+    expect(standbyHostsOf(mesh)).toHaveLength(2);
     boot(hostOf(mesh, 1));
-    const owner = stateOf(hostOf(mesh, hostsOf(mesh, 'db') === 'h2' ? 2 : 3));
+    const primary = stateOf(hostOf(mesh, hostsOf(mesh, 'db') === 'h2' ? 2 : 3));
     for (let ms = 0; ms < 30_000; ms += 100) {
       runFor(mesh, 100);
-      const current = standbysOf(owner, 'db').flatMap(({ host, isCurrent }) => (isCurrent ? host : []));
-      expect(planOf(owner, 'db')?.keepers.some((host) => current.includes(host))).toBe(true);
+      const current = standbysOf(primary, 'db').flatMap(({ host, isCurrent }) => (isCurrent ? host : []));
+      expect(planOf(primary, 'db')?.keepers.some((host) => current.includes(host))).toBe(true);
     }
-    expect(keepersOf(mesh)).toEqual(['h1']);
+    expect(standbyHostsOf(mesh)).toEqual(['h1']);
   });
 });
 
@@ -284,5 +284,5 @@ it('a fenced database keeps running when it loses a site with half of the hosts'
   runFor(mesh, 10_000);
   split(mesh, mesh.hosts.slice(0, 2), mesh.hosts.slice(2));
   runFor(mesh, 25_000);
-  expect([...writerNames(mesh), ...keepersOf(mesh)].sort()).toEqual(['h1', 'h2']);
+  expect([...writerNames(mesh), ...standbyHostsOf(mesh)].sort()).toEqual(['h1', 'h2']);
 });

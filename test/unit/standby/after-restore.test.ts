@@ -7,7 +7,7 @@ import { commandOk, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { withStandbys } from '../../../sim/workload/standbys.ts';
 import { release } from '../mesh/releases.ts';
 import { readyMesh } from '../mesh/scenario.ts';
-import { troublesAt } from './story.ts';
+import { problemsAt } from './story.ts';
 
 it.each([
   [1_000, true],
@@ -22,14 +22,14 @@ it.each([
     'm',
   );
   runFor(mesh, 20_000);
-  const owner = mesh.hosts.find(({ engine }) => engine.volumes.has('data'))!;
-  const keeper = mesh.hosts.find(({ engine }) => engine.standbys.has('data'))!;
-  commandOk(mesh, owner, { command: 'volumeAside', volume: 'data-aside-20260301-140500', of: 'data' });
+  const primary = mesh.hosts.find(({ engine }) => engine.volumes.has('data'))!;
+  const standbyHost = mesh.hosts.find(({ engine }) => engine.standbys.has('data'))!;
+  commandOk(mesh, primary, { command: 'volumeAside', volume: 'data-aside-20260301-140500', of: 'data' });
   runFor(mesh, ms);
-  cutPower(owner);
+  cutPower(primary);
   runFor(mesh, 10_000);
   const text = (warns ? expect : expect.not).stringContaining('the data that the restore of');
-  expect(planFailover(stateOf(keeper), 'm')).toMatchObject({ plan: { cost: text } });
-  commandOk(mesh, keeper, { command: 'takeOver', volume: 'data', host: keeper.name });
-  expect(troublesAt(keeper, 'taken-over')).toMatchObject([{ cause: text }]);
+  expect(planFailover(stateOf(standbyHost), 'm')).toMatchObject({ plan: { cost: text } });
+  commandOk(mesh, standbyHost, { command: 'takeOver', volume: 'data', host: standbyHost.name });
+  expect(problemsAt(standbyHost, 'taken-over')).toMatchObject([{ cause: text }]);
 });

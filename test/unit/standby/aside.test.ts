@@ -61,9 +61,9 @@ it('makes no volume out of none', async () => {
 });
 
 it('takes no empty volume for the standby that an earlier try has installed', async () => {
-  const takeoversFile = join(root, 'takeovers.json');
-  writeFileSync(takeoversFile, JSON.stringify([['data', { id: 7, isKept: false }]]));
-  const member = { engine, standby: { takeoversFile } } as Parameters<typeof install>[0];
+  const failoversFile = join(root, 'takeovers.json');
+  writeFileSync(failoversFile, JSON.stringify([['data', { id: 7, isKept: false }]]));
+  const member = { engine, standby: { takeoversFile: failoversFile } } as Parameters<typeof install>[0];
   const again = () => install(member, { do: 'install', id: 7, volume: 'data', aside: 'aside' });
   await engine.volumeFolder('data');
   await expect(again()).rejects.toThrow('the standby copy of data is missing');

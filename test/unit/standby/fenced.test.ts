@@ -20,124 +20,124 @@ import {
 import { cutBothWays, cutOneWay } from '../../../sim/network/paths.ts';
 import { pick } from '../../../sim/run/event.ts';
 import { withStandbys } from '../../../sim/workload/standbys.ts';
-import { AUTO, asideOn, database, FENCED, story, taskAt, troublesAt, watch, writers } from './story.ts';
+import { AUTO, asideOn, database, FENCED, problemsAt, story, taskAt, watch, writers } from './story.ts';
 
 const restart = (host: Host): void => {
   killAgent(host);
   startAgent(host);
 };
 
-describe('an owner that is cut off', () => {
-  it('freezes before the standby takes over, says why, and is killed without a thaw', () => {
-    const { mesh, owner, keeper, other } = story(3, FENCED);
+describe('a primary that is cut off', () => {
+  it('freezes before the failover, says why, and is killed without a thaw', () => {
+    const { mesh, primary, standbyHost, other } = story(3, FENCED);
     const seen: string[] = [];
-    split(mesh, [owner], [keeper, other]);
-    expect(watch(mesh, 40_000, seen)).toEqual([owner.name, 'nobody', keeper.name]);
-    expect(taskAt(owner)).toMatchObject({
+    split(mesh, [primary], [standbyHost, other]);
+    expect(watch(mesh, 40_000, seen)).toEqual([primary.name, 'nobody', standbyHost.name]);
+    expect(taskAt(primary)).toMatchObject({
       state: 'pending',
       message: expect.stringMatching(
-        `^is paused: ${owner.name} has fenced data, .*shoal failover db --force`,
+        `^is paused: ${primary.name} has fenced data, .*shoal failover db --force`,
       ),
     });
-    expect(troublesAt(owner, 'frozen')).toMatchObject([{ severity: 'critical' }]);
-    restart(owner);
+    expect(problemsAt(primary, 'frozen')).toMatchObject([{ severity: 'critical' }]);
+    restart(primary);
     watch(mesh, 20_000, seen);
     heal(mesh);
     expect(watch(mesh, 30_000, seen)).toHaveLength(3);
-    expect([running(owner.engine), asideOn(owner).length]).toEqual([[], 2]);
+    expect([running(primary.engine), asideOn(primary).length]).toEqual([[], 2]);
   });
 
   it('keeps the lease that a host has granted just before it changed sides', () => {
-    const { mesh, owner, keeper, other } = story(3, FENCED);
+    const { mesh, primary, standbyHost, other } = story(3, FENCED);
     const seen: string[] = [];
-    split(mesh, [owner, other], [keeper]);
+    split(mesh, [primary, other], [standbyHost]);
     watch(mesh, 30_000, seen);
     heal(mesh);
-    split(mesh, [owner], [keeper, other]);
-    expect(watch(mesh, 15_000, seen)).toEqual([owner.name, 'nobody']);
-    expect(watch(mesh, 30_000, seen).at(-1)).toBe(keeper.name);
+    split(mesh, [primary], [standbyHost, other]);
+    expect(watch(mesh, 15_000, seen)).toEqual([primary.name, 'nobody']);
+    expect(watch(mesh, 30_000, seen).at(-1)).toBe(standbyHost.name);
   });
 
-  it('goes on in the same container if nobody has taken over, also through a restart of its agent', () => {
-    const { mesh, owner, keeper, other } = story(3, { ...FENCED, afterMs: 600_000 });
-    split(mesh, [owner], [keeper, other]);
+  it('goes on in the same container if there was no failover, also through a restart of its agent', () => {
+    const { mesh, primary, standbyHost, other } = story(3, { ...FENCED, afterMs: 600_000 });
+    split(mesh, [primary], [standbyHost, other]);
     runFor(mesh, 20_000);
-    restart(owner);
+    restart(primary);
     expect(watch(mesh, 400_000)).toEqual(['nobody']);
     heal(mesh);
-    expect(watch(mesh, 15_000)).toEqual(['nobody', owner.name]);
-    expect([taskAt(keeper)?.state, owner.engine.started.length]).toEqual(['running', 1]);
+    expect(watch(mesh, 15_000)).toEqual(['nobody', primary.name]);
+    expect([taskAt(standbyHost)?.state, primary.engine.started.length]).toEqual(['running', 1]);
   });
 
   it('goes on in the same container if it is chosen just after a restart of its agent', () => {
-    const { mesh, owner, keeper, other } = story(3, { ...FENCED, afterMs: 600_000 });
-    split(mesh, [owner], [keeper, other]);
+    const { mesh, primary, standbyHost, other } = story(3, { ...FENCED, afterMs: 600_000 });
+    split(mesh, [primary], [standbyHost, other]);
     runFor(mesh, 20_000);
-    restart(owner);
-    runUntilTrue(mesh, 30_000, () => stateOf(owner).local.isReady && stateOf(owner).local.work.size > 0);
-    commandOk(mesh, owner, { command: 'useVolume', volume: 'data', host: owner.name, isThere: true });
+    restart(primary);
+    runUntilTrue(mesh, 30_000, () => stateOf(primary).local.isReady && stateOf(primary).local.work.size > 0);
+    commandOk(mesh, primary, { command: 'useVolume', volume: 'data', host: primary.name, isThere: true });
     runFor(mesh, 15_000);
-    expect([taskAt(owner)?.state, owner.engine.started.length]).toEqual(['running', 1]);
+    expect([taskAt(primary)?.state, primary.engine.started.length]).toEqual(['running', 1]);
   });
 
   it('keeps its fence when the service is deployed anew without one', () => {
-    const { mesh, owner, keeper, other } = story(3, FENCED);
+    const { mesh, primary, standbyHost, other } = story(3, FENCED);
     const seen: string[] = [];
-    split(mesh, [owner], [keeper, other]);
+    split(mesh, [primary], [standbyHost, other]);
     watch(mesh, 40_000, seen);
-    deploy(mesh, owner, database(AUTO));
+    deploy(mesh, primary, database(AUTO));
     watch(mesh, 10_000, seen);
-    commandOk(mesh, owner, { command: 'removeServices', services: ['db'] });
+    commandOk(mesh, primary, { command: 'removeServices', services: ['db'] });
     watch(mesh, 10_000, seen);
-    deploy(mesh, owner, database(FENCED));
-    expect(watch(mesh, 20_000, seen)).toEqual([owner.name, 'nobody', keeper.name]);
+    deploy(mesh, primary, database(FENCED));
+    expect(watch(mesh, 20_000, seen)).toEqual([primary.name, 'nobody', standbyHost.name]);
   });
 
   it('freezes and thaws with a full disk', () => {
-    const { mesh, owner, keeper, other } = story(3, { ...FENCED, afterMs: 600_000 });
-    owner.disk.isFull = true;
-    split(mesh, [owner], [keeper, other]);
-    expect(watch(mesh, 17_000)).toEqual([owner.name, 'nobody']);
-    expect(stateOf(owner).commands.readOnly).not.toBeNull();
+    const { mesh, primary, standbyHost, other } = story(3, { ...FENCED, afterMs: 600_000 });
+    primary.disk.isFull = true;
+    split(mesh, [primary], [standbyHost, other]);
+    expect(watch(mesh, 17_000)).toEqual([primary.name, 'nobody']);
+    expect(stateOf(primary).commands.readOnly).not.toBeNull();
     heal(mesh);
-    expect(watch(mesh, 15_000)).toEqual(['nobody', owner.name]);
+    expect(watch(mesh, 15_000)).toEqual(['nobody', primary.name]);
   });
 
   it('starts nothing after a reboot', () => {
-    const { mesh, owner, keeper, other } = story(3, FENCED);
-    split(mesh, [owner], [keeper, other]);
-    cutPower(owner);
-    boot(owner);
-    expect(watch(mesh, 60_000)).toEqual(['nobody', keeper.name]);
-    expect(taskAt(owner)?.message).toContain('has fenced data');
+    const { mesh, primary, standbyHost, other } = story(3, FENCED);
+    split(mesh, [primary], [standbyHost, other]);
+    cutPower(primary);
+    boot(primary);
+    expect(watch(mesh, 60_000)).toEqual(['nobody', standbyHost.name]);
+    expect(taskAt(primary)?.message).toContain('has fenced data');
   });
 
-  it('writes on while it reaches every host that could take over', () => {
-    const { mesh, owner, keeper, others } = story(5, FENCED);
-    split(mesh, [owner, keeper], others);
-    expect(watch(mesh, 60_000)).toEqual([owner.name]);
+  it('writes on while it reaches every host that it could fail over to', () => {
+    const { mesh, primary, standbyHost, others } = story(5, FENCED);
+    split(mesh, [primary, standbyHost], others);
+    expect(watch(mesh, 60_000)).toEqual([primary.name]);
   });
 });
 
 it('a lone survivor stays frozen until it is chosen, and is fenced again once the others are back', () => {
-  const { mesh, owner, keeper, other } = story(3, FENCED);
-  for (const host of [keeper, other]) cutPower(host);
-  expect(watch(mesh, 90_000)).toEqual([owner.name, 'nobody']);
-  expect(choiceWarning(stateOf(owner), 'data', owner.id)).toEqual([
+  const { mesh, primary, standbyHost, other } = story(3, FENCED);
+  for (const host of [standbyHost, other]) cutPower(host);
+  expect(watch(mesh, 90_000)).toEqual([primary.name, 'nobody']);
+  expect(choiceWarning(stateOf(primary), 'data', primary.id)).toEqual([
     expect.stringContaining('both hosts accept writes'),
   ]);
-  commandOk(mesh, owner, { command: 'useVolume', volume: 'data', host: owner.name, isThere: true });
+  commandOk(mesh, primary, { command: 'useVolume', volume: 'data', host: primary.name, isThere: true });
   runFor(mesh, 3_000);
-  restart(owner);
-  expect(watch(mesh, 60_000)).toEqual([owner.name]);
-  for (const host of [keeper, other]) boot(host);
-  expect(watch(mesh, 30_000)).toEqual([owner.name]);
-  split(mesh, [owner], [keeper, other]);
-  expect(watch(mesh, 40_000)).toEqual([owner.name, 'nobody', keeper.name]);
+  restart(primary);
+  expect(watch(mesh, 60_000)).toEqual([primary.name]);
+  for (const host of [standbyHost, other]) boot(host);
+  expect(watch(mesh, 30_000)).toEqual([primary.name]);
+  split(mesh, [primary], [standbyHost, other]);
+  expect(watch(mesh, 40_000)).toEqual([primary.name, 'nobody', standbyHost.name]);
 });
 
-it('nothing is frozen by restarts of agents, a further volume or a lost keeper, and the hosts rest', () => {
-  const { mesh, owner, keeper } = story(3, FENCED);
+it('nothing is frozen by restarts of agents, a further volume or a lost standby host, and the hosts rest', () => {
+  const { mesh, primary, standbyHost } = story(3, FENCED);
   const seen: string[] = [];
   expect(mesh.hosts.map((host) => stateOf(host).pace.isResting)).toContain(true);
   for (const host of mesh.hosts) {
@@ -146,11 +146,11 @@ it('nothing is frozen by restarts of agents, a further volume or a lost keeper, 
     startAgent(host);
     watch(mesh, 10_000, seen);
   }
-  cutPower(keeper);
-  expect(watch(mesh, 90_000, seen)).toEqual([owner.name]);
-  deploy(mesh, owner, database(FENCED, ['data', 'logs', 'more']));
+  cutPower(standbyHost);
+  expect(watch(mesh, 90_000, seen)).toEqual([primary.name]);
+  deploy(mesh, primary, database(FENCED, ['data', 'logs', 'more']));
   runFor(mesh, 30_000);
-  expect(owner.agent?.process.events.filter(({ kind }) => kind === 'volume.frozen')).toEqual([]);
+  expect(primary.agent?.process.events.filter(({ kind }) => kind === 'volume.frozen')).toEqual([]);
 });
 
 describe('a deploy', () => {
@@ -158,10 +158,10 @@ describe('a deploy', () => {
     planDeploy(stateOf(mesh.hosts[0]!), { command: 'deploy', stack: null, services });
 
   it('says that two hosts freeze nothing, and they do not', () => {
-    const { mesh, owner, keeper } = story(2, FENCED);
+    const { mesh, primary, standbyHost } = story(2, FENCED);
     expect(JSON.stringify(plan(mesh, database(FENCED)))).toContain('fencing is off');
-    split(mesh, [owner], [keeper]);
-    expect(watch(mesh, 60_000)).toEqual([owner.name]);
+    split(mesh, [primary], [standbyHost]);
+    expect(watch(mesh, 60_000)).toEqual([primary.name]);
   });
 
   it('is stored in a label of its own', () => {
@@ -172,10 +172,10 @@ describe('a deploy', () => {
   });
 
   it('lets `fenced` outrank `auto` in one set', () => {
-    const { mesh, owner } = story(3, FENCED);
-    deploy(mesh, owner, withStandbys('reader', ['logs'], { ...AUTO, afterMs: 60_000 }));
+    const { mesh, primary } = story(3, FENCED);
+    deploy(mesh, primary, withStandbys('reader', ['logs'], { ...AUTO, afterMs: 60_000 }));
     runFor(mesh, 2_000);
-    expect(setOf(stateOf(owner), 'logs').settings).toMatchObject({ isFenced: true, afterMs: 10_000 });
+    expect(setOf(stateOf(primary), 'logs').settings).toMatchObject({ isFenced: true, afterMs: 10_000 });
   });
 });
 

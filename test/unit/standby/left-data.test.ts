@@ -86,36 +86,38 @@ it('leaves an anonymous database for a named volume at its path on another host'
 
 function failedOverAlone() {
   const mesh = readyMesh(3);
-  const [owner, keeper] = mesh.hosts as [Host, Host];
+  const [primary, standbyHost] = mesh.hosts as [Host, Host];
   const web = placed(withStandbys('web', ['uploads'], null), '==h3');
   for (const constraint of ['==h1', '!=h3'])
     deployed(mesh, [web, placed(withStandbys('db', ['data'], { copies: 1, everyMs: 2_000 }), constraint)]);
-  cutPower(owner);
+  cutPower(primary);
   runFor(mesh, 20_000);
-  commandOk(mesh, keeper, { command: 'takeOver', volume: 'data', host: 'h2' });
+  commandOk(mesh, standbyHost, { command: 'takeOver', volume: 'data', host: 'h2' });
   // Without `copies`, no new standby follows.
   const services = [web, placed(withStandbys('db', ['data'], null), '!=h3')];
   runFor(mesh, 10_000);
-  commandOk(mesh, keeper, { command: 'deploy', stack: 'desk', services });
-  boot(owner);
+  commandOk(mesh, standbyHost, { command: 'deploy', stack: 'desk', services });
+  boot(primary);
   runFor(mesh, 30_000);
-  return { mesh, owner, keeper, aside: allAside(stateOf(owner))[0]!.name };
+  return { mesh, primary, standbyHost, aside: allAside(stateOf(primary))[0]!.name };
 }
 
 it('asks before an undo or a revert with the volumes that do not go back', () => {
-  const { owner, aside } = failedOverAlone();
+  const { primary, aside } = failedOverAlone();
   const warning = expect.stringContaining('the data in uploads does not go back');
-  expect(planUndo(stateOf(owner), 'desk')).toMatchObject({ plan: { cost: warning } });
-  expect(volumeInfo(stateOf(owner), aside)).toMatchObject({ revert: { warnings: [warning] } });
+  expect(planUndo(stateOf(primary), 'desk')).toMatchObject({ plan: { cost: warning } });
+  expect(volumeInfo(stateOf(primary), aside)).toMatchObject({ revert: { warnings: [warning] } });
 });
 
 it('advises set-aside data rather than an empty start, and that command works', () => {
-  const { mesh, owner, keeper, aside } = failedOverAlone();
-  cutPower(keeper);
+  const { mesh, primary, standbyHost, aside } = failedOverAlone();
+  cutPower(standbyHost);
   runFor(mesh, 20_000);
-  commandOk(mesh, owner, { command: 'removeHost', host: 'h2', force: false });
-  expect(lostHomeAdvice(stateOf(owner), 'data', keeper.id)).toContain(`\`shoal volume revert ${aside}\``);
-  commandOk(mesh, owner, { command: 'revertVolume', volume: aside });
+  commandOk(mesh, primary, { command: 'removeHost', host: 'h2', force: false });
+  expect(lostHomeAdvice(stateOf(primary), 'data', standbyHost.id)).toContain(
+    `\`shoal volume revert ${aside}\``,
+  );
+  commandOk(mesh, primary, { command: 'revertVolume', volume: aside });
   runFor(mesh, 30_000);
-  expect(running(owner.engine)).toHaveLength(1);
+  expect(running(primary.engine)).toHaveLength(1);
 });

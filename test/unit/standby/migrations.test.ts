@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { planKeep, planUndo } from '../../../protocol/control/commands/volumes/after-failover.ts';
-import { recordedTakeovers } from '../../../protocol/model/volumes/aside.ts';
+import { recordedFailovers } from '../../../protocol/model/volumes/aside.ts';
 import { failoverProgress } from '../../../protocol/views/queries/failover.ts';
 import { jobsAfterLoss } from '../../../protocol/views/queries/lost-jobs.ts';
 import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
@@ -15,7 +15,7 @@ import { withStandbys } from '../../../sim/workload/standbys.ts';
 import { release, service } from '../mesh/releases.ts';
 import { readyMesh } from '../mesh/scenario.ts';
 import { shutDown } from '../mesh/shutdown.ts';
-import { asideOn, FENCED, troublesAt } from './story.ts';
+import { asideOn, FENCED, problemsAt } from './story.ts';
 
 const DONE = 'service_completed_successfully';
 const NONE = { repeating: [], repeated: [], failed: [], named: [] };
@@ -50,8 +50,8 @@ function migrated({ everyMs = 300_000, seed = 1 } = {}) {
   runFor(mesh, 30_000);
   release(mesh, mesh.hosts[0]!, stack(2, everyMs), undefined, 'm');
   runFor(mesh, 15_000);
-  const owner = mesh.hosts.find(({ engine }) => engine.volumes.has('data'))!;
-  const keeper = mesh.hosts.find(({ engine }) => engine.standbys.has('data'))!;
+  const primary = mesh.hosts.find(({ engine }) => engine.volumes.has('data'))!;
+  const standbyHost = mesh.hosts.find(({ engine }) => engine.standbys.has('data'))!;
   const starts: { name: string; beside: string[] }[] = [];
   const unready = (): string[] =>
     mesh.hosts
@@ -68,14 +68,14 @@ function migrated({ everyMs = 300_000, seed = 1 } = {}) {
     };
   const jobStarts = () => starts.map(({ name }) => name).filter((name) => name !== 'm_db');
   const failOver = (): void => {
-    cutPower(owner);
-    runUntilTrue(mesh, 60_000, () => keeper.engine.volumes.has('data'));
+    cutPower(primary);
+    runUntilTrue(mesh, 60_000, () => standbyHost.engine.volumes.has('data'));
   };
-  return { mesh, owner, keeper, ending, starts, jobStarts, failOver };
+  return { mesh, primary, standbyHost, ending, starts, jobStarts, failOver };
 }
 
 function told(host: Host) {
-  const [last] = recordedTakeovers(stateOf(host)).toSorted((a, b) => b.stamp - a.stamp);
+  const [last] = recordedFailovers(stateOf(host)).toSorted((a, b) => b.stamp - a.stamp);
   const jobs = jobsAfterLoss(stateOf(host), { volumes: ['data'], since: last!.since, stamp: last!.stamp });
   return { ...jobs, named: jobs.named.map(({ job }) => job) };
 }
@@ -86,46 +86,46 @@ function tasksAt(host: Host, name: string) {
 }
 
 it('syncs as soon as an awaited job has ended', () => {
-  const { keeper } = migrated();
-  const endedAt = Date.parse(tasksAt(keeper, 'm_seed')[0]!.since!);
-  expect(keeper.engine.standbys.get('data')?.copy.takenAt).toBeGreaterThanOrEqual(endedAt);
+  const { standbyHost } = migrated();
+  const endedAt = Date.parse(tasksAt(standbyHost, 'm_seed')[0]!.since!);
+  expect(standbyHost.engine.standbys.get('data')?.copy.takenAt).toBeGreaterThanOrEqual(endedAt);
 });
 
 it.each([1, 2, 3, 4])('repeats the migrations once and in order, and names other jobs (seed %i)', (seed) => {
-  const { mesh, owner, keeper, starts, failOver } = migrated({ seed });
+  const { mesh, primary, standbyHost, starts, failOver } = migrated({ seed });
   failOver();
   const named = ['m_assets', 'm_import'];
-  expect(told(keeper)).toEqual({ ...NONE, repeating: ['m_migrate', 'm_seed'], named });
-  expect(tasksAt(keeper, 'm_migrate')).toMatchObject([
+  expect(told(standbyHost)).toEqual({ ...NONE, repeating: ['m_migrate', 'm_seed'], named });
+  expect(tasksAt(standbyHost, 'm_migrate')).toMatchObject([
     { state: 'pending', message: expect.stringContaining('m_db') },
   ]);
   // The former primary returns with its old records: before, during or after the new runs.
   runFor(mesh, (seed - 1) * 5_000);
-  boot(owner);
+  boot(primary);
   runFor(mesh, 40_000);
-  const results = release(mesh, keeper, stack(2, 300_000), undefined, 'm');
+  const results = release(mesh, standbyHost, stack(2, 300_000), undefined, 'm');
   expect(results.filter(({ result }) => result !== 'unchanged')).toEqual([]);
   expect(starts.map(({ name }) => name)).toEqual(['m_db', 'm_migrate', 'm_seed']);
   expect(starts.flatMap(({ beside }) => beside)).toEqual([]);
-  expect(told(owner)).toEqual({ ...NONE, repeated: ['m_migrate', 'm_seed'], named });
-  expect(tasksAt(owner, 'm_migrate')).toMatchObject([{ state: 'finished' }]);
+  expect(told(primary)).toEqual({ ...NONE, repeated: ['m_migrate', 'm_seed'], named });
+  expect(tasksAt(primary, 'm_migrate')).toMatchObject([{ state: 'finished' }]);
 });
 
 it('repeats nothing if the standby is a minute younger than the jobs', () => {
-  const { mesh, keeper, jobStarts, failOver } = migrated({ everyMs: 10_000 });
+  const { mesh, standbyHost, jobStarts, failOver } = migrated({ everyMs: 10_000 });
   runFor(mesh, 70_000);
   failOver();
   runFor(mesh, 20_000);
-  expect([jobStarts(), told(keeper)]).toEqual([[], NONE]);
+  expect([jobStarts(), told(standbyHost)]).toEqual([[], NONE]);
 });
 
 it('tells the last line of a repeated job that fails', () => {
-  const { mesh, keeper, ending, jobStarts, failOver } = migrated();
+  const { mesh, standbyHost, ending, jobStarts, failOver } = migrated();
   ending.exitCode = 1;
   failOver();
   runFor(mesh, 30_000);
   expect(jobStarts()).toEqual(['m_migrate']);
-  expect(told(keeper).failed).toEqual([
+  expect(told(standbyHost).failed).toEqual([
     {
       job: 'm_migrate',
       why: expect.stringContaining('no such table'),
@@ -135,86 +135,86 @@ it('tells the last line of a repeated job that fails', () => {
 });
 
 it('makes the incident critical while a repeated job has failed', () => {
-  const { mesh, keeper, ending, failOver } = migrated();
+  const { mesh, standbyHost, ending, failOver } = migrated();
   ending.exitCode = 1;
   failOver();
-  expect(troublesAt(keeper, 'taken-over')).toMatchObject([{ severity: 'warning' }]);
+  expect(problemsAt(standbyHost, 'taken-over')).toMatchObject([{ severity: 'warning' }]);
   runFor(mesh, 30_000);
   const cause = expect.stringMatching(/`shoal update --force m_migrate`.*no such table/);
-  expect(troublesAt(keeper, 'taken-over')).toMatchObject([{ severity: 'critical', cause }]);
-  expect(failoverProgress(stateOf(keeper), 'm')).toMatchObject({ hasFailed: true, waitsFor: cause });
+  expect(problemsAt(standbyHost, 'taken-over')).toMatchObject([{ severity: 'critical', cause }]);
+  expect(failoverProgress(stateOf(standbyHost), 'm')).toMatchObject({ hasFailed: true, waitsFor: cause });
   ending.exitCode = 0;
-  release(mesh, keeper, stack(3, 300_000), undefined, 'm');
+  release(mesh, standbyHost, stack(3, 300_000), undefined, 'm');
   runFor(mesh, 20_000);
-  expect(troublesAt(keeper, 'taken-over')).toMatchObject([{ severity: 'warning' }]);
+  expect(problemsAt(standbyHost, 'taken-over')).toMatchObject([{ severity: 'warning' }]);
 });
 
 describe('an undo that loses a migration', () => {
   const COMMAND = expect.stringContaining('`shoal update --force m_migrate`');
   const LOST = ['m_import', 'm_migrate', 'm_seed'];
   const reported = (host: Host) =>
-    troublesAt(host, 'job-undone')
+    problemsAt(host, 'job-undone')
       .map(({ subject }) => subject.name)
       .sort();
 
   function undone() {
     const all = migrated();
-    const { mesh, owner, keeper, starts, failOver } = all;
+    const { mesh, primary, standbyHost, starts, failOver } = all;
     failOver();
-    boot(owner);
+    boot(primary);
     runFor(mesh, 30_000);
-    release(mesh, keeper, stack(3, 300_000), undefined, 'm');
+    release(mesh, standbyHost, stack(3, 300_000), undefined, 'm');
     runFor(mesh, 20_000);
-    expect(planUndo(stateOf(keeper), 'm')).toMatchObject({ plan: { cost: COMMAND } });
-    expect(volumeInfo(stateOf(keeper), asideOn(owner)[0]!).revert?.warnings).toContainEqual(COMMAND);
+    expect(planUndo(stateOf(standbyHost), 'm')).toMatchObject({ plan: { cost: COMMAND } });
+    expect(volumeInfo(stateOf(standbyHost), asideOn(primary)[0]!).revert?.warnings).toContainEqual(COMMAND);
     starts.length = 0;
-    commandOk(mesh, keeper, { command: 'undoFailover', stack: 'm', isForced: false });
+    commandOk(mesh, standbyHost, { command: 'undoFailover', stack: 'm', isForced: false });
     runFor(mesh, 25_000);
-    expect(reported(owner)).toEqual(LOST);
+    expect(reported(primary)).toEqual(LOST);
     return all;
   }
 
   it('is reported until the job has run, and a restart of the application changes nothing', () => {
-    const { mesh, owner, jobStarts } = undone();
+    const { mesh, primary, jobStarts } = undone();
     const specs = stack(3, 300_000);
     function force(name: string): void {
       specs.find(({ Name }) => Name === name)!.TaskTemplate.ForceUpdate = 1;
-      release(mesh, owner, structuredClone(specs), undefined, 'm');
+      release(mesh, primary, structuredClone(specs), undefined, 'm');
       runFor(mesh, 20_000);
     }
     force('m_web');
-    expect(troublesAt(owner, 'job-undone').map(({ done }) => done)).toContainEqual(COMMAND);
+    expect(problemsAt(primary, 'job-undone').map(({ done }) => done)).toContainEqual(COMMAND);
     force('m_migrate');
-    expect([jobStarts(), reported(owner)]).toEqual([['m_migrate'], ['m_import', 'm_seed']]);
+    expect([jobStarts(), reported(primary)]).toEqual([['m_migrate'], ['m_import', 'm_seed']]);
   });
 
   it('is not repeated by the next failover, whose question to delete names both periods', () => {
-    const { mesh, owner, keeper, jobStarts } = undone();
-    cutPower(owner);
+    const { mesh, primary, standbyHost, jobStarts } = undone();
+    cutPower(primary);
     runFor(mesh, 60_000);
-    boot(owner);
+    boot(primary);
     runFor(mesh, 20_000);
-    expect([jobStarts(), reported(keeper)]).toEqual([[], LOST]);
+    expect([jobStarts(), reported(standbyHost)]).toEqual([[], LOST]);
     const period = expect.stringMatching(/^the writes from .* UTC to .* UTC$/);
-    expect(planKeep(stateOf(keeper), 'm')).toMatchObject({ setAsideWrites: [period, period] });
+    expect(planKeep(stateOf(standbyHost), 'm')).toMatchObject({ setAsideWrites: [period, period] });
   });
 
   it('is over after a rollback of the service that awaits the job', () => {
-    const { mesh, owner } = undone();
-    commandOk(mesh, owner, { command: 'rollback', service: 'm_web' });
+    const { mesh, primary } = undone();
+    commandOk(mesh, primary, { command: 'rollback', service: 'm_web' });
     runFor(mesh, 5_000);
-    expect(reported(owner)).toEqual(['m_import']);
+    expect(reported(primary)).toEqual(['m_import']);
   });
 
   it('is over once the newer data is back', () => {
-    const { mesh, keeper } = undone();
-    commandOk(mesh, keeper, { command: 'revertVolume', volume: asideOn(keeper).at(-1)! });
-    expect(reported(keeper)).toEqual([]);
+    const { mesh, standbyHost } = undone();
+    commandOk(mesh, standbyHost, { command: 'revertVolume', volume: asideOn(standbyHost).at(-1)! });
+    expect(reported(standbyHost)).toEqual([]);
   });
 });
 
 it('compares the standby settings of a release that still waits for its migration', () => {
-  const { mesh, owner } = migrated();
+  const { mesh, primary } = migrated();
   function notesOf(version: number, dbMs: number, webMs: number): string {
     const specs = stack(version, dbMs);
     const web = withStandbys(
@@ -224,7 +224,7 @@ it('compares the standby settings of a release that still waits for its migratio
       { image: `web:${version}` },
     );
     web.Labels = { ...specs.pop()!.Labels, ...web.Labels };
-    const results = release(mesh, owner, [...specs, web], undefined, 'm');
+    const results = release(mesh, primary, [...specs, web], undefined, 'm');
     runFor(mesh, 20_000);
     return results.flatMap(({ notes = [] }) => notes).join();
   }
@@ -234,42 +234,42 @@ it('compares the standby settings of a release that still waits for its migratio
 });
 
 it('repeats nothing after an undo', () => {
-  const { mesh, owner, keeper, jobStarts, failOver } = migrated();
+  const { mesh, primary, standbyHost, jobStarts, failOver } = migrated();
   failOver();
-  boot(owner);
+  boot(primary);
   runFor(mesh, 30_000);
-  commandOk(mesh, keeper, { command: 'revertVolume', volume: asideOn(owner)[0]! });
+  commandOk(mesh, standbyHost, { command: 'revertVolume', volume: asideOn(primary)[0]! });
   runFor(mesh, 40_000);
   expect(jobStarts()).toEqual(['m_migrate', 'm_seed']);
-  expect(told(keeper)).toEqual({ ...NONE, named: expect.arrayContaining(['m_migrate']) });
+  expect(told(standbyHost)).toEqual({ ...NONE, named: expect.arrayContaining(['m_migrate']) });
   // The previous primary has the work of the first runs.
-  expect(troublesAt(keeper, 'job-undone')).toEqual([]);
+  expect(problemsAt(standbyHost, 'job-undone')).toEqual([]);
 });
 
 it('repeats nothing after a restore, though a failover has just asked for it', () => {
-  const { mesh, keeper, jobStarts, failOver } = migrated();
+  const { mesh, standbyHost, jobStarts, failOver } = migrated();
   failOver();
-  commandOk(mesh, keeper, { command: 'volumeAside', volume: 'data-aside-20260301-140500', of: 'data' });
+  commandOk(mesh, standbyHost, { command: 'volumeAside', volume: 'data-aside-20260301-140500', of: 'data' });
   runFor(mesh, 30_000);
   expect(jobStarts()).toEqual([]);
-  expect(tasksAt(keeper, 'm_migrate')).toMatchObject([{ state: 'finished' }]);
-  expect(jobsAfterLoss(stateOf(keeper), { volumes: ['data'], since: 0 }).named).toHaveLength(4);
+  expect(tasksAt(standbyHost, 'm_migrate')).toMatchObject([{ state: 'finished' }]);
+  expect(jobsAfterLoss(stateOf(standbyHost), { volumes: ['data'], since: 0 }).named).toHaveLength(4);
 });
 
 it('does not repeat the migrations of a release that was rolled back', () => {
-  const { mesh, keeper, jobStarts, failOver } = migrated();
-  commandOk(mesh, keeper, { command: 'rollback', service: 'm_web' });
+  const { mesh, standbyHost, jobStarts, failOver } = migrated();
+  commandOk(mesh, standbyHost, { command: 'rollback', service: 'm_web' });
   runFor(mesh, 5_000);
   failOver();
   runFor(mesh, 30_000);
   expect(jobStarts()).toEqual([]);
-  expect(told(keeper).named).toContain('m_migrate');
+  expect(told(standbyHost).named).toContain('m_migrate');
 });
 
 it('a failover after an orderly shutdown repeats no job', () => {
-  const { mesh, owner, keeper, starts } = migrated();
-  shutDown(mesh, owner);
+  const { mesh, primary, standbyHost, starts } = migrated();
+  shutDown(mesh, primary);
   runFor(mesh, 90_000);
-  expect(keeper.engine.volumes.has('data')).toBe(true);
+  expect(standbyHost.engine.volumes.has('data')).toBe(true);
   expect(starts.map(({ name }) => name)).toEqual(['m_db']);
 });

@@ -9,7 +9,7 @@ import { lastPauseOf } from '../../../agent/data/volumes/last-pause.ts';
 import type { Engine } from '../../../agent/drivers/engine/engine.ts';
 import { readStandbyLabels } from '../../../protocol/base/formats/standby.ts';
 import { commandOk, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
-import { database, story, troublesAt } from './story.ts';
+import { database, problemsAt, story } from './story.ts';
 
 const LONG = { copies: 1, everyMs: 2_000, maxPauseMs: 10_000 };
 
@@ -54,19 +54,19 @@ it('doubles the wait after each pause that was given up, up to an hour', () => {
   expect(minutes).toEqual([1, 2, 4, 60, 60]);
 });
 
-it('passes `max_pause` to the agent, and makes a warning a trouble on each host until it ends', () => {
-  const { mesh, owner, keeper } = story(2, LONG);
-  expect(stateOf(owner).standbys.sends).toMatchObject([{ maxPauseMs: 10_000 }]);
-  commandOk(mesh, owner, { command: 'standbySent', volumes: ['data'], error: null, warning: 'use xfs' });
-  expect(stateOf(owner).standbys.warnings.get('data')).toBe('use xfs');
+it('passes `max_pause` to the agent, and makes a warning a problem on each host until it ends', () => {
+  const { mesh, primary, standbyHost } = story(2, LONG);
+  expect(stateOf(primary).standbys.sends).toMatchObject([{ maxPauseMs: 10_000 }]);
+  commandOk(mesh, primary, { command: 'standbySent', volumes: ['data'], error: null, warning: 'use xfs' });
+  expect(stateOf(primary).standbys.warnings.get('data')).toBe('use xfs');
   // The simulated agent reports each sync without a warning.
-  const { warnings } = stateOf(owner).standbys;
+  const { warnings } = stateOf(primary).standbys;
   warnings.get = () => 'use xfs';
   runFor(mesh, 3_000);
-  expect(troublesAt(keeper, 'long-pause')).toMatchObject([{ severity: 'warning', cause: 'use xfs' }]);
+  expect(problemsAt(standbyHost, 'long-pause')).toMatchObject([{ severity: 'warning', cause: 'use xfs' }]);
   warnings.get = () => undefined;
   runFor(mesh, 3_000);
-  expect(troublesAt(keeper, 'long-pause')).toEqual([]);
+  expect(problemsAt(standbyHost, 'long-pause')).toEqual([]);
 });
 
 it('keeps `max_pause` in a label of its own', () => {

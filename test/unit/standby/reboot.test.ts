@@ -27,7 +27,7 @@ import {
 import { service } from '../mesh/releases.ts';
 import { readyMesh } from '../mesh/scenario.ts';
 import { awaitedAt, beginShutdown, shutDown } from '../mesh/shutdown.ts';
-import { AUTO, asideOn, database, FENCED, story, troublesAt } from './story.ts';
+import { AUTO, asideOn, database, FENCED, problemsAt, story } from './story.ts';
 
 const MINUTE = 60_000;
 const RARELY = { everyMs: MINUTE, afterMs: MINUTE };
@@ -50,126 +50,129 @@ const servicesOn = ({ engine }: Host): string[] =>
     .sort();
 const writerNames = ({ hosts }: Mesh): string[] =>
   hosts.filter((host) => servicesOn(host).includes('db')).map(({ name }) => name);
-const losses = (host: Host) => troublesAt(host, 'taken-over', 'set-aside');
+const losses = (host: Host) => problemsAt(host, 'taken-over', 'set-aside');
 const isFinal = (host: Host): boolean =>
   ['data', 'logs'].every((one) => standbysOf(stateOf(host), one)[0]?.isFinal);
 
-describe('a reboot of the owner', () => {
+describe('a reboot of the primary', () => {
   it('keeps each replica served, shows what waits, and ends with all work back', () => {
-    const { mesh, owner, other, alerts } = shop();
+    const { mesh, primary, other, alerts } = shop();
     const web = [...stateOf(other).services.values()].find(({ name }) => name === 'web')!;
-    beginShutdown(mesh, owner);
+    beginShutdown(mesh, primary);
     runUntilTrue(mesh, MINUTE, () => {
       expect(web.slots.filter((slot) => !publishedClaim(stateOf(other), slot))).toEqual([]);
-      return awaitedAt(owner) === null;
+      return awaitedAt(primary) === null;
     });
-    expect(servicesOn(owner)).toEqual([]);
-    shutDown(mesh, owner);
+    expect(servicesOn(primary)).toEqual([]);
+    shutDown(mesh, primary);
     runFor(mesh, 40_000);
     const { isWell, troubles } = statusOf(stateOf(other));
     expect(isWell).toBe(false);
     expect(troubles[0]?.text).toMatch(
       /^h\d began to reboot \d+ s ago: db waits for it, and the standby of data.* has every write$/,
     );
-    expect(hostInfo(stateOf(other), owner.id)).toMatchObject({ shutdown: 'reboot', availability: 'active' });
-    boot(owner);
+    expect(hostInfo(stateOf(other), primary.id)).toMatchObject({
+      shutdown: 'reboot',
+      availability: 'active',
+    });
+    boot(primary);
     runFor(mesh, 5 * MINUTE);
-    expect(servicesOn(owner)).toEqual(['db', 'web']);
+    expect(servicesOn(primary)).toEqual(['db', 'web']);
     expect([alerts(), statusOf(stateOf(other)).troubles, isFinal(other)]).toEqual([[], [], false]);
   });
 
   it.each(['reboot', 'drain'])('that outlasts `after` fails over without a loss, after a %s', (how) => {
-    const { mesh, owner, keeper, other, alerts } = shop();
-    if (how === 'reboot') shutDown(mesh, owner);
+    const { mesh, primary, standbyHost, other, alerts } = shop();
+    if (how === 'reboot') shutDown(mesh, primary);
     else {
-      commandOk(mesh, other, { command: 'setAvailability', host: owner.name, availability: 'drain' });
+      commandOk(mesh, other, { command: 'setAvailability', host: primary.name, availability: 'drain' });
       runUntilTrue(mesh, MINUTE, () => isFinal(other));
-      cutPower(owner);
+      cutPower(primary);
     }
     runFor(mesh, 55_000);
     expect(writerNames(mesh)).toEqual([]);
     runFor(mesh, 35_000);
-    expect(hasAll(writesIn(keeper.engine, 'data'), writesIn(owner.engine, 'data'))).toBe(true);
-    boot(owner);
+    expect(hasAll(writesIn(standbyHost.engine, 'data'), writesIn(primary.engine, 'data'))).toBe(true);
+    boot(primary);
     runFor(mesh, 3 * MINUTE);
-    expect(asideOn(owner)).toHaveLength(2);
-    expect([alerts(), losses(other), writerNames(mesh)]).toEqual([[], [], [keeper.name]]);
+    expect(asideOn(primary)).toHaveLength(2);
+    expect([alerts(), losses(other), writerNames(mesh)]).toEqual([[], [], [standbyHost.name]]);
   });
 
-  it('tells the loss if the owner has started again behind a partition', () => {
-    const { mesh, owner, keeper, other, alerts } = shop({ ...AUTO, ...RARELY });
-    shutDown(mesh, owner);
-    split(mesh, [owner], [keeper, other]);
-    boot(owner);
+  it('tells the loss if the primary has started again behind a partition', () => {
+    const { mesh, primary, standbyHost, other, alerts } = shop({ ...AUTO, ...RARELY });
+    shutDown(mesh, primary);
+    split(mesh, [primary], [standbyHost, other]);
+    boot(primary);
     runFor(mesh, 90_000);
     expect(writerNames(mesh)).toHaveLength(2);
-    expect(alerts().join()).toContain(`${owner.name} has not come back`);
-    cutPower(owner);
+    expect(alerts().join()).toContain(`${primary.name} has not come back`);
+    cutPower(primary);
     heal(mesh);
-    boot(owner);
+    boot(primary);
     runFor(mesh, 30_000);
     expect(losses(other)).toMatchObject([{ kind: 'set-aside' }]);
     expect(losses(other)[0]?.mutedUntil).toBeUndefined();
   });
 
   it('tells the loss if a file has changed since the final sync', () => {
-    const { mesh, owner, other } = shop();
-    shutDown(mesh, owner);
+    const { mesh, primary, other } = shop();
+    shutDown(mesh, primary);
     const writtenAt = stateOf(other).wall;
     runFor(mesh, 90_000);
-    boot(owner);
-    const action = () => [...stateOf(owner).standbys.actions].find(([, one]) => one.do === 'set-aside');
+    boot(primary);
+    const action = () => [...stateOf(primary).standbys.actions].find(([, one]) => one.do === 'set-aside');
     for (let ms = 0; ms < MINUTE && !action(); ms++) runFor(mesh, 1);
     const outcome = { ok: true, result: { isKept: true, writtenAt } } as const;
-    onActionEnded(stateOf(owner), { kind: 'duty', token: action()![0], outcome });
+    onActionEnded(stateOf(primary), { kind: 'duty', token: action()![0], outcome });
     runFor(mesh, 20_000);
     expect(losses(other)).toMatchObject([{ kind: 'set-aside' }]);
   });
 
   it('gives a paused host its database back', () => {
-    const { mesh, owner } = shop();
-    commandOk(mesh, owner, { command: 'setAvailability', host: owner.name, availability: 'pause' });
-    shutDown(mesh, owner);
-    boot(owner);
+    const { mesh, primary } = shop();
+    commandOk(mesh, primary, { command: 'setAvailability', host: primary.name, availability: 'pause' });
+    shutDown(mesh, primary);
+    boot(primary);
     runFor(mesh, 30_000);
-    expect(servicesOn(owner)).toEqual(['db']);
+    expect(servicesOn(primary)).toEqual(['db']);
   });
 });
 
-const STEPS: Record<string, (owner: Host) => boolean> = {
+const STEPS: Record<string, (primary: Host) => boolean> = {
   'the announcement': () => true,
-  'the move': (owner) => !servicesOn(owner).includes('web'),
-  'the order to stop': (owner) => shutdownOf(stateOf(owner), owner.id)?.isStopping === true,
-  'the stop': (owner) => servicesOn(owner).length === 0,
-  'the mark': (owner) => ownMark(stateOf(owner), 'data') !== undefined,
+  'the move': (primary) => !servicesOn(primary).includes('web'),
+  'the order to stop': (primary) => shutdownOf(stateOf(primary), primary.id)?.isStopping === true,
+  'the stop': (primary) => servicesOn(primary).length === 0,
+  'the mark': (primary) => ownMark(stateOf(primary), 'data') !== undefined,
   'the final sync': isFinal,
 };
 
 describe.each(Object.entries(STEPS))('a shutdown that is broken off after %s', (step, isReached) => {
   function broken() {
     const made = shop({ ...FENCED, everyMs: MINUTE });
-    beginShutdown(made.mesh, made.owner);
-    runUntilTrue(made.mesh, MINUTE, () => isReached(made.owner));
+    beginShutdown(made.mesh, made.primary);
+    runUntilTrue(made.mesh, MINUTE, () => isReached(made.primary));
     return made;
   }
 
   it('by a power cut tells of a loss exactly if there is one', () => {
-    const { mesh, owner, keeper, other } = broken();
-    cutPower(owner);
+    const { mesh, primary, standbyHost, other } = broken();
+    cutPower(primary);
     runFor(mesh, 45_000);
-    expect(writerNames(mesh)).toEqual([keeper.name]);
-    const isWhole = hasAll(writesIn(keeper.engine, 'data'), writesIn(owner.engine, 'data'));
+    expect(writerNames(mesh)).toEqual([standbyHost.name]);
+    const isWhole = hasAll(writesIn(standbyHost.engine, 'data'), writesIn(primary.engine, 'data'));
     expect(isWhole).toBe(step === 'the final sync');
     expect(losses(other).map(({ mutedUntil }) => mutedUntil)).toEqual(isWhole ? [] : [undefined]);
   });
 
   it('by a restart of the agent leaves the host at work', () => {
-    const { mesh, owner, other } = broken();
-    killAgent(owner);
-    startAgent(owner);
+    const { mesh, primary, other } = broken();
+    killAgent(primary);
+    startAgent(primary);
     runFor(mesh, 30_000);
     expect([writerNames(mesh), statusOf(stateOf(other)).troubles, isFinal(other)]).toEqual([
-      [owner.name],
+      [primary.name],
       [],
       false,
     ]);
@@ -177,32 +180,34 @@ describe.each(Object.entries(STEPS))('a shutdown that is broken off after %s', (
 });
 
 it('a host that does not go down takes work again', () => {
-  const { mesh, owner, alerts } = shop();
-  beginShutdown(mesh, owner);
+  const { mesh, primary, alerts } = shop();
+  beginShutdown(mesh, primary);
   runFor(mesh, 6 * MINUTE);
-  expect([writerNames(mesh), alerts()]).toEqual([[owner.name], []]);
+  expect([writerNames(mesh), alerts()]).toEqual([[primary.name], []]);
 });
 
-it('a keeper stays one for ten minutes, and then one alert says that it has not come back', () => {
-  const { mesh, owner, keeper, other, alerts } = shop({ ...FENCED, everyMs: 10_000 });
-  shutDown(mesh, keeper);
+it('a standby host stays one for ten minutes, and then one alert says that it has not come back', () => {
+  const { mesh, primary, standbyHost, other, alerts } = shop({ ...FENCED, everyMs: 10_000 });
+  shutDown(mesh, standbyHost);
   runFor(mesh, 9 * MINUTE);
-  expect([alerts(), planOf(stateOf(owner), 'data')?.keepers]).toEqual([[], [keeper.id]]);
+  expect([alerts(), planOf(stateOf(primary), 'data')?.keepers]).toEqual([[], [standbyHost.id]]);
   runFor(mesh, 4 * MINUTE);
-  expect(alerts()).toEqual([`${keeper.name} has not come back from its reboot`]);
-  expect(planOf(stateOf(owner), 'data')?.keepers).toEqual([other.id]);
+  expect(alerts()).toEqual([`${standbyHost.name} has not come back from its reboot`]);
+  expect(planOf(stateOf(primary), 'data')?.keepers).toEqual([other.id]);
 });
 
-it('a keeper that shuts down with the owner waits for the final sync', () => {
-  const { mesh, owner, keeper, alerts } = shop();
-  beginShutdown(mesh, owner);
-  shutDown(mesh, keeper);
-  shutDown(mesh, owner);
-  expect(hasAll(keeper.engine.standbys.get('data')!.writes, writesIn(owner.engine, 'data'))).toBe(true);
+it('a standby host that shuts down with the primary waits for the final sync', () => {
+  const { mesh, primary, standbyHost, alerts } = shop();
+  beginShutdown(mesh, primary);
+  shutDown(mesh, standbyHost);
+  shutDown(mesh, primary);
+  expect(hasAll(standbyHost.engine.standbys.get('data')!.writes, writesIn(primary.engine, 'data'))).toBe(
+    true,
+  );
   runFor(mesh, MINUTE);
-  for (const host of [owner, keeper]) boot(host);
+  for (const host of [primary, standbyHost]) boot(host);
   runFor(mesh, 3 * MINUTE);
-  expect([writerNames(mesh), alerts()]).toEqual([[owner.name], []]);
+  expect([writerNames(mesh), alerts()]).toEqual([[primary.name], []]);
 });
 
 it('a power-off alerts at once, and so does a crash during the reboot of another host', () => {
@@ -210,11 +215,11 @@ it('a power-off alerts at once, and so does a crash during the reboot of another
   shutDown(off.mesh, off.other, true);
   runFor(off.mesh, 15_000);
   expect(off.alerts()).toEqual([`${off.other.name} was switched off`]);
-  const { mesh, owner, other, alerts } = shop();
+  const { mesh, primary, other, alerts } = shop();
   shutDown(mesh, other);
-  cutPower(owner);
+  cutPower(primary);
   runFor(mesh, 30_000);
-  expect(alerts()[0]).toContain(`${owner.name} has failed`);
+  expect(alerts()[0]).toContain(`${primary.name} has failed`);
 });
 
 it('a single host stops dependants first, and starts all again', () => {
@@ -234,7 +239,7 @@ it('a single host stops dependants first, and starts all again', () => {
 });
 
 it('a job that keeps the volume is stopped in time for the final sync', () => {
-  const { mesh, owner, other } = shop();
+  const { mesh, primary, other } = shop();
   const dump = {
     ...database(FENCED),
     Name: 'dump',
@@ -246,17 +251,17 @@ it('a job that keeps the volume is stopped in time for the final sync', () => {
   dump.TaskTemplate.ContainerSpec.Image = 'dump:1';
   dump.TaskTemplate.RestartPolicy = { Condition: 'none' };
   deploy(mesh, other, dump);
-  runUntilTrue(mesh, 2 * MINUTE, () => servicesOn(owner).includes('dump'));
-  expect(shutDown(mesh, owner)).toBeGreaterThan(100_000);
+  runUntilTrue(mesh, 2 * MINUTE, () => servicesOn(primary).includes('dump'));
+  expect(shutDown(mesh, primary)).toBeGreaterThan(100_000);
   expect(isFinal(other)).toBe(true);
 });
 
-it('a standby is no longer final once a heartbeat shows that the owner has started', () => {
-  const { mesh, owner, keeper } = shop();
-  shutDown(mesh, owner);
-  expect(isFinal(keeper)).toBe(true);
-  stateOf(keeper).membership.peers.get(owner.id)!.heardIncarnation++;
-  expect(isFinal(keeper)).toBe(false);
+it('a standby is no longer final once a heartbeat shows that the primary has started', () => {
+  const { mesh, primary, standbyHost } = shop();
+  shutDown(mesh, primary);
+  expect(isFinal(standbyHost)).toBe(true);
+  stateOf(standbyHost).membership.peers.get(primary.id)!.heardIncarnation++;
+  expect(isFinal(standbyHost)).toBe(false);
 });
 
 it('a host that reboots again and again is not excused for ever', () => {

@@ -13,49 +13,49 @@ const risksAt = (host: Host) =>
   listRisks(stateOf(host)).filter(({ kind }) => kind === 'unfenced' || kind === 'no-failover');
 
 it('lists `failover: auto` as a risk until it is fenced', () => {
-  const { mesh, owner } = story(3, AUTO);
-  expect(risksAt(owner)).toMatchObject([
+  const { mesh, primary } = story(3, AUTO);
+  expect(risksAt(primary)).toMatchObject([
     { kind: 'unfenced', subjects: ['data', 'logs'], fix: 'failover: fenced' },
   ]);
-  deploy(mesh, owner, database(FENCED));
+  deploy(mesh, primary, database(FENCED));
   runFor(mesh, 1_000);
-  expect(risksAt(owner)).toEqual([]);
+  expect(risksAt(primary)).toEqual([]);
 });
 
 it.each(['is removed', 'leaves'])('says that failover ends when the third host %s', (how) => {
-  const { mesh, owner, other } = story(3, FENCED);
+  const { mesh, primary, other } = story(3, FENCED);
   const { result } =
     how === 'leaves'
       ? commandOk(mesh, other, { command: 'leave', force: false })
-      : commandOk(mesh, owner, { command: 'removeHost', host: other.name, force: true });
+      : commandOk(mesh, primary, { command: 'removeHost', host: other.name, force: true });
   expect(JSON.stringify(result)).toContain(ENDED);
   runFor(mesh, 2_000);
-  expect(risksAt(owner)).toMatchObject([{ kind: 'no-failover', subjects: ['data', 'logs'] }]);
+  expect(risksAt(primary)).toMatchObject([{ kind: 'no-failover', subjects: ['data', 'logs'] }]);
 });
 
 it.each([
   ['three hosts are left', 4, FENCED],
   ['failover is manual', 3, { copies: 1 }],
 ])('says nothing of it if %s', (_, hosts, given) => {
-  const { mesh, owner, other } = story(hosts, given);
-  const { result } = commandOk(mesh, owner, { command: 'removeHost', host: other.name, force: true });
+  const { mesh, primary, other } = story(hosts, given);
+  const { result } = commandOk(mesh, primary, { command: 'removeHost', host: other.name, force: true });
   expect(JSON.stringify(result)).not.toContain('failover');
-  expect(risksAt(owner)).toEqual([]);
+  expect(risksAt(primary)).toEqual([]);
 });
 
 it('predicts that the loss of a second host pauses the database', () => {
-  const { mesh, owner, keeper, other } = story(3, FENCED);
-  const change = { lose: [keeper.name] };
-  expect(ask(owner, change).cases[0]).toMatchObject({ tasks: [], dark: [] });
+  const { mesh, primary, standbyHost, other } = story(3, FENCED);
+  const change = { lose: [standbyHost.name] };
+  expect(ask(primary, change).cases[0]).toMatchObject({ tasks: [], dark: [] });
   cutPower(other);
   runFor(mesh, 30_000);
-  const answer = ask(owner, change);
+  const answer = ask(primary, change);
   expect(answer.today).toEqual({ tasks: [], dark: [] });
   expect(verdictOf(answer.cases[0]!, answer)).toBe('1 task would be paused');
   expect(answer.cases[0]?.dark).toMatchObject([{ name: 'db', isBrief: false }]);
-  expect(writerNames(mesh)).toEqual([owner.name]);
-  cutPower(keeper);
+  expect(writerNames(mesh)).toEqual([primary.name]);
+  cutPower(standbyHost);
   runFor(mesh, 30_000);
   expect(writerNames(mesh)).toEqual([]);
-  expect(ask(owner, change).today.tasks).toMatchObject([{ task: 'db.1', outcome: 'paused' }]);
+  expect(ask(primary, change).today.tasks).toMatchObject([{ task: 'db.1', outcome: 'paused' }]);
 });

@@ -1,10 +1,11 @@
 /** A mesh in virtual time whose database has standbys. */
+
+import type { Problem } from '../../../protocol/base/contract/problems.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { GivenStandby } from '../../../protocol/base/contract/standby.ts';
-import type { Trouble } from '../../../protocol/base/contract/troubles.ts';
 import { isSetAside } from '../../../protocol/base/formats/standby.ts';
+import { listProblems } from '../../../protocol/views/problems/index.ts';
 import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
-import { listTroubles } from '../../../protocol/views/troubles/index.ts';
 import { writingPlans } from '../../../sim/engine/writers.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { deploy, type Mesh, type MeshOptions, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -24,10 +25,10 @@ export function story(hosts: number, given: GivenStandby, options: Partial<MeshO
   const mesh = readyMesh(hosts, options);
   deploy(mesh, mesh.hosts[0]!, database(given));
   runFor(mesh, 25_000);
-  const owner = mesh.hosts.find(({ engine }) => engine.volumes.has('data'))!;
-  const keepers = mesh.hosts.filter(({ engine }) => engine.standbys.has('data'));
-  const others = mesh.hosts.filter((host) => host !== owner && !keepers.includes(host));
-  return { mesh, owner, keeper: keepers[0]!, keepers, other: others[0]!, others };
+  const primary = mesh.hosts.find(({ engine }) => engine.volumes.has('data'))!;
+  const standbyHosts = mesh.hosts.filter(({ engine }) => engine.standbys.has('data'));
+  const others = mesh.hosts.filter((host) => host !== primary && !standbyHosts.includes(host));
+  return { mesh, primary, standbyHost: standbyHosts[0]!, standbyHosts, other: others[0]!, others };
 }
 
 export const writers = (mesh: Mesh): Host[] =>
@@ -37,8 +38,8 @@ export const asideOn = ({ engine }: Host): string[] => [...engine.volumes.keys()
 
 export const taskAt = (host: Host) => tasksOf(stateOf(host), [...stateOf(host).services.values()][0]!)[0];
 
-export const troublesAt = (host: Host, ...kinds: Trouble['kind'][]): Trouble[] =>
-  listTroubles(stateOf(host)).filter(({ kind }) => kinds.includes(kind));
+export const problemsAt = (host: Host, ...kinds: Problem['kind'][]): Problem[] =>
+  listProblems(stateOf(host)).filter(({ kind }) => kinds.includes(kind));
 
 /** Lets the time pass, and returns the writers in their order. Fails if there are two, or if a container writes again after another host has. */
 export function watch(mesh: Mesh, ms: number, seen: string[] = []): string[] {

@@ -33,17 +33,25 @@ it('a copy keeps its date when the volume moves on or is restored', () => {
 
 it('a failover says that tasks wait only for the volumes that they use', () => {
   const mesh = readyMesh(2);
-  const [keeper, owner] = mesh.hosts as [Host, Host];
+  const [standbyHost, primary] = mesh.hosts as [Host, Host];
   const db = withStandbys('shop_db', ['data'], { copies: 1, everyMs: 2_000 });
-  commandOk(mesh, keeper, { command: 'setAvailability', host: 'h1', availability: 'pause' });
+  commandOk(mesh, standbyHost, { command: 'setAvailability', host: 'h1', availability: 'pause' });
   for (const replicas of [2, 1]) {
-    release(mesh, keeper, [db, withStandbys('shop_cache', ['cache'], null, { replicas })], undefined, 'shop');
-    commandOk(mesh, keeper, { command: 'setAvailability', host: 'h1', availability: 'active' });
+    release(
+      mesh,
+      standbyHost,
+      [db, withStandbys('shop_cache', ['cache'], null, { replicas })],
+      undefined,
+      'shop',
+    );
+    commandOk(mesh, standbyHost, { command: 'setAvailability', host: 'h1', availability: 'active' });
     runFor(mesh, 10_000);
   }
-  cutPower(owner);
+  cutPower(primary);
   runFor(mesh, 15_000);
-  expect(JSON.stringify(planFailover(stateOf(keeper), 'shop'))).toContain('that use cache go on waiting');
+  expect(JSON.stringify(planFailover(stateOf(standbyHost), 'shop'))).toContain(
+    'that use cache go on waiting',
+  );
 });
 
 it('the choice of a copy has a fault if the constraints rule its host out', () => {

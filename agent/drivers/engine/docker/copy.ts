@@ -89,8 +89,8 @@ function writing(connection: Connection, archive: string, path: string): ExecSes
   return {
     ...OUTPUT_ALONE,
     output: (async function* () {
-      const trouble = await answer;
-      if (trouble) yield { stream: 'stderr', bytes: Buffer.from(trouble) } as const;
+      const problem = await answer;
+      if (problem) yield { stream: 'stderr', bytes: Buffer.from(problem) } as const;
     })(),
     exitCode: async () => ((await answer) ? 1 : 0),
     write: async (bytes) => {

@@ -1,7 +1,7 @@
 /** Finds out whether an image has files below a path. Docker's API shows an image's files only through a container. */
 
 import { tarSplitter } from '../../../../protocol/base/formats/tar.ts';
-import { isScratchPath } from '../../../../protocol/model/volumes/unnamed.ts';
+import { isScratchPath } from '../../../../protocol/model/volumes/anonymous.ts';
 import type { Owner } from '../owner.ts';
 import { withBody } from './client.ts';
 import { type Connection, isStatus } from './connection.ts';

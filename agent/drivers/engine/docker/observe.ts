@@ -4,10 +4,10 @@ import { CONTAINER_LABEL, HOST_LABEL } from '../../../../protocol/base/formats/l
 import { semaphore } from '../../../base/semaphore.ts';
 import { probeText } from '../last-words.ts';
 import { areInherited, claimOf, factsOf, isOurs, type Labels, type Owner } from '../owner.ts';
+import { anonymousIn, borrowsData, type WithMounts } from './anonymous.ts';
 import { CallFailed, type Connection, isStatus, nullIfMissing } from './connection.ts';
 import { lastLineReader } from './last-line.ts';
 import { type Pauses, pauseBook } from './pauses.ts';
-import { borrowsData, unnamedIn, type WithMounts } from './unnamed.ts';
 
 type Networks = Record<string, { IPAddress: string }>;
 type Bindings = Record<string, { HostIp?: string; HostPort?: string }[] | null> | null | undefined;
@@ -105,8 +105,8 @@ export function dockerObserver(
       if (found.State.Status === 'paused' && !pauses.isOurs(found.Id)) container.isPaused = true;
       if (found.Config.Hostname) container.hostname = found.Config.Hostname;
       container.image = { id: found.Image, digests: await digestsOf(found.Image) };
-      const unnamed = await unnamedIn({ connection, owner, callMs }, found);
-      if (unnamed.length > 0) container.unnamed = unnamed;
+      const anonymous = await anonymousIn({ connection, owner, callMs }, found);
+      if (anonymous.length > 0) container.unnamed = anonymous;
       if (borrowsData(found)) container.borrowsData = true;
       return { kind: 'ours', container };
     } catch (err) {

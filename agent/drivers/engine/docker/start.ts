@@ -14,6 +14,7 @@ import {
   ownLabels,
 } from '../owner.ts';
 import type { Timing } from '../timing.ts';
+import { withAnonymous } from './anonymous.ts';
 import { forCaller, startAttached } from './attach.ts';
 import { chainsGone } from './chains-gone.ts';
 import { withBody } from './client.ts';
@@ -29,7 +30,6 @@ import type { Holder, Observer } from './observe.ts';
 import { portTaken } from './port-taken.ts';
 import { removeContainer } from './stop.ts';
 import { refuseNewer } from './too-old.ts';
-import { withUnnamed } from './unnamed.ts';
 import { ensureVolumes, explainMissing } from './volumes.ts';
 
 export interface Starter {
@@ -82,7 +82,7 @@ async function startNew(
   );
   starter.book.note(folders);
   const noted = foldersLabel(folders, mountpoints);
-  const whole = await withUnnamed({ ...starter, callMs: starter.timing.callMs }, plan);
+  const whole = await withAnonymous({ ...starter, callMs: starter.timing.callMs }, plan);
   const options = createOptions(withLabels(whole, starter.confinement()), {
     ...whole.labels,
     ...labels,

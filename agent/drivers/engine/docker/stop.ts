@@ -71,7 +71,7 @@ async function killFrozen(connection: Connection, { id, name }: Target, timing: 
   );
 }
 
-/** Kills and removes a container with its volumes without a name, except those that are kept (rule D18). It may be gone already. */
+/** Kills and removes a container with its anonymous volumes, except those that are kept (rule D18). It may be gone already. */
 export async function removeContainer(
   connection: Connection,
   { id, name, unnamed = [], borrowsData }: Target & Pick<ObservedContainer, 'unnamed' | 'borrowsData'>,

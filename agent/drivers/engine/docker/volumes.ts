@@ -16,10 +16,10 @@ import { missingPath, missingVolume } from '../missing-volume.ts';
 import { isOurs, type Labels, type Owner } from '../owner.ts';
 import { mendFolder, useFolder } from '../replace-folder.ts';
 import type { Timing } from '../timing.ts';
+import { anonymousIn, borrowsData, type WithMounts } from './anonymous.ts';
 import { withBody } from './client.ts';
 import { CallFailed, type Connection, field, isStatus, nullIfMissing } from './connection.ts';
 import { removeContainer } from './stop.ts';
-import { borrowsData, unnamedIn, type WithMounts } from './unnamed.ts';
 
 /**
  * Makes sure that the container's volumes exist. Docker would silently create a missing volume, and a database
@@ -227,16 +227,21 @@ async function removeEnded(connection: Connection, owner: Owner, volume: string,
   const busy = users.find(({ State }) => State !== 'exited' && State !== 'dead');
   if (busy) throw new VolumeInUse(`volume ${volume} is in use by ${nameOf(busy)}`);
   for (const user of users) {
-    // The container's other volumes without a name must outlive it.
+    // The container's other anonymous volumes must outlive it.
     const found = await connection
       .call<WithMounts>('show a container', ms, (docker) => docker.getContainer(user.Id).inspect())
       .catch(nullIfMissing);
     // The agent removes the containers of a removed service at the same time.
     if (!found) continue;
-    const unnamed = await unnamedIn({ connection, owner, callMs: ms }, found);
+    const anonymous = await anonymousIn({ connection, owner, callMs: ms }, found);
     await removeContainer(
       connection,
-      { id: user.Id, name: nameOf(user), unnamed, ...(borrowsData(found) && { borrowsData: true }) },
+      {
+        id: user.Id,
+        name: nameOf(user),
+        unnamed: anonymous,
+        ...(borrowsData(found) && { borrowsData: true }),
+      },
       ms,
     );
   }

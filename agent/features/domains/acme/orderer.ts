@@ -40,7 +40,7 @@ import { obtainInThread } from './thread.ts';
 
 const LOOK_MS = 500;
 /** Pause after this host could not store a step, as with a wrong clock. */
-const TROUBLE_MS = 10_000;
+const PROBLEM_MS = 10_000;
 /** Longest wait for proxies that are still starting. */
 const PROXIES_MS = 60_000;
 /** Longest wait for the name servers of a zone. */
@@ -78,7 +78,7 @@ export function keepOrdering(orderer: Orderer): void {
       await doWhatIsDue(orderer);
     } catch (error) {
       if (!signal.aborted) log('warn', `certificates cannot be ordered: ${oneLineOf(error)}`);
-      await sleep(TROUBLE_MS, undefined, { signal }).catch(() => undefined);
+      await sleep(PROBLEM_MS, undefined, { signal }).catch(() => undefined);
     }
     isBusy = false;
   });
@@ -205,7 +205,7 @@ async function orderFor(orderer: Orderer, name: string): Promise<void> {
   const way = best === 'wildcard' ? 'http' : best;
   // The pause keeps the next look from reading the zone again at once.
   if (way === 'http' && !(await areProxiesReady(orderer, name, account)))
-    return zone ? sleep(TROUBLE_MS, undefined, { signal }) : undefined;
+    return zone ? sleep(PROBLEM_MS, undefined, { signal }) : undefined;
   const settings = loop.read(settingsOf);
   const held = (): Order | null =>
     loop.read((state) => (isExposed(state, 'order', name) ? null : orderOf(state, name)));

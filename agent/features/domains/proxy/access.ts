@@ -1,6 +1,6 @@
 /** Translates an access rule into Caddy's handlers, so that it holds while the agent is away (rule E19). */
 
-import { type Lock, SEGMENT } from '../../../../protocol/base/formats/access.ts';
+import { type AccessRule, SEGMENT } from '../../../../protocol/base/formats/access.ts';
 import type { ProxyRule } from '../../../../protocol/network/domains/proxy.ts';
 import { askedHost } from '../../../../protocol/network/domains/visits.ts';
 import { answer } from './answers.ts';
@@ -8,7 +8,7 @@ import { type Context, proxyTo, SECOND } from './upstream.ts';
 
 const CLOSED = { handle: [answer(503, 'This host cannot apply the access rule for this domain.\n')] };
 
-export function lockRoutes({ rule: name, except }: Lock, setting: Context): object[] {
+export function accessRuleRoutes({ rule: name, except }: AccessRule, setting: Context): object[] {
   const rule = setting.rules.get(name);
   const isBehindProxy = setting.trusted.length > 0;
   if (!rule || (rule.allow.length > 0 && isBehindProxy && !setting.isRecent)) return [CLOSED];

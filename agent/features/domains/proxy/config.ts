@@ -1,9 +1,9 @@
 /** Translates the core's plan into Caddy's JSON. Caddy asks no CA and stores no key on disk. */
 
 import { isWildcard } from '../../../../protocol/base/formats/route.ts';
-import { locksOfRoute } from '../../../../protocol/network/domains/access/sites.ts';
+import { accessRulesOfRoute } from '../../../../protocol/network/domains/access/sites.ts';
 import type { ProxyPlan, Site, SiteRoute } from '../../../../protocol/network/domains/proxy.ts';
-import { lockRoutes } from './access.ts';
+import { accessRuleRoutes } from './access.ts';
 import { answer, ERROR_PAGES, UNAVAILABLE } from './answers.ts';
 import { type Context, type Setting, upstreamRoutes } from './upstream.ts';
 
@@ -199,7 +199,7 @@ function pathRoutes(domain: string, route: SiteRoute, setting: Context): object[
   const { path, to, options = [] } = route;
   if ('redirect' in to) return [{ handle: [redirect(to.redirect)] }];
   const routes = [
-    ...locksOfRoute(route).flatMap((lock) => lockRoutes(lock, setting)),
+    ...accessRulesOfRoute(route).flatMap((accessRule) => accessRuleRoutes(accessRule, setting)),
     ...(path !== '' && options.includes('strip-path') ? [stripping(path)] : []),
     ...('isStopped' in to ? [STOPPED] : upstreamRoutes(to, setting, { domain, path }, options)),
   ];

@@ -110,12 +110,12 @@ export function openProxy({ read, post }: Loop, place: Place | null, mesh: strin
       if (oneLineOf(error) !== fault) log('warn', `proxy for domains: ${oneLineOf(error)}`);
       fault = oneLineOf(error);
     }
-    const [image, locks] = [caddy?.served, caddy ? caddy.locks : plan.locks];
+    const [image, accessRules] = [caddy?.served, caddy ? caddy.locks : plan.locks];
     const isTold = ({ local }: State): boolean =>
       (local.proxyFault === null) === (fault === null) &&
       local.proxyImage === image &&
-      sameValue(local.locks, locks);
-    if (!read(isTold)) post({ kind: 'proxy', fault, image, locks });
+      sameValue(local.locks, accessRules);
+    if (!read(isTold)) post({ kind: 'proxy', fault, image, locks: accessRules });
   };
   let often: NodeJS.Timeout | undefined;
   const look = (): void => {
@@ -157,8 +157,8 @@ export function openProxy({ read, post }: Loop, place: Place | null, mesh: strin
 }
 
 function consoleRuleOf({ sites, rules }: ProxyPlan): string | null {
-  const lock = sites.flatMap(({ routes }) => routes).find(({ to }) => 'isConsole' in to)?.lock;
-  return lock ? JSON.stringify({ ...rules.get(lock.rule), asked: null }) : null;
+  const accessRule = sites.flatMap(({ routes }) => routes).find(({ to }) => 'isConsole' in to)?.lock;
+  return accessRule ? JSON.stringify({ ...rules.get(accessRule.rule), asked: null }) : null;
 }
 
 function ruleKeeper(): (plan: ProxyPlan) => ProxyPlan {

@@ -6,8 +6,8 @@ import { planFailover } from '../../../../protocol/control/commands/volumes/fail
 import { homeOf } from '../../../../protocol/model/volumes/home.ts';
 import { failoverProgress } from '../../../../protocol/views/queries/failover.ts';
 import { ApiError } from '../../../base/api-error.ts';
+import { failOverByHand } from '../../../data/standby/fail-over.ts';
 import type { Keeping } from '../../../data/standby/open.ts';
-import { takeOverByHand } from '../../../data/standby/take-over.ts';
 import { askVolumes } from '../../../data/volumes/call-volumes.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
@@ -40,7 +40,7 @@ export const failovers = {
   },
 } satisfies Partial<Handlers<Keeping>>;
 
-/** If this breaks off, the same request takes the remaining volumes over. */
+/** If this breaks off, the same request fails the remaining volumes over. */
 async function start(
   request: Request<Keeping>,
   to: string | undefined,
@@ -52,11 +52,11 @@ async function start(
   const { name: caller, user } = request.caller;
   let last = {};
   for (const { volume, host, isResume } of steps) {
-    // The takeover of one set takes the others of its pause along.
+    // The failover of one set takes the others of its pause along.
     const isThere = read(request, (state) => homeOf(state, volume) === host);
     if (isResume) last = await command(request, { command: 'useVolume', volume, host, isThere });
     else if (!isThere)
-      last = await takeOverByHand(memberOf(request), {
+      last = await failOverByHand(memberOf(request), {
         command: 'takeOver',
         volume,
         host,

@@ -18,15 +18,15 @@ import { oldProxyText } from '../../../../protocol/network/domains/old-proxy.ts'
 import { changeoverOf, hostEncryption, unableText } from '../../../../protocol/network/overlay/changeover.ts';
 import { networksNeedingEncryption } from '../../../../protocol/network/overlay/needs-encryption.ts';
 import { unencryptedText } from '../../../../protocol/network/overlay/unencrypted.ts';
+import { noCallBack, secondSite } from '../../../../protocol/views/problems/behind-nat.ts';
 import { unmetText } from '../../../../protocol/views/queries/encryption.ts';
 import { exposureLines } from '../../../../protocol/views/queries/exposed.ts';
-import { noCallBack, secondSite } from '../../../../protocol/views/troubles/behind-nat.ts';
 import { textOf } from '../../../base/system/error-text.ts';
 import { TUNNEL_PORT } from '../../../base/system/link-names.ts';
 import type { Asking } from '../../../between/calls/ask-hosts.ts';
 import { type CheckupContext, remoteCheckup } from '../../../between/calls/checkup.ts';
-import { inTime } from '../../../between/calls/patience.ts';
 import { peerOf, reach } from '../../../between/calls/reach.ts';
+import { inTime } from '../../../between/calls/timeouts.ts';
 import {
   type Checkup,
   openCheckup,

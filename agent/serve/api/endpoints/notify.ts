@@ -21,7 +21,7 @@ import { PLAIN_NAMES } from '../../../../protocol/model/objects/type.ts';
 import { alertPause } from '../../../../protocol/model/objects/types/alert-pause.ts';
 import { target } from '../../../../protocol/model/objects/types/target.ts';
 import { notFound } from '../../../../protocol/model/services/find.ts';
-import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
+import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { notesOn, readTarget } from '../../../drivers/notify/target.ts';
 import { readBody } from '../../../features/inputs/body.ts';
@@ -111,7 +111,7 @@ const testMessage = (host: string, name: string): AlertMessage => ({
 export const notify = {
   'GET /alerts': async (request) =>
     read(request, (state) => ({
-      data: listTroubles(state).sort(
+      data: listProblems(state).sort(
         (a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'),
       ),
       warnings: targetWarnings(state),

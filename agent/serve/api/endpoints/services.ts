@@ -18,10 +18,10 @@ import { detailedHistory } from '../../../../protocol/views/queries/versions.ts'
 import { besideCompose, composeHosts, type Finding } from '../../../data/replace-compose/find.ts';
 import type { Looking } from '../../../data/volumes/call-volumes.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';
+import { withAnonymousNotes } from '../../../features/gather/anonymous-notes.ts';
 import { type Checking, findLacks } from '../../../features/gather/lacks.ts';
 import { findPlatforms, type Inspecting } from '../../../features/gather/platforms.ts';
 import { findTags } from '../../../features/gather/tags.ts';
-import { withUnnamedNotes } from '../../../features/gather/unnamed-notes.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { deployBody, lifetime } from '../../../features/inputs/deploy-body.ts';
 import { contentOf } from '../../../features/inputs/file-input.ts';
@@ -53,7 +53,7 @@ export const services = {
     const answer = await informed<DeployResult[]>(request, wanted);
     addNotes(answer.data, await beside);
     const notInFile = read(request, (state) => othersIn(state, wanted, answer.data));
-    const data = await withUnnamedNotes(memberOf(request), wanted.services, answer.data);
+    const data = await withAnonymousNotes(memberOf(request), wanted.services, answer.data);
     return {
       ...answer,
       data: read(request, (state) => data.map((one) => withRunNote(state, one))),
@@ -73,7 +73,7 @@ export const services = {
     );
     addNotes(data, beside);
     const notInFile = read(request, (state) => othersIn(state, wanted, data));
-    return { data: await withUnnamedNotes(memberOf(request), wanted.services, data), notInFile };
+    return { data: await withAnonymousNotes(memberOf(request), wanted.services, data), notInFile };
   },
   'POST /deploy/tags': async (request) => {
     const tags = await findTags(memberOf(request), allowed(request, deployIn(request)));

@@ -6,13 +6,13 @@ import { onceHealthyClaim } from '../../../../protocol/auction/placement/slots.t
 import type { RestoredTask } from '../../../../protocol/base/contract/sessions.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { State } from '../../../../protocol/base/state.ts';
-import { refuseUnnamed } from '../../../../protocol/control/commands/volumes/volumes.ts';
+import { refuseAnonymous } from '../../../../protocol/control/commands/volumes/volumes.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { findHost, notFound } from '../../../../protocol/model/services/find.ts';
 import { filledHome, holdersOf } from '../../../../protocol/model/volumes/home.ts';
 import { isOnEachHost } from '../../../../protocol/model/volumes/known.ts';
 import { lostOn } from '../../../../protocol/model/volumes/lost.ts';
-import { unnamedUseOf } from '../../../../protocol/model/volumes/of-slot.ts';
+import { anonymousUseOf } from '../../../../protocol/model/volumes/of-slot.ts';
 import { isVolumeName } from '../../../../protocol/rows/records/volume.ts';
 import { listVolumes, volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../../base/api-error.ts';
@@ -46,7 +46,7 @@ export async function beginVolumeData(request: Request<Parts>): Promise<ExecSess
   const found = read(request, (state) => {
     const hostId = orFail(host === undefined ? hostOf(state, volume, action) : findHost(state, host));
     const isHome = isOnEachHost(state, volume) || volumeInfo(state, volume).hostId === hostId;
-    if (action === 'write' && !isHome) orFail(refuseUnnamed(state, volume));
+    if (action === 'write' && !isHome) orFail(refuseAnonymous(state, volume));
     return { hostId, name: hostName(state, hostId), isHome, role: state.identity.role };
   });
   const becomesHome = action === 'write' && !found.isHome;
@@ -91,7 +91,7 @@ const beganEmpty = (state: State, volume: string): boolean =>
   filledHome(state, volume) === null &&
   holdersOf(state, volume).length <= 1 &&
   !isOnEachHost(state, volume) &&
-  !unnamedUseOf(state, volume);
+  !anonymousUseOf(state, volume);
 
 /** The container of a task that has the volume on this host. */
 function taskWith(state: State, volume: string, host: HostId): string {

@@ -1,8 +1,8 @@
 /** Endpoints for volumes: list, inspect, delete, choose a copy, give one up. */
 
 import { z } from 'zod';
+import { hasStandby } from '../../../../protocol/auction/standby/fail-over.ts';
 import { choiceWarning } from '../../../../protocol/auction/standby/fence.ts';
-import { hasStandby } from '../../../../protocol/auction/standby/take-over.ts';
 import type { Routes, VolumeInfo } from '../../../../protocol/base/contract/api.ts';
 import { cleanPath, isFolder } from '../../../../protocol/base/formats/folder.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
@@ -13,16 +13,16 @@ import { findHost, notFound } from '../../../../protocol/model/services/find.ts'
 import { forgetAdvice, isOut } from '../../../../protocol/model/volumes/advice.ts';
 import { holdersOf, homeOf } from '../../../../protocol/model/volumes/home.ts';
 import { bestStandby } from '../../../../protocol/model/volumes/standbys.ts';
-import { isTakingOver } from '../../../../protocol/model/volumes/takeover.ts';
+import { isFailingOver } from '../../../../protocol/model/volumes/volume-failover.ts';
 import { listVolumes, volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import type { Asked } from '../../../between/calls/ask-hosts.ts';
 import { type Listing, withPartialMoves } from '../../../data/move/call-partial.ts';
 import { removeAllPartial, removeNamedPartial } from '../../../data/move/remove-partial.ts';
 import { askStandbys, withTimes } from '../../../data/standby/ask.ts';
+import { failOverByHand } from '../../../data/standby/fail-over.ts';
 import type { Keeping } from '../../../data/standby/open.ts';
 import { removeStandbys, standbysToRemove } from '../../../data/standby/remove.ts';
-import { takeOverByHand } from '../../../data/standby/take-over.ts';
 import { acceptFolder } from '../../../data/volumes/call-folders.ts';
 import { askVolumes, type FoundVolume, removeVolumeCall } from '../../../data/volumes/call-volumes.ts';
 import { goingBackNotes, refuseRemoval } from '../../../data/volumes/remove.ts';
@@ -91,12 +91,12 @@ export const volumes = {
     const { host: name, isShared, force } = readBody(useBody, request.body);
     const volume = nameIn(request);
     const host = orFail(read(request, (state) => findHost(state, name)));
-    if (read(request, (state) => hasStandby(state, volume, host))) return takeOver(request, volume, host);
+    if (read(request, (state) => hasStandby(state, volume, host))) return failOver(request, volume, host);
     refuseSecondWriter(memberOf(request), volume, host);
     const [asked] = await look(memberOf(request), [host], [volume]);
     const isThere = asked !== undefined && 'answer' in asked;
-    if (isThere && asked.answer.length === 0 && !read(request, (state) => isTakingOver(state, volume, host)))
-      throw new ApiError('NOT_FOUND', `${name} has no volume ${volume}${keeperText(request, volume)}`);
+    if (isThere && asked.answer.length === 0 && !read(request, (state) => isFailingOver(state, volume, host)))
+      throw new ApiError('NOT_FOUND', `${name} has no volume ${volume}${standbyHostText(request, volume)}`);
     const notes = isThere && asked.answer[0]?.isEmpty ? [`${volume} on ${name} is empty`] : [];
     notes.push(...read(request, (state) => choiceWarning(state, volume, host)));
     const unfit = read(request, (state) => unfitHostFault(state, volume, host));
@@ -134,7 +134,7 @@ export const volumes = {
   },
 } satisfies Partial<Handlers<Parts>>;
 
-const keeperText = (request: Request, volume: string): string =>
+const standbyHostText = (request: Request, volume: string): string =>
   read(request, (state) => {
     const best = bestStandby(state, volume);
     if (best) return `: its standby is on ${hostName(state, best.host)}`;
@@ -142,10 +142,10 @@ const keeperText = (request: Request, volume: string): string =>
     return home !== null && isOut(state, home) ? `: if it is lost, ${forgetAdvice(state, volume, home)}` : '';
   });
 
-async function takeOver(request: Request<Parts>, volume: string, host: HostId): ReturnType<typeof decide> {
+async function failOver(request: Request<Parts>, volume: string, host: HostId): ReturnType<typeof decide> {
   refuseWorker(memberOf(request));
   const { name: caller, user } = request.caller;
-  const answer = await takeOverByHand(memberOf(request), { command: 'takeOver', volume, host, caller, user });
+  const answer = await failOverByHand(memberOf(request), { command: 'takeOver', volume, host, caller, user });
   return { ...answer, data: { ...read(request, (state) => volumeInfo(state, volume)), ...answer.data } };
 }
 

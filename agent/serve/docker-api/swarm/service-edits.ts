@@ -5,7 +5,7 @@ import type { DeployResult } from '../../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { digestOf, familiarImage, withoutDigest } from '../../../../protocol/base/formats/image-name.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
-import { unnamedWarning } from '../../../../protocol/base/words/unnamed-note.ts';
+import { anonymousWarning } from '../../../../protocol/base/words/anonymous-note.ts';
 import type { Edit } from '../../../../protocol/control/commands/deploy/edit-service.ts';
 import { refuseLostFiles } from '../../../../protocol/control/guards/lost-files.ts';
 import { imageIn } from '../../../../protocol/model/services/image.ts';
@@ -16,9 +16,9 @@ import { SERVICE_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
 import { editedSpec, givenSpec } from '../../../../protocol/views/swarm/given-spec.ts';
 import { STALE } from '../../../../protocol/views/swarm/objects.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';
+import { withAnonymousNotes } from '../../../features/gather/anonymous-notes.ts';
 import { findPlatforms } from '../../../features/gather/platforms.ts';
 import { findTags } from '../../../features/gather/tags.ts';
-import { withUnnamedNotes } from '../../../features/gather/unnamed-notes.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, forAdmins, type Reply } from '../handler.ts';
 import { look, order, refusal, swarmMember } from './core.ts';
 import { bodyOf, versionIn } from './input.ts';
@@ -115,7 +115,7 @@ async function store(
   ]);
   const platforms = await findPlatforms(member, wanted, tags);
   const [stored] = await order<[DeployResult]>(request, { ...wanted, volumes, tags, platforms });
-  const [result = stored] = await withUnnamedNotes(member, [spec], [stored], unnamedWarning);
+  const [result = stored] = await withAnonymousNotes(member, [spec], [stored], anonymousWarning);
   return result;
 }
 

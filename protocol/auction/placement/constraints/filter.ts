@@ -26,7 +26,7 @@ export interface Candidate extends Described {
   taskName(slot: Slot): string;
   /** `its data is on h2`, or null if this host may run the slot */
   dataElsewhere(slot: Slot): string | null;
-  /** true if the slot's old container on this host ends first, for its volumes without a name */
+  /** true if the slot's old container on this host ends first, for its anonymous volumes */
   handsOver?(slot: Slot): boolean;
   /** why the host cannot have the configs and secrets of this service, or null */
   filesMissing(service: string): string | null;

@@ -11,8 +11,8 @@ import { deepNameNotes } from '../../../network/domains/zones/deep-names.ts';
 import type { Change, Step } from '../../guards/change.ts';
 import { untouchedBy } from '../../guards/change.ts';
 import type { Prepared } from '../objects/new-files.ts';
+import { accessRuleNotes } from '../services/access-rules.ts';
 import { routeNotes } from '../services/expose.ts';
-import { lockNotes } from '../services/locks.ts';
 import { refusedNotes } from './auto-updates.ts';
 import { backupNotes } from './backups.ts';
 import { defaultPortNotes } from './default-port.ts';
@@ -65,7 +65,7 @@ const serviceNotes = (state: State, { findings }: Change, { held, spec }: Step):
   ...placementNotes(state, spec),
   ...(held ? routeNotes(held.spec, spec) : []),
   ...defaultPortNotes(spec),
-  ...lockNotes(spec),
+  ...accessRuleNotes(spec),
   ...userRuleNotes(state, spec),
   ...stillPrivateNotes(state, spec, accessOf(spec)),
   ...newNames(held?.spec, spec).flatMap((name) => deepNameNotes(state, name)),

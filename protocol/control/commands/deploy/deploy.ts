@@ -5,7 +5,7 @@ import type { DeployResult } from '../../../base/contract/api.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { lockText } from '../../../base/formats/access.ts';
+import { accessRuleText } from '../../../base/formats/access.ts';
 import { limited } from '../../../base/formats/rights.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { Deploy } from '../../../base/input.ts';
@@ -22,7 +22,7 @@ import { noteShares } from '../../../model/volumes/strangers.ts';
 import { tagUsesIn } from '../../../views/queries/tags.ts';
 import { volumesLeftBy } from '../../../views/queries/volumes.ts';
 import { applyChange, withRestarted } from '../../change/apply.ts';
-import { withExposed, withLockOf } from '../../change/labels.ts';
+import { withAccessRuleOf, withExposed } from '../../change/labels.ts';
 import { owningStack } from '../../change/owning-stack.ts';
 import { renewed } from '../../change/renewal.ts';
 import type { Change, Step } from '../../guards/change.ts';
@@ -32,7 +32,7 @@ import { openedPathNotes } from '../../users/opened-path-notes.ts';
 import { chooseVersions } from '../objects/files.ts';
 import { withoutDeclared } from '../objects/networks.ts';
 import { type Prepared, prepareFiles } from '../objects/new-files.ts';
-import { withLock } from '../services/locks.ts';
+import { withAccessRule } from '../services/access-rules.ts';
 import { addressNotes } from './addresses.ts';
 import { restoreRefused } from './auto-updates.ts';
 import { withDefaultPort } from './default-port.ts';
@@ -167,9 +167,9 @@ function asStored(state: State, given: ServiceSpec, command: Deploy, source: Sou
   const { exact, edit, tags = {} } = command;
   const held = serviceNamed(state, given.Name);
   const isRollback = typeof edit === 'object' && edit.isRollback;
-  const said = withLock(held?.spec, held ? withUnsaid(held, given) : given, isRollback);
+  const said = withAccessRule(held?.spec, held ? withUnsaid(held, given) : given, isRollback);
   const whole = exact
-    ? withLockOf(lockText(given) === undefined ? held?.spec : undefined, given)
+    ? withAccessRuleOf(accessRuleText(given) === undefined ? held?.spec : undefined, given)
     : withDefaultPort(held?.spec, withoutDeclared(state, said));
   const former = exact || isRollback ? undefined : held?.spec;
   const ports = former && withHeldPorts(former, whole, edit !== undefined);

@@ -1,4 +1,4 @@
-/** Gives the unnamed volumes of Compose's containers to the slots that replace them, so that these start on this host (rule D17). */
+/** Gives the anonymous volumes of Compose's containers to the slots that replace them, so that these start on this host (rule D17). */
 
 import { learnService } from '../../../auction/placement/standings.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
@@ -6,7 +6,7 @@ import { slotOf } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
 import { isGlobal, readService } from '../../../model/services/read.ts';
 import type { Handover } from '../../../model/volumes/compose-project.ts';
-import { recordUnnamed } from '../../../reconcile/containers/record-unnamed.ts';
+import { recordAnonymous } from '../../../reconcile/containers/record-anonymous.ts';
 
 export function recordHandovers(
   state: State,
@@ -20,6 +20,6 @@ export function recordHandovers(
     // The record names the task, and that name comes from `state.services`.
     learnService(state, service);
     const slot = slotOf(service.id, isGlobal(service.spec) ? state.self : handover.replica);
-    recordUnnamed(state, slot, service.generation, [handover]);
+    recordAnonymous(state, slot, service.generation, [handover]);
   }
 }

@@ -16,10 +16,14 @@ import { isFailure, serviceNamed } from '../../../model/services/find.ts';
 import { joinsOf } from '../../../model/services/options/joins.ts';
 import { isAnonymous, type Mount, mounts } from '../../../model/services/options/mounts.ts';
 import { isGlobal, replicasOf } from '../../../model/services/read.ts';
-import { type ComposeContainer, type Handover, isUnnamed } from '../../../model/volumes/compose-project.ts';
+import { isScratchPath } from '../../../model/volumes/anonymous.ts';
+import {
+  type ComposeContainer,
+  type Handover,
+  isAnonymousName,
+} from '../../../model/volumes/compose-project.ts';
 import { decideSharing, sourcesOf } from '../../../model/volumes/of-slot.ts';
 import { specsAfter, type VolumeFindings } from '../../../model/volumes/search.ts';
-import { isScratchPath } from '../../../model/volumes/unnamed.ts';
 import { planDeploy } from '../dry-run.ts';
 
 export type StackDeploy = Deploy & { stack: string };
@@ -29,7 +33,7 @@ interface Project {
   containers: ComposeContainer[];
   /** paths of bind mounts with their symbolic links resolved */
   realPaths: Record<string, string>;
-  /** unnamed volumes at paths that begin anew at each update (rule D18) */
+  /** anonymous volumes at paths that begin anew at each update (rule D18) */
   scratch: string[];
 }
 
@@ -155,7 +159,7 @@ function ownData({ container, spec }: Pair, pairs: readonly Pair[]): ComposeCont
 function handoversOf(pair: Pair, pairs: readonly Pair[]): Handover[] {
   return ownData(pair, pairs).flatMap(({ source, target }) => {
     const mount = mountAt(pair.spec, target);
-    return isUnnamed(source) && (!mount || isAnonymous(mount))
+    return isAnonymousName(source) && (!mount || isAnonymous(mount))
       ? { service: pair.spec.Name, replica: pair.replica, path: target, volume: source, isInFile: !!mount }
       : [];
   });
@@ -167,7 +171,7 @@ function otherData(pair: Pair, pairs: readonly Pair[], realPaths: Project['realP
   for (const { source, target } of ownData(pair, pairs)) {
     const mount = mountAt(pair.spec, target);
     if (mount?.Type === 'tmpfs') continue;
-    if (mount?.Source ? real(mount.Source) === real(source) : isUnnamed(source)) continue;
+    if (mount?.Source ? real(mount.Source) === real(source) : isAnonymousName(source)) continue;
     const advice = isFolder(source)
       ? "deploy from the project's folder, or use that path in the compose file"
       : `mount a volume with \`external: true\` and \`name: ${source}\` there`;
@@ -205,9 +209,9 @@ function misplaced(state: State, plan: DeployPlan, pairs: Pair[], handovers: Han
     if (to === null) return `no host can run ${task}: ${why}`;
     const pair = pairs.find(({ spec, replica }) => task === `${spec.Name}.${replica}`);
     const data = pair?.container.data.find(({ source }) => sources.includes(source));
-    const unnamed = handovers.find(({ service, replica }) => task === `${service}.${replica}`);
-    if (unnamed && to !== here)
-      return `${task} would run on ${to}, but Compose has its ${unnamed.path} on ${here}: change its constraints so that it runs on ${here}`;
+    const anonymous = handovers.find(({ service, replica }) => task === `${service}.${replica}`);
+    if (anonymous && to !== here)
+      return `${task} would run on ${to}, but Compose has its ${anonymous.path} on ${here}: change its constraints so that it runs on ${here}`;
     if (data && to !== here)
       return `${task} would run on ${to}, but Compose has ${data.source} on ${here}: check its constraints, or run \`shoal volume use ${data.source} ${here}\``;
   }

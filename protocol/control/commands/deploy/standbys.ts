@@ -1,6 +1,6 @@
 /** Says which of the standby copies that a deploy asks for the hosts cannot give it yet (rule F1). */
 
-import { chooseKeepers, whyTooFew } from '../../../auction/standby/choose.ts';
+import { chooseStandbyHosts, whyTooFew } from '../../../auction/standby/choose.ts';
 import { askedVolumes, setsOf, type VolumeSet } from '../../../auction/standby/sets.ts';
 import { momentNotes } from '../../../auction/standby/together.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
@@ -32,15 +32,15 @@ export function addStandbyNotes(state: State, command: Command, results: unknown
 function notesOf(state: State, set: VolumeSet): string[] {
   const { volumes, fixed, settings } = set;
   const [first = ''] = volumes;
-  const owner = homeOf(state, first);
-  if (!settings || owner === null) return [];
-  const keepers = chooseKeepers(state, set, settings, owner, planOf(state, first)?.keepers ?? []);
+  const primary = homeOf(state, first);
+  if (!settings || primary === null) return [];
+  const standbyHosts = chooseStandbyHosts(state, set, settings, primary, planOf(state, first)?.keepers ?? []);
   const isFew = presentHosts(state).length < 3;
-  const hasOperator = keepers.length === 0 || keepers.some((host) => isOperator(state, host));
+  const hasOperator = standbyHosts.length === 0 || standbyHosts.some((host) => isOperator(state, host));
   const failover = `\`failover: ${failoverOf(settings)}\``;
   const manual = `you can only fail over manually with \`${failoverCommand(state, first)}\`${settings.isFenced ? ', and fencing is off' : ''}`;
   return [
-    whyTooFew(state, set, settings, owner, keepers),
+    whyTooFew(state, set, settings, primary, standbyHosts),
     fixed.length > 0 && `its tasks also need ${fixed.join(', ')}, which no standby has`,
     settings.isAuto && isFew && `${failover} needs three hosts: until then ${manual}`,
     settings.isAuto &&

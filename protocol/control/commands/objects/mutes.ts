@@ -1,4 +1,4 @@
-/** Mutes present troubles for a time, and dismisses present risks (rule U9). */
+/** Mutes present problems for a time, and dismisses present risks (rule U9). */
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { Command } from '../../../base/input.ts';
@@ -8,8 +8,8 @@ import { LAST_DATE_MS } from '../../../base/time.ts';
 import { mutesOf } from '../../../model/objects/mutes.ts';
 import { list, put, remove } from '../../../model/objects/store.ts';
 import { mute } from '../../../model/objects/types/mute.ts';
+import { listProblems } from '../../../views/problems/index.ts';
 import { listRisks } from '../../../views/risks/index.ts';
-import { listTroubles } from '../../../views/troubles/index.ts';
 
 type Result = { names: string[] } | Failure;
 
@@ -19,8 +19,8 @@ const partsOf = (key: string): string[] => [
   key.slice(key.indexOf(':') + 1),
 ];
 
-export function muteTroubles(state: State, { name, forMs }: Extract<Command, { command: 'mute' }>): Result {
-  const present = listTroubles(state).map(({ kind, subject }) => `${kind}:${subject.name}`);
+export function muteProblems(state: State, { name, forMs }: Extract<Command, { command: 'mute' }>): Result {
+  const present = listProblems(state).map(({ kind, subject }) => `${kind}:${subject.name}`);
   if (forMs === 0) {
     const muted = [...mutesOf(state)].flatMap(([key, until]) => (until < LAST_DATE_MS ? key : []));
     return write(state, muted, name, null, 'muted problem', 'shoal alerts');

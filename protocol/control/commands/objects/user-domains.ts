@@ -3,7 +3,7 @@
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { User } from '../../../base/contract/rights.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { lockText } from '../../../base/formats/access.ts';
+import { accessRuleText } from '../../../base/formats/access.ts';
 import { hasStack } from '../../../base/formats/rights.ts';
 import type { State } from '../../../base/state.ts';
 import { fewOf } from '../../../base/text/few-of.ts';
@@ -21,7 +21,7 @@ const attachCommand = (rule: string, domain: string): string =>
 /** Lists the sites under a domain that this rule does not wholly cover now. The console has no stack. */
 function sitesWithout(state: State, rule: string, domain: string): { name: string; stack: string | null }[] {
   const sites = [...state.services.values()]
-    .filter(({ spec }) => lockText(spec) !== rule)
+    .filter(({ spec }) => accessRuleText(spec) !== rule)
     .flatMap(({ spec, stack }) => servedRoutes(spec).map(({ name }) => ({ name, stack })));
   const published = consoleOf(state);
   if (published && published.rule !== rule) sites.push({ name: published.domain, stack: null });
@@ -40,7 +40,7 @@ function droppedRuleNotes(state: State, { name, domains }: User, rule: string): 
 }
 
 /** Returns a refusal, or a function that writes the rules and returns notes. */
-export function lockingUserDomains(state: State, user: User): Failure | (() => string[]) {
+export function protectingUserDomains(state: State, user: User): Failure | (() => string[]) {
   const { name, access, domains } = user;
   const held = knownUsers(state).find((one) => one.name === name);
   if (access === null) return () => (held?.access ? droppedRuleNotes(state, user, held.access) : []);
@@ -56,7 +56,7 @@ export function lockingUserDomains(state: State, user: User): Failure | (() => s
   for (const domain of domains) {
     const sites = sitesWithout(state, access, domain);
     const advice = attachCommand(access, domain);
-    // Repeating the command is a way to change a key, which must lock no site.
+    // Repeating the command is a way to change a key, which must close no site.
     const isRepeated = held?.access === access && held.domains.includes(domain);
     if (isRepeated && sites.length > 0) {
       notes.push(

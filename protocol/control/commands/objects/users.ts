@@ -24,7 +24,7 @@ import { deepNameNotes } from '../../../network/domains/zones/deep-names.ts';
 import { zoneOf } from '../../../network/domains/zones/zone.ts';
 import { networksOf } from '../../../network/overlay/circles.ts';
 import { nestedWith, whyBarred } from '../../users/host-access.ts';
-import { lockingUserDomains } from './user-domains.ts';
+import { protectingUserDomains } from './user-domains.ts';
 
 /** Folders at the top, homes and their hidden folders, and those from which the system, Docker or shoal run anything. */
 const OF_SYSTEM =
@@ -111,8 +111,8 @@ export function addUser(state: State, given: NewUser): { isNew: boolean; notes: 
     ? `the user ${owner.name} already has this key: give ${name} a different key`
     : faultOf(state, user);
   if (fault !== null) return failure('BAD_REQUEST', fault);
-  const lockDomains = lockingUserDomains(state, user);
-  if (typeof lockDomains !== 'function') return lockDomains;
+  const protectDomains = protectingUserDomains(state, user);
+  if (typeof protectDomains !== 'function') return protectDomains;
   const wildcards = domains.filter(isWildcard);
   const until = expiresMs === undefined ? null : jobTime(state) + expiresMs;
   const { name: _, ...rights } = user;
@@ -122,7 +122,7 @@ export function addUser(state: State, given: NewUser): { isNew: boolean; notes: 
   happened(state, { kind: 'user.added', detail: name, cause: cause, host: null, by: state.self });
   const notes = [
     ...(role === 'deploy' ? notesOn(state, user) : []),
-    ...lockDomains(),
+    ...protectDomains(),
     ...domains.flatMap((one) => deepNameNotes(state, one)),
     ...wildcards.flatMap((one) =>
       zoneOf(state, one)

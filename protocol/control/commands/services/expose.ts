@@ -6,11 +6,11 @@ import { failure } from '../../../base/failures/errors.ts';
 import { PUBLIC, readOptions, unlessPublic, writtenLabel } from '../../../base/formats/access.ts';
 import {
   ACCESS_LABEL,
+  ACCESS_RULE_LABEL,
   DEFAULT_PORT_LABEL,
   DOMAINS_LABEL,
   EXPOSED_LABEL,
   EXPOSED_OPTIONS_LABEL,
-  LOCK_LABEL,
 } from '../../../base/formats/labels.ts';
 import { type Route, routeKey, routeText } from '../../../base/formats/route.ts';
 import type { Command } from '../../../base/input.ts';
@@ -62,15 +62,15 @@ function withRoutes(
 
 /** Stores the choice of `--access`. Without one, the routes that `held` has as public stay so. */
 function withAccess(held: ServiceSpec, spec: ServiceSpec, access: string | undefined): ServiceSpec {
-  const lock = unlessPublic(access);
-  const chosen = lock === undefined ? exposedRoutes(spec).map(routeKey) : [];
+  const accessRule = unlessPublic(access);
+  const chosen = accessRule === undefined ? exposedRoutes(spec).map(routeKey) : [];
   const open = access === undefined ? exposedAsPublic(held) : chosen;
   const options = [
     ...readOptions(spec.Labels?.[EXPOSED_OPTIONS_LABEL]).filter(({ option }) => option !== PUBLIC),
     ...open.map((route) => ({ option: PUBLIC, route })),
   ];
   const marked = withLabels(spec, { [EXPOSED_OPTIONS_LABEL]: optionsText(options) });
-  return access === undefined ? marked : withLabels(marked, { [LOCK_LABEL]: lock });
+  return access === undefined ? marked : withLabels(marked, { [ACCESS_RULE_LABEL]: accessRule });
 }
 
 /** Warns when a deploy moves a domain to another port. Versions that ignored `expose` used port 80, which may have been right. */

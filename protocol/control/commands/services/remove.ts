@@ -7,7 +7,7 @@ import { limited } from '../../../base/formats/rights.ts';
 import type { State } from '../../../base/state.ts';
 import { findService, findStack, isFailure } from '../../../model/services/find.ts';
 import type { Service } from '../../../model/services/read.ts';
-import { endingLocks, keepLocks } from '../../../network/domains/access/kept.ts';
+import { endingAccessRules, keepAccessRules } from '../../../network/domains/access/kept.ts';
 import { volumesLeftBy, volumesOutside } from '../../../views/queries/volumes.ts';
 import { applyChange } from '../../change/apply.ts';
 import { openedPaths } from '../../guards/opened-paths.ts';
@@ -53,11 +53,11 @@ function remove(
     );
   const ofPaths = openedPathNotes(state, opened, Boolean(deployer));
   // After a deployer's removal, the stack's grants keep the rule.
-  const ending = deployer ? [] : services.flatMap((one) => endingLocks(state, one, services));
+  const ending = deployer ? [] : services.flatMap((one) => endingAccessRules(state, one, services));
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
   forgetStacks(state, services);
-  const notes = [...keepLocks(state, ending), ...ofPaths];
+  const notes = [...keepAccessRules(state, ending), ...ofPaths];
   return {
     removed: services.map((service) => service.name),
     volumes,

@@ -18,8 +18,8 @@ import { findStack, isFailure } from '../../../model/services/find.ts';
 import { versionNumbered, versionsOf, withMade } from '../../../model/services/history.ts';
 import type { Awaited } from '../../../model/services/next-release.ts';
 import { isAtStop, portsOf, readService, type Service } from '../../../model/services/read.ts';
+import { anonymousOf } from '../../../model/volumes/anonymous.ts';
 import { writesData } from '../../../model/volumes/of-slot.ts';
-import { unnamedOf } from '../../../model/volumes/unnamed.ts';
 import { entriesOf } from '../../../rows/records/table.ts';
 import { deployInfo, membersOf } from '../../../views/queries/stacks.ts';
 import { applyChange, withRestarted } from '../../change/apply.ts';
@@ -102,7 +102,7 @@ function isRisky(state: State, { service, spec }: Step): boolean {
     ContainerSpec.Image,
     ContainerSpec['Mounts'] ?? [],
   ]);
-  const hasData = writesData(service) || service.slots.some((slot) => unnamedOf(state, slot).length > 0);
+  const hasData = writesData(service) || service.slots.some((slot) => anonymousOf(state, slot).length > 0);
   return !sameValue(now, then) && (hasData || writesData({ spec }));
 }
 

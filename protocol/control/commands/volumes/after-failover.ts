@@ -1,5 +1,5 @@
 /** Keeps or undoes the failover of a stack (rules D28, D31). */
-import { forcedText } from '../../../auction/standby/take-over.ts';
+import { forcedText } from '../../../auction/standby/fail-over.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { FailoverPlan } from '../../../base/contract/failovers.ts';
 import { failure } from '../../../base/failures/errors.ts';
@@ -10,49 +10,49 @@ import { hostName, hostState } from '../../../membership/verdict/view.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import {
   allAside,
-  allTakeovers,
-  isOpenTakeover,
+  allFailovers,
+  isOpenFailover,
   type SetAside,
   type Taken,
 } from '../../../model/volumes/aside.ts';
-import { isUndoable, lostWritesText, stackOfTakeover } from '../../../model/volumes/failovers.ts';
+import { isUndoable, lostWritesText, stackOfFailover } from '../../../model/volumes/failovers.ts';
 import { whyFenceFails } from '../../../model/volumes/fenced.ts';
-import { homeSince, lastTakeover } from '../../../model/volumes/home.ts';
+import { homeSince, lastFailover } from '../../../model/volumes/home.ts';
 import { dataIn, mismatchWarnings } from '../../../model/volumes/way-back.ts';
 import { lostWorkWarnings } from '../../../views/queries/lost-jobs.ts';
-import { closeTakeovers, goBackTo, whyNoWayBack } from './aside.ts';
+import { closeFailovers, goBackTo, whyNoWayBack } from './aside.ts';
 import { refuseStack } from './failover.ts';
 
-/** Takeovers from one host are one failover if they date its loss within this time. */
+/** The failovers of volumes from one host count as one if they date its loss within this time. */
 const SAME_LOSS_MS = 60_000;
 
 /** The newest comes first. */
-const takeoversOf = (state: State, stack: string): Taken[] =>
-  allTakeovers(state)
-    .filter((one) => stackOfTakeover(state, one) === stack)
+const failoversOf = (state: State, stack: string): Taken[] =>
+  allFailovers(state)
+    .filter((one) => stackOfFailover(state, one) === stack)
     .sort((a, b) => b.stamp - a.stamp);
 
-/** Leaves out the files that a restore has replaced, and a standby from after the last takeover, which may be a last copy (rule F6). */
-function leftBehind(state: State, takeovers: Taken[]): SetAside[] {
+/** Leaves out the files that a restore has replaced, and a standby from after the last failover, which may be a last copy (rule F6). */
+function leftBehind(state: State, failovers: Taken[]): SetAside[] {
   return allAside(state).filter(({ of, kind, at, isGone }) => {
-    if (isGone || kind === 'restore' || !takeovers.some(({ volume }) => volume === of)) return false;
-    // The stamp is later than the takeover if the clocks had been set back (rule R18).
+    if (isGone || kind === 'restore' || !failovers.some(({ volume }) => volume === of)) return false;
+    // The stamp is later than the failover if the clocks had been set back (rule R18).
     const latestAt = homeSince(state, of) + state.config.tunables.maxClockSkewMs;
-    return kind === 'owner' || at <= Math.min(hlcWall(lastTakeover(state, of)), latestAt);
+    return kind === 'owner' || at <= Math.min(hlcWall(lastFailover(state, of)), latestAt);
   });
 }
 
 /** Words the writes in these set-aside volumes: one span for each failover or undo, the oldest first. */
-function writesIn(asides: readonly SetAside[], takeovers: readonly Taken[]): string[] {
-  const own = takeovers.filter(({ aside }) => asides.some(({ name }) => name === aside?.name));
+function writesIn(asides: readonly SetAside[], failovers: readonly Taken[]): string[] {
+  const own = failovers.filter(({ aside }) => asides.some(({ name }) => name === aside?.name));
   const spans = [...Map.groupBy(own, ({ stamp }) => stamp).values()].map(lostWritesText);
   return [...new Set(spans)].reverse();
 }
 
 export function planKeep(state: State, stack: string): FailoverPlan | Failure {
-  const all = takeoversOf(state, stack);
+  const all = failoversOf(state, stack);
   if (all.length === 0) return refuseStack(state, stack, 'has not failed over, so there is nothing to keep');
-  const open = all.filter(isOpenTakeover);
+  const open = all.filter(isOpenFailover);
   const asides = leftBehind(state, all);
   const reached = asides.filter(({ host }) => hostState(state, host) === 'alive');
   const notes = [
@@ -75,15 +75,15 @@ export function planKeep(state: State, stack: string): FailoverPlan | Failure {
 
 export function keepFailover(state: State, stack: string): FailoverPlan | Failure {
   const plan = planKeep(state, stack);
-  if (!isFailure(plan)) closeTakeovers(state, takeoversOf(state, stack).filter(isOpenTakeover));
+  if (!isFailure(plan)) closeFailovers(state, failoversOf(state, stack).filter(isOpenFailover));
   return plan;
 }
 
 /** Returns the former data of the newest open failover, or else of the last one, which was kept. */
 function formerData(state: State, stack: string): SetAside[] | Failure {
-  const all = takeoversOf(state, stack);
+  const all = failoversOf(state, stack);
   const undoable = all.filter((one) => isUndoable(state, one));
-  const last = undoable.find(isOpenTakeover) ?? all[0];
+  const last = undoable.find(isOpenFailover) ?? all[0];
   if (!last) return refuseStack(state, stack, 'has not failed over, so there is nothing to undo');
   if (!undoable.includes(last))
     return failure(
@@ -92,7 +92,7 @@ function formerData(state: State, stack: string): SetAside[] | Failure {
     );
   const together = undoable
     .filter(({ fromId }) => fromId === last.fromId)
-    .filter((one) => isOpenTakeover(one) || Math.abs((one.until ?? 0) - (last.until ?? 0)) < SAME_LOSS_MS);
+    .filter((one) => isOpenFailover(one) || Math.abs((one.until ?? 0) - (last.until ?? 0)) < SAME_LOSS_MS);
   const gone = together.find(({ aside }) => aside?.isGone);
   if (gone)
     return failure(

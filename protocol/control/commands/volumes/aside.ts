@@ -1,9 +1,9 @@
-/** Carries out the decisions about data that a takeover or a restore has given up: to accept that, or to go back to it (rule F10). */
+/** Carries out the decisions about data that a failover or a restore has given up: to accept that, or to go back to it (rule F10). */
 
 import { whyNoRoom } from '../../../auction/placement/volume-users.ts';
+import { doesFenceHold, failOverAndTell } from '../../../auction/standby/fail-over.ts';
 import { noteOlderData } from '../../../auction/standby/older-data.ts';
 import { setOf } from '../../../auction/standby/sets.ts';
-import { doesFenceHold, takeOverAndTell } from '../../../auction/standby/take-over.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { State } from '../../../base/state.ts';
@@ -14,8 +14,8 @@ import {
   allAside,
   asideOf,
   copyBack,
-  openTakeovers,
-  recordTakeover,
+  openVolumeFailovers,
+  recordFailover,
   type SetAside,
   type Taken,
 } from '../../../model/volumes/aside.ts';
@@ -24,26 +24,26 @@ import { homeOf, isCreated, isSuperseded } from '../../../model/volumes/home.ts'
 import { isOnEachHost } from '../../../model/volumes/known.ts';
 import { usersOf } from '../../../model/volumes/of-slot.ts';
 import { standbyRow } from '../../../model/volumes/standbys.ts';
-import { mustInstall } from '../../../model/volumes/takeover.ts';
+import { mustInstall } from '../../../model/volumes/volume-failover.ts';
 import { asideWith, dataIn, mismatchWarnings } from '../../../model/volumes/way-back.ts';
 import { volumeId } from '../../../rows/records/volume.ts';
 import { writeRow } from '../../../rows/records/write.ts';
 import { lostWorkWarnings } from '../../../views/queries/lost-jobs.ts';
 
-export function closeTakeovers(state: State, open: readonly Taken[]): void {
+export function closeFailovers(state: State, open: readonly Taken[]): void {
   for (const { aside, ...one } of open)
-    recordTakeover(state, { ...one, isLossAccepted: true, isDataAccepted: aside !== undefined });
+    recordFailover(state, { ...one, isLossAccepted: true, isDataAccepted: aside !== undefined });
 }
 
-/** `name`: a volume that was taken over, or the set-aside volume of its former owner. */
-export function acceptTakeover(state: State, name: string): { notes: string[] } | Failure {
-  const open = openTakeovers(state).filter(({ volume, aside }) => [volume, aside?.name].includes(name));
+/** `name`: a volume that has failed over, or the set-aside volume of its former primary. */
+export function acceptFailover(state: State, name: string): { notes: string[] } | Failure {
+  const open = openVolumeFailovers(state).filter(({ volume, aside }) => [volume, aside?.name].includes(name));
   if (open.length === 0)
     return failure(
       'NOT_FOUND',
       `${name} has no failover to accept: \`shoal alerts\` lists the failovers that are not accepted yet`,
     );
-  closeTakeovers(state, open);
+  closeFailovers(state, open);
   const notes = open.map(({ aside, from }) =>
     aside
       ? `${aside.name} uses disk space on ${from} until \`shoal volume rm ${aside.name}\` deletes it`
@@ -74,7 +74,7 @@ export function whyNoWayBack(
   return whyNoRoom(state, host, users);
 }
 
-/** Makes a set-aside volume the data of its original again, by a takeover. So the present data is set aside in turn. */
+/** Makes a set-aside volume the data of its original again, by a failover. So the present data is set aside in turn. */
 export function revertTo(
   state: State,
   name: string,
@@ -104,7 +104,7 @@ export function revertTo(
   const refusal = refuseUnfenced(state, all);
   if (refusal) return refusal;
   const byHost = Map.groupBy(all, ({ host }) => host);
-  for (const ofHost of byHost.values()) takeOverWith(state, ofHost);
+  for (const ofHost of byHost.values()) failOverWith(state, ofHost);
   return { volumes, host: [...byHost.keys()].map((host) => hostName(state, host)).join(' and '), notes };
 }
 
@@ -113,7 +113,7 @@ function refuseUnfenced(state: State, all: readonly SetAside[]): Failure | null 
   return unsafe === undefined ? null : failure('BUSY', `${unsafe}: try again when it is back`);
 }
 
-/** Takes over with set-aside volumes of one host, and closes the takeovers that they come from. The fence holds here too (rule D31). */
+/** Fails over to set-aside volumes of one host, and closes the failovers that they come from. The fence holds here too (rule D31). */
 export function goBackTo(state: State, all: readonly SetAside[], isForced: boolean): Failure | null {
   const { host } = all[0]!;
   if (all.some((one) => one.host !== host))
@@ -122,18 +122,20 @@ export function goBackTo(state: State, all: readonly SetAside[], isForced: boole
       `${all.map(({ name }) => name).join(', ')} are on different hosts: move them to one host first`,
     );
   const refusal = isForced ? null : refuseUnfenced(state, all);
-  if (!refusal) takeOverWith(state, all);
+  if (!refusal) failOverWith(state, all);
   return refusal;
 }
 
-function takeOverWith(state: State, all: readonly SetAside[]): void {
+function failOverWith(state: State, all: readonly SetAside[]): void {
   const { host } = all[0]!;
   noteOlderData(state, all.map(dataIn));
-  const undone = openTakeovers(state).filter(({ aside }) => all.some(({ name }) => name === aside?.name));
-  closeTakeovers(state, undone);
+  const undone = openVolumeFailovers(state).filter(({ aside }) =>
+    all.some(({ name }) => name === aside?.name),
+  );
+  closeFailovers(state, undone);
   for (const { name: fromAside, of } of all) {
     const from = hostName(state, homeOf(state, of) ?? host);
-    // Hosts look at the takeovers of those volumes that have such a row.
+    // Hosts look at the failovers of those volumes that have such a row.
     if (!standbyRow(state, of, state.self))
       writeRow(state, 'standby', volumeId(of), state.self, { plan: null, accepts: null, held: null });
     happened(state, {
@@ -150,5 +152,5 @@ function takeOverWith(state: State, all: readonly SetAside[]): void {
     const how = doesFenceHold(state, one.of, host) ? { fromAside, awaitsLease: true } : { fromAside };
     return { ...dataIn(one), until: state.wall, how };
   });
-  takeOverAndTell(state, host, taken);
+  failOverAndTell(state, host, taken);
 }

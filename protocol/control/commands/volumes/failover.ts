@@ -1,9 +1,9 @@
-/** Plans the failover of a stack: which standbys take over, which paused owners resume, and what that costs (rules D29, D30). */
+/** Plans the failover of a stack: which standbys become the data, which paused primaries resume, and what that costs (rules D29, D30). */
 
+import { dangerOf, hasStandby, isWellAtHome, refuseFailover } from '../../../auction/standby/fail-over.ts';
 import { volumesWithStandby } from '../../../auction/standby/info.ts';
 import { hasLease } from '../../../auction/standby/lease.ts';
 import { setsOf, type VolumeSet } from '../../../auction/standby/sets.ts';
-import { dangerOf, hasStandby, isWellAtHome, refuseTakeover } from '../../../auction/standby/take-over.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { FailoverPlan } from '../../../base/contract/failovers.ts';
 import { failure } from '../../../base/failures/errors.ts';
@@ -20,7 +20,7 @@ import { namesOfVolumes } from '../../../model/volumes/known.ts';
 import { isUsedBy, usersOf } from '../../../model/volumes/of-slot.ts';
 import { bestStandby, lossText, standbysOf } from '../../../model/volumes/standbys.ts';
 
-/** What happens to one set of volumes. `volume` stands for the set; `isResume`: `host` is its owner, and lifts its fence. */
+/** What happens to one set of volumes. `volume` stands for the set; `isResume`: `host` is its primary, and lifts its fence. */
 interface FailoverStep {
   volume: string;
   volumes: string[];
@@ -35,42 +35,42 @@ const distinct = (texts: string[]): string[] => [...new Set(texts)];
 const mainVolume = (state: State, { volumes }: VolumeSet): string =>
   volumes.find((volume) => standbysOf(state, volume).length > 0) ?? volumes[0] ?? '';
 
-const isOwnerAway = (state: State, volume: string): boolean =>
+const isPrimaryAway = (state: State, volume: string): boolean =>
   !liveHosts(state).includes(homeOf(state, volume) ?? state.self);
 
-/** Only the owner knows its lease. The other hosts of its side go by the hosts that they reach. */
+/** Only the primary knows its lease. The other hosts of its side go by the hosts that they reach. */
 function isPaused(state: State, volume: string): boolean {
   if (homeOf(state, volume) === state.self) return !hasLease(state, volume);
   const isHeirAway = heirsAtHome(state, volume).some((host) => !liveHosts(state).includes(host));
-  return isHeirAway && !isOwnerAway(state, volume) && !seesMajority(state);
+  return isHeirAway && !isPrimaryAway(state, volume) && !seesMajority(state);
 }
 
 /** `wanted`: the host that the operator has named. `chosen`: the host of an earlier set, since a stack should stay together. */
 function stepFor(state: State, set: VolumeSet, wanted?: HostId, chosen?: HostId): FailoverStep | Failure {
   const { volumes } = set;
   const volume = mainVolume(state, set);
-  const owner = homeOf(state, volume) ?? state.self;
-  if (isPaused(state, volume) && (wanted ?? owner) === owner) {
+  const primary = homeOf(state, volume) ?? state.self;
+  if (isPaused(state, volume) && (wanted ?? primary) === primary) {
     const heirs = heirsAtHome(state, volume).map((host) => hostName(state, host));
-    const danger = `if ${heirs.join(' or ')} is only disconnected and takes over, both hosts accept writes, and those on ${hostName(state, owner)} are set aside when the hosts reconnect`;
-    return { volume, volumes, host: owner, isResume: true, danger };
+    const danger = `if ${heirs.join(' or ')} is only disconnected and takes over, both hosts accept writes, and those on ${hostName(state, primary)} are set aside when the hosts reconnect`;
+    return { volume, volumes, host: primary, isResume: true, danger };
   }
-  const isChosenFit = chosen !== undefined && refuseTakeover(state, set, volume, chosen) === null;
+  const isChosenFit = chosen !== undefined && refuseFailover(state, set, volume, chosen) === null;
   const host = wanted ?? (isChosenFit ? chosen : bestStandby(state, volume)?.host);
   if (host === undefined)
     return failure(
       'UNREACHABLE',
-      `no host that answers has a standby copy of ${volume}: wait for ${hostName(state, owner)}, or look for a backup with \`shoal backups\``,
+      `no host that answers has a standby copy of ${volume}: wait for ${hostName(state, primary)}, or look for a backup with \`shoal backups\``,
     );
-  const refusal = refuseTakeover(state, set, volume, host);
+  const refusal = refuseFailover(state, set, volume, host);
   return refusal ?? { volume, volumes, host, isResume: false, danger: dangerOf(state, set, host) };
 }
 
-/** Chooses the sets whose owner is away or paused. Only if there are none, it chooses those whose tasks fail on a live owner. */
+/** Chooses the sets whose primary is away or paused. Only if there are none, it chooses those whose tasks fail on a live primary. */
 function setsInNeed(state: State, sets: VolumeSet[]): VolumeSet[] {
   const stuck = sets.filter((set) => {
     const volume = mainVolume(state, set);
-    return isOwnerAway(state, volume) || isPaused(state, volume);
+    return isPrimaryAway(state, volume) || isPaused(state, volume);
   });
   if (stuck.length > 0) return stuck;
   const failing = sets.filter((set) => !isWellAtHome(state, set, mainVolume(state, set)));
@@ -107,12 +107,12 @@ function notesOf(state: State, stack: string, steps: FailoverStep[]): string[] {
   const taken = steps.filter(({ isResume }) => !isResume);
   if (taken.length === 0) return [];
   const notes = taken.flatMap(({ volume, host, danger }) => {
-    const owner = hostName(state, homeOf(state, volume) ?? host);
+    const primary = hostName(state, homeOf(state, volume) ?? host);
     const faults = standbysOf(state, volume).flatMap((one) => (one.host === host && one.fault) || []);
-    if (danger !== null || !isOwnerAway(state, volume)) return faults;
+    if (danger !== null || !isPrimaryAway(state, volume)) return faults;
     const fate = isFencedAgainst(state, volume, host)
-      ? `the failover waits until ${owner} is sure to have stopped writing`
-      : `make sure that ${owner} is off: if it is only disconnected, it keeps writing until it learns of the failover`;
+      ? `the failover waits until ${primary} is sure to have stopped writing`
+      : `make sure that ${primary} is off: if it is only disconnected, it keeps writing until it learns of the failover`;
     return [...faults, fate];
   });
   const others = namesOfVolumes(state)
@@ -120,7 +120,7 @@ function notesOf(state: State, stack: string, steps: FailoverStep[]): string[] {
     .filter(
       (volume) => homeOf(state, volume) !== null && !taken.some(({ volumes }) => volumes.includes(volume)),
     );
-  const left = others.filter((volume) => isOwnerAway(state, volume));
+  const left = others.filter((volume) => isPrimaryAway(state, volume));
   const current = others.filter((volume) => !left.includes(volume));
   const awaited = left.filter((volume) => usersOf(state, volume).some((one) => isUsedBy(state, one, volume)));
   if (awaited.length > 0) notes.push(`the tasks that use ${awaited.join(', ')} go on waiting for their data`);

@@ -15,10 +15,10 @@ import { happened } from '../../../membership/verdict/happened.ts';
 import { confirmedSiteOf } from '../../../membership/verdict/sites.ts';
 import { hostName, hostState, liveHosts } from '../../../membership/verdict/view.ts';
 import { isFailure } from '../../../model/services/find.ts';
+import { keptInDrain } from '../../../model/volumes/anonymous.ts';
 import { homeOf, isCreated, isSuperseded, writeHome } from '../../../model/volumes/home.ts';
-import { mustInstall } from '../../../model/volumes/takeover.ts';
-import { keptInDrain } from '../../../model/volumes/unnamed.ts';
-import { refuseUnnamed } from './volumes.ts';
+import { mustInstall } from '../../../model/volumes/volume-failover.ts';
+import { refuseAnonymous } from './volumes.ts';
 
 /** Volumes that move together, since their tasks need all of them. */
 export interface Move {
@@ -41,12 +41,12 @@ export function planMove(state: State, volume: string, to: HostId): Move | Failu
     );
   if (to === self) return failure('BAD_REQUEST', `${volume} is already on ${target}`);
   if (hostState(state, to) !== 'alive') return failure('UNREACHABLE', `${target} is ${hostState(state, to)}`);
-  const unnamed = refuseUnnamed(state, volume);
-  if (unnamed) return unnamed;
+  const anonymous = refuseAnonymous(state, volume);
+  if (anonymous) return anonymous;
   const users = usersWith(state, volume);
   const volumes = [...new Set([volume, ...users.flatMap(({ names }) => names)])];
   const [database] = users.flatMap(({ slot }) => keptInDrain(state, slot));
-  const unmovable = database && refuseUnnamed(state, database.volume);
+  const unmovable = database && refuseAnonymous(state, database.volume);
   if (unmovable) return unmovable;
   const folder = volumes.find(isFolder);
   if (folder !== undefined)

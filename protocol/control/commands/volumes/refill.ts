@@ -20,7 +20,7 @@ import { homeOf, isCreated, writeHome } from '../../../model/volumes/home.ts';
 import { isOnEachHost } from '../../../model/volumes/known.ts';
 import { isLostHome } from '../../../model/volumes/lost.ts';
 import { usersOf } from '../../../model/volumes/of-slot.ts';
-import { isLostHost, takeoverAdvice } from '../../../model/volumes/standbys.ts';
+import { failoverAdvice, isLostHost } from '../../../model/volumes/standbys.ts';
 import { copyOf } from '../copy-state.ts';
 import { carryOut } from '../execute.ts';
 import { labelHost } from '../hosts/host-settings.ts';
@@ -124,7 +124,7 @@ function presentOf(state: State, volume: string, { filled, heard }: DataFindings
     if (!isLost && (!isSeen || filled[volume]?.includes(home))) return { action: 'keep', host: home, isSeen };
     const unsafe = whySecondWriter(state, volume, state.self);
     if (unsafe !== null) return { action: 'refuse', why: unsafe };
-    const advice = takeoverAdvice(state, volume);
+    const advice = failoverAdvice(state, volume);
     if (advice !== null)
       return {
         action: 'refuse',

@@ -19,18 +19,18 @@ import {
   writeSharing,
 } from '../../../model/volumes/home.ts';
 import { giveUpLost, lostOn } from '../../../model/volumes/lost.ts';
-import { isRemoteVolume, unnamedUseOf } from '../../../model/volumes/of-slot.ts';
-import { takeoverAdvice } from '../../../model/volumes/standbys.ts';
-import { isTakingOver } from '../../../model/volumes/takeover.ts';
+import { anonymousUseOf, isRemoteVolume } from '../../../model/volumes/of-slot.ts';
+import { failoverAdvice } from '../../../model/volumes/standbys.ts';
+import { isFailingOver } from '../../../model/volumes/volume-failover.ts';
 import { isRemovedHost } from '../../../rows/records/merge.ts';
 import { idsOf } from '../../../rows/records/table.ts';
 import { isVolumeName, volumeOfId } from '../../../rows/records/volume.ts';
 
 type CommandOf<C extends Command['command']> = Extract<Command, { command: C }>;
 
-/** Tasks do not follow a volume without a name to another host, nor return to a former one (rule D19). */
-export function refuseUnnamed(state: State, volume: string): Failure | null {
-  const use = unnamedUseOf(state, volume);
+/** Tasks do not follow an anonymous volume to another host, nor return to a former one (rule D19). */
+export function refuseAnonymous(state: State, volume: string): Failure | null {
+  const use = anonymousUseOf(state, volume);
   if (!use) return null;
   const advice = `mount it with \`data:${use.path}\`, and write \`data: {external: true, name: ${volume}}\` under the top-level volumes`;
   return failure(
@@ -48,10 +48,10 @@ export function useVolume(
   if (isFailure(host)) return host;
   if (!isVolumeName(volume)) return failure('BAD_REQUEST', `'${volume}' is not a valid volume name`);
   const isRejoined = isThere && holders(state, volume).every((one) => isOut(state, one));
-  const unnamed = isRejoined ? null : refuseUnnamed(state, volume);
-  if (unnamed) return unnamed;
-  // A repeated command would end the takeover, and start the task on an older copy or an empty volume there.
-  if (isTakingOver(state, volume, host))
+  const anonymous = isRejoined ? null : refuseAnonymous(state, volume);
+  if (anonymous) return anonymous;
+  // A repeated command would end the failover, and start the task on an older copy or an empty volume there.
+  if (isFailingOver(state, volume, host))
     return failure(
       'BUSY',
       `${volume} is already failing over to ${hostName(state, host)}: \`shoal ps\` shows what its task is waiting for`,
@@ -96,7 +96,7 @@ export function forgetVolume(
       `${known} is ${standing}, so its copy is not lost: \`shoal volume rm ${volume} --host ${known}\` deletes it`,
     );
   }
-  const advice = host === homeOf(state, volume) ? takeoverAdvice(state, volume) : null;
+  const advice = host === homeOf(state, volume) ? failoverAdvice(state, volume) : null;
   if (advice !== null) return failure('BUSY', `${volume} does not need to start empty: ${advice}`);
   giveUpCopy(state, volume, host);
   return null;

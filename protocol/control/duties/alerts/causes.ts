@@ -1,20 +1,20 @@
-/** Groups troubles into incidents: a cause, and the troubles that it has brought about (rule U5). */
+/** Groups problems into incidents: a cause, and the problems that it has brought about (rule U5). */
 
-import type { Trouble, TroubleKind } from '../../../base/contract/troubles.ts';
+import type { Problem, ProblemKind } from '../../../base/contract/problems.ts';
 import { slotService } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
 import { claimsOfHost } from '../../../membership/verdict/endpoints.ts';
 import { domainsOf } from '../../../network/domains/routes.ts';
 import { failingPathOf } from '../../../views/trial/failing-path.ts';
 
-type About = Pick<Trouble, 'key' | 'kind' | 'subject'>;
+type About = Pick<Problem, 'key' | 'kind' | 'subject'>;
 
-/** A host with one of these troubles takes its tasks along. */
-const LOSSES: readonly TroubleKind[] = ['host-failed', 'host-silent', 'engine-down'];
-/** These troubles mostly follow from another one. */
-const EFFECTS: readonly TroubleKind[] = ['tasks-missing', 'waits-for-data', 'domain-fault', 'requests-fail'];
-/** Troubles of one of these kinds that begin together have one cause, such as a power cut. */
-const SHARED: readonly TroubleKind[] = [
+/** A host with one of these problems takes its tasks along. */
+const LOSSES: readonly ProblemKind[] = ['host-failed', 'host-silent', 'engine-down'];
+/** These problems mostly follow from another one. */
+const EFFECTS: readonly ProblemKind[] = ['tasks-missing', 'waits-for-data', 'domain-fault', 'requests-fail'];
+/** Problems of one of these kinds that begin together have one cause, such as a power cut. */
+const SHARED: readonly ProblemKind[] = [
   'host-failed',
   'host-silent',
   'no-link',
@@ -27,12 +27,12 @@ const SHARED: readonly TroubleKind[] = [
 
 export const isEffect = ({ kind }: About): boolean => EFFECTS.includes(kind);
 
-/** Returns the id of the trouble's subject, which follows the topic in its key. */
+/** Returns the id of the problem's subject, which follows the topic in its key. */
 export const subjectId = ({ key }: About): string => key.slice(key.indexOf(':') + 1);
 
-/** The new tasks of a stopped update go on failing. The update's own trouble gets critical once nothing serves. */
-export const isOfStoppedUpdate = (trouble: About, cause: About): boolean =>
-  cause.kind === 'update-stopped' && trouble.key === `tasks:${subjectId(cause)}`;
+/** The new tasks of a stopped update go on failing. The update's own problem gets critical once nothing serves. */
+export const isOfStoppedUpdate = (problem: About, cause: About): boolean =>
+  cause.kind === 'update-stopped' && problem.key === `tasks:${subjectId(cause)}`;
 
 function isOfFailingPath(state: State, { kind, subject }: About, cause: About): boolean {
   const service = state.services.get(subjectId(cause));
@@ -43,43 +43,43 @@ function isOfFailingPath(state: State, { kind, subject }: About, cause: About): 
   );
 }
 
-/** True if the trouble is about a service or domain that suffers from the cause. */
-export function follows(state: State, trouble: About, cause: About): boolean {
-  if (isOfStoppedUpdate(trouble, cause)) return true;
-  if (!isEffect(trouble)) return false;
-  if (cause.kind === 'path-fails') return isOfFailingPath(state, trouble, cause);
+/** True if the problem is about a service or domain that suffers from the cause. */
+export function follows(state: State, problem: About, cause: About): boolean {
+  if (isOfStoppedUpdate(problem, cause)) return true;
+  if (!isEffect(problem)) return false;
+  if (cause.kind === 'path-fails') return isOfFailingPath(state, problem, cause);
   const services = LOSSES.includes(cause.kind)
     ? claimsOfHost(state, subjectId(cause)).map(({ row }) => slotService(row.id))
     : cause.key.startsWith('tasks:')
       ? [subjectId(cause)]
       : [];
-  if (trouble.subject.type === 'service') return services.includes(subjectId(trouble));
-  const routes = domainsOf(state).find(({ name }) => name === trouble.subject.name)?.routes ?? [];
+  if (problem.subject.type === 'service') return services.includes(subjectId(problem));
+  const routes = domainsOf(state).find(({ name }) => name === problem.subject.name)?.routes ?? [];
   return routes.some(({ service }) => services.includes(service.id));
 }
 
 export interface Group {
-  causes: Trouble[];
-  effects: Trouble[];
+  causes: Problem[];
+  effects: Problem[];
 }
 
-const rankOf = (trouble: Trouble): number =>
-  LOSSES.includes(trouble.kind) ? 0 : !isEffect(trouble) ? 1 : trouble.subject.type === 'service' ? 2 : 3;
+const rankOf = (problem: Problem): number =>
+  LOSSES.includes(problem.kind) ? 0 : !isEffect(problem) ? 1 : problem.subject.type === 'service' ? 2 : 3;
 
-export function grouped(state: State, troubles: readonly Trouble[]): Group[] {
+export function grouped(state: State, problems: readonly Problem[]): Group[] {
   const groups: Group[] = [];
-  for (const trouble of troubles.toSorted((a, b) => rankOf(a) - rankOf(b))) {
-    const caused = groups.find(({ causes }) => causes.some((cause) => follows(state, trouble, cause)));
+  for (const problem of problems.toSorted((a, b) => rankOf(a) - rankOf(b))) {
+    const caused = groups.find(({ causes }) => causes.some((cause) => follows(state, problem, cause)));
     const shared = groups.find(({ causes }) =>
       causes.some(
         (cause) =>
-          subjectId(cause) === subjectId(trouble) ||
-          (cause.kind === trouble.kind && SHARED.includes(cause.kind)),
+          subjectId(cause) === subjectId(problem) ||
+          (cause.kind === problem.kind && SHARED.includes(cause.kind)),
       ),
     );
-    if (caused) caused.effects.push(trouble);
-    else if (shared) shared.causes.push(trouble);
-    else groups.push({ causes: [trouble], effects: [] });
+    if (caused) caused.effects.push(problem);
+    else if (shared) shared.causes.push(problem);
+    else groups.push({ causes: [problem], effects: [] });
   }
   return groups;
 }

@@ -1,5 +1,5 @@
 /** The memory of alerts: the incidents, and the last messages about them. Each target works through these messages by itself. */
-import type { Trouble, TroubleKind } from '../../../base/contract/troubles.ts';
+import type { Problem, ProblemKind } from '../../../base/contract/problems.ts';
 import { LAST_DATE_MS } from '../../../base/time.ts';
 import { encode } from '../../../base/wire/codec.ts';
 import {
@@ -20,17 +20,17 @@ export const LINE_LENGTH = 400;
 export const PART_BYTES = 26_000;
 
 const time = integer(0, LAST_DATE_MS);
-/** Later versions may add kinds of troubles and types of subjects. */
+/** Later versions may add kinds of problems and types of subjects. */
 const about = {
   key: text(400),
-  kind: text(40) as Check<TroubleKind>,
+  kind: text(40) as Check<ProblemKind>,
   severity: oneOf('critical', 'warning'),
-  subject: object({ type: text(40) as Check<Trouble['subject']['type']>, name: text(LINE_LENGTH) }),
+  subject: object({ type: text(40) as Check<Problem['subject']['type']>, name: text(LINE_LENGTH) }),
   text: text(LINE_LENGTH),
   command: text(LINE_LENGTH),
 };
 
-/** `isCause`: false for a trouble that a cause has brought about; `by`: the host that has told it */
+/** `isCause`: false for a problem that a cause has brought about; `by`: the host that has told it */
 const member = object({ ...about, isCause: flag, isOver: flag, by: text(80) });
 export type Member = ReturnType<typeof member>;
 

@@ -1,14 +1,14 @@
-/** Notes since when this host has seen each trouble. The host that takes over begins anew, which only delays its messages. */
-import type { Trouble } from '../../../base/contract/troubles.ts';
+/** Notes since when this host has seen each problem. The host that takes over begins anew, which only delays its messages. */
+import type { Problem } from '../../../base/contract/problems.ts';
 import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
 import { viewOf } from '../../../membership/verdict/view.ts';
-import { listTroubles } from '../../../views/troubles/index.ts';
-import { GATHER_MS, waitOf } from './patience.ts';
+import { listProblems } from '../../../views/problems/index.ts';
+import { GATHER_MS, waitOf } from './delays.ts';
 
-/** A trouble that returns within this time counts as having lasted. */
+/** A problem that returns within this time counts as having lasted. */
 const GAP_MS = 10_000;
-/** Without new rows or verdicts the troubles are listed this often, since the list costs time in a large mesh. */
+/** Without new rows or verdicts the problems are listed this often, since the list costs time in a large mesh. */
 const LIST_EVERY_MS = 3_000;
 
 interface Sighting {
@@ -19,12 +19,12 @@ interface Sighting {
 }
 
 export interface Sightings {
-  /** the present troubles, by key */
-  troubles: Map<string, Trouble>;
+  /** the present problems, by key */
+  troubles: Map<string, Problem>;
   seen: Map<string, Sighting>;
-  /** since when each told trouble has been gone, by incident and key */
+  /** since when each told problem has been gone, by incident and key */
   calmSince: Map<string, Millis>;
-  /** told troubles that have been gone since their last message, by the same keys */
+  /** told problems that have been gone since their last message, by the same keys */
   wasGone: Set<string>;
   listed: { at: Millis; changes: number; view: number } | null;
 }
@@ -42,14 +42,14 @@ export function observe(state: State, sightings: Sightings): void {
   const { listed, seen, troubles: before } = sightings;
   const [changes, view] = [state.table.changes, viewOf(state).serial];
   if (listed?.changes !== changes || listed.view !== view || now - listed.at >= LIST_EVERY_MS) {
-    // A crash loop is critical only between two starts, so a trouble keeps its worst severity.
-    const worst = (trouble: Trouble): Trouble => {
-      const last = before.get(trouble.key);
-      return last?.kind === trouble.kind && last.severity === 'critical'
-        ? { ...trouble, severity: 'critical' }
-        : trouble;
+    // A crash loop is critical only between two starts, so a problem keeps its worst severity.
+    const worst = (problem: Problem): Problem => {
+      const last = before.get(problem.key);
+      return last?.kind === problem.kind && last.severity === 'critical'
+        ? { ...problem, severity: 'critical' }
+        : problem;
     };
-    sightings.troubles = new Map(listTroubles(state).map((trouble) => [trouble.key, worst(trouble)]));
+    sightings.troubles = new Map(listProblems(state).map((problem) => [problem.key, worst(problem)]));
     sightings.listed = { at: now, changes, view };
   }
   for (const [key, { lastAt }] of seen) if (now - lastAt > GAP_MS) seen.delete(key);
@@ -60,12 +60,12 @@ export function observe(state: State, sightings: Sightings): void {
   }
 }
 
-/** Returns for how long a present trouble has had its kind. */
+/** Returns for how long a present problem has had its kind. */
 export const steadyMs = ({ now }: State, { seen }: Sightings, key: string): Millis =>
   now - (seen.get(key)?.steadySince ?? now);
 
-/** True if a present trouble has lasted long enough to be told, or will have after `aheadMs`. A muted one never has (rule U9). */
-export const isRipe = (state: State, sightings: Sightings, trouble: Trouble, aheadMs = 0): boolean =>
-  trouble.mutedUntil === undefined &&
-  steadyMs(state, sightings, trouble.key) >= GATHER_MS &&
-  state.now + aheadMs - (sightings.seen.get(trouble.key)?.since ?? state.now) >= waitOf(state, trouble);
+/** True if a present problem has lasted long enough to be told, or will have after `aheadMs`. A muted one never has (rule U9). */
+export const isRipe = (state: State, sightings: Sightings, problem: Problem, aheadMs = 0): boolean =>
+  problem.mutedUntil === undefined &&
+  steadyMs(state, sightings, problem.key) >= GATHER_MS &&
+  state.now + aheadMs - (sightings.seen.get(problem.key)?.since ?? state.now) >= waitOf(state, problem);

@@ -1,7 +1,7 @@
-/** One host turns the troubles of the mesh into messages. It calls nobody: `delivery.ts` sends them. */
+/** One host turns the problems of the mesh into messages. It calls nobody: `delivery.ts` sends them. */
 import { hasTooOldHost, reportsTooOld } from '../../../membership/verdict/level.ts';
 import type { Subject } from '../../../rows/records/duty.ts';
-import { meshWithTargets } from '../../../views/troubles/targets.ts';
+import { meshWithTargets } from '../../../views/problems/targets.ts';
 import { nextJournal } from '../alerts/incidents.ts';
 import { JOURNAL, type Journal } from '../alerts/journal.ts';
 import { createSightings, observe, type Sightings } from '../alerts/sightings.ts';

@@ -13,8 +13,8 @@ import { list as listObjects } from '../../../model/objects/store.ts';
 import type { ValueOf } from '../../../model/objects/type.ts';
 import { target } from '../../../model/objects/types/target.ts';
 import { readDuty, type Subject } from '../../../rows/records/duty.ts';
-import { listTroubles } from '../../../views/troubles/index.ts';
-import { DELIVERY, MESH } from '../../../views/troubles/targets.ts';
+import { listProblems } from '../../../views/problems/index.ts';
+import { DELIVERY, MESH } from '../../../views/problems/targets.ts';
 import { JOURNAL, type Journal, messageId, type Told } from '../alerts/journal.ts';
 import type { Duty } from '../duty.ts';
 
@@ -70,7 +70,7 @@ export const delivery: Duty<Receiver, Sent, Parcel, unknown, { calledAt: Millis 
     );
     const items = together
       .toSorted((a, b) => Number(isCritical(b)) - Number(isCritical(a)))
-      .flatMap(({ troubles }) => troubles.map((trouble) => ({ ...trouble, state: next.state })));
+      .flatMap(({ troubles }) => troubles.map((problem) => ({ ...problem, state: next.state })));
     const message = { id: messageId(next), at: next.at, from: next.from, items };
     return { action: { target: value, message, receipts: together.map(receiptOf) } };
   },
@@ -124,7 +124,7 @@ function waitingFor(state: State, { id, name, stamp }: Receiver, sent: Sent | nu
   const isStillTrue = (told: Told): boolean => {
     if (messages.some(({ incident, number }) => incident === told.incident && number > told.number))
       return false;
-    wrong ??= new Set(listTroubles(state).map(({ key }) => key));
+    wrong ??= new Set(listProblems(state).map(({ key }) => key));
     return told.troubles.some(({ key }) => wrong?.has(key));
   };
   return messages.filter((told) => {

@@ -18,11 +18,11 @@ import type { Service } from '../../../model/services/read.ts';
 import { beginCommand } from '../../../model/services/write.ts';
 import { recordedVolumes } from '../../../model/volumes/fresh.ts';
 import { namesOfVolumes } from '../../../model/volumes/known.ts';
-import { nameOfReplica, sourcesOf, unnamedUseOf, usersOf } from '../../../model/volumes/of-slot.ts';
+import { anonymousUseOf, nameOfReplica, sourcesOf, usersOf } from '../../../model/volumes/of-slot.ts';
 import type { Subject } from '../../../rows/records/duty.ts';
+import { NOTICE_MS } from '../../../views/problems/stack-expires.ts';
 import { minuteText } from '../../../views/queries/domains.ts';
 import { membersOf } from '../../../views/queries/stacks.ts';
-import { NOTICE_MS } from '../../../views/troubles/stack-expires.ts';
 import { storeStackVolumes } from '../../commands/deploy/expiry.ts';
 import { removeStack } from '../../commands/services/remove.ts';
 import type { Duty } from '../duty.ts';
@@ -35,11 +35,11 @@ type Recorded = Subject & StackVolumes & { stamp: Hlc };
 /** `of`: the time of expiry that was announced; `since`: when that happened */
 const shape = object({ of: integer(), since: integer() });
 
-/** Drops the volumes that are gone, are `external` by now, or that another stack has adopted. Adds the volumes without a name of a stack that expires. */
+/** Drops the volumes that are gone, are `external` by now, or that another stack has adopted. Adds the anonymous volumes of a stack that expires. */
 function trueVolumes(state: State, { name: stack, volumes, expiry }: Recorded): string[] {
   const ids = expiry ? membersOf(state, stack).map(({ id }) => id) : [];
   const isOfTask = (name: string): boolean =>
-    ids.includes(slotService(unnamedUseOf(state, name)?.slot ?? ''));
+    ids.includes(slotService(anonymousUseOf(state, name)?.slot ?? ''));
   return [...new Set([...volumes, ...namesOfVolumes(state).filter(isOfTask)])]
     .filter((source) => {
       const recorded = recordedVolumes(state, source);

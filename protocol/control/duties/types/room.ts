@@ -1,4 +1,4 @@
-/** One host finds the tasks that would have no room after the loss of one more host. `troubles/no-room.ts` shows them. */
+/** One host finds the tasks that would have no room after the loss of one more host. `problems/no-room.ts` shows them. */
 
 import type { WhatIf } from '../../../base/contract/whatif.ts';
 import type { State } from '../../../base/state.ts';
@@ -9,8 +9,8 @@ import { describeHost } from '../../../model/services/constraints/describe.ts';
 import { isMet, parseConstraint } from '../../../model/services/constraints/parse.ts';
 import type { Service } from '../../../model/services/read.ts';
 import type { Subject } from '../../../rows/records/duty.ts';
-import { MAX_SHORTAGES, SHORTAGE_LENGTH, SHORTAGES, type Shortage } from '../../../views/troubles/no-room.ts';
-import { meshWithTargets } from '../../../views/troubles/targets.ts';
+import { MAX_SHORTAGES, SHORTAGE_LENGTH, SHORTAGES, type Shortage } from '../../../views/problems/no-room.ts';
+import { meshWithTargets } from '../../../views/problems/targets.ts';
 import type { Question } from '../../whatif/trial.ts';
 import type { Duty } from '../duty.ts';
 

@@ -1,4 +1,4 @@
-/** A muted trouble or a dismissed risk, under the name `KIND:SUBJECT` (rule U9). */
+/** A muted problem or a dismissed risk, under the name `KIND:SUBJECT` (rule U9). */
 import { object } from '../../../base/wire/shape.ts';
 import type { ObjectType } from '../type.ts';
 import { moment } from './shapes.ts';

@@ -3,20 +3,20 @@
 import type { RuleChange } from '../../../base/contract/access.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { readLock, textOfLock } from '../../../base/formats/access.ts';
+import { readAccessRule, textOfAccessRule } from '../../../base/formats/access.ts';
 import { cleanName, nameFault } from '../../../base/formats/route.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { hint } from '../../../base/text/nearest.ts';
 import { domainRule, type Rule } from '../../../model/objects/types/access.ts';
 import { misfitsUnder, type Policy, policyOf } from './fit.ts';
-import type { DomainLock } from './names.ts';
+import type { DomainAccessRule } from './names.ts';
 
 type Attaching = Pick<RuleChange, 'name' | 'domains' | 'removeDomains' | 'except'>;
 type ObjectCommand = Extract<Command, { command: 'putObject' | 'removeObject' }>;
 
 function inputFault(
-  held: DomainLock[],
+  held: DomainAccessRule[],
   { name, domains = [], removeDomains = [], except }: Attaching,
 ): string | null {
   const wrong = domains.find((domain) => nameFault(domain) !== null);
@@ -24,8 +24,8 @@ function inputFault(
     return `--domain ${wrong}: write only a name, such as staging.example.com or '*.example.com'`;
   if (except && domains.length === 0)
     return '--except opens a path of the names given with --domain: add --domain too';
-  const lock = readLock(textOfLock({ rule: 'any', except: except ?? [] }));
-  if ('why' in lock) return `--except ${lock.why}`;
+  const accessRule = readAccessRule(textOfAccessRule({ rule: 'any', except: except ?? [] }));
+  if ('why' in accessRule) return `--except ${accessRule.why}`;
   const both = domains.find((domain) => removeDomains.includes(domain));
   if (both) return `${both} is given with both --domain and --rm-domain: keep one`;
   const own = held.filter(({ rule }) => rule === name).map(({ domain }) => domain);
@@ -34,7 +34,8 @@ function inputFault(
 }
 
 function newMisfit(state: State, before: Policy, after: Policy): string | undefined {
-  const misfitsOf = (policy: Policy) => policy.locks.flatMap((lock) => misfitsUnder(state, policy, lock));
+  const misfitsOf = (policy: Policy) =>
+    policy.locks.flatMap((accessRule) => misfitsUnder(state, policy, accessRule));
   const old = misfitsOf(before);
   return misfitsOf(after).find((misfit) => !old.includes(misfit));
 }
@@ -50,19 +51,19 @@ export function attachingRule(
   const before = policyOf(state);
   const fault = inputFault(before.locks, { ...change, domains, removeDomains });
   if (fault) return failure('BAD_REQUEST', fault);
-  const added = domains.map((domain): DomainLock => {
+  const added = domains.map((domain): DomainAccessRule => {
     const held = before.locks.find((one) => one.domain === domain && one.rule === change.name);
     return { domain, rule: change.name, except: change.except ?? held?.except ?? [], stamp: 0 };
   });
   const kept = before.locks.filter(
     ({ domain }) => !domains.includes(domain) && !removeDomains.includes(domain),
   );
-  const locks = [...added, ...kept];
+  const accessRules = [...added, ...kept];
   const { type, most = 0 } = domainRule;
-  if (added.length > 0 && locks.length > most)
+  if (added.length > 0 && accessRules.length > most)
     return failure('BAD_REQUEST', `at most ${most} domains can have an access rule: use a wildcard`);
   const ruleOf = (name: string) => (name === change.name ? value : before.ruleOf(name));
-  const misfit = newMisfit(state, before, { locks, ruleOf });
+  const misfit = newMisfit(state, before, { locks: accessRules, ruleOf });
   if (misfit) return failure('BAD_REQUEST', misfit);
   return [
     ...added.map(

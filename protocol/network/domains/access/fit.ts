@@ -1,23 +1,23 @@
 /** Finds out why the rules of names would not work for a service or the console. */
 
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { lockOf } from '../../../base/formats/access.ts';
+import { accessRuleOf } from '../../../base/formats/access.ts';
 import type { State } from '../../../base/state.ts';
 import { read } from '../../../model/objects/store.ts';
 import { access, type Rule, signsIn } from '../../../model/objects/types/access.ts';
 import { isOnHostNetwork } from '../../../model/services/options/network-mode.ts';
 import { portsOf } from '../../../model/services/read.ts';
 import { consoleOf } from '../routes.ts';
-import { covers, type DomainLock, domainLocks, locksOver, routesUnder } from './names.ts';
+import { accessRulesOver, covers, type DomainAccessRule, domainAccessRules, routesUnder } from './names.ts';
 
 /** The rules as they are, or as a command would leave them. */
 export interface Policy {
-  locks: DomainLock[];
+  locks: DomainAccessRule[];
   ruleOf(name: string): Rule | null;
 }
 
 export const policyOf = (state: State): Policy => ({
-  locks: domainLocks(state),
+  locks: domainAccessRules(state),
   ruleOf: (name) => read(state, access, name),
 });
 
@@ -35,38 +35,38 @@ export function passwordClash(
   name: string,
   own: string | undefined,
 ): string | null {
-  const rules = new Set([...locksOver(locks, name).map(({ rule }) => rule), ...(own ? [own] : [])]);
+  const rules = new Set([...accessRulesOver(locks, name).map(({ rule }) => rule), ...(own ? [own] : [])]);
   const asking = [...rules].filter((rule) => ruleOf(rule)?.users.length);
   if (asking.length < 2) return null;
   return `the access rules ${asking.join(' and ')} would each ask for a password at ${name}, but browsers send only one: use one of them`;
 }
 
-export function misfitOf(policy: Policy, lock: DomainLock, spec: ServiceSpec): string | null {
-  const routes = routesUnder(lock.domain, spec);
-  const rule = policy.ruleOf(lock.rule);
+export function misfitOf(policy: Policy, accessRule: DomainAccessRule, spec: ServiceSpec): string | null {
+  const routes = routesUnder(accessRule.domain, spec);
+  const rule = policy.ruleOf(accessRule.rule);
   for (const route of routes) {
-    const name = covers(lock.domain, route.name) ? route.name : lock.domain;
+    const name = covers(accessRule.domain, route.name) ? route.name : accessRule.domain;
     if (rule && signsIn(rule) && route.isPlain)
       return `passwords and cookies for http://${name} would be sent unencrypted: use HTTPS, or a rule with only --allow`;
-    const inForce = locksOver(policy.locks, name).find((one) => one.rule === lock.rule);
+    const inForce = accessRulesOver(policy.locks, name).find((one) => one.rule === accessRule.rule);
     if (rule?.ask?.service === spec.Name && inForce?.except.length === 0)
-      return `it signs visitors in for ${lock.rule}, which covers ${name} too, so nobody could sign in: give it another domain, or open its paths with --except`;
-    const fault = passwordClash(policy, name, lockOf(spec)?.rule) ?? wayRound(spec, [route.port]);
+      return `it signs visitors in for ${accessRule.rule}, which covers ${name} too, so nobody could sign in: give it another domain, or open its paths with --except`;
+    const fault = passwordClash(policy, name, accessRuleOf(spec)?.rule) ?? wayRound(spec, [route.port]);
     if (fault) return fault;
   }
   return null;
 }
 
 /** Lists the misfits of everything that is under one domain. */
-export function misfitsUnder(state: State, policy: Policy, lock: DomainLock): string[] {
+export function misfitsUnder(state: State, policy: Policy, accessRule: DomainAccessRule): string[] {
   const ofServices = [...state.services.values()].flatMap(({ name, spec }) => {
-    const misfit = misfitOf(policy, lock, spec);
+    const misfit = misfitOf(policy, accessRule, spec);
     return misfit ? `service ${name}: ${misfit}` : [];
   });
   const published = consoleOf(state);
   const clash =
     published &&
-    covers(lock.domain, published.domain) &&
+    covers(accessRule.domain, published.domain) &&
     passwordClash(policy, published.domain, published.rule);
   return clash ? [...ofServices, clash] : ofServices;
 }

@@ -1,8 +1,8 @@
 /** Lists what stands behind an access rule, and which proxies have confirmed that (rule E18). */
 
-import type { LockInfo } from '../../../base/contract/access.ts';
+import type { AccessRuleInfo } from '../../../base/contract/access.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { type Lock, lockOf } from '../../../base/formats/access.ts';
+import { type AccessRule, accessRuleOf } from '../../../base/formats/access.ts';
 import { DOMAINS_LABEL } from '../../../base/formats/labels.ts';
 import { routeKey } from '../../../base/formats/route.ts';
 import type { HostId } from '../../../base/identity.ts';
@@ -16,36 +16,36 @@ import { list } from '../../../model/objects/store.ts';
 import { access, type Rule } from '../../../model/objects/types/access.ts';
 import { serviceNamed } from '../../../model/services/find.ts';
 import { specOf } from '../../../model/services/history.ts';
-import { hasOpenLabels, lockStamp } from '../../../model/services/private.ts';
+import { accessRuleStamp, hasOpenLabels } from '../../../model/services/private.ts';
 import { hostPortsOf, idOfName, isAtStop, type Service } from '../../../model/services/read.ts';
 import { type ClaimBody, RUN } from '../../../rows/records/claim.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
 import { consoleOf, domainsOf, routedPorts } from '../routes.ts';
 import { admitsEverybody, askText, visitFault } from '../visits.ts';
 import { misfitsUnder, policyOf, wayRound } from './fit.ts';
-import { type DomainLock, domainLocks, routesUnder } from './names.ts';
+import { type DomainAccessRule, domainAccessRules, routesUnder } from './names.ts';
 
 /** A service, a domain or the console, with its rule. */
-export interface Guard extends Lock {
+export interface Guard extends AccessRule {
   /** the name of the service, or the domain */
   name: string;
   service?: Service;
-  ofDomain?: DomainLock;
+  ofDomain?: DomainAccessRule;
   /** null: the rule is missing, or this host lacks its key */
   value: Rule | null;
-  /** changes with the rule, and with each change of the lock or its routes. A host lists the marks that its proxy has. */
+  /** changes with the rule, and with each change of its use or its routes. A host lists the marks that its proxy has. */
   mark: number;
 }
 
-function guardWith(state: State, lock: Lock, name: string, service?: Service): Guard {
-  const { id = '', value = null } = list(state, access).find((one) => one.name === lock.rule) ?? {};
-  const about = service ? `${service.id} ${lockStamp(state.table, service.id)}` : name;
-  return { ...lock, name, service, value, mark: hash32(`${about} ${id}`) };
+function guardWith(state: State, accessRule: AccessRule, name: string, service?: Service): Guard {
+  const { id = '', value = null } = list(state, access).find((one) => one.name === accessRule.rule) ?? {};
+  const about = service ? `${service.id} ${accessRuleStamp(state.table, service.id)}` : name;
+  return { ...accessRule, name, service, value, mark: hash32(`${about} ${id}`) };
 }
 
 export function guardOf(state: State, service: Service): Guard | undefined {
-  const lock = lockOf(service.spec);
-  return lock && guardWith(state, lock, service.name, service);
+  const accessRule = accessRuleOf(service.spec);
+  return accessRule && guardWith(state, accessRule, service.name, service);
 }
 
 export function consoleGuard(state: State): Guard | undefined {
@@ -53,7 +53,7 @@ export function consoleGuard(state: State): Guard | undefined {
   return rule === undefined ? undefined : guardWith(state, { rule, except: [] }, domain);
 }
 
-export function domainGuard(state: State, ofDomain: DomainLock): Guard {
+export function domainGuard(state: State, ofDomain: DomainAccessRule): Guard {
   const { domain, rule, except, stamp } = ofDomain;
   const guard = guardWith(state, { rule, except }, domain);
   return { ...guard, ofDomain, mark: hash32(`${guard.mark} ${stamp}`) };
@@ -62,7 +62,7 @@ export function domainGuard(state: State, ofDomain: DomainLock): Guard {
 export const guardsOf = (state: State): Guard[] =>
   [
     consoleGuard(state),
-    ...domainLocks(state).map((lock) => domainGuard(state, lock)),
+    ...domainAccessRules(state).map((accessRule) => domainGuard(state, accessRule)),
     ...[...state.services.values()].map((one) => guardOf(state, one)),
   ].flatMap((one) => one ?? []);
 
@@ -71,7 +71,7 @@ export const servesConsole = (state: State, host: HostId): boolean =>
 
 /** Returns how visitors would get round the rule of a service, or null. */
 export function bypassOf(spec: ServiceSpec): string | null {
-  return lockOf(spec) ? wayRound(spec, routedPorts(spec)) : null;
+  return accessRuleOf(spec) ? wayRound(spec, routedPorts(spec)) : null;
 }
 
 const servicesBehind = (state: State, { service, ofDomain }: Guard): Service[] => {
@@ -125,7 +125,7 @@ function servesNothing(state: State, host: HostId, guard: Guard): boolean {
   return !hasOpenLabels(state.table, service.id) && !(DOMAINS_LABEL in containerLabels);
 }
 
-export function lockInfo(state: State, guard: Guard): LockInfo {
+export function accessRuleInfo(state: State, guard: Guard): AccessRuleInfo {
   const { name, rule, except, service, mark, ofDomain } = guard;
   const open = servicesBehind(state, guard).flatMap((one) => hostsWithBypass(state, guard, one));
   // Without a domain no proxy runs that could confirm anything.

@@ -1,6 +1,12 @@
 /** Keeps a domain private when its service is removed, if the compose file would bring it back without its rule (rule E22). */
 
-import { accessOf, type Lock, lockOf, lockText, textOfLock } from '../../../base/formats/access.ts';
+import {
+  type AccessRule,
+  accessOf,
+  accessRuleOf,
+  accessRuleText,
+  textOfAccessRule,
+} from '../../../base/formats/access.ts';
 import { ACCESS_LABEL } from '../../../base/formats/labels.ts';
 import type { Route } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
@@ -11,32 +17,38 @@ import { consoleOf, writtenRoutes } from '../routes.ts';
 import { covers, hasDomainRule, routesUnder } from './names.ts';
 
 /** These domains come back with the file, but their access rule is from `shoal domain add`. */
-export const lockedByHand = ({ spec }: Service): Route[] =>
-  lockText(spec) !== undefined && accessOf(spec) === undefined ? writtenRoutes(spec) : [];
+export const protectedByHand = ({ spec }: Service): Route[] =>
+  accessRuleText(spec) !== undefined && accessOf(spec) === undefined ? writtenRoutes(spec) : [];
 
-/** `canStay`: the rule can be attached to the name without locking anything else. */
-type EndingLock = { route: Route; lock: Lock; canStay: boolean };
+/** `canStay`: the rule can be attached to the name without covering anything else. */
+type EndingAccessRule = { route: Route; lock: AccessRule; canStay: boolean };
 
-export function endingLocks(state: State, service: Service, removed: readonly Service[]): EndingLock[] {
-  const lock = lockOf(service.spec);
-  if (!lock) return [];
-  const alike = removed.filter(({ spec }) => lockText(spec) === lockText(service.spec)).map(({ id }) => id);
+export function endingAccessRules(
+  state: State,
+  service: Service,
+  removed: readonly Service[],
+): EndingAccessRule[] {
+  const accessRule = accessRuleOf(service.spec);
+  if (!accessRule) return [];
+  const alike = removed
+    .filter(({ spec }) => accessRuleText(spec) === accessRuleText(service.spec))
+    .map(({ id }) => id);
   const others = [...state.services.values()].filter(({ id }) => !alike.includes(id));
   const isShared = (name: string): boolean =>
     covers(name, consoleOf(state)?.domain ?? '') ||
     others.some(({ spec }) => routesUnder(name, spec).length > 0);
-  return lockedByHand(service)
+  return protectedByHand(service)
     .filter(({ name }) => !hasDomainRule(state, name))
-    .map((route) => ({ route, lock, canStay: !isShared(route.name) }));
+    .map((route) => ({ route, lock: accessRule, canStay: !isShared(route.name) }));
 }
 
 /** Attaches the rules to their names, and returns a note for each name. */
-export function keepLocks(state: State, ending: readonly EndingLock[]): string[] {
+export function keepAccessRules(state: State, ending: readonly EndingAccessRule[]): string[] {
   const notes = ending.map(({ route: { name }, lock: { rule, except }, canStay }) => {
     const isKept = canStay && !put(state, domainRule, name, { rule, except });
     return isKept
       ? `${name} stays private: \`shoal access set ${rule} --rm-domain '${name}'\` removes its access rule`
-      : `the next deploy serves ${name} to everybody, unless you add the label \`${ACCESS_LABEL}: ${textOfLock({ rule, except })}\` to the compose file`;
+      : `the next deploy serves ${name} to everybody, unless you add the label \`${ACCESS_LABEL}: ${textOfAccessRule({ rule, except })}\` to the compose file`;
   });
   return [...new Set(notes)];
 }

@@ -1,7 +1,13 @@
 /** Finds the access rules that belong to names, whichever service has them (rule E22). */
 
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { accessOf, type Lock, lockText, PUBLIC, readOptions } from '../../../base/formats/access.ts';
+import {
+  type AccessRule,
+  accessOf,
+  accessRuleText,
+  PUBLIC,
+  readOptions,
+} from '../../../base/formats/access.ts';
 import { EXPOSED_OPTIONS_LABEL } from '../../../base/formats/labels.ts';
 import { isWildcard, type Route } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
@@ -10,16 +16,17 @@ import { domainRule } from '../../../model/objects/types/access.ts';
 import { routesOf } from '../routes.ts';
 import { wildcardOver } from '../zones/records.ts';
 
-export interface DomainLock extends Lock {
+export interface DomainAccessRule extends AccessRule {
   /** a name, or `*.NAME` for the names at any depth below it */
   domain: string;
   stamp: number;
 }
 
-const widthOf = ({ domain }: DomainLock): number => Number(isWildcard(domain)) - 2 * domain.split('.').length;
+const widthOf = ({ domain }: DomainAccessRule): number =>
+  Number(isWildcard(domain)) - 2 * domain.split('.').length;
 
 /** One that cannot be read stands for a rule that is missing. */
-export const domainLocks = (state: State): DomainLock[] =>
+export const domainAccessRules = (state: State): DomainAccessRule[] =>
   list(state, domainRule)
     .map(({ name, stamp, value }) => ({
       domain: name,
@@ -37,31 +44,33 @@ export const concerns = (domain: string, name: string): boolean =>
   covers(domain, name) || wildcardOver(domain) === name;
 
 /** Visitors must pass all of these. If one rule is attached twice, the narrower domain says which paths are open. */
-export function locksOver(all: readonly DomainLock[], name: string): DomainLock[] {
+export function accessRulesOver(all: readonly DomainAccessRule[], name: string): DomainAccessRule[] {
   const over = all.filter(({ domain }) => covers(domain, name)).sort((a, b) => widthOf(a) - widthOf(b));
-  return over.filter((lock) => over.find(({ rule }) => rule === lock.rule) === lock);
+  return over.filter((accessRule) => over.find(({ rule }) => rule === accessRule.rule) === accessRule);
 }
 
 export const hasDomainRule = (state: State, name: string, rule?: string): boolean =>
-  locksOver(domainLocks(state), name).some((lock) => rule === undefined || lock.rule === rule);
+  accessRulesOver(domainAccessRules(state), name).some(
+    (accessRule) => rule === undefined || accessRule.rule === rule,
+  );
 
 export const servedRoutes = (spec: ServiceSpec) => routesOf(spec).filter(({ redirect }) => redirect === null);
 
 export const routesUnder = (domain: string, spec: ServiceSpec) =>
   servedRoutes(spec).filter(({ name }) => concerns(domain, name));
 
-export const domainLocksOf = (state: State, spec: ServiceSpec): DomainLock[] =>
-  domainLocks(state).filter(({ domain }) => routesUnder(domain, spec).length > 0);
+export const domainAccessRulesOf = (state: State, spec: ServiceSpec): DomainAccessRule[] =>
+  domainAccessRules(state).filter(({ domain }) => routesUnder(domain, spec).length > 0);
 
 export const isPrivate = (state: State, spec: ServiceSpec): boolean =>
-  lockText(spec) !== undefined || domainLocksOf(state, spec).length > 0;
+  accessRuleText(spec) !== undefined || domainAccessRulesOf(state, spec).length > 0;
 
 /** Lists the routes that are open without saying so, on a name where one of `all` has a rule. */
 export function openBesidePrivate(state: State, spec: ServiceSpec, all: readonly ServiceSpec[]): Route[] {
   const own = servedRoutes(spec);
-  if (own.length === 0 || lockText(spec) !== undefined || accessOf(spec) !== undefined) return [];
-  const locked = all.filter((one) => lockText(one) !== undefined).flatMap(servedRoutes);
-  return own.filter(({ name }) => locked.some((one) => one.name === name) && !hasDomainRule(state, name));
+  if (own.length === 0 || accessRuleText(spec) !== undefined || accessOf(spec) !== undefined) return [];
+  const covered = all.filter((one) => accessRuleText(one) !== undefined).flatMap(servedRoutes);
+  return own.filter(({ name }) => covered.some((one) => one.name === name) && !hasDomainRule(state, name));
 }
 
 /** Lists the routes of `shoal domain add --access public`. They are marked by an option, which proxies of all releases ignore. */

@@ -2,7 +2,7 @@
 
 import type { RuleChange } from '../../../base/contract/access.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { accessOf, lockText, PUBLIC, readLock } from '../../../base/formats/access.ts';
+import { accessOf, accessRuleText, PUBLIC, readAccessRule } from '../../../base/formats/access.ts';
 import { cleanName, routeKey } from '../../../base/formats/route.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { State } from '../../../base/state.ts';
@@ -10,13 +10,20 @@ import { fewOf } from '../../../base/text/few-of.ts';
 import { hint } from '../../../base/text/nearest.ts';
 import { knownUsers } from '../../../model/objects/users.ts';
 import { portsOf } from '../../../model/services/read.ts';
-import { covers, domainLocks, domainLocksOf, hasDomainRule, isPrivate, routesUnder } from './names.ts';
+import {
+  covers,
+  domainAccessRules,
+  domainAccessRulesOf,
+  hasDomainRule,
+  isPrivate,
+  routesUnder,
+} from './names.ts';
 
 /** `written` is what a file or a command says about the service's own rule. */
 export function stillPrivateNotes(state: State, spec: ServiceSpec, written: string | undefined): string[] {
-  const own = readLock(written ?? '');
+  const own = readAccessRule(written ?? '');
   if ('why' in own) return [];
-  return domainLocksOf(state, spec)
+  return domainAccessRulesOf(state, spec)
     .filter(({ except }) => own.rule === PUBLIC || own.except.some((path) => !except.includes(path)))
     .map(
       ({ domain, rule }) =>
@@ -39,7 +46,7 @@ export function openPortNotes(state: State, deployed: ServiceSpec[], others: Ser
 
 /** Lists the open routes under the domains of users with `--access`. A user of 0.4 has its rule without it being attached to them. */
 export function openUnderUsers(state: State, spec: ServiceSpec) {
-  if (lockText(spec) !== undefined || accessOf(spec) !== undefined) return [];
+  if (accessRuleText(spec) !== undefined || accessOf(spec) !== undefined) return [];
   const meant = knownUsers(state).flatMap(({ name: user, access: rule, domains }) =>
     rule === null ? [] : domains.map((domain) => ({ user, rule, domain })),
   );
@@ -56,7 +63,7 @@ export const userRuleNotes = (state: State, spec: ServiceSpec): string[] =>
 
 /** Call this before the change. */
 export const replacedRuleNotes = (state: State, { name, domains = [] }: RuleChange): string[] =>
-  domainLocks(state)
+  domainAccessRules(state)
     .filter(({ domain, rule }) => rule !== name && domains.map(cleanName).includes(domain))
     .map(
       ({ domain, rule }) =>
@@ -66,10 +73,10 @@ export const replacedRuleNotes = (state: State, { name, domains = [] }: RuleChan
 /** Names the routes that lose their last rule. Call this before the change. */
 export function openedNotes(state: State, { domains = [], removeDomains = [] }: RuleChange): string[] {
   const removed = removeDomains.map(cleanName);
-  const all = [...domainLocks(state).map(({ domain }) => domain), ...domains.map(cleanName)];
+  const all = [...domainAccessRules(state).map(({ domain }) => domain), ...domains.map(cleanName)];
   const kept = all.filter((domain) => !removed.includes(domain));
   const opened = [...state.services.values()]
-    .filter(({ spec }) => lockText(spec) === undefined)
+    .filter(({ spec }) => accessRuleText(spec) === undefined)
     .flatMap(({ spec }) => removed.flatMap((domain) => routesUnder(domain, spec)))
     .filter(({ name }) => !kept.some((domain) => covers(domain, name)))
     .map(routeKey);

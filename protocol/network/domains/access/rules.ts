@@ -23,7 +23,7 @@ import { domainsOf, routesOf } from '../routes.ts';
 import { askText } from '../visits.ts';
 import { attachingRule } from './attach.ts';
 import { passwordClash, policyOf } from './fit.ts';
-import { guardsOf, lockInfo } from './guards.ts';
+import { accessRuleInfo, guardsOf } from './guards.ts';
 
 const refused = (why: string): Failure => failure('BAD_REQUEST', why);
 const NO_RULE: Rule = { allow: [], users: [], ask: null, headers: [] };
@@ -41,7 +41,7 @@ export const listAccess = (state: State): AccessInfo => ({
         ask: ask && askText(ask),
       };
     }),
-  locks: guardsOf(state).map((guard) => lockInfo(state, guard)),
+  locks: guardsOf(state).map((guard) => accessRuleInfo(state, guard)),
 });
 
 /** Returns the rule, or why it cannot be used. */

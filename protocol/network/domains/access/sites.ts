@@ -1,13 +1,13 @@
 /** Puts the rules of names in front of a proxy's routes (rule E22). */
 
-import type { Lock } from '../../../base/formats/access.ts';
+import type { AccessRule } from '../../../base/formats/access.ts';
 import type { State } from '../../../base/state.ts';
 import type { Site, SiteRoute } from '../proxy.ts';
 import { wildcardOver } from '../zones/records.ts';
-import { domainLocks, locksOver } from './names.ts';
+import { accessRulesOver, domainAccessRules } from './names.ts';
 
-export function withDomainLocks(state: State, sites: Site[]): Site[] {
-  const all = domainLocks(state);
+export function withDomainAccessRules(state: State, sites: Site[]): Site[] {
+  const all = domainAccessRules(state);
   const named = new Map(sites.map((site) => [site.name, site]));
   // A name that only a wildcard serves needs a site of its own for its rule.
   const below = all.flatMap(({ domain }) => {
@@ -15,17 +15,17 @@ export function withDomainLocks(state: State, sites: Site[]): Site[] {
     return wildcard ? { ...wildcard, name: domain, isOrdered: false } : [];
   });
   return [...sites, ...below].map((site) => {
-    const locks = locksOver(all, site.name).map(({ rule, except }) => ({ rule, except }));
-    if (locks.length === 0) return site;
-    return { ...site, routes: site.routes.map((route) => ({ ...route, domainLocks: locks })) };
+    const accessRules = accessRulesOver(all, site.name).map(({ rule, except }) => ({ rule, except }));
+    if (accessRules.length === 0) return site;
+    return { ...site, routes: site.routes.map((route) => ({ ...route, domainLocks: accessRules })) };
   });
 }
 
-export const leavesOpen = ({ except }: Lock, path: string): boolean =>
+export const leavesOpen = ({ except }: AccessRule, path: string): boolean =>
   except.some((open) => open === path || (open.endsWith('/*') && `${path}/`.startsWith(open.slice(0, -1))));
 
 /** Lists each rule of a route once, since the check of a password removes it from the request. */
-export function locksOfRoute({ lock, domainLocks: ofName = [] }: SiteRoute): Lock[] {
+export function accessRulesOfRoute({ lock, domainLocks: ofName = [] }: SiteRoute): AccessRule[] {
   if (!lock) return ofName;
   const same = ofName.find(({ rule }) => rule === lock.rule);
   if (!same) return [...ofName, lock];

@@ -16,9 +16,9 @@ import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
 import { specOf } from '../../../model/services/history.ts';
 import type { Service } from '../../../model/services/read.ts';
+import { handsOver } from '../../../model/volumes/anonymous.ts';
 import { writtenVolumesOf } from '../../../model/volumes/of-slot.ts';
 import { replacementOf } from '../../../model/volumes/replacement.ts';
-import { handsOver } from '../../../model/volumes/unnamed.ts';
 import { NO_CONTAINER, RUN } from '../../../rows/records/claim.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
 import { failWork } from '../failed.ts';
@@ -40,7 +40,7 @@ export const makeWay: Gate = (state, { service, work, plan }) => {
   const inherited = new Set(plan().unnamed?.inherited.map(({ volume }) => volume));
   const usesData = (seen: ObservedContainer): boolean =>
     seen.name !== work.container &&
-    ((writes && slotOfContainer(seen) === work.slot) || unnamedIn(seen).some((one) => inherited.has(one)));
+    ((writes && slotOfContainer(seen) === work.slot) || anonymousIn(seen).some((one) => inherited.has(one)));
   const endsFirst = awaitsEnd || (!writes && runsToEnd(state, service));
   // Both containers of a restart have one claim, so `stop-first.ts` does not see the former one.
   const isFormer = ({ name, claim }: ObservedContainer): boolean =>
@@ -51,7 +51,7 @@ export const makeWay: Gate = (state, { service, work, plan }) => {
   if (blocking.length === 0) return 'go';
   work.inherited = blocking
     .filter(usesData)
-    .flatMap((seen) => [...writtenBy(state, service, seen), ...unnamedIn(seen)]);
+    .flatMap((seen) => [...writtenBy(state, service, seen), ...anonymousIn(seen)]);
   stopBlocking(state, work, blocking, writes ? 'data-needed' : 'port-needed');
   const why = blocking.every(isFormer)
     ? 'as stop-first requires'
@@ -68,7 +68,7 @@ function writtenBy(state: State, service: Service, { claim }: ObservedContainer)
   );
 }
 
-const unnamedIn = ({ unnamed = [] }: ObservedContainer): string[] => unnamed.map(({ volume }) => volume);
+const anonymousIn = ({ unnamed = [] }: ObservedContainer): string[] => unnamed.map(({ volume }) => volume);
 
 const slotOfContainer = ({ claim }: Pick<ObservedContainer, 'claim'>): Slot => splitClaimId(claim).slot;
 

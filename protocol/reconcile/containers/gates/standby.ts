@@ -2,12 +2,12 @@ import { whyNoLease } from '../../../auction/standby/fence.ts';
 import { shorten } from '../../../base/text/shorten.ts';
 import { hostWord } from '../../../membership/verdict/view.ts';
 import { volumesOf } from '../../../model/volumes/of-slot.ts';
-import { formerOwner, mustInstall } from '../../../model/volumes/takeover.ts';
+import { formerPrimary, mustInstall } from '../../../model/volumes/volume-failover.ts';
 import { type Gate, waitFor } from './gate.ts';
 
 const MAX_ERROR = 200;
 
-/** Waits after a takeover until the standby is in the volume's place (rule F4), and for the lease on a fenced volume (rule F8). */
+/** Waits after a failover until the standby is in the volume's place (rule F4), and for the lease on a fenced volume (rule F8). */
 export const standby: Gate = (state, { service, work }) => {
   const volumes = volumesOf(state, service, work.slot).map(({ name }) => name);
   const volume = volumes.find((name) => mustInstall(state, name));
@@ -17,9 +17,9 @@ export const standby: Gate = (state, { service, work }) => {
   }
   const error = state.standbys.failures.get(volume)?.error;
   if (error === undefined) return waitFor(`the standby copy of ${volume} to be installed`);
-  // The former owner does not resume by itself, but has its data until the standby is installed.
+  // The former primary does not resume by itself, but has its data until the standby is installed.
   const commands = volumes.flatMap((name) => {
-    const former = formerOwner(state, name);
+    const former = formerPrimary(state, name);
     return former ? `\`shoal volume use ${name} ${hostWord(state, former)}\`` : [];
   });
   const back = commands.length > 0 ? `; to go back to the previous data, run ${commands.join(' and ')}` : '';

@@ -23,7 +23,7 @@ import {
 } from '../../../../sim/mesh/mesh.ts';
 import { jobSpec } from '../../../../sim/workload/schedule.ts';
 import { hostOf, idsOf } from '../scenario.ts';
-import { jobMesh, jobOn, resultsOn, runnerOf, sizeOn, ticksOn, troublesOn, until } from '../schedules.ts';
+import { jobMesh, jobOn, problemsOn, resultsOn, runnerOf, sizeOn, ticksOn, until } from '../schedules.ts';
 
 const EVERY_10 = '*/10 * * * * *';
 const EVERY_20 = '*/20 * * * * *';
@@ -58,12 +58,12 @@ describe('ticks', () => {
     const other = mesh.hosts.find((host) => host !== runner)!;
     cutPower(runner);
     until(mesh, 90);
-    expect(troublesOn(other)).toEqual(['job-failed: the job report was interrupted']);
+    expect(problemsOn(other)).toEqual(['job-failed: the job report was interrupted']);
     powerOn(runner);
     until(mesh, 110);
     expect(ticksOn(mesh.hosts)).toEqual([20, 40, 60, 80, 100]);
     expect(resultsOn(other)).toEqual(['succeeded', 'lost', 'succeeded', 'succeeded', 'succeeded']);
-    expect(troublesOn(other)).toEqual([]);
+    expect(problemsOn(other)).toEqual([]);
   });
 
   test('of those missed while all hosts are off only the last one runs', () => {
@@ -144,20 +144,20 @@ describe('ticks', () => {
 });
 
 describe('runs', () => {
-  test('one that fails or times out is a trouble until a later one succeeds', () => {
+  test('one that fails or times out is a problem until a later one succeeds', () => {
     const [mesh, h1] = withJob(2, jobSpec(EVERY_20, 'bad:1'));
     until(mesh, 25);
     expect(jobOn(h1).runs).toMatchObject([{ result: 'failed', exitCode: 3, message: 'exited with code 3' }]);
-    expect(troublesOn(h1)).toEqual(['job-failed: the job report has failed']);
+    expect(problemsOn(h1)).toEqual(['job-failed: the job report has failed']);
     deploy(mesh, h1, jobSpec(EVERY_20, 'job:999', { timeout: 5 }));
     until(mesh, 55);
     expect(idsOf(mesh)).toEqual([]);
-    expect(troublesOn(h1)).toEqual(['job-failed: the job report has timed out']);
+    expect(problemsOn(h1)).toEqual(['job-failed: the job report has timed out']);
     deploy(mesh, h1, jobSpec(EVERY_20, 'job:1'));
     until(mesh, 65);
     expect(ticksOn(mesh.hosts)).toEqual([20, 40, 60]);
     expect(resultsOn(h1)).toEqual(['succeeded', 'timed-out', 'failed']);
-    expect(troublesOn(h1)).toEqual([]);
+    expect(problemsOn(h1)).toEqual([]);
   });
 
   test('on-failure restarts a task within its run, as often in each run', () => {
@@ -175,12 +175,12 @@ describe('runs', () => {
       withTask({ Placement: { Constraints: ['node.hostname==h9'] } }),
     ],
     ['its image is missing', 'missing:1', {}],
-  ])('a job is a trouble a minute after its tick if %s', (_, image, over) => {
+  ])('a job is a problem a minute after its tick if %s', (_, image, over) => {
     const [mesh, h1] = withJob(2, jobSpec(EVERY_20, image, over));
     until(mesh, 21);
-    expect(troublesOn(h1)).toEqual([]);
+    expect(problemsOn(h1)).toEqual([]);
     until(mesh, 85);
-    expect(troublesOn(h1)).toEqual(['job-failed: the job report cannot start']);
+    expect(problemsOn(h1)).toEqual(['job-failed: the job report cannot start']);
     expect(jobOn(h1).waiting?.why).toMatch(/name h9|cannot be pulled/);
   });
 
@@ -228,18 +228,18 @@ describe('runs', () => {
     expect(ticksOn(mesh.hosts)).toEqual([200]);
   });
 
-  test('a global job that no host may run is a trouble', () => {
+  test('a global job that no host may run is a problem', () => {
     const nowhere = withTask({ Placement: { Constraints: ['node.labels.disk==ssd'] } });
     const [, h1] = withJob(1, jobSpec(YEARLY, 'job:1', { ...nowhere, Mode: { GlobalJob: {} } }));
-    expect(troublesOn(h1)).toEqual(['job-failed: the job report cannot start']);
+    expect(problemsOn(h1)).toEqual(['job-failed: the job report cannot start']);
   });
 
-  test('a run that does not begin is a trouble after 15 minutes, also without a known reason', () => {
+  test('a run that does not begin is a problem after 15 minutes, also without a known reason', () => {
     const [mesh, h1] = withJob(1, jobSpec('* * * * *', 'job:1'), { image: () => ({ pullMs: 3_600_000 }) });
     until(mesh, 915);
-    expect(troublesOn(h1)).toEqual([]);
+    expect(problemsOn(h1)).toEqual([]);
     until(mesh, 925);
-    expect(troublesOn(h1)).toEqual(['job-failed: the job report cannot start']);
+    expect(problemsOn(h1)).toEqual(['job-failed: the job report cannot start']);
   });
 
   test('a global job runs on each host', () => {
@@ -265,7 +265,7 @@ describe('runs', () => {
     cutPower(home);
     until(mesh, 62);
     const other = mesh.hosts.find((host) => host !== home)!;
-    expect(troublesOn(other)).toEqual(['waits-for-data: report.1 is waiting for its data']);
+    expect(problemsOn(other)).toEqual(['waits-for-data: report.1 is waiting for its data']);
     powerOn(home);
     until(mesh, 78);
     expect([ticksOn(mesh.hosts), ticksOn([home])]).toEqual([

@@ -3,13 +3,13 @@ import { expect, it } from 'vitest';
 import type { Target } from '../../../../protocol/base/contract/notify.ts';
 import type { ServiceSpec, TaskTemplate } from '../../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL, SCHEDULE_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { FLAPPING_MS } from '../../../../protocol/control/duties/alerts/patience.ts';
+import { FLAPPING_MS } from '../../../../protocol/control/duties/alerts/delays.ts';
 import { hostOfDuty } from '../../../../protocol/control/duties/host.ts';
 import { alerts } from '../../../../protocol/control/duties/types/alerts.ts';
 import { deliveryOf } from '../../../../protocol/control/duties/types/delivery.ts';
 import { writeRow } from '../../../../protocol/rows/records/write.ts';
-import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
-import { MESH } from '../../../../protocol/views/troubles/targets.ts';
+import { listProblems } from '../../../../protocol/views/problems/index.ts';
+import { MESH } from '../../../../protocol/views/problems/targets.ts';
 import { boot, cutPower, type Host, killAgent, startAgent, stopAgent } from '../../../../sim/machine/host.ts';
 import {
   alive,
@@ -348,7 +348,7 @@ it('a task that would find no room after the loss of a host is told, but not one
   const pinned = withTask(service('pin:1'), { Placement: { Constraints: ['node.hostname==h1'] } });
   const mesh = watchedMesh([big(3), pinned], { memoryBytes: 1e9 });
   runFor(mesh, 40_000);
-  expect(listTroubles(stateOf(hostOf(mesh, 2)))).toMatchObject([
+  expect(listProblems(stateOf(hostOf(mesh, 2)))).toMatchObject([
     { kind: 'no-room', subject: { name: 'big' } },
   ]);
   deploy(mesh, hostOf(mesh, 1), big(2));
@@ -359,7 +359,7 @@ it('a task that would find no room after the loss of a host is told, but not one
   ]);
 });
 
-it('many troubles at once make one message, and the row stays within its limit', () => {
+it('many problems at once make one message, and the row stays within its limit', () => {
   const many = Array.from({ length: 90 }, (_, at) => service(`${'x'.repeat(50)}${at}:1`));
   const mesh = watchedMesh([], { hosts: 1 });
   deploy(mesh, hostOf(mesh, 1), ...many.map((spec) => withTask(spec, NOWHERE)));

@@ -7,7 +7,7 @@ import type { Command } from '../../../../protocol/base/input.ts';
 import { copyOf } from '../../../../protocol/control/commands/copy-state.ts';
 import { carryOut } from '../../../../protocol/control/commands/execute.ts';
 import { dataOnHost } from '../../../../protocol/model/volumes/folders.ts';
-import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
+import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
 import { commandOk, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -103,7 +103,7 @@ describe('a shared folder', () => {
   });
 });
 
-it('a full disk with data is one trouble with its path, and only that of the volumes closes the host', () => {
+it('a full disk with data is one problem with its path, and only that of the volumes closes the host', () => {
   const mesh = readyMesh(2);
   deploy(mesh, hostOf(mesh, 2), web());
   runFor(mesh, 5_000);
@@ -119,7 +119,7 @@ it('a full disk with data is one trouble with its path, and only that of the vol
       dataDisks,
     });
     runFor(mesh, 3_000);
-    return listTroubles(stateOf(hostOf(mesh, 1)));
+    return listProblems(stateOf(hostOf(mesh, 1)));
   };
   expect(fill(100, 1)).toMatchObject([
     { severity: 'critical', text: `the disk of ${PATH} on h2 is 100 % full`, done: null },

@@ -9,7 +9,7 @@ import type { Command } from '../../../../protocol/base/input.ts';
 import { drillStackOf, listDrills } from '../../../../protocol/views/clone/drills.ts';
 import { breachesOf } from '../../../../protocol/views/clone/isolation.ts';
 import { type ClonePlan, planClone } from '../../../../protocol/views/clone/plan.ts';
-import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
+import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
 import { alive, command, commandOk, runFor, runUntilTrue, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh, runningOn } from '../scenario.ts';
@@ -150,7 +150,7 @@ describe('a clone', () => {
     );
   });
 
-  it("is refused for a global service's volume without a name, and for a network with a plain container", () => {
+  it("is refused for a global service's anonymous volume, and for a network with a plain container", () => {
     const Mounts = [{ Type: 'volume', Target: '/data' }];
     const { mesh, give, plan } = shop([service('cache', { Mounts }, { Mode: { Global: {} } })]);
     expect(plan()).toMatchObject(refusal('the global service shop_cache has different data on each host'));
@@ -176,8 +176,8 @@ describe('a drill', () => {
       ...['db', 'cache'].map((name) => user(name, Labels)),
       user('queue', { ...Labels, 'shoal.copies': 'shop_queue:copies=1' }),
     ]);
-    const keeper = (plan({}) as ClonePlan).copies.find(({ from }) => from === 'standby')?.host;
-    const host = mesh.hosts.find((one) => stateOf(one).self === keeper)!;
+    const standbyHost = (plan({}) as ClonePlan).copies.find(({ from }) => from === 'standby')?.host;
+    const host = mesh.hosts.find((one) => stateOf(one).self === standbyHost)!;
     cutPower(host);
     runFor(mesh, 30_000);
     expect(plan({})).toMatchObject(
@@ -235,7 +235,7 @@ it('drills come once for each tick, and a failed one is an alert until one succe
       name: 'shop',
       value: { at: Math.ceil(state().wall), figures, error },
     });
-    return listTroubles(state());
+    return listProblems(state());
   };
   expect(end('no rows')).toMatchObject([
     { kind: 'drill-failed', cause: 'no rows', command: 'shoal drill shop' },

@@ -2,7 +2,7 @@
 
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { lockText } from '../../../../protocol/base/formats/access.ts';
+import { accessRuleText } from '../../../../protocol/base/formats/access.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { leftNames } from '../../../../protocol/network/dns/left-names.ts';
 import { heal, runFor, split } from '../../../../sim/mesh/mesh.ts';
@@ -257,7 +257,7 @@ describe('beside the stacks of an admin', () => {
       deploying('pr-2', [labelled({ 'shoal.host': 'pr-2.preview.test', ...more }, {}, 'pr-2_web')]);
     expect(tried(preview({ 'shoal.access': 'public' }), user)).toMatch(REFUSED);
     expect([tell(preview(), user), tell(preview(), user)]).toEqual(['', '']);
-    expect(lockText(world.held('pr-2_web')!.spec)).toBe('staff');
+    expect(accessRuleText(world.held('pr-2_web')!.spec)).toBe('staff');
   });
 
   it('takes its own volume up again after it has removed the stack', () => {

@@ -4,9 +4,9 @@ import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import { ENCRYPTED_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { mixedText } from '../../../../protocol/base/words/encryption.ts';
+import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { encryptionInfo } from '../../../../protocol/views/queries/encryption.ts';
 import { freshness, listHosts } from '../../../../protocol/views/queries/hosts.ts';
-import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import {
   addHost,
@@ -38,8 +38,8 @@ const meshOf = (...kinds: Host['net']['wireGuard'][]): Mesh =>
   install(readyMesh(kinds.length, { range }), ...kinds);
 const first = (mesh: Mesh) => stateOf(hostOf(mesh, 1));
 const info = (mesh: Mesh) => encryptionInfo(first(mesh));
-const troubles = (mesh: Mesh): string[] =>
-  listTroubles(first(mesh)).map(({ kind, subject }) => `${kind} ${subject.name}`);
+const problems = (mesh: Mesh): string[] =>
+  listProblems(first(mesh)).map(({ kind, subject }) => `${kind} ${subject.name}`);
 
 /** Gives a command on h1, and returns its refusal. */
 function refusal(mesh: Mesh, what: Command): string | null {
@@ -82,10 +82,10 @@ it('a pair whose port is blocked is named, and takes no encrypted network', () =
   runFor(mesh, 25_000);
   expect(info(mesh).traffic).toBe('mixed');
   expect(mixedText(info(mesh))).toBe('h1 <-> h2 is not encrypted yet: allow UDP 7949 between these hosts');
-  expect(troubles(mesh).sort()).toEqual(['unencrypted h1', 'unencrypted h2']);
+  expect(problems(mesh).sort()).toEqual(['unencrypted h1', 'unencrypted h2']);
   for (const what of [NETWORK, DEPLOY]) expect(refusal(mesh, what)).toContain('h1 <-> h2');
   install(mesh, 'works', 'works');
-  expect([info(mesh).traffic, troubles(mesh), freshness(first(mesh)).warnings]).toEqual([
+  expect([info(mesh).traffic, problems(mesh), freshness(first(mesh)).warnings]).toEqual([
     'encrypted',
     [],
     [],
@@ -105,7 +105,7 @@ it('a failed host counts as not encrypted until it returns, and a new one withou
   runUntilTrue(mesh, 30_000, () => info(mesh).traffic === 'encrypted');
   addHost(mesh);
   runFor(mesh, 30_000);
-  expect([info(mesh).traffic, troubles(mesh)]).toEqual(['mixed', ['cut-off h4']]);
+  expect([info(mesh).traffic, problems(mesh)]).toEqual(['mixed', ['cut-off h4']]);
   expect(listHosts(first(mesh)).at(-1)?.encryption).toEqual({ wireGuard: null, traffic: 'cut-off' });
   expect(freshness(first(mesh)).warnings).toEqual([expect.stringMatching(/cut off .* h4 has no WireGuard/)]);
 });
@@ -147,7 +147,7 @@ it('encrypted networks need the setting, and keep it on', () => {
   expect(refusal(mesh, turn(false))).toBeNull();
   commandOk(mesh, hostOf(mesh, 2), DEPLOY);
   heal(mesh);
-  runUntilTrue(mesh, 60_000, () => troubles(mesh).includes('unencrypted db'));
+  runUntilTrue(mesh, 60_000, () => problems(mesh).includes('unencrypted db'));
   expect(freshness(first(mesh)).warnings).toContainEqual(
     expect.stringContaining('network back asks for encryption'),
   );

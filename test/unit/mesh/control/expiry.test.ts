@@ -2,8 +2,8 @@
 
 import { expect, it } from 'vitest';
 import type { Command } from '../../../../protocol/base/input.ts';
+import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { listVolumes } from '../../../../protocol/views/queries/volumes.ts';
-import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
 import { renew } from '../../../../sim/faults/upgrade.ts';
 import { boot, cutPower } from '../../../../sim/machine/host.ts';
 import { runFor } from '../../../../sim/mesh/mesh.ts';
@@ -34,7 +34,7 @@ function withPreview(first = preview(WEEK), hosts = 3) {
       runFor(mesh, 90_000);
     },
     fate: () => [world.held('pr-1_db') ? 'stays' : 'removed', ...[...deleted].sort()].join(' '),
-    isAnnounced: () => listTroubles(state()).some(({ kind }) => kind === 'stack-expires'),
+    isAnnounced: () => listProblems(state()).some(({ kind }) => kind === 'stack-expires'),
   };
 }
 

@@ -59,32 +59,32 @@ it.each([
 });
 
 it.each(['staff', 'staff, except /health'])('a domain comes back only with its rule: %s', (rule) => {
-  const locked = (text: string) => web({}, { Labels: { ...DOMAIN.Labels, 'shoal.access': text } });
-  const { must, tried } = scene(locked(rule));
+  const withRule = (text: string) => web({}, { Labels: { ...DOMAIN.Labels, 'shoal.access': text } });
+  const { must, tried } = scene(withRule(rule));
   must(REMOVAL, CI);
   must(order('grant', 'shop', 'domain', 'shop.test'));
   expect(tried(shop(web({}, DOMAIN)))).toContain(`without the label \`shoal.access: ${rule}\``);
   for (const text of ['public', 'staff, except /admin'])
-    expect(tried(shop(locked(text)))).toContain('may not');
-  expect(tried(shop(locked(rule)))).toBe('');
+    expect(tried(shop(withRule(text)))).toContain('may not');
+  expect(tried(shop(withRule(rule)))).toBe('');
 });
 
 it.each(['a deployer', 'an admin'])('a domain that %s has made private does not come back open', (who) => {
-  const locked = (text: string) => web({}, { Labels: { ...DOMAIN.Labels, 'shoal.access': text } });
+  const withRule = (text: string) => web({}, { Labels: { ...DOMAIN.Labels, 'shoal.access': text } });
   const { must, tell, tried } = scene(web({}, DOMAIN));
-  if (who === 'a deployer') must(shop(locked('staff')), CI);
+  if (who === 'a deployer') must(shop(withRule('staff')), CI);
   else {
-    must(shop(locked('staff')));
+    must(shop(withRule('staff')));
     must(order('revoke', 'shop', 'domain', 'shop.test'));
     must(order('grant', 'shop', 'domain', 'shop.test'));
   }
   must(REMOVAL, CI);
   expect(tried(shop(web({}, DOMAIN)))).toContain('`shoal.access: staff`: add that label');
   expect(tell(shop(web({}, DOMAIN)))).toContain('shop.test would lose its access rule');
-  expect(tried(shop(locked('staff')))).toBe('');
-  must(shop(locked('public')));
+  expect(tried(shop(withRule('staff')))).toBe('');
+  must(shop(withRule('public')));
   must(REMOVAL, CI);
-  expect(tried(shop(locked('public')))).toBe('');
+  expect(tried(shop(withRule('public')))).toBe('');
 });
 
 it('a grant keeps the address of a port, and a volume read-only', () => {

@@ -3,7 +3,11 @@ import { describe, expect, it } from 'vitest';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import type { DeployResult } from '../../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { DEPENDS_ON_LABEL, DOMAINS_LABEL, LOCK_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import {
+  ACCESS_RULE_LABEL,
+  DEPENDS_ON_LABEL,
+  DOMAINS_LABEL,
+} from '../../../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../../../protocol/base/formats/spec.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { command, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -120,13 +124,13 @@ describe('an old fault', () => {
 
 it('a private domain does not open when its service is pruned and another one has it too', () => {
   const { give, deploy } = operators();
-  const locked = {
+  const withRule = {
     ...withDomain(service('admin:1')),
-    Labels: { [LOCK_LABEL]: 'team', [STACK_LABEL]: 'shop' },
+    Labels: { [ACCESS_RULE_LABEL]: 'team', [STACK_LABEL]: 'shop' },
   };
   const open = withDomain(service('web:1'));
   deploy('shop', [open]);
-  expect(give({ command: 'deploy', stack: null, services: [locked], exact: true })).toEqual(ACCEPTED);
+  expect(give({ command: 'deploy', stack: null, services: [withRule], exact: true })).toEqual(ACCEPTED);
   const { refusal } = give({ command: 'deploy', stack: 'shop', services: [open], prune: true });
   expect(refusal).toContain('shop.test would lose its access rule');
 });

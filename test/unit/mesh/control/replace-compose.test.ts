@@ -16,7 +16,7 @@ import { hostOf, readyMesh } from '../scenario.ts';
 
 const mesh = readyMesh(3);
 const here = hostOf(mesh, 2);
-const UNNAMED = 'a'.repeat(64);
+const ANONYMOUS = 'a'.repeat(64);
 
 const container = (service: string, over: Partial<ComposeContainer> = {}): ComposeContainer => ({
   ...{ id: service, name: `shop-${service}-1`, service, number: 1, isOneOff: false, isRunning: true },
@@ -54,7 +54,7 @@ function plan(services: ServiceSpec[], containers: ComposeContainer[]) {
 
 it.each([
   ['a volume that other hosts have too', db('shop_data'), on('shop_data')],
-  ['an unnamed volume', db(null), on(UNNAMED)],
+  ['an unnamed volume', db(null), on(ANONYMOUS)],
   ['a folder behind a symbolic link', db('/link'), on('/srv/data')],
 ])('places the task with %s on the host of the project', (_, spec, old) => {
   expect(plan([spec], [old])).toMatchObject({ services: [{ tasks: [{ to: here.name }] }] });
@@ -64,13 +64,13 @@ it.each([
   ['another volume', db('shop_new'), on('shop_data'), 'would start with shop_new'],
   ['another folder', db('/opt/data'), on('/srv/data'), 'would start with /opt/data'],
   ['no volume', db(null), on('shop_data'), 'would start with an empty folder'],
-  ['a name for an unnamed volume', db('shop_data'), on(UNNAMED), `name: ${UNNAMED}`],
+  ['a name for an unnamed volume', db('shop_data'), on(ANONYMOUS), `name: ${ANONYMOUS}`],
   ['a volume for each replica', db('shop_data', 2), on('shop_data'), 'same_host'],
   ['a constraint against this host', db('shop_data', 1, ['node.hostname==h1']), on('shop_data'), 'rule out'],
   [
     'a constraint against an unnamed volume',
     db(null, 1, ['node.hostname==h1']),
-    on(UNNAMED),
+    on(ANONYMOUS),
     'would run on h1',
   ],
   ['a task that no host can run', db(null, 1, ['node.hostname==h9']), container('db'), 'no host can run'],

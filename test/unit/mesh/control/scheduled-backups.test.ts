@@ -9,9 +9,9 @@ import { unneededVersions } from '../../../../protocol/model/objects/files/neede
 import { partsOf } from '../../../../protocol/views/backups/contents.ts';
 import { backupInfo } from '../../../../protocol/views/backups/info.ts';
 import { backupPlans, repositoryOf } from '../../../../protocol/views/backups/plans.ts';
+import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { exposureLines } from '../../../../protocol/views/queries/exposed.ts';
 import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
-import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
 import { running, sicken } from '../../../../sim/engine/engine.ts';
 import type { Host } from '../../../../sim/machine/host.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
@@ -91,7 +91,7 @@ describe('backups on a schedule', () => {
 
   it('are an alert once the last success is too old, and a request does not wait for the pause after a failure', () => {
     const { mesh, store, state, info, until, ask } = shop();
-    const late = () => listTroubles(state()).filter(({ kind }) => kind === 'backup-late');
+    const late = () => listProblems(state()).filter(({ kind }) => kind === 'backup-late');
     until(() => info().state === 'ok');
     store.isDown = true;
     until(() => info().state === 'failed');
@@ -137,12 +137,12 @@ describe('backups on a schedule', () => {
       );
       runFor(mesh, 10_000);
     };
-    const keepers = () => [partsOf(state(), plan())].flat().map((part) => Object(part).standby?.host);
+    const standbyHosts = () => [partsOf(state(), plan())].flat().map((part) => Object(part).standby?.host);
     deploy(s3);
-    until(() => keepers().every(Boolean));
+    until(() => standbyHosts().every(Boolean));
     for (const [settings, every] of [[{}], [{ ...s3, before: 'sync' }], [s3, '1h']] as const) {
       deploy(settings, every);
-      expect(keepers()).toEqual([undefined, undefined]);
+      expect(standbyHosts()).toEqual([undefined, undefined]);
     }
   });
 

@@ -5,8 +5,8 @@ import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import { SITE_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { hasSites } from '../../../../protocol/membership/verdict/sites.ts';
+import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { encryptionInfo } from '../../../../protocol/views/queries/encryption.ts';
-import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
 import {
   command,
   createMesh,
@@ -26,7 +26,7 @@ function meshOf(hosts: number, options: Partial<MeshOptions>): Mesh {
 
 const first = (mesh: Mesh) => stateOf(hostOf(mesh, 1));
 const advice = (mesh: Mesh) =>
-  listTroubles(first(mesh)).flatMap(({ kind, cause }) => (kind === 'behind-nat' ? cause : []));
+  listProblems(first(mesh)).flatMap(({ kind, cause }) => (kind === 'behind-nat' ? cause : []));
 
 /** Gives a command on h1, and returns its refusal or its notes. */
 function give(mesh: Mesh, what: Command): string {

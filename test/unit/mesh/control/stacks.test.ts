@@ -152,7 +152,7 @@ describe('a stop', () => {
     runUntilTrue(mesh, 700_000, () => starts(mesh) === 2);
   });
 
-  it('warns of a prune, and lost data is a trouble', () => {
+  it('warns of a prune, and lost data is a problem', () => {
     const mesh = releaseMesh();
     deploy(mesh, withVolume(on('h2', service('db:1'))));
     expect(stop(mesh, 15_000)[0]?.result.notes).toEqual([

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import { hostOfDuty } from '../../../../protocol/control/duties/host.ts';
 import { DUTIES } from '../../../../protocol/control/duties/index.ts';
-import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
+import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { blockedLink } from '../../../../sim/faults/blocked-link.ts';
 import type { Host } from '../../../../sim/machine/host.ts';
 import { deploy, heal, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -13,7 +13,7 @@ import { hostOf, readyMesh } from '../scenario.ts';
 import { jobMesh, ticksOn, until } from '../schedules.ts';
 
 const EVERY_20 = '*/20 * * * * *';
-const troublesOf = (host: Host) => listTroubles(stateOf(host));
+const problemsOf = (host: Host) => listProblems(stateOf(host));
 
 const CASES = [2, 3, 4, 8].flatMap((hosts) =>
   ['h1', 'h2'].flatMap((host) => [0, 1].map((number) => ({ hosts, host, number }))),
@@ -30,7 +30,7 @@ it.each(CASES)(
     heal(mesh);
     until(mesh, 130);
     expect(ticksOn(mesh.hosts)).toEqual([20, 40, 60, 80, 100, 120]);
-    expect(mesh.hosts.flatMap(troublesOf)).toEqual([]);
+    expect(mesh.hosts.flatMap(problemsOf)).toEqual([]);
   },
 );
 
@@ -53,14 +53,14 @@ it.each([
   runFor(mesh, 50_000);
   for (let second = 0; second < 30; second++) {
     runFor(mesh, 1_000);
-    expect(troublesOf(hostOf(mesh, 1))).toMatchObject([
+    expect(problemsOf(hostOf(mesh, 1))).toMatchObject([
       {
         severity: 'critical',
         text: 'h2 sends heartbeats, but has no working connection to h1, h3',
         cause: expect.stringContaining(cause),
       },
     ]);
-    expect(troublesOf(hostOf(mesh, 2))).toMatchObject([{ kind: 'no-link' }, { kind: 'no-link' }]);
+    expect(problemsOf(hostOf(mesh, 2))).toMatchObject([{ kind: 'no-link' }, { kind: 'no-link' }]);
   }
 });
 
@@ -71,7 +71,7 @@ it('one blocked link is a warning on every host, and each tick runs once', () =>
   until(mesh, 70);
   expect(ticksOn(mesh.hosts)).toEqual([20, 40, 60]);
   for (const host of mesh.hosts)
-    expect(troublesOf(host)).toMatchObject(Array(2).fill({ kind: 'no-link', severity: 'warning' }));
+    expect(problemsOf(host)).toMatchObject(Array(2).fill({ kind: 'no-link', severity: 'warning' }));
 });
 
 it.each([1, 2, 3])(
@@ -102,7 +102,7 @@ it('large packets that the overlay network loses are a problem on every host', (
   const report = (narrow: number[]) => {
     own.agent!.loop.post({ kind: 'network', up: { ...stateOf(own).network.up!, narrow }, failure: null });
     runFor(mesh, 1_000);
-    return troublesOf(hostOf(mesh, 2)).map(({ text }) => text);
+    return problemsOf(hostOf(mesh, 2)).map(({ text }) => text);
   };
   expect(report([hostOf(mesh, 3).net.block!])).toEqual([
     'large packets from h1 to the containers of h3 are lost',

@@ -20,9 +20,9 @@ import {
 import { hostBody } from '../../../../protocol/membership/verdict/view.ts';
 import { isFailure } from '../../../../protocol/model/services/find.ts';
 import { settingRule } from '../../../../protocol/network/domains/access/rules.ts';
+import { listProblems } from '../../../../protocol/views/problems/index.ts';
+import { MESH } from '../../../../protocol/views/problems/targets.ts';
 import { listHosts } from '../../../../protocol/views/queries/hosts.ts';
-import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
-import { MESH } from '../../../../protocol/views/troubles/targets.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { renew } from '../../../../sim/faults/upgrade.ts';
 import { cutPower, killAgent, startAgent, stopAgent } from '../../../../sim/machine/host.ts';
@@ -80,7 +80,7 @@ describe('a host of the previous release', () => {
     expect(refusal()).toBe('a new feature needs shoal 0.6 on every host: run `shoal host upgrade h2 h3`');
     deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 3));
     atRest(mesh, 15_000);
-    expect(listTroubles(first(mesh))).toEqual([]);
+    expect(listProblems(first(mesh))).toEqual([]);
     for (const host of mesh.hosts.slice(1)) renew(host);
     atRest(mesh, 20_000);
     expect(meshLevel(first(mesh))).toBe(LEVEL);
@@ -110,11 +110,11 @@ describe('a host of the previous release', () => {
 });
 
 describe('a member that is too old', () => {
-  it('is a critical trouble that ends with its upgrade, and no container is replaced', () => {
+  it('is a critical problem that ends with its upgrade, and no container is replaced', () => {
     const mesh = downgraded();
     const before = containersOf(mesh);
     expect(before).toHaveLength(3);
-    expect(listTroubles(first(mesh))).toMatchObject([
+    expect(listProblems(first(mesh))).toMatchObject([
       {
         kind: 'host-too-old',
         severity: 'critical',
@@ -124,7 +124,7 @@ describe('a member that is too old', () => {
     ]);
     renew(hostOf(mesh, 3));
     atRest(mesh, 20_000);
-    expect(listTroubles(first(mesh))).toEqual([]);
+    expect(listProblems(first(mesh))).toEqual([]);
     expect(refusalOf(mesh, SCALE)).toBeNull();
     expect(containersOf(mesh)).toEqual(before);
     expect(mesh.hosts.flatMap(({ engine }) => engine.started)).toHaveLength(3);
@@ -133,7 +133,7 @@ describe('a member that is too old', () => {
   it('is one below the previous release', () => {
     const mesh = readyMesh(2);
     Object.assign(hostBody(first(mesh), hostOf(mesh, 2).id)!, { level: 9 });
-    expect(listTroubles(first(mesh))).toMatchObject([{ kind: 'host-too-old' }]);
+    expect(listProblems(first(mesh))).toMatchObject([{ kind: 'host-too-old' }]);
   });
 
   it('stops each change to services', () => {
@@ -192,8 +192,8 @@ describe('a member that is too old', () => {
     cutPower(third);
     runFor(mesh, 20_000);
     expect(refusalOf(mesh, SCALE)).toContain('start or remove h3 (failed), then run');
-    const trouble = listTroubles(first(mesh)).find(({ kind }) => kind === 'host-too-old');
-    expect(trouble?.cause).toContain('`shoal host rm h3`');
+    const problem = listProblems(first(mesh)).find(({ kind }) => kind === 'host-too-old');
+    expect(problem?.cause).toContain('`shoal host rm h3`');
     commandOk(mesh, hostOf(mesh, 1), { command: 'removeHost', host: 'h3' });
     expect(refusalOf(mesh, SCALE)).toBeNull();
   });
@@ -230,21 +230,21 @@ describe('a member that is too old', () => {
   });
 
   it('suspends automatic failover', () => {
-    const { mesh, owner, keeper } = story(3, AUTO);
+    const { mesh, primary, standbyHost } = story(3, AUTO);
     const old = addTooOldHost(mesh);
-    cutPower(owner);
+    cutPower(primary);
     runFor(mesh, 90_000);
     expect(writerNames(mesh)).toEqual([]);
     renew(old);
-    runUntilTrue(mesh, 60_000, () => writerNames(mesh).includes(keeper.name));
+    runUntilTrue(mesh, 60_000, () => writerNames(mesh).includes(standbyHost.name));
   });
 
-  it('freezes no owner that is cut off, and leaves it the only writer', () => {
-    const { mesh, owner, keeper, other } = story(3, FENCED);
+  it('freezes no primary that is cut off, and leaves it the only writer', () => {
+    const { mesh, primary, standbyHost, other } = story(3, FENCED);
     const old = addTooOldHost(mesh);
-    split(mesh, [owner], [keeper, other, old]);
+    split(mesh, [primary], [standbyHost, other, old]);
     runFor(mesh, 90_000);
-    expect(writerNames(mesh)).toEqual([owner.name]);
+    expect(writerNames(mesh)).toEqual([primary.name]);
   });
 
   it('is named in a short line in a large mesh', () => {
@@ -269,6 +269,6 @@ it('a mesh whose agents are all stopped skips releases, and keeps its containers
     startAgent(host);
     runFor(mesh, 60_000);
   }
-  expect(listTroubles(first(mesh))).toEqual([]);
+  expect(listProblems(first(mesh))).toEqual([]);
   expect(containersOf(mesh)).toEqual(before);
 });

@@ -8,8 +8,8 @@ import { removedTargets } from '../../../../protocol/gossip/removed.ts';
 import { neighboursOf } from '../../../../protocol/membership/verdict/observers.ts';
 import { addressOf, hostState } from '../../../../protocol/membership/verdict/view.ts';
 import { dialAddressOf, wayTo } from '../../../../protocol/membership/verdict/way.ts';
+import { overlayFault } from '../../../../protocol/views/problems/overlay-fault.ts';
 import { entryTargets } from '../../../../protocol/views/queries/entry.ts';
-import { overlayFault } from '../../../../protocol/views/troubles/overlay-fault.ts';
 import { cutPower, type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import {
   command,

@@ -7,10 +7,10 @@ import { UPDATE_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { planDeploy } from '../../../../protocol/control/commands/dry-run.ts';
 import { historyOf } from '../../../../protocol/model/services/history.ts';
+import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { backupServices } from '../../../../protocol/views/queries/backup.ts';
 import { listServices } from '../../../../protocol/views/queries/services.ts';
 import { tagsToRead } from '../../../../protocol/views/queries/tags.ts';
-import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
 import { cutPower, type Host } from '../../../../sim/machine/host.ts';
 import { commandOk, heal, runFor, split, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { app, deployOf, digest, Healthcheck, service, shop, stack, TAG } from '../following.ts';
@@ -60,7 +60,7 @@ describe('a release', () => {
     settled('11');
     until(() => runs('worker') === '1');
     expect(runs('migrate')).toBe('');
-    expect(listTroubles(state())).toMatchObject(
+    expect(listProblems(state())).toMatchObject(
       ['shop_app', 'shop_worker'].map((name) => ({
         text: `the automatic update of ${name} has failed`,
         cause: expect.stringMatching(/new image reg.test\/shop:stable \(b{12}\) has failed: .*app/),
@@ -70,7 +70,7 @@ describe('a release', () => {
     registry.has = '3';
     migrate('3', 0);
     settled('33');
-    expect(listTroubles(state())).toEqual([]);
+    expect(listProblems(state())).toEqual([]);
     registry.has = 'b';
     rests();
   });

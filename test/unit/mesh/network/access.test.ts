@@ -6,7 +6,7 @@ import type { Command } from '../../../../protocol/base/input.ts';
 import { hasOpenLabels } from '../../../../protocol/model/services/private.ts';
 import { listAccess } from '../../../../protocol/network/domains/access/rules.ts';
 import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
-import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
+import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
 import { command, heal, runFor, runUntilTrue, split, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { AFTER_MIGRATION, imagesOf, releaseMesh, service } from '../releases.ts';
@@ -15,7 +15,7 @@ import { addTooOldHost } from '../too-old.ts';
 
 type Labels = Record<string, string>;
 const HOST = { 'shoal.host': 'a.test' };
-const LOCKED = { ...HOST, 'shoal.access': 'staff' };
+const PROTECTED = { ...HOST, 'shoal.access': 'staff' };
 const RULE = { allow: ['192.0.2.0/24'], users: [], ask: null, headers: [] };
 
 function web(Labels: Labels, inner: Labels = {}, Image = 'web:1'): ServiceSpec {
@@ -60,13 +60,13 @@ function withRule() {
       });
       runFor(mesh, 500);
     },
-    troubles: () => listTroubles(state()).filter(({ kind }) => kind === 'access'),
+    troubles: () => listProblems(state()).filter(({ kind }) => kind === 'access'),
   };
 }
 
 it.each([
-  [LOCKED, {}],
-  [{}, LOCKED],
+  [PROTECTED, {}],
+  [{}, PROTECTED],
   [{ 'shoal.access': 'staff' }, HOST],
 ])('a rule counts under deploy.labels %j and labels %j', (outer, inner) => {
   const { deploy, served, held } = withRule();
@@ -78,7 +78,7 @@ it.each([
 
 it('a file that has lost its rule is refused until it says public, also under another name', () => {
   const { deploy, served } = withRule();
-  deploy([web(LOCKED)]);
+  deploy([web(PROTECTED)]);
   for (const spec of [web(HOST), web({}), web({ 'shoal.host': 'b.test' }), web(HOST, {}, 'site:1')])
     expect(deploy([spec], { prune: true })).toContain('would lose its access rule');
   expect(deploy([web(HOST, { 'shoal.access': 'public' })])).toBe('');
@@ -106,10 +106,10 @@ it.each([
   [web({ ...HOST, 'shoal.access': 'staff, except /a/../b' }), 'write a path'],
   [web(HOST, { 'shoal.acess': 'staff' }), 'use shoal.access'],
   [web({ ...HOST, 'Shoal.Access': 'staff' }), 'use shoal.access'],
-  [web(LOCKED, { 'shoal.network': 'host' }), 'bypasses the access rule'],
+  [web(PROTECTED, { 'shoal.network': 'host' }), 'bypasses the access rule'],
   [
     {
-      ...web(LOCKED),
+      ...web(PROTECTED),
       EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 81, PublishMode: 'host' as const }] },
     },
     'bypasses the access rule',
@@ -125,7 +125,7 @@ it('a rollback does not bring back a port round the rule', () => {
   deploy([
     { ...web(HOST), EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 81, PublishMode: 'host' }] } },
   ]);
-  deploy([web(LOCKED)]);
+  deploy([web(PROTECTED)]);
   expect(tell({ command: 'rollback', service: 'web' })).toContain('bypasses the access rule');
   expect(tell({ command: 'rollbackStack', stack: 'shop' })).toContain('bypasses the access rule');
 });
@@ -140,7 +140,7 @@ it.each(['the deploy', 'expose'])(
     ];
     deploy(stack(HOST, 1));
     runFor(mesh, 8_000);
-    deploy(stack(way === 'expose' ? HOST : LOCKED, 15));
+    deploy(stack(way === 'expose' ? HOST : PROTECTED, 15));
     if (way === 'expose') expose('staff');
     expect([served(), imagesOf(mesh, 'web')]).toEqual([['a.test staff'], ['web:1']]);
     runUntilTrue(mesh, 60_000, () => `${imagesOf(mesh, 'web')}` === 'web:15');
@@ -162,8 +162,8 @@ it('a merge keeps the rule of one side and the later routes of the other', () =>
 it('each proxy confirms each change, and a host that has failed after that is not named', () => {
   const { mesh, state, deploy, putRule, confirm, troubles } = withRule();
   const unconfirmed = () =>
-    listAccess(state()).locks.flatMap((lock) => lock.unconfirmed.map(({ host }) => host));
-  deploy([web(LOCKED)]);
+    listAccess(state()).locks.flatMap((accessRule) => accessRule.unconfirmed.map(({ host }) => host));
+  deploy([web(PROTECTED)]);
   confirm(1);
   expect([unconfirmed(), troubles()]).toMatchObject([['h2', 'h3'], [{ severity: 'critical' }]]);
   for (const index of [2, 3]) confirm(index);
@@ -177,7 +177,7 @@ it('each proxy confirms each change, and a host that has failed after that is no
 
 it('the service that is asked gets a backend, and without it the rule admits nobody', () => {
   const { mesh, state, deploy, putRule, troubles } = withRule();
-  deploy([web(LOCKED)]);
+  deploy([web(PROTECTED)]);
   putRule({ ...RULE, ask: { service: 'auth', port: 4180, path: '' } });
   expect([proxyPlan(state(3))?.rules.size, troubles()[0]?.cause]).toEqual([
     0,
@@ -196,7 +196,7 @@ it('the service that is asked gets a backend, and without it the rule admits nob
 
 it('a rule waits for a host that is too old only while that host may have missed it', () => {
   const { mesh, deploy, confirm, troubles } = withRule();
-  deploy([web(LOCKED)]);
+  deploy([web(PROTECTED)]);
   const old = addTooOldHost(mesh);
   for (const index of [1, 2, 3]) confirm(index);
   expect(troubles()).toEqual([]);
@@ -213,7 +213,7 @@ it('a former task with a port round the rule keeps its host unconfirmed, and no 
   const { mesh, state, deploy, confirm } = withRule();
   const open = { ...web(HOST), ...PORT, UpdateConfig: { Order: 'start-first' as const } };
   deploy([open]);
-  deploy([{ ...service('web:slow-20'), Labels: LOCKED, UpdateConfig: open.UpdateConfig }]);
+  deploy([{ ...service('web:slow-20'), Labels: PROTECTED, UpdateConfig: open.UpdateConfig }]);
   for (const index of [1, 2, 3]) confirm(index);
   expect(listAccess(state()).locks[0]?.unconfirmed).toHaveLength(1);
   runUntilTrue(mesh, 90_000, () => listAccess(state()).locks[0]?.unconfirmed.length === 0);

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { copyOf } from '../../../../protocol/control/commands/copy-state.ts';
 import { carryOut } from '../../../../protocol/control/commands/execute.ts';
 import { settingRule } from '../../../../protocol/network/domains/access/rules.ts';
-import { locksOfRoute } from '../../../../protocol/network/domains/access/sites.ts';
+import { accessRulesOfRoute } from '../../../../protocol/network/domains/access/sites.ts';
 import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
 import { heal, runFor, split } from '../../../../sim/mesh/mesh.ts';
 import { CI, deploying, spec, usersMesh } from '../users.ts';
@@ -73,7 +73,7 @@ it.each(['service', 'domain'])(
       else
         for (const command of 'commands' in planned ? planned.commands : []) tell(command, undefined, host);
     }
-    const rulesOfRoot = () => locksOfRoute(plan().sites[0]!.routes.at(-1)!).map(({ rule }) => rule);
+    const rulesOfRoot = () => accessRulesOfRoute(plan().sites[0]!.routes.at(-1)!).map(({ rule }) => rule);
     setPrivate(true, 1);
     split(mesh, [mesh.hosts[0]!], [mesh.hosts[1]!]);
     setPrivate(false, 2);

@@ -3,8 +3,8 @@
 import { describe, expect, it } from 'vitest';
 import { WATCH_REQUESTS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { domainVisitFault } from '../../../../protocol/network/domains/visits.ts';
+import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { pagesWithPorts } from '../../../../protocol/views/queries/front-pages.ts';
-import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
 import { runFor } from '../../../../sim/mesh/mesh.ts';
 import { deploying, spec, usersMesh } from '../users.ts';
 
@@ -48,20 +48,20 @@ describe('a front page behind a published proxy', () => {
       const services = [spec('www_nginx', {}, { EndpointSpec, Labels }), spec('www_web', web)];
       expect(tell(deploying('www', services))).toBe('');
     }
-    function troublesAfter(seconds: number) {
+    function problemsAfter(seconds: number) {
       runFor(mesh, seconds * 1_000);
-      return listTroubles(state(2));
+      return listProblems(state(2));
     }
     release({});
-    expect(troublesAfter(400)).toEqual([]);
-    return { page, release, troublesAfter, tell };
+    expect(problemsAfter(400)).toEqual([]);
+    return { page, release, problemsAfter: problemsAfter, tell };
   }
 
   it('is a problem while it answers 500 after a release of its backend', () => {
-    const { page, release, troublesAfter } = settled();
+    const { page, release, problemsAfter } = settled();
     page.statuses = [200, 502, 500];
     release({ Image: 'web:2' });
-    expect(troublesAfter(3_600)).toMatchObject([
+    expect(problemsAfter(3_600)).toMatchObject([
       {
         kind: 'server-error',
         subject: { name: 'www_nginx' },
@@ -69,70 +69,70 @@ describe('a front page behind a published proxy', () => {
       },
     ]);
     page.statuses = [502, null];
-    expect(troublesAfter(100)).toHaveLength(1);
+    expect(problemsAfter(100)).toHaveLength(1);
     page.statuses = [200];
-    expect(troublesAfter(40)).toEqual([]);
+    expect(problemsAfter(40)).toEqual([]);
   });
 
   it.each([[[503]], [[404]], [[500, 200]], [[502, 502, 502, 502, 200]]])(
     'is no problem with the statuses %j',
     (statuses) => {
-      const { page, release, troublesAfter } = settled();
+      const { page, release, problemsAfter } = settled();
       page.statuses = statuses;
       release({ Image: 'web:2' });
-      for (let second = 0; second < 30; second++) expect(troublesAfter(1)).toEqual([]);
+      for (let second = 0; second < 30; second++) expect(problemsAfter(1)).toEqual([]);
     },
   );
 
   it('is a problem if the proxy goes on answering 502', () => {
-    const { page, release, troublesAfter } = settled();
+    const { page, release, problemsAfter } = settled();
     page.statuses = [502];
     release({ Image: 'web:2' });
-    expect(troublesAfter(60)).toMatchObject([{ cause: expect.stringContaining('status 502') }]);
+    expect(problemsAfter(60)).toMatchObject([{ cause: expect.stringContaining('status 502') }]);
   });
 
   it('is a problem soon after a maintenance page has hidden its failure', () => {
-    const { page, release, troublesAfter } = settled();
+    const { page, release, problemsAfter } = settled();
     page.statuses = [503];
     release({ Image: 'web:2' });
-    expect(troublesAfter(35)).toEqual([]);
+    expect(problemsAfter(35)).toEqual([]);
     page.statuses = [500];
-    expect(troublesAfter(10)).toHaveLength(1);
+    expect(problemsAfter(10)).toHaveLength(1);
   });
 
   it('is no problem once the file says that the status is intended', () => {
-    const { page, release, troublesAfter } = settled();
+    const { page, release, problemsAfter } = settled();
     page.statuses = [500];
     release({ Image: 'web:2' });
-    expect(troublesAfter(30)).toHaveLength(1);
+    expect(problemsAfter(30)).toHaveLength(1);
     release({ Image: 'web:2' }, { [WATCH_REQUESTS_LABEL]: 'false' });
-    expect(troublesAfter(1)).toEqual([]);
+    expect(problemsAfter(1)).toEqual([]);
   });
 
   it('is no second problem while a backend is down', () => {
-    const { page, tell, troublesAfter } = settled();
+    const { page, tell, problemsAfter } = settled();
     page.statuses = [500];
     const TaskTemplate = {
       ContainerSpec: { Image: 'web:1' },
       Placement: { Constraints: ['node.labels.db==1'] },
     };
     expect(tell(deploying('www', [{ Name: 'www_db', TaskTemplate }]))).toBe('');
-    expect(troublesAfter(120)).toMatchObject([{ subject: { name: 'www_db' } }]);
+    expect(problemsAfter(120)).toMatchObject([{ subject: { name: 'www_db' } }]);
   });
 
   it('names a stopped backend', () => {
-    const { page, tell, troublesAfter } = settled();
+    const { page, tell, problemsAfter } = settled();
     page.statuses = [500];
     expect(tell({ command: 'stop', names: ['www_web'] })).toBe('');
-    expect(troublesAfter(60)).toMatchObject([{ done: expect.stringContaining('shoal start www_web') }]);
+    expect(problemsAfter(60)).toMatchObject([{ done: expect.stringContaining('shoal start www_web') }]);
   });
 
   it('gets a request every five minutes while nothing changes', () => {
-    const { page, troublesAfter } = settled();
+    const { page, problemsAfter } = settled();
     page.requests = 0;
-    troublesAfter(600);
+    problemsAfter(600);
     expect(page.requests).toBe(2);
     page.statuses = [500];
-    expect(troublesAfter(310)).toHaveLength(1);
+    expect(problemsAfter(310)).toHaveLength(1);
   });
 });

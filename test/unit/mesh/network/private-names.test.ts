@@ -7,7 +7,7 @@ import { carryOut as restore } from '../../../../agent/data/mesh-backup/carry-ou
 import { backupShape } from '../../../../agent/data/mesh-backup/request.ts';
 import { changesOf, expiryNotes, readDefinition } from '../../../../agent/data/restore/definition.ts';
 import type { RuleChange } from '../../../../protocol/base/contract/access.ts';
-import { textOfLock } from '../../../../protocol/base/formats/access.ts';
+import { textOfAccessRule } from '../../../../protocol/base/formats/access.ts';
 import { readRoutes } from '../../../../protocol/base/formats/route.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { hash32 } from '../../../../protocol/base/random.ts';
@@ -18,14 +18,14 @@ import { carryOut } from '../../../../protocol/control/commands/execute.ts';
 import { planDown } from '../../../../protocol/control/down/plan.ts';
 import { hostBody } from '../../../../protocol/membership/verdict/view.ts';
 import { beginCommand, withLabels } from '../../../../protocol/model/services/write.ts';
-import { guardsOf, lockInfo } from '../../../../protocol/network/domains/access/guards.ts';
+import { accessRuleInfo, guardsOf } from '../../../../protocol/network/domains/access/guards.ts';
 import { openedNotes } from '../../../../protocol/network/domains/access/notes.ts';
 import { listAccess, settingRule } from '../../../../protocol/network/domains/access/rules.ts';
-import { locksOfRoute } from '../../../../protocol/network/domains/access/sites.ts';
+import { accessRulesOfRoute } from '../../../../protocol/network/domains/access/sites.ts';
 import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
+import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { listDomains } from '../../../../protocol/views/queries/domains.ts';
 import { listRisks } from '../../../../protocol/views/risks/index.ts';
-import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
 import { runFor } from '../../../../sim/mesh/mesh.ts';
 import { madeUpKey } from '../../made-up-key.ts';
 import { CI, deploying, spec, usersMesh } from '../users.ts';
@@ -56,11 +56,12 @@ function withRules() {
     served: () =>
       proxyPlan(world.state(2))!.sites.flatMap(({ name, routes }) =>
         routes.map(
-          (route) => `${name}${route.path} ${locksOfRoute(route).map(textOfLock).join(' + ') || 'open'}`,
+          (route) =>
+            `${name}${route.path} ${accessRulesOfRoute(route).map(textOfAccessRule).join(' + ') || 'open'}`,
         ),
       ),
     causes: () =>
-      listTroubles(world.state(2))
+      listProblems(world.state(2))
         .map(({ severity, cause }) => `${severity} ${cause}`)
         .join(),
   };
@@ -173,7 +174,7 @@ it("a deployer's `down` is refused if `up` could not bring back a path or a rule
   expect(down()).toContain('repeat the `shoal domain add`');
 });
 
-it("`user add --access` locks no other stack's site, and a rule that is not attached is pointed out", () => {
+it("`user add --access` closes no other stack's site, and a rule that is not attached is pointed out", () => {
   const { set, tell, answer, served } = withRules();
   const adding = (access?: string): Command => ({
     command: 'addUser',
@@ -285,7 +286,7 @@ async function restoreBeside(host: string, failing?: string) {
   return { attached, failed: results.flatMap(({ name, error }) => (error ? name : [])) };
 }
 
-it("a restored wildcard locks no other stack's site", async () => {
+it("a restored wildcard closes no other stack's site", async () => {
   expect(await restoreBeside('bank.test')).toEqual({ attached: [BELOW], failed: [] });
   expect(await restoreBeside('www.preview.test')).toEqual({ attached: ['a.preview.test'], failed: [] });
   await expect(restoreBeside('a.preview.test/bank')).rejects.toThrow('would also cover a.preview.test');
@@ -302,11 +303,13 @@ it('a mark that 0.5 has stored for a host of 0.4 changes no rule, and replaces n
   set('office', { domains: [BELOW] });
   deploy(...sites);
   const { generation } = held('shop_a')!;
-  const services = Object.entries({ shop_a: '(domain)', shop_b: '(domain)staff' }).map(([name, lock]) => ({
-    held: held(name)!,
-    spec: withLabels(held(name)!.spec, { 'shoal.locked': lock }),
-    part: 'labels' as const,
-  }));
+  const services = Object.entries({ shop_a: '(domain)', shop_b: '(domain)staff' }).map(
+    ([name, accessRule]) => ({
+      held: held(name)!,
+      spec: withLabels(held(name)!.spec, { 'shoal.locked': accessRule }),
+      part: 'labels' as const,
+    }),
+  );
   beginCommand(state());
   applyChange(state(), { origin: 'label', services });
   runFor(mesh, 10_000);
@@ -324,7 +327,7 @@ it('no rule counts as confirmed by a host of 0.4 only because that host is too o
   set('office', { domains: [BELOW] });
   deploy(site('shop_b', 'b.preview.test', 'staff'));
   Object.assign(hostBody(state(), state(2).self)!, { level: 9, locks: [] });
-  const waiting = guardsOf(state()).map((guard) => lockInfo(state(), guard).unconfirmed);
+  const waiting = guardsOf(state()).map((guard) => accessRuleInfo(state(), guard).unconfirmed);
   expect(waiting.map((hosts) => hosts.some(({ host }) => host === 'h2'))).toEqual([true, true]);
 });
 

@@ -6,9 +6,9 @@ import { changingSettings } from '../../../../protocol/network/domains/documents
 import { dueNames } from '../../../../protocol/network/domains/orders.ts';
 import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
 import { answerFrom, type DnsRecord } from '../../../../protocol/network/domains/zones/records.ts';
+import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { exposureLines } from '../../../../protocol/views/queries/exposed.ts';
 import { listZones } from '../../../../protocol/views/queries/zones.ts';
-import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
 import { boot, cutPower, killAgent } from '../../../../sim/machine/host.ts';
 import {
   alive,
@@ -165,17 +165,17 @@ it('records go an hour after their domain', () => {
   runUntilTrue(mesh, 17 * MINUTE, () => zone.records.length === 0);
 });
 
-it('a dead host that stays in DNS for two minutes is a trouble', () => {
+it('a dead host that stays in DNS for two minutes is a problem', () => {
   const { mesh, lose, until } = withZone();
   for (const host of mesh.hosts) mesh.world.outside.offline.add(host);
   lose(3);
   runFor(mesh, 130_000);
-  const troubles = () => listTroubles(stateOf(hostOf(mesh, 1))).filter(({ kind }) => kind === 'public-dns');
-  expect(troubles()).toMatchObject([{ severity: 'critical', cause: 'connection refused' }]);
+  const problems = () => listProblems(stateOf(hostOf(mesh, 1))).filter(({ kind }) => kind === 'public-dns');
+  expect(problems()).toMatchObject([{ severity: 'critical', cause: 'connection refused' }]);
   mesh.world.outside.offline.delete(hostOf(mesh, 2));
   until('12', 4 * MINUTE);
   runFor(mesh, 2_000);
-  expect(troubles()).toEqual([]);
+  expect(problems()).toEqual([]);
 });
 
 it('a partition with a public path changes nothing', () => {
@@ -225,21 +225,21 @@ it('hosts replace their proxies one at a time, each after it has left DNS for th
   const { mesh, tell, at } = withZone();
   const serve = (index: number, image: string) =>
     hostOf(mesh, index).agent?.loop.post({ kind: 'proxy', fault: null, image });
-  const patience = () => mesh.hosts.map((host) => proxyPlan(stateOf(host))?.patienceMs);
+  const delays = () => mesh.hosts.map((host) => proxyPlan(stateOf(host))?.patienceMs);
   for (const index of [1, 2, 3]) serve(index, 'caddy:1');
   runFor(mesh, 1_000);
   tell(changingSettings(stateOf(hostOf(mesh, 1)), { image: 'caddy:2' }));
   for (let turn = 0; turn < 3; turn++) {
-    expect(runUntilTrue(mesh, 15_000, () => patience().includes(0))).toBeGreaterThan(5_000);
-    const index = patience().indexOf(0) + 1;
-    expect([patience().filter((ms) => ms === null).length, at()]).toEqual([2, '123'.replace(`${index}`, '')]);
+    expect(runUntilTrue(mesh, 15_000, () => delays().includes(0))).toBeGreaterThan(5_000);
+    const index = delays().indexOf(0) + 1;
+    expect([delays().filter((ms) => ms === null).length, at()]).toEqual([2, '123'.replace(`${index}`, '')]);
     serve(index, 'caddy:2');
     runFor(mesh, 200);
   }
   runUntilTrue(mesh, 5_000, () => at() === '123');
 });
 
-it('a name that the provider refuses is a trouble, is tried each minute, and holds up no other', () => {
+it('a name that the provider refuses is a problem, is tried each minute, and holds up no other', () => {
   const mail = { name: '*.m.z.test', type: 'MX', value: 'mail' };
   const { mesh, zone, lose, until, info } = withZone('shop.z.test, locked.z.test, a.m.z.test', [mail]);
   zone.locked = 'locked.z.test';
@@ -248,20 +248,20 @@ it('a name that the provider refuses is a trouble, is tried each minute, and hol
   const { reads } = zone;
   runFor(mesh, 3 * MINUTE);
   expect(zone.reads - reads).toBeLessThan(10);
-  expect(listTroubles(stateOf(hostOf(mesh, 1)))).toContainEqual(
+  expect(listProblems(stateOf(hostOf(mesh, 1)))).toContainEqual(
     expect.objectContaining({ cause: 'REFUSED' }),
   );
   expect(info().names[0]).toMatchObject({ name: 'a.m.z.test', state: 'foreign' });
 });
 
-it('a domain without records, since no host has a public address, is a trouble', () => {
+it('a domain without records, since no host has a public address, is a problem', () => {
   const { mesh, tell, expose } = withZone();
   for (const { name } of mesh.hosts)
     tell({ command: 'setHostLabels', host: name, set: {}, remove: [PUBLIC_ADDRESS_LABEL] });
   expose('new.z.test');
   runFor(mesh, 5_000);
-  const troubles = listTroubles(stateOf(hostOf(mesh, 1)));
-  expect(troubles).toContainEqual(
+  const problems = listProblems(stateOf(hostOf(mesh, 1)));
+  expect(problems).toContainEqual(
     expect.objectContaining({ text: 'domains in the zone z.test have no records' }),
   );
 });

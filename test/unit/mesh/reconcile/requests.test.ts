@@ -4,7 +4,7 @@ import { publishedClaim } from '../../../../protocol/auction/placement/slots.ts'
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL, WATCH_REQUESTS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { createRandom, nextBelow } from '../../../../protocol/base/random.ts';
-import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
+import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { imagesOf, infoOf, release, releaseMesh, service } from '../releases.ts';
 import { hostOf } from '../scenario.ts';
@@ -120,9 +120,9 @@ it('twenty releases that fail 1 % of their requests all complete', () => {
   }
 });
 
-it('a domain that mostly fails is a trouble on every host, and a rollback to it is not judged', () => {
+it('a domain that mostly fails is a problem on every host, and a rollback to it is not judged', () => {
   const mesh = serving(web('fails-100'));
-  const kinds = () => listTroubles(stateOf(hostOf(mesh, 3))).map(({ kind }) => kind);
+  const kinds = () => listProblems(stateOf(hostOf(mesh, 3))).map(({ kind }) => kind);
   expect(kinds()).toEqual(['requests-fail']);
   release(mesh, hostOf(mesh, 1), [web('2')]);
   load(mesh, 400);

@@ -5,10 +5,10 @@ import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL, UNHEALTHY_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { translationOf } from '../../../../protocol/network/dns/addresses.ts';
+import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { listServices } from '../../../../protocol/views/queries/services.ts';
 import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
 import { updateStatus } from '../../../../protocol/views/swarm/update-status.ts';
-import { listTroubles } from '../../../../protocol/views/troubles/index.ts';
 import { cure, die, running, sicken } from '../../../../sim/engine/engine.ts';
 import { boot, cutPower, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import { commandOk, deploy, type Mesh, runFor, runUntilTrue, stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -64,7 +64,7 @@ const statesOf = (mesh: Mesh): string =>
   tasks(mesh)
     .map(({ state }) => state)
     .join();
-const troublesOf = (mesh: Mesh) => listTroubles(stateOf(hostOf(mesh, 2)));
+const problemsOf = (mesh: Mesh) => listProblems(stateOf(hostOf(mesh, 2)));
 
 /** Expects that on every host DNS, the virtual IP, the port and the proxy lead to exactly these replicas. */
 function expectInService(mesh: Mesh, ...replicas: number[]): void {
@@ -88,7 +88,7 @@ describe('a task with a writable volume', () => {
     change(mesh, (engine, name) => die(engine, name, 137), 1);
     runFor(mesh, 600_000);
     expect([starts(mesh), statesOf(mesh)]).toEqual([2, 'unhealthy']);
-    expect(troublesOf(mesh)).toContainEqual(
+    expect(problemsOf(mesh)).toContainEqual(
       expect.objectContaining({
         kind: 'unhealthy',
         severity: 'critical',
@@ -99,7 +99,7 @@ describe('a task with a writable volume', () => {
     expect(hostOf(mesh, 2).agent?.process.ports?.backends?.flatMap(({ to }) => to)).toEqual([]);
     change(mesh, cure, 1);
     atRest(mesh, 10_000);
-    expect([starts(mesh), statesOf(mesh), troublesOf(mesh)]).toEqual([2, 'running', []]);
+    expect([starts(mesh), statesOf(mesh), problemsOf(mesh)]).toEqual([2, 'running', []]);
   });
 
   it('is not stopped if its check never decides', () => {
@@ -187,12 +187,12 @@ describe('an update whose new task has a volume and fails its check', () => {
     deploy(mesh, hostOf(mesh, 2), app('sick', 2, { mount: NAMED, ...options }));
     runFor(mesh, 300_000);
     expect([starts(mesh), shown(mesh)]).toEqual([3, ['sick unhealthy', 'db running']]);
-    expect(troublesOf(mesh).map(({ kind }) => kind)).toContain('unhealthy');
+    expect(problemsOf(mesh).map(({ kind }) => kind)).toContain('unhealthy');
     for (const { engine } of mesh.hosts) engine.world.image = () => ({});
     change(mesh, cure, 1);
     runFor(mesh, 60_000);
     expect([starts(mesh), shown(mesh)]).toEqual([4, ['sick running', 'sick running']]);
-    expect([infoOf(mesh)?.update, troublesOf(mesh)]).toEqual([null, []]);
+    expect([infoOf(mesh)?.update, problemsOf(mesh)]).toEqual([null, []]);
   });
 
   it('counts as paused for the docker command, which would wait for a rollback', () => {
@@ -215,7 +215,7 @@ describe('an update whose new task has a volume and fails its check', () => {
     commandOk(mesh, hostOf(mesh, 2), { command: 'rollback', service: 'app' });
     runFor(mesh, 40_000);
     expect([starts(mesh), shown(mesh)]).toEqual([4, ['db running', 'db running']]);
-    expect([infoOf(mesh)?.update, troublesOf(mesh)]).toEqual([null, []]);
+    expect([infoOf(mesh)?.update, problemsOf(mesh)]).toEqual([null, []]);
   });
 
   it.each([{}, ROLLBACK])('brings the old version back if the task then crashes: %j', (options) => {
@@ -276,7 +276,7 @@ describe('replicas without volumes', () => {
     startAgent(hostOf(mesh, 1));
     runFor(mesh, 300_000);
     expectInService(mesh, 1, 2);
-    expect(troublesOf(mesh)).toMatchObject([
+    expect(problemsOf(mesh)).toMatchObject([
       { kind: 'unhealthy', text: '2 tasks of app are failing their health check' },
     ]);
     change(mesh, cure, 2);
@@ -284,7 +284,7 @@ describe('replicas without volumes', () => {
     expectInService(mesh, 2);
     change(mesh, cure, 1);
     atRest(mesh, 10_000);
-    expect([idsOf(mesh), troublesOf(mesh)]).toEqual([before, []]);
+    expect([idsOf(mesh), problemsOf(mesh)]).toEqual([before, []]);
   });
 
   it('stay in service during an update whose new tasks are not healthy either', () => {

@@ -264,13 +264,13 @@ it('backups come once for each tick, and alerts are sent', () => {
 });
 
 it('a fenced primary keeps its lease, and its standby takes over later', () => {
-  const { mesh, owner, keeper, other } = story(3, FENCED);
+  const { mesh, primary, standbyHost, other } = story(3, FENCED);
   setClocks(mesh, AHEAD_MS);
-  deploy(mesh, owner, serviceSpec('web', 0));
+  deploy(mesh, primary, serviceSpec('web', 0));
   const seen: string[] = [];
   watch(mesh, 20_000, seen);
   setClocks(mesh, 0);
-  expect(watch(mesh, 30_000, seen)).toEqual([owner.name]);
-  split(mesh, [owner], [keeper, other]);
-  expect(watch(mesh, 40_000, seen)).toEqual([owner.name, 'nobody', keeper.name]);
+  expect(watch(mesh, 30_000, seen)).toEqual([primary.name]);
+  split(mesh, [primary], [standbyHost, other]);
+  expect(watch(mesh, 40_000, seen)).toEqual([primary.name, 'nobody', standbyHost.name]);
 });

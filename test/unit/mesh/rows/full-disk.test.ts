@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { observersIn } from '../../../../protocol/membership/verdict/observers.ts';
 import { hostState, listedAddress } from '../../../../protocol/membership/verdict/view.ts';
-import { ownTroubles } from '../../../../protocol/views/queries/hosts.ts';
+import { ownProblems } from '../../../../protocol/views/queries/hosts.ts';
 import { stopEngine } from '../../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host, killAgent, stallMain, startAgent } from '../../../../sim/machine/host.ts';
 import {
@@ -151,7 +151,7 @@ describe('a full disk', () => {
     const mesh = readyMesh(1);
     const host = hostOf(mesh, 1);
     const isShown = (): boolean =>
-      ownTroubles(stateOf(host)).some((line) => line.startsWith('container engine'));
+      ownProblems(stateOf(host)).some((line) => line.startsWith('container engine'));
     stopEngine(host.engine, 'stopped');
     runFor(mesh, 5_000);
     fillDisk(mesh);

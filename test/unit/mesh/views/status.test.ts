@@ -28,7 +28,7 @@ function running(...specs: ServiceSpec[]): Mesh {
   return mesh;
 }
 
-it('a service that crashes every 75 s is a trouble, which can be muted and ends with the release', () => {
+it('a service that crashes every 75 s is a problem, which can be muted and ends with the release', () => {
   const mesh = running(service('app:fail-75'));
   runFor(mesh, 110_000);
   expect(status(mesh).isWell).toBe(true);
@@ -175,7 +175,7 @@ it.each([true, false])('an old task serves until its successor listens, for 45 s
   );
 });
 
-it('troubles that become due within seconds are one message, with the cause of a proxy', () => {
+it('problems that become due within seconds are one message, with the cause of a proxy', () => {
   const mesh = releaseMesh();
   const value = { kind: 'webhook', url: 'https://ops.test/' };
   commandOk(mesh, hostOf(mesh, 1), { command: 'putObject', type: 'target', name: 'ops', value });

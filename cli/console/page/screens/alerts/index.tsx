@@ -16,11 +16,11 @@ import {
   Notice,
   now,
   Page,
+  ProblemNotice,
   Section,
   Sentence,
   State,
   Table,
-  TroubleNotice,
   useCall,
 } from '../../parts/index.ts';
 
@@ -126,13 +126,13 @@ function Targets() {
 }
 
 export function Screen() {
-  const troubles = (mesh.value?.troubles ?? []).toSorted((a, b) => a.severity.localeCompare(b.severity));
+  const problems = (mesh.value?.troubles ?? []).toSorted((a, b) => a.severity.localeCompare(b.severity));
   return (
     <Page title="Alerts">
       <Section title="Current problems">
-        {troubles.length === 0 && <Empty title="No problems" />}
-        {troubles.map((trouble) => (
-          <TroubleNotice key={trouble.key} trouble={trouble} />
+        {problems.length === 0 && <Empty title="No problems" />}
+        {problems.map((problem) => (
+          <ProblemNotice key={problem.key} trouble={problem} />
         ))}
       </Section>
       <Targets />

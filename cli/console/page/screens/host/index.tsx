@@ -17,12 +17,12 @@ import {
   links,
   Notice,
   Page,
+  ProblemNotice,
   type ScreenProps,
   Section,
   Sentence,
   Table,
   TaskStatus,
-  TroubleNotice,
 } from '../../parts/index.ts';
 import { HostActions } from './actions.tsx';
 import { DrainProgress } from './drain.tsx';
@@ -60,8 +60,8 @@ export function Screen({ name }: ScreenProps) {
     <Page title={host.name} kind="Host" crumbs={CRUMBS} status={<HostStatus host={host} />} actions={actions}>
       {troubles
         .filter(({ subject }) => subject.type === 'host' && subject.name === host.name)
-        .map((trouble) => (
-          <TroubleNotice key={trouble.key} trouble={trouble} />
+        .map((problem) => (
+          <ProblemNotice key={problem.key} trouble={problem} />
         ))}
       {host.demotion && (
         <Notice tone="warn">

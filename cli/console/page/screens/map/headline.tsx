@@ -1,10 +1,10 @@
-/** The top of the map: one sentence about the whole mesh, and below it the troubles. */
+/** The top of the map: one sentence about the whole mesh, and below it the problems. */
 
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { TaskInfo } from '../../../../../protocol/base/contract/api.ts';
+import type { Problem } from '../../../../../protocol/base/contract/problems.ts';
 import type { MeshState } from '../../../../../protocol/base/contract/state.ts';
-import type { Trouble } from '../../../../../protocol/base/contract/troubles.ts';
 import { link } from '../../connection/index.ts';
 import { isChangingHost } from '../../frame/view.ts';
 import {
@@ -22,12 +22,12 @@ import {
   TASK_TONES,
   type Tone,
 } from '../../parts/index.ts';
-import { screenOf } from '../../parts/trouble.tsx';
+import { screenOf } from '../../parts/problem.tsx';
 import { isAllServed, type Story } from './losses.ts';
 import { story } from './watch.ts';
 
 /** On a phone the hosts must still be in the first screen. */
-const mostTroubles = (): number => (matchMedia('(max-width: 700px)').matches ? 0 : 3);
+const mostProblems = (): number => (matchMedia('(max-width: 700px)').matches ? 0 : 3);
 
 interface Said {
   tone: Tone;
@@ -89,11 +89,11 @@ function ofStory({ hosts, startAt, tasks, waiting, took }: Story, mesh: MeshStat
   };
 }
 
-const ofTrouble = (trouble: Trouble): Said => ({
-  tone: trouble.severity === 'critical' ? 'bad' : 'warn',
-  title: <a href={screenOf(trouble)}>{trouble.text}</a>,
-  detail: <Sentence text={[trouble.cause, trouble.done].filter(Boolean).join(' · ')} />,
-  command: trouble.command,
+const ofProblem = (problem: Problem): Said => ({
+  tone: problem.severity === 'critical' ? 'bad' : 'warn',
+  title: <a href={screenOf(problem)}>{problem.text}</a>,
+  detail: <Sentence text={[problem.cause, problem.done].filter(Boolean).join(' · ')} />,
+  command: problem.command,
 });
 
 function ofCalm({ hosts, services, tasks }: MeshState): Said {
@@ -129,7 +129,7 @@ const ofOldView = ({ title }: Said): Said => ({
 });
 
 /** The story of a loss already tells of its hosts, and of the tasks that wait. */
-const isTold = ({ kind, subject }: Trouble, { hosts, waiting }: Story): boolean =>
+const isTold = ({ kind, subject }: Problem, { hosts, waiting }: Story): boolean =>
   subject.type === 'host'
     ? hosts.includes(subject.name)
     : ['tasks-missing', 'waits-for-data'].includes(kind) &&
@@ -149,12 +149,12 @@ const Line = ({ tone, title, detail, command, isHead }: Said & { isHead?: boolea
 export function Headline({ mesh }: { mesh: MeshState }) {
   const [showsAll, setShowsAll] = useState(false);
   const told = story.value;
-  const most = mostTroubles();
-  const troubles = mesh.troubles
-    .filter((trouble) => !told || !isTold(trouble, told))
+  const most = mostProblems();
+  const problems = mesh.troubles
+    .filter((problem) => !told || !isTold(problem, told))
     .sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
-  const lines = troubles.map(ofTrouble);
-  // A loss that is healed must not stand above a trouble of now.
+  const lines = problems.map(ofProblem);
+  // A loss that is healed must not stand above a problem of now.
   if (told) lines.splice(told.took && !isAllServed(mesh) ? lines.length : 0, 0, ofStory(told, mesh));
   const [head = ofCalm(mesh), ...rest] = lines;
   return (

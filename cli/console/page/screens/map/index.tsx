@@ -1,4 +1,4 @@
-/** The map: hosts as boxes, tasks as tiles, troubles on top. */
+/** The map: hosts as boxes, tasks as tiles, problems on top. */
 import './map.css';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { mesh } from '../../connection/index.ts';

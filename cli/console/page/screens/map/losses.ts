@@ -58,7 +58,7 @@ export function watched(before: Watch, mesh: MeshState, freshness: Freshness, at
     if (life && !loss) lives.set(host.id, { ...life, heardAt });
     if (!loss) continue;
     const waiting = waitingOf(loss, mesh);
-    // A task that fails later is a trouble of its own, and the page no longer says that everything is served.
+    // A task that fails later is a problem of its own, and the page no longer says that everything is served.
     if (loss.end && waiting.length > 0) continue;
     losses.push({ ...loss, waiting, end: loss.end ?? (waiting.length === 0 ? { at, isSeen } : null) });
   }

@@ -1,4 +1,4 @@
-/** The first tab of a service: its troubles, update, tasks, and what it is connected to. */
+/** The first tab of a service: its problems, update, tasks, and what it is connected to. */
 
 import { Fragment } from 'preact';
 import type { ServiceInfo, VolumeInfo } from '../../../../../protocol/base/contract/api.ts';
@@ -7,9 +7,9 @@ import { copyText } from '../../../../../protocol/base/words/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import { type Column, Facts, links, Section, State, Table } from '../../parts/index.ts';
 import { AutoUpdatesOf } from './auto-updates.tsx';
+import { ProblemsOf, Update } from './problems.tsx';
 import { Runs } from './runs.tsx';
 import { Tasks } from './tasks.tsx';
-import { TroublesOf, Update } from './troubles.tsx';
 
 const MODES: Record<ServiceInfo['mode'], string> = {
   replicated: 'replicated',
@@ -40,7 +40,7 @@ export function Overview({
   const dependants = services.filter((other) => other.dependsOn?.some((one) => one.service === name));
   return (
     <>
-      <TroublesOf services={[service]} />
+      <ProblemsOf services={[service]} />
       <Update service={service} title="Update" />
       {service.schedule !== undefined && <Runs service={service} />}
       <Tasks services={[service]} onRestart={service.schedule === undefined ? onRestart : undefined} />

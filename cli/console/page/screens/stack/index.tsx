@@ -29,8 +29,8 @@ import { Drills } from '../volumes/drills.tsx';
 import { ComposeFile, Deploys } from './past.tsx';
 import { StackProtection } from './protection.tsx';
 import '../service/service.css';
+import { ProblemsOf, Update } from '../service/problems.tsx';
 import { Tasks } from '../service/tasks.tsx';
-import { TroublesOf, Update } from '../service/troubles.tsx';
 import './stack.css';
 import { Backups } from '../volumes/backups.tsx';
 
@@ -135,7 +135,7 @@ function Overview({ name, services }: { name: string; services: ServiceInfo[] })
       {services.map(({ id }) => (
         <OutcomeOf key={id} id={id} />
       ))}
-      <TroublesOf services={services} />
+      <ProblemsOf services={services} />
       {services.map((service) => (
         <Update key={service.id} service={service} title={`Update of ${service.name}`} />
       ))}

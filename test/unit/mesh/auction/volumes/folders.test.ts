@@ -53,12 +53,12 @@ it('a folder stays with the host that used it first, also when all hosts have on
 
 it('a folder that exists on one host is used there', () => {
   const mesh = readyMesh(3);
-  const owner = hostOf(mesh, 3);
-  owner.engine.volumes.set('/srv/data', 0);
-  const volumes = { found: { '/srv/data': [owner.id] }, silent: [] };
+  const primary = hostOf(mesh, 3);
+  primary.engine.volumes.set('/srv/data', 0);
+  const volumes = { found: { '/srv/data': [primary.id] }, silent: [] };
   command(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services: [data], volumes });
   atRest(mesh, 8_000);
-  expect(holders(mesh)).toEqual([owner]);
+  expect(holders(mesh)).toEqual([primary]);
 });
 
 it('a new folder is created on the host that gets the command, or where constraints want it', () => {

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import { lossLines, stayingLines } from '../../../../../protocol/base/words/moves.ts';
 import { quorumNotes } from '../../../../../protocol/control/whatif/quorum.ts';
+import { allAnonymous } from '../../../../../protocol/model/volumes/anonymous.ts';
 import { hostnamesOf } from '../../../../../protocol/model/volumes/hostnames.ts';
-import { allUnnamed } from '../../../../../protocol/model/volumes/unnamed.ts';
 import { hostInfo } from '../../../../../protocol/views/queries/hosts.ts';
 import { listVolumes } from '../../../../../protocol/views/queries/volumes.ts';
 import { inventory } from '../../../../../sim/engine/driver.ts';
@@ -20,7 +20,7 @@ import {
   stateOf,
 } from '../../../../../sim/mesh/mesh.ts';
 import { withStandbys } from '../../../../../sim/workload/standbys.ts';
-import { AUTO, story, taskAt, troublesAt } from '../../../standby/story.ts';
+import { AUTO, problemsAt, story, taskAt } from '../../../standby/story.ts';
 import { readyMesh } from '../../scenario.ts';
 import { shutDown } from '../../shutdown.ts';
 
@@ -51,22 +51,22 @@ function show(
 }
 
 describe('the hostname of a task with a volume', () => {
-  it("is Docker's own if a running container has that, and follows a crash, a reboot and a takeover", () => {
-    const { mesh, owner, keeper } = story(3, AUTO);
+  it("is Docker's own if a running container has that, and follows a crash, a reboot and a failover", () => {
+    const { mesh, primary, standbyHost } = story(3, AUTO);
     expect(hostnames(mesh)).toEqual([expect.stringMatching(/^[0-9a-f]{12}$/)]);
-    show(mesh, owner, ({ id }) => ({ hostname: id }));
+    show(mesh, primary, ({ id }) => ({ hostname: id }));
     const adopted = hostnames(mesh);
-    expect(hostnamesOf(stateOf(keeper), 'data')).toEqual([['db.1', adopted[0]]]);
+    expect(hostnamesOf(stateOf(standbyHost), 'data')).toEqual([['db.1', adopted[0]]]);
     for (const mishap of [
-      () => die(owner.engine, running(owner.engine)[0]!.name, 1),
-      () => [cutPower(owner), boot(owner)],
-      () => cutPower(owner),
+      () => die(primary.engine, running(primary.engine)[0]!.name, 1),
+      () => [cutPower(primary), boot(primary)],
+      () => cutPower(primary),
     ]) {
       mishap();
       runFor(mesh, 30_000);
       expect(hostnames(mesh)).toEqual(adopted);
     }
-    expect(runners(mesh).map(({ name }) => name)).toEqual([keeper.name]);
+    expect(runners(mesh).map(({ name }) => name)).toEqual([standbyHost.name]);
   });
 
   it('differs for tasks that share the volume, and outlives a new name of the service', () => {
@@ -93,7 +93,7 @@ describe('the hostname of a task with a volume', () => {
   });
 });
 
-describe('a volume without a name', () => {
+describe('an anonymous volume', () => {
   const at = (Target: string): ServiceSpec => withMounts('db', [{ Type: 'volume', Target }]);
   const holding = (holds: string, hasRdb?: true) => (seen: ReturnType<typeof running>[number]) => ({
     unnamed: seen.unnamed?.map((one) => ({ ...one, holds, hasRdb })),
@@ -108,12 +108,12 @@ describe('a volume without a name', () => {
     show(mesh, home, holding(holds));
     cutPower(home);
     runFor(mesh, 70_000);
-    const { volume } = allUnnamed(stateOf(other))[0]!;
+    const { volume } = allAnonymous(stateOf(other))[0]!;
     expect(taskAt(other)?.message).toContain(`\`shoal volume forget ${volume} --host ${home.name}\``);
-    expect(troublesAt(other, 'waits-for-data')).toHaveLength(1);
+    expect(problemsAt(other, 'waits-for-data')).toHaveLength(1);
     commandOk(mesh, other, { command: 'forgetVolume', volume, host: home.name });
     runFor(mesh, 10_000);
-    expect([runners(mesh).length, troublesAt(other, 'began-empty')]).toEqual([1, []]);
+    expect([runners(mesh).length, problemsAt(other, 'began-empty')]).toEqual([1, []]);
   });
 
   it('with a database stays in a drain, which says how to name it', () => {
@@ -133,16 +133,16 @@ describe('a volume without a name', () => {
     expect(running(home.engine)[0]?.unnamed?.[0]?.volume).toBe(before?.[0]?.volume);
   });
 
-  it('with other files begins empty elsewhere, which is a trouble until its host is back', () => {
+  it('with other files begins empty elsewhere, which is a problem until its host is back', () => {
     const { mesh, home, other } = started(at('/data'));
     cutPower(home);
     runFor(mesh, 15_000);
-    expect(troublesAt(other, 'began-empty')).toMatchObject([
+    expect(problemsAt(other, 'began-empty')).toMatchObject([
       { text: 'db.1 has started with an empty /data' },
     ]);
     boot(home);
     runFor(mesh, 20_000);
-    expect(troublesAt(other, 'began-empty')).toEqual([]);
+    expect(problemsAt(other, 'began-empty')).toEqual([]);
   });
 
   const drain = (mesh: Mesh, by: Host, host: Host, availability: 'drain' | 'active' = 'drain'): void => {
@@ -188,7 +188,7 @@ describe('a volume without a name', () => {
       runFor(mesh, 15_000);
       if (fate !== 'is lost') commandOk(mesh, other, { command: 'removeHost', host: home.id });
       runFor(mesh, 15_000);
-      expect([runners(mesh).length, troublesAt(other, 'began-empty').length]).toEqual([1, 1]);
+      expect([runners(mesh).length, problemsAt(other, 'began-empty').length]).toEqual([1, 1]);
     },
   );
 
@@ -204,14 +204,14 @@ describe('a volume without a name', () => {
     expect(lossesOf(other, home)).toEqual([]);
   });
 
-  it('is a trouble below a volume with a standby, once it has files', () => {
+  it('is a problem below a volume with a standby, once it has files', () => {
     const spec = withStandbys('db', ['data'], AUTO);
     spec.TaskTemplate.ContainerSpec['Mounts'] = [DATA, { Type: 'volume', Target: '/data/17' }];
     const { mesh, home, other } = started(spec);
     show(mesh, home, holding('nothing'));
-    expect(troublesAt(other, 'unsaved-data')).toEqual([]);
+    expect(problemsAt(other, 'unsaved-data')).toEqual([]);
     show(mesh, home, holding('files'));
-    expect(troublesAt(other, 'unsaved-data')).toMatchObject([
+    expect(problemsAt(other, 'unsaved-data')).toMatchObject([
       { text: expect.stringContaining('keeps data in /data/17') },
     ]);
   });
@@ -292,7 +292,7 @@ it.each([
   boot(home);
   runFor(mesh, 20_000);
   expect(runners(mesh).map((host) => host === home)).toEqual([waits]);
-  expect(allUnnamed(stateOf(home))).toHaveLength(waits ? 1 : 2);
+  expect(allAnonymous(stateOf(home))).toHaveLength(waits ? 1 : 2);
 });
 
 it.each([
@@ -304,5 +304,5 @@ it.each([
   shutDown(mesh, home, how === 'power-off');
   runFor(mesh, ms);
   expect(runners(mesh)).toHaveLength(1);
-  expect(troublesAt(other, 'began-empty')).toHaveLength(1);
+  expect(problemsAt(other, 'began-empty')).toHaveLength(1);
 });

@@ -1,4 +1,4 @@
-/** Standby copies and takeovers in virtual time (rules F1 to F7). No story may lose a write. */
+/** Standby copies and failovers in virtual time (rules F1 to F7). No story may lose a write. */
 import { afterEach, describe, expect, it } from 'vitest';
 import { standbyOf } from '../../../../../protocol/auction/standby/info.ts';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
@@ -46,15 +46,15 @@ function story(hosts: number, given: GivenStandby, options: Partial<MeshOptions>
   const mesh = readyMesh(hosts, options);
   watcher = watchWith(mesh, [noWriteLost]);
   deploy(mesh, mesh.hosts[0]!, db(given));
-  runUntilTrue(mesh, 20_000, () => keepersIn(mesh).length === given.copies);
+  runUntilTrue(mesh, 20_000, () => standbyHostsIn(mesh).length === given.copies);
   runFor(mesh, 3_000);
-  const owner = mesh.hosts.find(({ id }) => id === homeOf(stateOf(mesh.hosts[0]!), 'data'))!;
-  const keepers = keepersIn(mesh);
-  const others = mesh.hosts.filter((host) => host !== owner && !keepers.includes(host));
-  return { mesh, owner, keeper: keepers[0]!, keepers, other: others[0]!, others };
+  const primary = mesh.hosts.find(({ id }) => id === homeOf(stateOf(mesh.hosts[0]!), 'data'))!;
+  const standbyHosts = standbyHostsIn(mesh);
+  const others = mesh.hosts.filter((host) => host !== primary && !standbyHosts.includes(host));
+  return { mesh, primary, standbyHost: standbyHosts[0]!, standbyHosts, other: others[0]!, others };
 }
 
-const keepersIn = (mesh: Mesh): Host[] => mesh.hosts.filter(({ engine }) => engine.standbys.has('data'));
+const standbyHostsIn = (mesh: Mesh): Host[] => mesh.hosts.filter(({ engine }) => engine.standbys.has('data'));
 const runners = (mesh: Mesh): string[] =>
   mesh.hosts.filter(({ engine }) => running(engine).length > 0).map(({ name }) => name);
 const runsOn = (mesh: Mesh, host: Host, limitMs = 10_000): number =>
@@ -64,7 +64,7 @@ const ps = (host: Host): string | null | undefined => {
   const state = stateOf(host);
   return tasksOf(state, [...state.services.values()][0]!)[0]?.message;
 };
-const takeOver = ({ name }: Host): Command => ({ command: 'takeOver', volume: 'data', host: name });
+const failOver = ({ name }: Host): Command => ({ command: 'takeOver', volume: 'data', host: name });
 
 function refusalOf(mesh: Mesh, host: Host, what: Command): string | undefined {
   const answer = command(mesh, host, what);
@@ -74,205 +74,216 @@ function refusalOf(mesh: Mesh, host: Host, what: Command): string | undefined {
 
 describe('a standby', () => {
   it('has all volumes of its task and their image, and its syncs write no rows', () => {
-    const { mesh, owner, keeper, other } = story(3, MANUAL);
+    const { mesh, primary, standbyHost, other } = story(3, MANUAL);
     const rows = (): number[] => mesh.hosts.map((host) => stateOf(host).meta.seq);
-    const [before, first] = [rows(), keeper.engine.standbys.get('data')!.copy.takenAt];
+    const [before, first] = [rows(), standbyHost.engine.standbys.get('data')!.copy.takenAt];
     runFor(mesh, 20_000);
     expect(rows()).toEqual(before);
-    expect(keeper.engine.standbys.get('logs')!.copy.takenAt).toBeGreaterThan(first + 15_000);
-    expect(keeper.engine.images).toContain('web:1');
+    expect(standbyHost.engine.standbys.get('logs')!.copy.takenAt).toBeGreaterThan(first + 15_000);
+    expect(standbyHost.engine.images).toContain('web:1');
     expect(standbyOf(stateOf(other), 'logs')).toMatchObject({
       ...{ isLate: false, why: null, volumes: ['data', 'logs'] },
-      copies: [{ host: keeper.name, stage: 'current', takenAt: null }],
+      copies: [{ host: standbyHost.name, stage: 'current', takenAt: null }],
     });
-    expect(refusalOf(mesh, other, takeOver(keeper))).toContain(`${owner.name} is alive`);
+    expect(refusalOf(mesh, other, failOver(standbyHost))).toContain(`${primary.name} is alive`);
     deploy(mesh, other, db(null));
-    runUntilTrue(mesh, 10_000, () => keeper.engine.standbys.size === 0);
-    expect(owner.engine.started).toHaveLength(1);
+    runUntilTrue(mesh, 10_000, () => standbyHost.engine.standbys.size === 0);
+    expect(primary.engine.started).toHaveLength(1);
   });
 
-  it('is late while its keeper is away, moves after a minute, and is deleted once the new one is whole', () => {
-    const { mesh, owner, keeper, other } = story(3, MANUAL);
-    cutPower(keeper);
+  it('is late while its standby host is away, moves after a minute, and is deleted once the new one is whole', () => {
+    const { mesh, primary, standbyHost, other } = story(3, MANUAL);
+    cutPower(standbyHost);
     runFor(mesh, 30_000);
-    expect(standbyOf(stateOf(owner), 'data')).toMatchObject({
+    expect(standbyOf(stateOf(primary), 'data')).toMatchObject({
       isLate: true,
       why: expect.stringContaining('is failed'),
     });
     expect(other.engine.standbys.size).toBe(0);
     runUntilTrue(mesh, 45_000, () => other.engine.standbys.size === 2);
-    boot(keeper);
-    runUntilTrue(mesh, 15_000, () => keeper.engine.standbys.size === 0);
-    expect(asideOn(keeper)).toEqual([]);
+    boot(standbyHost);
+    runUntilTrue(mesh, 15_000, () => standbyHost.engine.standbys.size === 0);
+    expect(asideOn(standbyHost)).toEqual([]);
   });
 
-  it('becomes a volume before an owner that began empty may overwrite it', () => {
-    const { mesh, owner, keeper } = story(2, MANUAL);
-    takeAway(owner.engine, running(owner.engine)[0]!.name);
-    owner.engine.volumes.delete('data');
+  it('becomes a volume before a primary that began empty may overwrite it', () => {
+    const { mesh, primary, standbyHost } = story(2, MANUAL);
+    takeAway(primary.engine, running(primary.engine)[0]!.name);
+    primary.engine.volumes.delete('data');
     runFor(mesh, 20_000);
-    expect(ps(keeper)).toContain(`\`shoal failover db\` fails over to the standby copy on ${keeper.name}`);
-    const last = keeper.engine.standbys.get('data')!.writes;
+    expect(ps(standbyHost)).toContain(
+      `\`shoal failover db\` fails over to the standby copy on ${standbyHost.name}`,
+    );
+    const last = standbyHost.engine.standbys.get('data')!.writes;
     // The simulated disk keeps the writes of the missing volume under another name, as an unmounted one does.
-    owner.engine.writes.set('unmounted', writesIn(owner.engine, 'data')).delete('data');
-    commandOk(mesh, owner, { command: 'volumeGone', volume: 'data' });
-    commandOk(mesh, owner, { command: 'endVolume', volume: 'data', host: owner.id });
-    runUntilTrue(mesh, 90_000, () => asideOn(keeper).length > 0 && keeper.engine.standbys.has('data'));
-    expect(asideOn(keeper).map((name) => writesIn(keeper.engine, name))).toEqual([last]);
+    primary.engine.writes.set('unmounted', writesIn(primary.engine, 'data')).delete('data');
+    commandOk(mesh, primary, { command: 'volumeGone', volume: 'data' });
+    commandOk(mesh, primary, { command: 'endVolume', volume: 'data', host: primary.id });
+    runUntilTrue(
+      mesh,
+      90_000,
+      () => asideOn(standbyHost).length > 0 && standbyHost.engine.standbys.has('data'),
+    );
+    expect(asideOn(standbyHost).map((name) => writesIn(standbyHost.engine, name))).toEqual([last]);
   });
 });
 
-describe('a standby whose owner has another folder', () => {
+describe('a standby whose primary has another folder', () => {
   function withNewFolder(newFolder: 'empty' | 'filled') {
-    const { mesh, owner, keeper } = story(2, { copies: 1, everyMs: 600_000 });
-    const copies = [...keeper.engine.standbys.values()].map(({ copy }) => Object.assign(copy, { newFolder }));
-    commandOk(mesh, keeper, { command: 'standbyHeld', copies });
+    const { mesh, primary, standbyHost } = story(2, { copies: 1, everyMs: 600_000 });
+    const copies = [...standbyHost.engine.standbys.values()].map(({ copy }) =>
+      Object.assign(copy, { newFolder }),
+    );
+    commandOk(mesh, standbyHost, { command: 'standbyHeld', copies });
     runFor(mesh, 5_000);
-    return { mesh, owner, keeper };
+    return { mesh, primary, standbyHost };
   }
 
   it('is set aside once that folder has files', () => {
-    expect(asideOn(withNewFolder('filled').keeper)).toHaveLength(2);
+    expect(asideOn(withNewFolder('filled').standbyHost)).toHaveLength(2);
   });
 
   it('stays while that folder is empty, and is set aside instead of deleted', () => {
-    const { mesh, owner, keeper } = withNewFolder('empty');
-    expect(asideOn(keeper)).toEqual([]);
-    deploy(mesh, owner, db(null));
-    runUntilTrue(mesh, 10_000, () => asideOn(keeper).length === 2);
+    const { mesh, primary, standbyHost } = withNewFolder('empty');
+    expect(asideOn(standbyHost)).toEqual([]);
+    deploy(mesh, primary, db(null));
+    runUntilTrue(mesh, 10_000, () => asideOn(standbyHost).length === 2);
   });
 });
 
-describe('a takeover by command', () => {
-  it('is named by ps, starts the task on the copy, and the former owner sets its data aside', () => {
-    const { mesh, owner, keeper, other } = story(3, MANUAL);
-    cutPower(owner);
-    const [copy, written] = [keeper.engine.standbys.get('data')!.writes, writesIn(owner.engine, 'data')];
+describe('a failover by command', () => {
+  it('is named by ps, starts the task on the copy, and the former primary sets its data aside', () => {
+    const { mesh, primary, standbyHost, other } = story(3, MANUAL);
+    cutPower(primary);
+    const [copy, written] = [
+      standbyHost.engine.standbys.get('data')!.writes,
+      writesIn(primary.engine, 'data'),
+    ];
     runFor(mesh, 30_000);
     expect(ps(other)).toMatch(
       new RegExp(
-        `^waiting for ${owner.name}, which has its data: \`shoal failover db\` .* the last \\d s of writes`,
+        `^waiting for ${primary.name}, which has its data: \`shoal failover db\` .* the last \\d s of writes`,
       ),
     );
-    expect(refusalOf(mesh, other, { command: 'forgetVolume', volume: 'data', host: owner.name })).toContain(
+    expect(refusalOf(mesh, other, { command: 'forgetVolume', volume: 'data', host: primary.name })).toContain(
       'shoal failover db',
     );
-    expect(refusalOf(mesh, other, takeOver(other))).toBe(`${other.name} has no standby copy of data`);
-    commandOk(mesh, other, takeOver(keeper));
+    expect(refusalOf(mesh, other, failOver(other))).toBe(`${other.name} has no standby copy of data`);
+    commandOk(mesh, other, failOver(standbyHost));
     // The agent dies between the rename and its answer.
-    runUntilTrue(mesh, 5_000, () => keeper.engine.volumes.has('data'));
-    killAgent(keeper);
-    startAgent(keeper);
-    runsOn(mesh, keeper, 20_000);
-    expect(hasAll(writesIn(keeper.engine, 'data'), copy)).toBe(true);
-    boot(owner);
+    runUntilTrue(mesh, 5_000, () => standbyHost.engine.volumes.has('data'));
+    killAgent(standbyHost);
+    startAgent(standbyHost);
+    runsOn(mesh, standbyHost, 20_000);
+    expect(hasAll(writesIn(standbyHost.engine, 'data'), copy)).toBe(true);
+    boot(primary);
     atRest(mesh, 30_000);
-    expect(runners(mesh)).toEqual([keeper.name]);
-    const [aside = ''] = asideOn(owner);
-    expect(writesIn(owner.engine, aside)).toEqual(written);
+    expect(runners(mesh)).toEqual([standbyHost.name]);
+    const [aside = ''] = asideOn(primary);
+    expect(writesIn(primary.engine, aside)).toEqual(written);
     expect(listVolumes(stateOf(other)).map(({ name, host }) => `${name} ${host}`)).toContain(
-      `${aside} ${owner.name}`,
+      `${aside} ${primary.name}`,
     );
     expect(standbyOf(stateOf(other), 'data')?.copies).toMatchObject([{ stage: 'current' }]);
   });
 
   it('is not ended by the same command while the standby is being installed', () => {
-    const { mesh, owner, keeper, other } = story(3, MANUAL);
-    cutPower(owner);
+    const { mesh, primary, standbyHost, other } = story(3, MANUAL);
+    cutPower(primary);
     runFor(mesh, 8_000);
-    commandOk(mesh, other, takeOver(keeper));
-    const again = { command: 'useVolume', volume: 'data', host: keeper.name, isThere: true } as const;
+    commandOk(mesh, other, failOver(standbyHost));
+    const again = { command: 'useVolume', volume: 'data', host: standbyHost.name, isThere: true } as const;
     expect(refusalOf(mesh, other, again)).toContain('data is already');
-    runsOn(mesh, keeper);
+    runsOn(mesh, standbyHost);
   });
 
-  it('outlasts a later command on the side of the former owner', () => {
-    const { mesh, owner, keeper, other } = story(3, MANUAL);
-    split(mesh, [owner], [keeper, other]);
+  it('outlasts a later command on the side of the former primary', () => {
+    const { mesh, primary, standbyHost, other } = story(3, MANUAL);
+    split(mesh, [primary], [standbyHost, other]);
     runFor(mesh, 8_000);
-    commandOk(mesh, other, takeOver(keeper));
-    runsOn(mesh, keeper);
-    commandOk(mesh, owner, { command: 'useVolume', volume: 'data', host: owner.name, isThere: true });
+    commandOk(mesh, other, failOver(standbyHost));
+    runsOn(mesh, standbyHost);
+    commandOk(mesh, primary, { command: 'useVolume', volume: 'data', host: primary.name, isThere: true });
     expect(runners(mesh)).toHaveLength(2);
     heal(mesh);
     atRest(mesh, 40_000);
-    expect(runners(mesh)).toEqual([keeper.name]);
-    expect(asideOn(owner)).toHaveLength(2);
+    expect(runners(mesh)).toEqual([standbyHost.name]);
+    expect(asideOn(primary)).toHaveLength(2);
   });
 
-  it('leaves the data of the owner in its place while the standby cannot be installed, and ps names the way back', () => {
-    const { mesh, owner, keeper, other } = story(3, MANUAL);
-    cutPower(owner);
+  it('leaves the data of the primary in its place while the standby cannot be installed, and ps names the way back', () => {
+    const { mesh, primary, standbyHost, other } = story(3, MANUAL);
+    cutPower(primary);
     runFor(mesh, 8_000);
-    keeper.engine.standbys.clear();
-    commandOk(mesh, other, takeOver(keeper));
-    boot(owner);
+    standbyHost.engine.standbys.clear();
+    commandOk(mesh, other, failOver(standbyHost));
+    boot(primary);
     runFor(mesh, 15_000);
-    expect([runners(mesh), asideOn(owner)]).toEqual([[], []]);
+    expect([runners(mesh), asideOn(primary)]).toEqual([[], []]);
     expect(ps(other)).toContain(
-      `the standby copy of data failed: no standby of data; to go back to the previous data, run \`shoal volume use data ${owner.name}\` and`,
+      `the standby copy of data failed: no standby of data; to go back to the previous data, run \`shoal volume use data ${primary.name}\` and`,
     );
     for (const volume of ['data', 'logs'])
-      commandOk(mesh, other, { command: 'useVolume', volume, host: owner.name, isThere: true });
-    runsOn(mesh, owner);
+      commandOk(mesh, other, { command: 'useVolume', volume, host: primary.name, isThere: true });
+    runsOn(mesh, primary);
   });
 
   it('can go to the second standby if the first one dies before it is installed', () => {
-    const { mesh, owner, keepers, other } = story(4, { ...MANUAL, copies: 2 });
-    cutPower(owner);
+    const { mesh, primary, standbyHosts, other } = story(4, { ...MANUAL, copies: 2 });
+    cutPower(primary);
     runFor(mesh, 8_000);
-    cutPower(keepers[0]!);
-    commandOk(mesh, other, takeOver(keepers[0]!));
+    cutPower(standbyHosts[0]!);
+    commandOk(mesh, other, failOver(standbyHosts[0]!));
     runFor(mesh, 10_000);
-    expect(ps(other)).toContain(`the standby copy on ${keepers[1]!.name}`);
-    commandOk(mesh, other, takeOver(keepers[1]!));
-    runsOn(mesh, keepers[1]!);
+    expect(ps(other)).toContain(`the standby copy on ${standbyHosts[1]!.name}`);
+    commandOk(mesh, other, failOver(standbyHosts[1]!));
+    runsOn(mesh, standbyHosts[1]!);
   });
 });
 
 describe('failover: auto', () => {
-  it('takes over once the owner has been failed for `after`, but not for a reboot', () => {
-    const { mesh, owner, keeper, other } = story(3, AUTO);
-    cutPower(owner);
+  it('fails over once the primary has been failed for `after`, but not for a reboot', () => {
+    const { mesh, primary, standbyHost, other } = story(3, AUTO);
+    cutPower(primary);
     runFor(mesh, 8_000);
     expect(ps(other)).toContain('has not been down for 10s yet');
-    boot(owner);
+    boot(primary);
     runFor(mesh, 20_000);
-    expect(runners(mesh)).toEqual([owner.name]);
-    cutPower(owner);
-    expect(runsOn(mesh, keeper, 25_000)).toBeGreaterThan(10_000);
+    expect(runners(mesh)).toEqual([primary.name]);
+    cutPower(primary);
+    expect(runsOn(mesh, standbyHost, 25_000)).toBeGreaterThan(10_000);
   });
 
-  it('does nothing while the keeper is cut off, or while only the agent of the owner is down', () => {
-    const { mesh, owner, keeper, other } = story(3, AUTO);
-    split(mesh, [keeper], [owner, other]);
+  it('does nothing while the standby host is cut off, or while only the agent of the primary is down', () => {
+    const { mesh, primary, standbyHost, other } = story(3, AUTO);
+    split(mesh, [standbyHost], [primary, other]);
     runFor(mesh, 30_000);
-    expect(ps(keeper)).toContain('cannot reach a majority');
+    expect(ps(standbyHost)).toContain('cannot reach a majority');
     heal(mesh);
     runFor(mesh, 10_000);
-    killAgent(owner);
+    killAgent(primary);
     runFor(mesh, 30_000);
-    expect(runners(mesh)).toEqual([owner.name]);
+    expect(runners(mesh)).toEqual([primary.name]);
   });
 
-  it('leaves a copy that is older than max_age to the operator, and counts the time in which the keeper was cut off', () => {
-    const { mesh, owner, keeper, other } = story(3, { ...AUTO, maxAgeMs: 20_000 });
-    split(mesh, [keeper], [owner, other]);
+  it('leaves a copy that is older than max_age to the operator, and counts the time in which the standby host was cut off', () => {
+    const { mesh, primary, standbyHost, other } = story(3, { ...AUTO, maxAgeMs: 20_000 });
+    split(mesh, [standbyHost], [primary, other]);
     runFor(mesh, 30_000);
-    cutPower(owner);
+    cutPower(primary);
     heal(mesh);
     runFor(mesh, 40_000);
     expect(runners(mesh)).toEqual([]);
     expect(ps(other)).toMatch(/the last [34]\d s of writes .* older than max_age \(20s\)$/);
   });
 
-  it('lets one of two keepers take over, and the other keeps its old copy', () => {
-    const { mesh, owner, keepers } = story(4, { ...AUTO, copies: 2 });
-    cutPower(owner);
+  it('fails over to one of two standby hosts, and the other keeps its old copy', () => {
+    const { mesh, primary, standbyHosts } = story(4, { ...AUTO, copies: 2 });
+    cutPower(primary);
     runFor(mesh, 40_000);
     expect(runners(mesh)).toHaveLength(1);
-    expect(keepers.map(({ engine }) => engine.installs.size).sort()).toEqual([0, 2]);
-    expect(keepers.flatMap(asideOn)).toHaveLength(2);
+    expect(standbyHosts.map(({ engine }) => engine.installs.size).sort()).toEqual([0, 2]);
+    expect(standbyHosts.flatMap(asideOn)).toHaveLength(2);
   });
 });
 

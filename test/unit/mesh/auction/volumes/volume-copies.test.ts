@@ -16,12 +16,12 @@ const spec = serviceSpec('db', 1, {
 });
 
 /** A mesh in which `db` runs, and its hosts: that with the data first. */
-function meshWithData(): { mesh: Mesh; owner: Host; others: Host[] } {
+function meshWithData(): { mesh: Mesh; primary: Host; others: Host[] } {
   const mesh = readyMesh(3);
   deploy(mesh, mesh.hosts[0]!, spec);
   atRest(mesh, 8_000);
-  const owner = mesh.hosts.find(({ engine }) => running(engine).length > 0)!;
-  return { mesh, owner, others: mesh.hosts.filter((host) => host !== owner) };
+  const primary = mesh.hosts.find(({ engine }) => running(engine).length > 0)!;
+  return { mesh, primary, others: mesh.hosts.filter((host) => host !== primary) };
 }
 
 function ask(mesh: Mesh, host: Host, wanted: Command): unknown {
@@ -46,38 +46,38 @@ it('the task moves to the copy that an operator names', () => {
 });
 
 it('the copy of a lost host can be given up; when the host is back, its copy stays unused', () => {
-  const { mesh, owner, others } = meshWithData();
+  const { mesh, primary, others } = meshWithData();
   const [asked] = others;
-  const forget = { command: 'forgetVolume', volume: 'data', host: owner.name } as const;
+  const forget = { command: 'forgetVolume', volume: 'data', host: primary.name } as const;
   expect(ask(mesh, asked!, forget)).toMatchObject({
     failure: { message: expect.stringMatching(/ is alive, so its copy is not lost: /) },
   });
-  cutPower(owner);
+  cutPower(primary);
   runFor(mesh, 30_000);
   expect(hostsThatRun(mesh)).toEqual([]);
   expect(ask(mesh, asked!, forget)).toMatchObject({ ok: true });
   runFor(mesh, 10_000);
   const [successor] = hostsThatRun(mesh);
   expect(successor).toBeDefined();
-  boot(owner);
+  boot(primary);
   atRest(mesh, 60_000);
   expect(hostsThatRun(mesh)).toEqual([successor]);
   const copies = [
-    { host: owner.name, isUsed: false },
+    { host: primary.name, isUsed: false },
     { host: successor, isUsed: true },
   ];
   expect(listVolumes(stateOf(asked!))).toMatchObject([{ name: 'data', host: successor, copies }]);
 });
 
 it('a task begins anew once its deleted volume is given up', () => {
-  const { mesh, owner, others } = meshWithData();
-  cutPower(owner);
-  owner.engine.volumes.clear();
-  boot(owner);
+  const { mesh, primary, others } = meshWithData();
+  cutPower(primary);
+  primary.engine.volumes.clear();
+  boot(primary);
   runFor(mesh, 30_000);
   expect(hostsThatRun(mesh)).toEqual([]);
-  expect(ask(mesh, owner, { command: 'volumeGone', volume: 'data' })).toMatchObject({ ok: true });
-  expect(ask(mesh, others[0]!, { command: 'endVolume', volume: 'data', host: owner.id })).toMatchObject({
+  expect(ask(mesh, primary, { command: 'volumeGone', volume: 'data' })).toMatchObject({ ok: true });
+  expect(ask(mesh, others[0]!, { command: 'endVolume', volume: 'data', host: primary.id })).toMatchObject({
     ok: true,
   });
   runFor(mesh, 120_000);
@@ -87,46 +87,46 @@ it('a task begins anew once its deleted volume is given up', () => {
 });
 
 it('a move that began before the volume was created leaves the data where it is', () => {
-  const { mesh, owner, others } = meshWithData();
+  const { mesh, primary, others } = meshWithData();
   const wanted: Command = { command: 'moveVolumes', moved: ['data'], filled: [], host: others[0]!.id };
-  expect(ask(mesh, owner, wanted)).toMatchObject({ failure: { code: 'BUSY' } });
+  expect(ask(mesh, primary, wanted)).toMatchObject({ failure: { code: 'BUSY' } });
 });
 
 it('a task moves with its data once its host has decided so, and never runs on both', () => {
-  const { mesh, owner, others } = meshWithData();
+  const { mesh, primary, others } = meshWithData();
   const [target, asked] = others;
   const wanted: Command = { command: 'moveVolumes', moved: ['data'], host: target!.id };
   expect(ask(mesh, asked!, wanted)).toMatchObject({
     failure: { message: expect.stringContaining('moved in the meantime') },
   });
   target!.engine.volumes.set('data', 0);
-  const { started } = owner.engine;
+  const { started } = primary.engine;
   const before = started.length;
-  for (const { name } of running(owner.engine)) die(owner.engine, name, 137);
-  expect(ask(mesh, owner, wanted)).toMatchObject({ ok: true });
-  expect(listVolumes(stateOf(owner))).toMatchObject([{ host: target!.name }]);
+  for (const { name } of running(primary.engine)) die(primary.engine, name, 137);
+  expect(ask(mesh, primary, wanted)).toMatchObject({ ok: true });
+  expect(listVolumes(stateOf(primary))).toMatchObject([{ host: target!.name }]);
   atRest(mesh, 60_000);
   expect(hostsThatRun(mesh)).toEqual([target!.name]);
   expect(started).toHaveLength(before);
 });
 
 it('a move names what keeps the task from the other host', () => {
-  const { mesh, owner, others } = meshWithData();
+  const { mesh, primary, others } = meshWithData();
   const [target] = others;
-  const plan = (): unknown => planMove(stateOf(owner), 'data', target!.id);
+  const plan = (): unknown => planMove(stateOf(primary), 'data', target!.id);
   expect(plan()).toEqual({ volumes: ['data'], filled: ['data'] });
-  expect(others.map(({ id }) => id)).toContain(bestHostFor(stateOf(owner), 'data'));
+  expect(others.map(({ id }) => id)).toContain(bestHostFor(stateOf(primary), 'data'));
   const second = { Type: 'volume', Source: 'more', Target: '/more' } as const;
   const mounts = [{ Type: 'volume', Source: 'data', Target: '/data' } as const, second];
   const changed = (Constraints: string[]): ServiceSpec =>
     serviceSpec('db', 1, {
       TaskTemplate: { ContainerSpec: { Image: 'db:1', Mounts: mounts }, Placement: { Constraints } },
     });
-  deploy(mesh, owner, changed([]));
+  deploy(mesh, primary, changed([]));
   atRest(mesh, 30_000);
   expect(plan()).toEqual({ volumes: ['data', 'more'], filled: ['data', 'more'] });
-  deploy(mesh, owner, changed([`node.hostname==${owner.name}`]));
+  deploy(mesh, primary, changed([`node.hostname==${primary.name}`]));
   atRest(mesh, 30_000);
   expect(plan()).toMatchObject({ message: expect.stringContaining(`db cannot run on ${target!.name}: `) });
-  expect(planMove(stateOf(owner), 'data', owner.id)).toMatchObject({ code: 'BAD_REQUEST' });
+  expect(planMove(stateOf(primary), 'data', primary.id)).toMatchObject({ code: 'BAD_REQUEST' });
 });

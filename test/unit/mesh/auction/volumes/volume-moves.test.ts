@@ -27,15 +27,15 @@ function meshWith(...specs: ServiceSpec[]): Mesh {
   return mesh;
 }
 
-const ownerOf = ({ hosts }: Mesh, volume: string): Host =>
+const primaryOf = ({ hosts }: Mesh, volume: string): Host =>
   hosts.find(({ id }) => id === homeOf(stateOf(hosts[0]!), volume))!;
 
 it('data stays if max_replicas_per_node keeps its task from every other host', () => {
   const mesh = meshWith(withVolume('ring', 3, { Placement: { MaxReplicas: 1 } }));
-  const state = stateOf(ownerOf(mesh, 'ring'));
+  const state = stateOf(primaryOf(mesh, 'ring'));
   const why =
     "ring cannot run on \\w+: already runs 1 of this service's tasks, and max_replicas_per_node is 1";
-  expect(planMove(state, 'ring', ownerOf(mesh, 'ring.2').id)).toMatchObject({
+  expect(planMove(state, 'ring', primaryOf(mesh, 'ring.2').id)).toMatchObject({
     message: expect.stringMatching(why),
   });
   expect(bestHostFor(state, 'ring')).toMatchObject({
@@ -49,17 +49,17 @@ it('data goes to the one host that has room for the reservations of its task', (
   const mesh = meshWith(
     withVolume('db', 2, { Resources: { Reservations: { MemoryBytes: Math.ceil(memoryBytes * 0.6) } } }),
   );
-  const [owner, full] = [ownerOf(mesh, 'db'), ownerOf(mesh, 'db.2')];
-  expect(planMove(stateOf(owner), 'db', full.id)).toMatchObject({
+  const [primary, full] = [primaryOf(mesh, 'db'), primaryOf(mesh, 'db.2')];
+  expect(planMove(stateOf(primary), 'db', full.id)).toMatchObject({
     message: expect.stringContaining('of memory are free'),
   });
-  const free = mesh.hosts.find((host) => host !== owner && host !== full)!;
-  expect(bestHostFor(stateOf(owner), 'db')).toBe(free.id);
+  const free = mesh.hosts.find((host) => host !== primary && host !== full)!;
+  expect(bestHostFor(stateOf(primary), 'db')).toBe(free.id);
 });
 
 it('a task whose data has just moved takes its place before it has started there', () => {
   const mesh = meshWith(withVolume('ring', 2, { Placement: { MaxReplicas: 1 } }));
-  const [first, second] = [ownerOf(mesh, 'ring'), ownerOf(mesh, 'ring.2')];
+  const [first, second] = [primaryOf(mesh, 'ring'), primaryOf(mesh, 'ring.2')];
   const free = mesh.hosts.find((host) => host !== first && host !== second)!;
   expect(planMove(stateOf(first), 'ring', free.id)).toEqual({ volumes: ['ring'], filled: ['ring'] });
   // The target lacks the files, so the second task gets no further than its first try there.
@@ -73,12 +73,12 @@ it('a task whose data has just moved takes its place before it has started there
 
 it('a copy that has arrived is listed, and is not taken for the data', () => {
   const mesh = meshWith(withVolume('db', 1, {}));
-  const owner = ownerOf(mesh, 'db');
-  const target = mesh.hosts.find((host) => host !== owner)!;
+  const primary = primaryOf(mesh, 'db');
+  const target = mesh.hosts.find((host) => host !== primary)!;
   target.engine.volumes.set('db', 0);
   command(mesh, target, { command: 'volumeArrived', volume: 'db' });
   runFor(mesh, 5_000);
-  expect(listVolumes(stateOf(owner))).toMatchObject([
-    { host: owner.name, copies: [{ isUsed: true }, { host: target.name, isUsed: false }] },
+  expect(listVolumes(stateOf(primary))).toMatchObject([
+    { host: primary.name, copies: [{ isUsed: true }, { host: target.name, isUsed: false }] },
   ]);
 });

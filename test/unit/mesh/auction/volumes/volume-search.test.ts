@@ -26,16 +26,16 @@ function answerTo(mesh: Mesh, wanted: Command): unknown {
 
 it('a task starts where its volume exists already, and nowhere else when that host is lost', () => {
   const mesh = readyMesh(3);
-  const [asked, other, owner] = [hostOf(mesh, 1), hostOf(mesh, 2), hostOf(mesh, 3)];
-  owner.engine.volumes.set('data', 0);
-  const volumes = { found: { data: [owner.id] }, silent: [other.id] };
+  const [asked, other, primary] = [hostOf(mesh, 1), hostOf(mesh, 2), hostOf(mesh, 3)];
+  primary.engine.volumes.set('data', 0);
+  const volumes = { found: { data: [primary.id] }, silent: [other.id] };
   expect(answerTo(mesh, { ...deployOf(db), volumes })).toMatchObject({
     ok: true,
     data: [{ notes: [] }],
   });
   atRest(mesh, 8_000);
-  expect(running(owner.engine)).toHaveLength(1);
-  cutPower(owner);
+  expect(running(primary.engine)).toHaveLength(1);
+  cutPower(primary);
   runFor(mesh, 60_000);
   expect(mesh.hosts.flatMap(({ engine }) => running(engine))).toEqual([]);
   expect([...asked.engine.volumes.keys(), ...other.engine.volumes.keys()]).toEqual([]);

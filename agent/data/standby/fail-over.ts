@@ -1,0 +1,80 @@
+/** Carries out a failover by hand. That of a fenced volume goes to its standby host, which alone knows when no lease can run any more (rule D29). */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isForStandbyHost, STILL_LEASED } from '../../../protocol/auction/standby/fail-over.ts';
+import { GRANT_MS } from '../../../protocol/auction/standby/lease.ts';
+import type { HostId } from '../../../protocol/base/identity.ts';
+import type { Command } from '../../../protocol/base/input.ts';
+import { nullable, object, text } from '../../../protocol/base/wire/shape.ts';
+import { homeOf } from '../../../protocol/model/volumes/home.ts';
+import { lossText, standbysOf } from '../../../protocol/model/volumes/standbys.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { order } from '../../between/calls/order.ts';
+import { peerOf } from '../../between/calls/reach.ts';
+import { type Answer, commandAt } from '../../loop/core.ts';
+import { volumeName } from '../volumes/call-volumes.ts';
+import { askStandbys } from './ask.ts';
+import type { Keeping } from './open.ts';
+
+const RETRY_MS = 500;
+const MAX_TRIES = (GRANT_MS + 10_000) / RETRY_MS;
+
+type FailOver = Extract<Command, { command: 'takeOver' }> & { host: HostId };
+
+export const failOverCall = order(
+  'takeOver',
+  object({ volume: volumeName, caller: nullable(text(300)) }),
+  (member: Keeping, { volume, caller }) =>
+    commandAt(member, { command: 'takeOver', volume, host: member.identity.host, caller }),
+);
+
+/** Asks the standby host until the volume is its own. Returns false if the primary still has a lease after that should have expired. */
+async function askStandbyHost(member: Keeping, { volume, host, caller, user }: FailOver): Promise<boolean> {
+  // An automatic failover may come first.
+  const isTaken = (): boolean => member.loop.read((state) => homeOf(state, volume) === host);
+  let isGiven = false;
+  for (let tries = 0; tries < MAX_TRIES && !isTaken(); tries++) {
+    try {
+      if (!isGiven)
+        await failOverCall.give(
+          member,
+          host,
+          { volume, caller: user?.name ?? caller ?? null },
+          `the failover of ${volume}`,
+        );
+      isGiven = true;
+    } catch (error) {
+      const isEarly = error instanceof ApiError && error.failure.message.includes(STILL_LEASED);
+      if (!isEarly && !isTaken()) throw error;
+    }
+    if (!isTaken()) await sleep(RETRY_MS);
+  }
+  return isGiven || isTaken();
+}
+
+/** Even a forced failover waits for a fence that can hold. */
+export async function failOverByHand(
+  member: Keeping,
+  wanted: FailOver,
+): Promise<Answer<{ notes: string[] }>> {
+  const { volume, host, isForced } = wanted;
+  const standbyHost = peerOf(member, host).name;
+  // The records may still list a standby that was deleted from its disk a moment ago.
+  if ((await askStandbys(member)).get(host)?.has(volume) === false)
+    throw new ApiError(
+      'NOT_FOUND',
+      `the standby copy of ${volume} is missing from the disk of ${standbyHost}: wait for the primary host to come back, or restore a backup`,
+    );
+  if (!member.loop.read((state) => isForStandbyHost(state, volume, host))) return commandAt(member, wanted);
+  const loss = member.loop.read((state) =>
+    lossText(state, volume, standbysOf(state, volume).find((one) => one.host === host)?.lostMs ?? 0),
+  );
+  if (await askStandbyHost(member, wanted))
+    return {
+      data: { notes: [`${volume} fails over to the standby copy on ${standbyHost}, which loses ${loss}`] },
+    };
+  if (isForced) return commandAt(member, wanted);
+  throw new ApiError(
+    'BUSY',
+    `${volume} has not failed over, since other hosts may still reach its primary: \`shoal doctor\` checks the network`,
+  );
+}

@@ -1,0 +1,237 @@
+/** Finds the anonymous volumes that a container has, and hands them to the next container (rule D18). */
+
+import { existsSync } from 'node:fs';
+import { posix } from 'node:path';
+import type {
+  AnonymousPlan,
+  AnonymousVolume,
+  ContainerOptions,
+  ContainerPlan,
+} from '../../../../protocol/base/engine.ts';
+import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
+import { ANONYMOUS_LABEL, BORROWS_LABEL, CLAIM_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { isAnonymous, type Mount } from '../../../../protocol/model/services/options/mounts.ts';
+import { StartBlocked } from '../contract.ts';
+import { emptiness } from '../folders.ts';
+import type { Labels, Owner } from '../owner.ts';
+import { type Connection, nullIfMissing } from './connection.ts';
+import { isImageReference } from './image.ts';
+import { isKeptPath } from './image-files.ts';
+
+/** The fields that are read from Docker's description of a container. */
+export interface WithMounts {
+  /** id of the image */
+  Image: string;
+  Mounts?: MountPoint[] | null;
+  Config: {
+    Labels: Labels | null;
+    Entrypoint?: string[] | null;
+    Cmd?: string[] | null;
+    Env?: string[] | null;
+    WorkingDir?: string;
+  };
+  HostConfig: MountOptions;
+}
+
+interface MountPoint {
+  Type: string;
+  Name?: string;
+  Source?: string;
+  Destination: string;
+}
+
+interface MountOptions {
+  Mounts?: Mount[] | null;
+  Tmpfs?: Record<string, string> | null;
+  VolumesFrom?: string[] | null;
+}
+
+interface Lookup {
+  connection: Connection;
+  owner: Owner;
+  callMs: number;
+}
+
+/** An image may write `/data/` for the path that Docker mounts as `/data`. */
+const clean = (path: string): string => posix.resolve('/', path);
+
+/** Docker names such a volume by 64 hex digits. */
+const generated = (mounts: WithMounts['Mounts']): { path: string; volume: string }[] =>
+  (mounts ?? []).flatMap(({ Type, Name = '', Destination }) =>
+    Type === 'volume' && /^[0-9a-f]{64}$/.test(Name) ? { path: clean(Destination), volume: Name } : [],
+  );
+
+const show = <T>({ connection, callMs }: Lookup, path: string): Promise<T | null> =>
+  connection.call<T>(`show ${path}`, callMs, { path }).catch(nullIfMissing);
+
+async function lendersOf(lookup: Lookup, { VolumesFrom }: MountOptions): Promise<WithMounts[]> {
+  const found = await Promise.all(
+    (VolumesFrom ?? []).map((from) => show<WithMounts>(lookup, `/containers/${from.split(':')[0]}/json`)),
+  );
+  return found.filter((one) => one !== null);
+}
+
+/** True if `docker rm -v` of this container could delete a kept volume of another one. Containers of older agents have no label. */
+export const borrowsData = ({ Config, HostConfig }: WithMounts): boolean =>
+  (HostConfig.VolumesFrom ?? []).length > 0 && Config.Labels?.[BORROWS_LABEL] !== 'false';
+
+async function borrowsLabel(lookup: Lookup, options: MountOptions): Promise<Labels> {
+  const lenders = await lendersOf(lookup, options);
+  const volumes = await Promise.all(lenders.map((one) => anonymousIn(lookup, one)));
+  const hasData = lenders.some(borrowsData) || volumes.flat().some(({ isKept }) => isKept);
+  return lenders.length > 0 ? { [BORROWS_LABEL]: String(hasData) } : {};
+}
+
+/** Lists the paths at which a container has a named volume, a bind mount, a tmpfs or a volume of another container. */
+async function takenPaths(lookup: Lookup, options: MountOptions): Promise<string[]> {
+  const { Mounts, Tmpfs } = options;
+  const others = await lendersOf(lookup, options);
+  const anonymous = (Mounts ?? []).filter(isAnonymous).map(({ Target }) => clean(Target));
+  return [
+    ...(Mounts ?? []).map(({ Target }) => Target),
+    ...Object.keys(Tmpfs ?? {}),
+    ...others.flatMap((other) => other.Mounts ?? []).map(({ Destination }) => Destination),
+  ]
+    .map(clean)
+    .filter((path) => !anonymous.includes(path));
+}
+
+const folderOf = ({ Mounts }: WithMounts, volume: string): string | undefined =>
+  Mounts?.find(({ Name }) => Name === volume)?.Source;
+
+const REDIS = /\b(?:redis|valkey)-server\b/;
+/** A variable of the official images, which start the server if the command begins with an option or a config file. */
+const OF_REDIS_IMAGE = /^(?:REDIS|VALKEY)_(?:VERSION|DOWNLOAD_URL)=/;
+const ONLY_ARGUMENTS = /^-|\.conf$/;
+/** Only the command can rule out snapshots. A config file is not read, so it counts as having Redis's defaults. */
+const NO_SNAPSHOTS = /--sentinel\b|--save(?!\s+['"]?\d)/;
+const DIR_OPTION = /--dir\s+['"]?([^\s'"]+)/;
+
+/** By default, Redis writes its first snapshot only after an hour, or when it stops. So a drain must not wait to see the file. */
+function rdbOf(found: WithMounts, path: string, volume: string): Pick<AnonymousVolume, 'hasRdb'> {
+  const { Entrypoint, Cmd, Env, WorkingDir = '' } = found.Config;
+  const command = [...(Entrypoint ?? []), ...(Cmd ?? [])].join(' ');
+  const isServer =
+    REDIS.test(command) ||
+    (ONLY_ARGUMENTS.test(Cmd?.[0] ?? '') && Env?.some((one) => OF_REDIS_IMAGE.test(one)));
+  const dir = posix.resolve('/', WorkingDir, DIR_OPTION.exec(command)?.[1] ?? '.');
+  const willSave = dir === path && isServer && !NO_SNAPSHOTS.test(command);
+  const folder = folderOf(found, volume);
+  return willSave || (folder && existsSync(`${folder}/dump.rdb`)) ? { hasRdb: true } : {};
+}
+
+function holdsOf(found: WithMounts, volume: string): Pick<AnonymousVolume, 'holds'> {
+  const folder = folderOf(found, volume);
+  if (!folder || !existsSync(folder)) return {};
+  if (['appendonlydir', 'appendonly.aof'].some((name) => existsSync(`${folder}/${name}`)))
+    return { holds: 'aof' };
+  return { holds: emptiness(folder).isEmpty ? 'nothing' : 'files' };
+}
+
+/** Lists the anonymous volumes of one of our containers. Containers of older agents have no label, so their image is asked. */
+export async function anonymousIn(lookup: Lookup, found: WithMounts): Promise<AnonymousVolume[]> {
+  const volumes = generated(found.Mounts)
+    .map((one) => ({ ...one, ...holdsOf(found, one.volume), ...rdbOf(found, one.path, one.volume) }))
+    .sort((a, b) => (a.path < b.path ? -1 : 1));
+  if (volumes.length === 0) return [];
+  const labelled = pathsIn(found.Config.Labels?.[ANONYMOUS_LABEL]);
+  if (labelled)
+    return volumes.flatMap((one) => (one.path in labelled ? { ...one, isKept: !!labelled[one.path] } : []));
+  const taken = await takenPaths(lookup, found.HostConfig);
+  return Promise.all(
+    volumes
+      .filter(({ path }) => !taken.includes(path))
+      .map(async (one) => ({ ...one, isKept: await isKeptPath(lookup, found.Image, one.path) })),
+  );
+}
+
+const pathsIn = (label: string | undefined): Record<string, unknown> | null =>
+  tryOr(null, () => (label === undefined ? null : Object(JSON.parse(label))));
+
+/** Tells for each path at which a new container gets an anonymous volume whether that outlives updates. Null: the image is missing. */
+async function anonymousPaths(
+  lookup: Lookup,
+  image: string,
+  options: MountOptions,
+): Promise<Map<string, boolean> | null> {
+  const found = await show<{ Id: string; Config?: { Volumes?: object | null } }>(
+    lookup,
+    `/images/${image}/json`,
+  );
+  if (!found) return null;
+  const anonymous = (options.Mounts ?? []).filter(isAnonymous).map(({ Target }) => Target);
+  const paths = [...Object.keys(found.Config?.Volumes ?? {}), ...anonymous].map(clean);
+  const taken = paths.length > 0 ? await takenPaths(lookup, options) : [];
+  const kept = new Map<string, boolean>();
+  for (const path of paths)
+    if (!taken.includes(path)) kept.set(path, await isKeptPath(lookup, found.Id, path));
+  return kept;
+}
+
+export async function pathsOfImage(
+  lookup: Lookup,
+  image: string,
+  options: ContainerOptions,
+): Promise<Map<string, boolean>> {
+  const paths = isImageReference(image)
+    ? await anonymousPaths(lookup, image, options.HostConfig ?? {})
+    : null;
+  return paths ?? new Map();
+}
+
+/** Returns the plan with mounts of the volumes that the container takes over. Docker creates the others. */
+export async function withAnonymous(lookup: Lookup, plan: ContainerPlan): Promise<ContainerPlan> {
+  const { unnamed, options } = plan;
+  const given: MountOptions = options.HostConfig ?? {};
+  const paths = unnamed && (await anonymousPaths(lookup, plan.image, given));
+  if (!unnamed || !paths || (paths.size === 0 && !given.VolumesFrom)) return plan;
+  const sources = new Map<string, string>();
+  for (const { path, volume, isKept } of [
+    ...(await ofCompose(lookup, unnamed, paths)),
+    ...unnamed.inherited,
+  ]) {
+    // Docker would create a missing volume under the old name, and so hide that the files are gone.
+    if (!paths.has(path) || !(await show(lookup, `/volumes/${volume}`))) continue;
+    sources.set(path, volume);
+    paths.set(path, isKept);
+  }
+  const others = (given.Mounts ?? []).filter(({ Target }) => !sources.has(clean(Target)));
+  const Mounts = [...others, ...[...sources].map(([Target, Source]) => ({ Type: 'volume', Source, Target }))];
+  const label = Object.fromEntries([...paths].map(([path, isKept]) => [path, isKept && unnamed.mayKeep]));
+  return {
+    ...plan,
+    labels: {
+      ...plan.labels,
+      ...(await borrowsLabel(lookup, given)),
+      [ANONYMOUS_LABEL]: JSON.stringify(label),
+    },
+    options: { ...options, HostConfig: { ...options.HostConfig, Mounts } },
+  };
+}
+
+/** Lists the volumes of the Compose container that the task succeeds. Throws StartBlocked while that container writes them. */
+async function ofCompose(
+  { connection, callMs }: Lookup,
+  { compose }: AnonymousPlan,
+  paths: ReadonlyMap<string, boolean>,
+): Promise<AnonymousVolume[]> {
+  if (!compose || ![...paths.values()].includes(true)) return [];
+  const { project, service, number, mayWait } = compose;
+  const label = [`project=${project}`, `service=${service}`, `container-number=${number}`, 'oneoff=False'];
+  const filters = JSON.stringify({ label: label.map((one) => `com.docker.compose.${one}`) });
+  // Docker lists the newest container first.
+  const listed = await connection.call<
+    { Names: string[]; State: string; Labels?: object; Mounts: MountPoint[] | null }[]
+  >('list containers', callMs, (docker) => docker.listContainers({ all: true, filters }));
+  // The image of a task may have Compose's labels.
+  const found = listed.find(({ Labels = {} }) => !(CLAIM_LABEL in Labels));
+  const volumes = generated(found?.Mounts).filter(({ path }) => paths.get(path));
+  const [first] = volumes;
+  if (!found || !first || ['exited', 'created', 'dead'].includes(found.State))
+    return volumes.map((one) => ({ ...one, isKept: true }));
+  if (!mayWait) return [];
+  const name = found.Names.find((one) => one.lastIndexOf('/') === 0)?.slice(1);
+  throw new StartBlocked(
+    `waiting for container ${name}, which has the files of ${first.path}: it belongs to the Compose project ${project}, so stop that project first, or use \`shoal deploy --replace-compose\``,
+  );
+}

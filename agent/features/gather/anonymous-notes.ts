@@ -1,0 +1,53 @@
+/** Names the paths at which a deploy gives services anonymous volumes, as far as this host has their images (rule D18). */
+
+import { isOneOff } from '../../../protocol/auction/placement/one-off.ts';
+import type { DeployResult } from '../../../protocol/base/contract/api.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { slotService } from '../../../protocol/base/slot.ts';
+import { makesVersion } from '../../../protocol/base/wait/standing.ts';
+import { anonymousNote, filledNote } from '../../../protocol/base/words/anonymous-note.ts';
+import { containerOptions } from '../../../protocol/model/services/options/index.ts';
+import { joinsOf } from '../../../protocol/model/services/options/joins.ts';
+import { isJob } from '../../../protocol/model/services/read.ts';
+import { allAnonymous, isScratchPath } from '../../../protocol/model/volumes/anonymous.ts';
+import { settledWithin } from '../../base/waiting.ts';
+import type { Engine } from '../../drivers/engine/engine.ts';
+import type { Core } from '../../loop/core.ts';
+
+/** A busy engine must not delay the answer. The command names the paths later then. */
+const LOOK_MS = 2_000;
+
+/** Adds the notes to the results of a deploy. A kept path is named once, and a path that begins anew at each update. */
+export async function withAnonymousNotes<R extends DeployResult>(
+  { engine, loop }: Core & { engine: Engine },
+  specs: readonly ServiceSpec[],
+  results: readonly R[],
+  noteOf = anonymousNote,
+): Promise<R[]> {
+  const known = loop.read(allAnonymous).filter(({ isFormer }) => !isFormer);
+  const noted = async (result: R): Promise<R> => {
+    const spec = specs.find(({ Name }) => Name === result.service);
+    if (!spec || !['created', 'updated'].includes(result.result) || !mayTell(spec)) return result;
+    const paths =
+      (await engine.unnamedPaths?.(spec.TaskTemplate.ContainerSpec.Image, containerOptions(spec))) ?? [];
+    const isRenewed = result.result === 'created' || makesVersion(result.changed);
+    const notes = [...paths].flatMap(([path, isKept]) => {
+      if (known.some((one) => one.path === path && slotService(one.slot) === result.id)) return [];
+      if (isKept) return noteOf(result.service, path);
+      return isRenewed && mayHoldData(path) ? filledNote(result.service, path) : [];
+    });
+    return notes.length === 0 ? result : { ...result, notes: [...(result.notes ?? []), ...notes] };
+  };
+  return Promise.all(
+    results.map(async (result) => {
+      const answer = noted(result).catch(() => result);
+      return (await settledWithin(answer, LOOK_MS)) ? answer : result;
+    }),
+  );
+}
+
+const mayHoldData = (path: string): boolean => !isScratchPath(path) && !path.endsWith('/node_modules');
+
+/** Jobs keep no such volumes, and only its host knows which paths a task gets from another container. */
+const mayTell = (spec: ServiceSpec): boolean =>
+  !isJob(spec) && !isOneOff({ spec }) && !joinsOf(spec).some(({ part }) => part === 'volumes');

@@ -1,0 +1,57 @@
+/** What is wrong with some services now, and the updates that are under way. */
+
+import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
+import type { Problem } from '../../../../../protocol/base/contract/problems.ts';
+import { trialText } from '../../../../base/words/trial.ts';
+import { mesh } from '../../connection/index.ts';
+import { Bar, ProblemNotice, Section, State } from '../../parts/index.ts';
+
+export function ProblemsOf({ services }: { services: readonly ServiceInfo[] }) {
+  const names = new Set(services.map(({ name }) => name));
+  const stacks = new Set(services.map(({ stack, name }) => stack ?? name));
+  const isOwn = ({ type, name }: Problem['subject']): boolean =>
+    type === 'stack' ? stacks.has(name) : type === 'service' && names.has(name);
+  // `Update` tells of an update that has stopped.
+  const problems = mesh.value?.troubles.filter(
+    ({ kind, subject }) => kind !== 'update-stopped' && isOwn(subject),
+  );
+  const trials = services.flatMap(({ name, update, trialEndsAt }) =>
+    trialEndsAt && !update ? { service: name, endsAt: trialEndsAt } : [],
+  );
+  return (
+    <>
+      {problems?.map((problem) => (
+        <ProblemNotice key={problem.key} trouble={problem} />
+      ))}
+      {trials.length > 0 && (
+        <p class="muted">For now, {trialText(trials)}: crashes and failing paths are reported sooner.</p>
+      )}
+    </>
+  );
+}
+
+export function Update({ service, title }: { service: ServiceInfo; title: string }) {
+  const { update, progress, desired, wentBack, image } = service;
+  if (!update) return null;
+  const updated = service.updated ?? 0;
+  const [tone, word] =
+    update === 'paused'
+      ? (['warn', 'paused'] as const)
+      : (['busy', wentBack ? 'rolling back' : 'in progress'] as const);
+  return (
+    <Section title={title}>
+      <div class="row">
+        <State tone={tone}>{word}</State>
+        {progress && <span class="service-text">{progress}</span>}
+      </div>
+      {update === 'paused' && (
+        <p class="muted">
+          Tasks that the update has not reached keep their version. Roll back, or deploy a version that works.
+        </p>
+      )}
+      <div class="plain-bars">
+        <Bar label={image} share={updated / desired} text={`${updated} of ${desired} on this version`} />
+      </div>
+    </Section>
+  );
+}

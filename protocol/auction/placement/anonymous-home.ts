@@ -1,0 +1,90 @@
+/** Keeps a slot on the host that has its anonymous volumes, for as long as that host is there and may run it (rule D19). */
+
+import type { HostId } from '../../base/identity.ts';
+import { type Slot, slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { isRebooting, isShuttingDown } from '../../membership/verdict/shutdown.ts';
+import { hostBody, hostState, isDrained } from '../../membership/verdict/view.ts';
+import { describeHost } from '../../model/services/constraints/describe.ts';
+import { isMet, parseConstraint } from '../../model/services/constraints/parse.ts';
+import { slotsWith } from '../../model/services/groups.ts';
+import { isGlobal, type Service } from '../../model/services/read.ts';
+import {
+  type Anonymous,
+  anonymousFor,
+  databasesOf,
+  hasFiles,
+  isGivenUp,
+} from '../../model/volumes/anonymous.ts';
+import { homesElsewhere } from '../../model/volumes/home.ts';
+import { sourcesByTarget } from '../../model/volumes/of-slot.ts';
+import { isRemovedHost } from '../../rows/records/merge.ts';
+
+/** Returns the host that the slot stays on, unless that is `host` itself or the slot may run anywhere. */
+export function anonymousElsewhere(
+  state: State,
+  service: Service,
+  slot: Slot,
+  host: HostId,
+): HostId | undefined {
+  if (state.table.unnamedBySlot.size === 0 || isGlobal(service.spec)) return undefined;
+  const group = slotsWith(state, slot);
+  // A task that lives with others follows its leader, so the leader stays for all of them.
+  if (group[0] !== slot) return undefined;
+  const users = group.flatMap((one) => state.services.get(slotService(one)) ?? []);
+  const database = awaitedDatabase(state, slot);
+  if (database) return database.host === host ? undefined : database.host;
+  const homes = group
+    .flatMap((one) => anonymousFor(state, one).map((volume) => volume.host))
+    .filter((home) => !isLost(state, home) && !isDrained(state, home) && !isShuttingDown(state, home))
+    .filter((home) => users.every((user) => suits(state, home, user)))
+    .filter((home) => homesElsewhere(state, service, slot, home).length === 0);
+  return homes.includes(host) ? undefined : homes[0];
+}
+
+/** Returns the database that binds the slot's group to its host, also to a lost or drained one. A deploy may still rule that host out. */
+export function awaitedDatabase(state: State, slot: Slot): Anonymous | undefined {
+  const group = state.table.unnamedBySlot.size === 0 ? [] : slotsWith(state, slot);
+  const users = group.flatMap((one) => state.services.get(slotService(one)) ?? []);
+  if (users.some(({ spec }) => isGlobal(spec))) return undefined;
+  return group
+    .flatMap((one) => [...databasesOf(state, one), ...keptInShutdown(state, one)])
+    .filter((one) => !isReplacedElsewhere(state, one))
+    .find(({ host }) => isLost(state, host) || users.every((user) => suits(state, host, user)));
+}
+
+/** True if a named volume of another host is now mounted at its path. No host could run a task that waits for both. */
+function isReplacedElsewhere(state: State, { slot, path, host }: Anonymous): boolean {
+  const service = state.services.get(slotService(slot));
+  if (!service || !sourcesByTarget(service.spec).has(path)) return false;
+  return homesElsewhere(state, service, slot, host).length > 0;
+}
+
+/**
+ * Lists the slot's volumes with files on a host that reboots (rule V26). They still count just after its return, since its record may
+ * arrive before its heartbeats. They yield to named volumes that have failed over.
+ */
+function keptInShutdown(state: State, slot: Slot): Anonymous[] {
+  const service = state.services.get(slotService(slot));
+  const isAwaited = (host: HostId): boolean =>
+    service !== undefined &&
+    isRebooting(state, host) &&
+    !isDrained(state, host) &&
+    hostState(state, host) !== 'left' &&
+    homesElsewhere(state, service, slot, host).length === 0;
+  const latest = new Map(anonymousFor(state, slot).map((one) => [one.path, one]));
+  return [...latest.values()].filter(
+    (one) => isAwaited(one.host) && (hasFiles(one) || one.hasRdb) && !isGivenUp(state, one),
+  );
+}
+
+const isLost = (state: State, host: HostId): boolean =>
+  isRemovedHost(state.table, host) || ['failed', 'left'].includes(hostState(state, host));
+
+function suits(state: State, host: HostId, { constraints, requirements }: Service): boolean {
+  const described = describeHost(state, host);
+  return (
+    constraints.map(parseConstraint).every((parsed) => 'why' in parsed || isMet(parsed, described)) &&
+    !hostBody(state, host)?.lacks?.some((lack) => requirements.includes(lack))
+  );
+}

@@ -1,0 +1,145 @@
+/** The standby host's part: decides which syncs may change a standby and when it is no longer needed, and reports its age. */
+import type { HeldCopy } from '../../base/contract/standby.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { LAST_DATE_MS, type Millis } from '../../base/time.ts';
+import { clockOffset } from '../../membership/verdict/clocks.ts';
+import { hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
+import { copiesOf, homeOf } from '../../model/volumes/home.ts';
+import { latestHome } from '../../model/volumes/home-row.ts';
+import { isLostHost, planOf, standbyRow, standbysOf } from '../../model/volumes/standbys.ts';
+import type { Standby } from '../../rows/records/standby.ts';
+import { keepImages } from './images.ts';
+import { isWellOn, lateMs, lineOf, setOf, sourceOf } from './sets.ts';
+import { writeOwn } from './write.ts';
+
+/** A loss that differs by less is the same one, measured again. */
+const SAME_LOSS_MS = 2_000;
+
+const isPlanned = (state: State, volume: string): boolean =>
+  planOf(state, volume)?.keepers.includes(state.self) === true;
+
+/** True if the data in use has all that this standby has: it is the same copy, or was moved from it (rule F6). */
+function isCovered(state: State, { volume, from, line, newFolder }: HeldCopy): boolean {
+  const source = sourceOf(state, volume);
+  // An empty folder may give way to the right one again, when its disk is mounted. The agent refuses its syncs.
+  if (source?.host === from) return source.since <= line && newFolder !== 'filled';
+  if (newFolder) return false;
+  const left = copiesOf(state, volume).find(({ row }) => row.group === from);
+  const isMoved = source !== null && latestHome(state.table, volume)?.movedFrom === from;
+  return isMoved && left !== undefined && left.body.since <= line;
+}
+
+/** True if tasks work with the data, and it has the copies that it should have without this host's. */
+function isSurplus(state: State, volume: string, primary: HostId): boolean {
+  const { users, settings } = setOf(state, volume);
+  if (!users.some(({ slot }) => isWellOn(state, slot, primary))) return false;
+  const standbyHosts = planOf(state, volume)?.keepers ?? [];
+  const current = standbysOf(state, volume).filter(
+    ({ host, from, isCurrent }) => isCurrent && from === primary && liveHosts(state).includes(host),
+  );
+  return (
+    !settings ||
+    (standbyHosts.length > 0 && standbyHosts.every((one) => current.some(({ host }) => host === one)))
+  );
+}
+
+/** Decides whether a standby becomes a volume, since it may be the last copy of its data, or is deleted. Null: it stays. */
+export function fateOf(state: State, held: HeldCopy): 'keep' | 'discard' | null {
+  const { volume } = held;
+  if (homeOf(state, volume) === null) return latestHome(state.table, volume) ? 'keep' : null;
+  const source = sourceOf(state, volume);
+  if (!source) return null;
+  if (isPlanned(state, volume)) return isCovered(state, held) ? null : 'keep';
+  if (!isSurplus(state, volume, source.host)) return null;
+  return isCovered(state, held) && !held.newFolder ? 'discard' : 'keep';
+}
+
+/** True if syncs of the volume's home may change what this host has. */
+function isOpen(state: State, volume: string): boolean {
+  const { held, actions } = state.standbys;
+  const copy = held?.get(volume);
+  const isBusy = [...actions.values()].some(
+    (action) => (action.do === 'keep' || action.do === 'discard') && action.volume === volume,
+  );
+  return held !== null && !isBusy && isPlanned(state, volume) && (!copy || isCovered(state, copy));
+}
+
+/** Returns why this host takes no sync with these volumes, or null. Ask before a sync, and again before it replaces the standby. */
+export function whyNotAccepted(
+  state: State,
+  from: HostId,
+  volumes: readonly string[],
+  line: number,
+): string | null {
+  const [here, there] = [hostName(state, state.self), hostName(state, from)];
+  const foreign = volumes.find((volume) => sourceOf(state, volume)?.host !== from);
+  if (foreign !== undefined) return `${there} does not have the data of ${foreign}, as far as ${here} knows`;
+  const isReady = line === lineOf(state, volumes) && volumes.every((volume) => isOpen(state, volume));
+  return isReady ? null : `${here} is not ready to keep a standby of ${volumes.join(', ')}`;
+}
+
+/** Returns the age of a copy by the clock that has dated it, if this host hears that clock. */
+export function ageOf(state: State, { from, takenAt }: Pick<HeldCopy, 'from' | 'takenAt'>): Millis {
+  const peer = state.membership.peers.get(from);
+  return Math.abs(state.wall + ((peer && clockOffset(state, peer)) ?? 0) - takenAt);
+}
+
+/** Returns the time from the copy to the loss of its primary. While this host was cut off, the primary may have served on (rule F7). */
+function lossOf(state: State, copy: HeldCopy, primary: HostId, before: Standby | null): Millis | null {
+  const earlier = before?.takenAt === copy.takenAt && !before.isCurrent ? before.lostMs : null;
+  const peer = state.membership.peers.get(primary);
+  if (!peer || hostState(state, primary) !== 'failed') return earlier ?? Math.ceil(ageOf(state, copy));
+  const lostAt = Math.max(peer.stateSince, state.standbys.majority.since ?? peer.stateSince);
+  const lostMs = Math.ceil(Math.max(0, ageOf(state, copy) - (state.now - lostAt)));
+  return earlier !== null && Math.abs(earlier - lostMs) < SAME_LOSS_MS ? earlier : lostMs;
+}
+
+/** Describes a standby so that its row stays the same while syncs come in time (rule F3). */
+function describe(state: State, copy: HeldCopy, before: Standby | null): Omit<Standby, 'fault'> {
+  const { volume, from, line, takenAt, finalMark } = copy;
+  const exact = { from, line, takenAt, finalMark, isCurrent: false, lostMs: null, waits: null };
+  const home = homeOf(state, volume);
+  if (home !== null && isLostHost(state, home))
+    return {
+      ...exact,
+      lostMs: lossOf(state, copy, home, before),
+      waits: state.standbys.refusals.get(volume) ?? null,
+    };
+  const plan = planOf(state, volume);
+  const isFollowed = plan?.keepers.includes(state.self) && from === home && isCovered(state, copy);
+  if (!plan || !isFollowed || ageOf(state, copy) >= lateMs(plan.everyMs)) return exact;
+  const isSame =
+    before?.isCurrent && before.from === from && before.line === line && before.finalMark === finalMark;
+  return {
+    ...exact,
+    takenAt: isSame ? before.takenAt : takenAt,
+    isCurrent: true,
+    lostMs: lateMs(plan.everyMs),
+  };
+}
+
+/** Writes what this host keeps of a volume, and whether it is ready for syncs. */
+export function reportStandby(state: State, volume: string): void {
+  const { held } = state.standbys;
+  const own = standbyRow(state, volume, state.self);
+  const before = own?.held ?? null;
+  // The row stands in until the agent has listed its copies, so that it does not stay current for ever.
+  const copy = held ? held.get(volume) : before && { volume, ...before };
+  const accepts = isOpen(state, volume) ? (sourceOf(state, volume)?.since ?? null) : null;
+  const fault = accepts !== null || copy ? keepImages(state, volume) : undefined;
+  writeOwn(state, volume, { accepts, held: copy ? { ...describe(state, copy, before), fault } : null });
+}
+
+/** Takes the agent's list of all whole standbys on this host. */
+export function noteHeld(state: State, copies: readonly HeldCopy[]): void {
+  const time = (ms: number): number => Math.min(LAST_DATE_MS, Math.max(0, Math.floor(ms)));
+  const isLost = [...(state.standbys.held?.keys() ?? [])].some(
+    (one) => !copies.some(({ volume }) => volume === one),
+  );
+  // Docker's prune, which deletes standbys, deletes their images too.
+  if (isLost) state.standbys.pulls.clear();
+  state.standbys.held = new Map(
+    copies.map((copy) => [copy.volume, { ...copy, line: time(copy.line), takenAt: time(copy.takenAt) }]),
+  );
+}

@@ -1,0 +1,79 @@
+/** Problems: what is wrong in the mesh now. */
+import type { FailoverAction } from './failovers.ts';
+
+export type ProblemKind =
+  | 'host-rebooting'
+  | 'host-failed'
+  | 'host-silent'
+  | 'host-fault'
+  | 'dispute'
+  | 'host-too-old'
+  | 'revocation-ignored'
+  | 'engine-down'
+  | 'disk-full'
+  | 'cut-off'
+  | 'unencrypted'
+  | 'proxy-fault'
+  | 'overlay-fault'
+  | 'behind-nat'
+  | 'no-link'
+  | 'large-packets'
+  | 'tasks-missing'
+  | 'crashing'
+  | 'unhealthy'
+  | 'not-listening'
+  | 'slow-crashes'
+  | 'path-fails'
+  | 'server-error'
+  | 'out-of-memory'
+  | 'waits-for-data'
+  | 'standby-late'
+  | 'long-pause'
+  | 'frozen'
+  | 'taken-over'
+  | 'set-aside'
+  | 'began-empty'
+  | 'unsaved-data'
+  | 'job-failed'
+  | 'job-undone'
+  | 'service-fault'
+  | 'update-stopped'
+  | 'rolled-back'
+  | 'image-check'
+  | 'backup-unusable'
+  | 'backup-late'
+  | 'backups-pile-up'
+  | 'drill-failed'
+  | 'no-room'
+  | 'target-fails'
+  | 'certificate'
+  | 'domain-fault'
+  | 'public-dns'
+  | 'access'
+  | 'stack-expires'
+  | 'requests-fail';
+
+export interface Problem {
+  /** stays the same while the problem lasts, and is the same on all hosts */
+  key: string;
+  /** later versions may add kinds */
+  kind: ProblemKind;
+  /** critical: something does not serve, or a host is lost; warning: the applications still serve */
+  severity: 'critical' | 'warning';
+  subject: {
+    type: 'host' | 'service' | 'domain' | 'target' | 'backup' | 'drill' | 'volume' | 'stack';
+    name: string;
+  };
+  /** what is wrong, such as `shop_web runs 1 of 3 tasks` */
+  text: string;
+  /** null: not known */
+  cause: string | null;
+  /** what shoal has done or does about it; null: nothing */
+  done: string | null;
+  /** the command that tells more, quoted for a shell */
+  command: string;
+  /** what `POST /failovers/:stack` can do about it */
+  failover?: { stack: string; actions: FailoverAction[] };
+  /** Unix ms until which no target is told; absent: it is not muted */
+  mutedUntil?: number;
+}

@@ -1,0 +1,84 @@
+/** Says how long a problem must last before it is told, and when it counts as over (rules U5, U6). */
+import type { Problem, ProblemKind } from '../../../base/contract/problems.ts';
+import type { State } from '../../../base/state.ts';
+import type { Millis } from '../../../base/time.ts';
+import { hostBody, hostState, knownHosts } from '../../../membership/verdict/view.ts';
+import { isJob } from '../../../model/services/read.ts';
+import { missingTasks } from '../../../views/problems/late.ts';
+import { serviceReport } from '../../../views/queries/services.ts';
+import { subjectId } from './causes.ts';
+import type { Member } from './journal.ts';
+
+/** Time for the effects of a problem to show. Looks come once a second, so this means two looks later. */
+export const GATHER_MS = 1_500;
+/** An incident is over after this time without its problems. */
+export const CALM_MS = 20_000;
+/** A problem that returns within this time flaps, and is over only after as long a calm. */
+export const FLAPPING_MS = 15 * 60_000;
+
+const USUAL_MS = 10_000;
+/** Kinds that are not named here wait for the usual time. */
+const WAITS: Partial<Record<ProblemKind, Millis>> = {
+  'host-failed': 0,
+  'job-failed': 0,
+  'rolled-back': 0,
+  'taken-over': 0,
+  'set-aside': 0,
+  'began-empty': 0,
+  'no-room': 0,
+  'target-fails': 0,
+  // A single crash is healed by then.
+  'tasks-missing': 30_000,
+  unhealthy: 30_000,
+  'domain-fault': 30_000,
+  'requests-fail': 30_000,
+  'host-silent': 30_000,
+  // A script may still run its migrations.
+  'server-error': 60_000,
+  // Some programs take minutes to start.
+  'not-listening': 180_000,
+};
+const KILLED_AGENT_MS = 4_000;
+/** An agent that has said goodbye is being restarted or upgraded. */
+const STOPPED_AGENT_MS = 60_000;
+
+export function waitOf(state: State, problem: Problem): Millis {
+  const host = subjectId(problem);
+  if (problem.kind === 'host-silent' && hostState(state, host) === 'agent-down')
+    return hostBody(state, host)?.away ? STOPPED_AGENT_MS : KILLED_AGENT_MS;
+  return WAITS[problem.kind] ?? USUAL_MS;
+}
+
+/** Each return of this problem is the failure of another version, so it is told each time and never counts as flapping. */
+export const isNewEachTime = ({ kind }: Problem): boolean => kind === 'rolled-back';
+
+/** Only one host sees these problems, so no other host can say that they are over. */
+const SEEN_BY_ONE: readonly ProblemKind[] = ['overlay-fault', 'host-fault', 'dispute'];
+
+export const canJudge = ({ self }: State, { kind, by }: Member): boolean =>
+  by === self || !SEEN_BY_ONE.includes(kind);
+
+/** True if the host or service of the problem was removed. */
+export function isRemoved(state: State, member: Member): boolean {
+  const id = subjectId(member);
+  if (member.subject.type === 'service') return !state.services.has(id);
+  return (
+    member.subject.type === 'host' && (!knownHosts(state).includes(id) || hostState(state, id) === 'left')
+  );
+}
+
+/** True if a problem that is not listed any more may only be hidden: its host is away, or its service is trying again. */
+export function isHidden(state: State, member: Member): boolean {
+  if (isRemoved(state, member)) return false;
+  const id = subjectId(member);
+  if (member.subject.type === 'host') return hostState(state, id) !== 'alive';
+  const service = state.services.get(id);
+  if (!service) return false;
+  const report = serviceReport(state, service);
+  if (member.key.startsWith('update:')) return report.info.update !== null;
+  // The problem of a scheduled job lasts through its next run.
+  if (service.schedule || !/^(tasks|room):/.test(member.key)) return false;
+  return isJob(service.spec)
+    ? report.tasks.some((task) => !task.isFormer && task.state !== 'finished' && task.state !== 'stopped')
+    : missingTasks(report).length > 0;
+}

@@ -1,0 +1,36 @@
+/** One failover of a volume, and the writes that it gave up. It stays, so that nothing is told twice (rule F10). */
+import { flag, integer, nullable, object, optional, text } from '../../../base/wire/shape.ts';
+import { type ObjectType, PLAIN_NAMES } from '../type.ts';
+import { moment } from './shapes.ts';
+
+const shape = object({
+  volume: text(200),
+  stamp: integer(),
+  /** the names of the new and the former primary, and the id of the former one */
+  to: text(300),
+  from: text(300),
+  fromId: text(40),
+  /** the moment of the standby, and that at which the former primary was lost; null: not known */
+  since: nullable(moment),
+  until: nullable(moment),
+  /** a person has accepted the loss, or also that the former primary's data stays unused */
+  isLossAccepted: flag,
+  isDataAccepted: flag,
+  /** the name that `shoal failover` takes, also once the services are removed */
+  stack: optional(text(300)),
+  /** it went back to data that was set aside */
+  isUndo: optional(flag),
+  /** the mark of the standby, if that was final (rule D42) */
+  finalMark: optional(integer()),
+});
+export type VolumeFailover = ReturnType<typeof shape>;
+
+export const failover: ObjectType<VolumeFailover> = {
+  type: 'takeover',
+  shape,
+  names: PLAIN_NAMES,
+  equalNames: 'newer',
+  sealedFor: null,
+  wakes: 'nothing',
+  isInBackups: false,
+};

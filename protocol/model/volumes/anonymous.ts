@@ -1,0 +1,114 @@
+/**
+ * Reads the records of anonymous volumes: those that an image declares, and mounts without a source. Only the engine knows these volumes,
+ * so a host records each one as a copy that names its slot (rule D18).
+ */
+
+import type { HostId } from '../../base/identity.ts';
+import { type Slot, slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import type { Millis } from '../../base/time.ts';
+import { isDrained } from '../../membership/verdict/view.ts';
+import type { AnonymousUse, CopyBody } from '../../rows/records/copy.ts';
+import type { Generation } from '../../rows/records/generation.ts';
+import type { Entry } from '../../rows/records/kind.ts';
+import { isRemovedHost } from '../../rows/records/merge.ts';
+import { anonymousOfSlot, ownerBody } from '../../rows/records/table.ts';
+import { allMountsIn } from '../services/options/mounts.ts';
+import type { Service } from '../services/read.ts';
+import { configGroupOf } from '../services/update-policy.ts';
+import { filledHome, holdersOf } from './home.ts';
+import { isExclusive } from './replacement.ts';
+
+export interface Anonymous extends AnonymousUse {
+  volume: string;
+  host: HostId;
+  since: Millis;
+}
+
+const SCRATCH = /^\/(?:tmp|run|var\/(?:run|cache|log))(?:\/|$)/;
+
+/** True for paths whose files no program needs after an update. */
+export const isScratchPath = (path: string): boolean => SCRATCH.test(path);
+
+/** A host that has joined again has a new id. Once an operator has chosen it, the row of its former id counts for it until it has written its own. */
+function read(state: State, { row, body }: Entry<CopyBody>): Anonymous[] {
+  const host = filledHome(state, row.id) ?? row.origin;
+  const isReplaced = host !== row.origin && ownerBody(state.table, 'copy', row.id, host, host)?.unnamed;
+  return body.unnamed && !isReplaced ? [{ ...body.unnamed, volume: row.id, host, since: body.since }] : [];
+}
+
+/** Lists the volumes that a slot has or had, on all hosts, the oldest first. */
+export const anonymousOf = (state: State, slot: Slot): Anonymous[] =>
+  anonymousOfSlot(state.table, slot)
+    .flatMap((entry) => read(state, entry))
+    .sort((a, b) => a.since - b.since || (a.volume < b.volume ? -1 : 1));
+
+export const allAnonymous = (state: State): Anonymous[] =>
+  [...state.table.unnamedBySlot.keys()].flatMap((slot) => anonymousOf(state, slot));
+
+/** True if the service asks for new tasks beside the old ones, and nothing else rules that out. */
+export const startsFirst = (service: Service): boolean =>
+  service.spec[configGroupOf(service)]?.Order === 'start-first' && !isExclusive(service);
+
+/** Lists the volumes that a new container of this generation takes over. An update that starts first leaves them to the old container. */
+export function anonymousFor(state: State, slot: Slot, generation?: Generation): Anonymous[] {
+  const service = state.table.unnamedBySlot.has(slot) && state.services.get(slotService(slot));
+  if (!service) return [];
+  const wanted = generation === undefined ? [service.generation, ...service.alike] : [generation];
+  return anonymousOf(state, slot).filter(
+    (one) => !one.isFormer && (wanted.includes(one.generation) || !startsFirst(service)),
+  );
+}
+
+/** True if an update hands anonymous volumes from the slot's old container to its new one. `host`: only on that host. */
+export function handsOver(state: State, slot: Slot, host?: HostId): boolean {
+  const service = state.table.unnamedBySlot.has(slot) && state.services.get(slotService(slot));
+  if (!service || startsFirst(service)) return false;
+  return anonymousFor(state, slot).some((one) => host === undefined || one.host === host);
+}
+
+/** The data folders of PostgreSQL, MySQL, MariaDB, MongoDB and RabbitMQ, in their official images and those of Bitnami. */
+const DATABASE =
+  /^\/(?:var\/lib\/(?:postgresql(?:\/data)?|mysql|rabbitmq(?:\/mnesia)?)|data\/db|bitnami\/(?:postgresql|mysql|mariadb|mongodb|rabbitmq(?:\/mnesia)?))$/;
+
+export const isDatabasePath = (path: string): boolean => DATABASE.test(path);
+
+/** If the agent cannot see the files, the data folder of a database counts as filled. */
+export const hasFiles = ({ path, holds }: Anonymous): boolean =>
+  holds ? holds !== 'nothing' : DATABASE.test(path);
+
+export const isGivenUp = (state: State, { volume, host }: Anonymous): boolean =>
+  filledHome(state, volume) !== host && !holdersOf(state, volume).includes(host);
+
+const isDatabase = (one: Anonymous): boolean =>
+  one.holds === 'aof' || (DATABASE.test(one.path) && hasFiles(one));
+
+/** True if the service now has a tmpfs at the volume's path, which is how an operator declares a cache. */
+function isNowInMemory(state: State, { slot, path }: Anonymous): boolean {
+  const service = state.services.get(slotService(slot));
+  const mounts = service ? allMountsIn(service.spec.TaskTemplate) : [];
+  return mounts.some(({ Type, Target }) => Type === 'tmpfs' && Target === path);
+}
+
+/**
+ * Lists the volumes for which the slot waits as for named ones. Most snapshots of Redis are of caches, so these count only while their
+ * host is drained. That includes the reboot for which it was drained.
+ */
+export const databasesOf = (state: State, slot: Slot): Anonymous[] =>
+  keptInDrain(state, slot).filter(
+    (one) => isDatabase(one) || (isDrained(state, one.host) && !isRemovedHost(state.table, one.host)),
+  );
+
+/**
+ * Lists the volumes that no drain or move takes the slot away from. One that it has left already, as under an older version, does not
+ * count.
+ */
+export function keptInDrain(state: State, slot: Slot): Anonymous[] {
+  const all = anonymousFor(state, slot);
+  return all.filter(
+    (one) =>
+      (isDatabase(one) || (one.hasRdb && !isNowInMemory(state, one))) &&
+      all.findLast(({ path }) => path === one.path) === one &&
+      !isGivenUp(state, one),
+  );
+}

@@ -1,0 +1,35 @@
+/** Tells the engine which anonymous volumes a new container takes over (rule D18). */
+import type { Work } from '../../auction/claims/work.ts';
+import { isOneOff } from '../../auction/placement/one-off.ts';
+import type { AnonymousPlan, AnonymousVolume } from '../../base/engine.ts';
+import { OTHER_WRITERS_LABEL } from '../../base/formats/labels.ts';
+import { claimId, slotIndex } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { isGlobal, isJob, type Service, shortName } from '../../model/services/read.ts';
+import { anonymousFor } from '../../model/volumes/anonymous.ts';
+import { containersWithAnonymous, isFormer } from './record-anonymous.ts';
+
+export function anonymousPlan(state: State, service: Service, { slot, generation }: Work): AnonymousPlan {
+  // Each run of a job would leave a volume behind.
+  const mayKeep = !isJob(service.spec) && !isOneOff(service);
+  const last = containersWithAnonymous(state, slot).find(({ claim }) => claim === claimId(slot, generation));
+  const recorded = anonymousFor(state, slot, generation).filter(({ host }) => host === state.self);
+  const candidates: AnonymousVolume[] = [
+    ...[...recorded.filter((one) => one.generation === generation), ...recorded].map(({ path, volume }) => ({
+      path,
+      volume,
+      isKept: true,
+    })),
+    ...(last?.unnamed ?? []).filter(({ volume }) => !isFormer(state, volume)),
+  ];
+  const inherited = candidates.filter((one) => candidates.find(({ path }) => path === one.path) === one);
+  const isFirst = mayKeep && !state.table.unnamedBySlot.has(slot);
+  return { inherited, mayKeep, ...(isFirst && composeOf(service, slotIndex(slot))) };
+}
+
+function composeOf(service: Service, index: string): Pick<AnonymousPlan, 'compose'> {
+  if (service.stack === null) return {};
+  const number = isGlobal(service.spec) ? '1' : index;
+  const mayWait = service.spec.Labels?.[OTHER_WRITERS_LABEL] !== 'true';
+  return { compose: { project: service.stack, service: shortName(service), number, mayWait } };
+}

@@ -1,0 +1,153 @@
+/** Records the anonymous volumes that this host's containers have, and marks those that their slot has left behind (rules D18, D19). */
+
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { ownClaim } from '../../auction/claims/write.ts';
+import { mayReturn } from '../../auction/placement/rollout-rows.ts';
+import { viewSlot } from '../../auction/placement/slots.ts';
+import { ofTask, taskName } from '../../auction/placement/task-name.ts';
+import type { AnonymousVolume, ObservedContainer } from '../../base/engine.ts';
+import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { happened } from '../../membership/verdict/happened.ts';
+import { hostName } from '../../membership/verdict/view.ts';
+import type { Service } from '../../model/services/read.ts';
+import { type Anonymous, allAnonymous, anonymousOf } from '../../model/volumes/anonymous.ts';
+import { sourcesOf } from '../../model/volumes/of-slot.ts';
+import { RUN } from '../../rows/records/claim.ts';
+import type { AnonymousUse } from '../../rows/records/copy.ts';
+import type { Generation } from '../../rows/records/generation.ts';
+import { ownerBody } from '../../rows/records/table.ts';
+import { writeRow } from '../../rows/records/write.ts';
+
+const keptOf = ({ unnamed = [] }: ObservedContainer): AnonymousVolume[] =>
+  unnamed.filter((one) => one.isKept);
+
+const ownCopy = ({ table, self }: State, volume: string) => ownerBody(table, 'copy', volume, self, self);
+
+function write(state: State, volume: string, anonymous: AnonymousUse): void {
+  const held = ownCopy(state, volume);
+  if (held?.gone || sameValue(held?.unnamed, anonymous)) return;
+  writeRow(state, 'copy', volume, state.self, {
+    since: held?.since ?? state.wall,
+    gone: false,
+    unnamed: anonymous,
+  });
+}
+
+/** Records volumes of this host as those of a slot. Its tasks then run here, and mount them. */
+export function recordAnonymous(
+  state: State,
+  slot: Slot,
+  generation: Generation,
+  volumes: readonly Pick<AnonymousVolume, 'path' | 'volume' | 'holds' | 'hasRdb'>[],
+  isFormer = false,
+): void {
+  const task = taskName(state, slot);
+  for (const { path, volume, holds, hasRdb } of volumes)
+    write(state, volume, { slot, task, path, generation, isFormer, holds, hasRdb });
+}
+
+/** Records the volumes of a container that was just started, and tells if it begins without the files of an earlier one. */
+export function noteStarted(state: State, container: ObservedContainer): void {
+  const { slot, generation } = splitClaimId(container.claim);
+  const kept = keptOf(container);
+  const task = taskName(state, slot);
+  const isNew = (path: string): boolean =>
+    kept.some((one) => one.path === path && !ownCopy(state, one.volume));
+  const service = state.services.get(slotService(slot));
+  // The service may have given the volume a name of its own, with `external`.
+  const named = service ? sourcesOf(service.spec) : [];
+  const isDropped = (one: Anonymous): boolean =>
+    one.slot === slot &&
+    !one.isFormer &&
+    !named.includes(one.volume) &&
+    !kept.some(({ path }) => path === one.path);
+  // A service that was removed and deployed again has other slots, but the same task names.
+  const earlier = kept.some(({ path }) => isNew(path))
+    ? allAnonymous(state).filter((one) => one.task === task)
+    : anonymousOf(state, slot);
+  const left = earlier.filter((one) => isNew(one.path) || isDropped(one)).sort((a, b) => a.since - b.since);
+  for (const { path, volume, host } of new Map(left.map((one) => [one.path, one])).values()) {
+    const from = hostName(state, host);
+    const cause = `its previous files are in volume ${volume} on ${from}`;
+    happened(state, { kind: 'task.emptied', ...ofTask(state, slot), from, detail: path, cause });
+  }
+  recordAnonymous(state, slot, generation, kept);
+}
+
+/** Lists this host's containers of a slot that have run with anonymous volumes, the latest first. */
+export const containersWithAnonymous = ({ local }: State, slot: Slot): ObservedContainer[] =>
+  [...local.containers.values()]
+    .filter((one) => one.unnamed && one.state !== 'created' && splitClaimId(one.claim).slot === slot)
+    .sort((a, b) => (b.endedAt ?? Number.MAX_SAFE_INTEGER) - (a.endedAt ?? Number.MAX_SAFE_INTEGER));
+
+/** True if no task is to mount this volume again. */
+export function isFormer(state: State, volume: string): boolean {
+  const held = ownCopy(state, volume);
+  return held !== undefined && (held.unnamed?.isFormer ?? true);
+}
+
+/** Brings this host's records of a service up to date, or those of one slot. Containers of an older agent get their records here. */
+export function settleAnonymous(state: State, service: Service, only?: Slot): void {
+  const { local, table } = state;
+  if (!local.isReady || !local.hasInventory) return;
+  const slots = new Set(
+    only === undefined ? table.unnamedBySlot.keys() : table.unnamedBySlot.has(only) ? [only] : [],
+  );
+  for (const { claim, unnamed } of local.containers.values())
+    if (unnamed) slots.add(splitClaimId(claim).slot);
+  for (const slot of slots)
+    if (slotService(slot) === service.id && (only ?? slot) === slot) settleSlot(state, service, slot);
+}
+
+function settleSlot(state: State, service: Service, slot: Slot): void {
+  const containers = containersWithAnonymous(state, slot);
+  // `noteStarted` comes first, since it tells new volumes by their missing records.
+  if (containers.some((one) => isStarting(state, one))) return;
+  recordAll(state, containers);
+  const { holder } = viewSlot(state, service, slot);
+  for (const { volume, host, since, ...use } of anonymousOf(state, slot))
+    if (host === state.self && !use.isFormer && isLeftBehind(state, volume, use, containers, holder))
+      write(state, volume, { ...use, isFormer: true });
+}
+
+function isStarting({ local }: State, { claim, name }: ObservedContainer): boolean {
+  const work = local.work.get(claim);
+  return work?.phase === 'starting' && work.container === name;
+}
+
+/** Records each volume by the latest container that has it. Only a running container makes a former volume count again. */
+function recordAll(state: State, containers: readonly ObservedContainer[]): void {
+  for (const container of containers) {
+    const of = splitClaimId(container.claim);
+    const isPresent =
+      (ownClaim(state, of)?.body.run ?? RUN.released) >= RUN.started &&
+      containers.find(({ claim }) => claim === container.claim) === container;
+    const volumes = keptOf(container)
+      .filter(({ volume }) => containers.find((one) => has(one, volume)) === container)
+      .filter(({ volume }) =>
+        isPresent ? container.state === 'running' || !isFormer(state, volume) : !ownCopy(state, volume),
+      );
+    recordAnonymous(state, of.slot, of.generation, volumes, !isPresent);
+  }
+}
+
+const has = (container: ObservedContainer, volume: string): boolean =>
+  keptOf(container).some((one) => one.volume === volume);
+
+/** True if the slot serves without this volume, and the version that had it cannot return here. */
+function isLeftBehind(
+  state: State,
+  volume: string,
+  { slot, generation }: AnonymousUse,
+  containers: readonly ObservedContainer[],
+  holder: ClaimEntry | undefined,
+): boolean {
+  const running = containers.filter((one) => one.state === 'running');
+  if (running.some((one) => has(one, volume))) return false;
+  const own = ownClaim(state, { slot, generation });
+  // A container of the same version has other volumes only if this one was deleted behind the agent's back.
+  if (own && own.body.run >= RUN.started) return running.some(({ name }) => name === own.body.container);
+  return holder?.body.run === RUN.healthy && !(own && mayReturn(own));
+}

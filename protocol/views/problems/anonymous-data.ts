@@ -1,0 +1,61 @@
+/** Data in an anonymous volume is not where its owner expects it (rule D19). */
+
+import { askedVolumes } from '../../auction/standby/sets.ts';
+import type { State } from '../../base/state.ts';
+import { hostName } from '../../membership/verdict/view.ts';
+import type { Service } from '../../model/services/read.ts';
+import { hostOfCopy } from '../../model/volumes/advice.ts';
+import { anonymousFor, hasFiles, isGivenUp } from '../../model/volumes/anonymous.ts';
+import { sourcesOf } from '../../model/volumes/of-slot.ts';
+import { isLostHost } from '../../model/volumes/standbys.ts';
+import { contentsOf } from '../backups/contents.ts';
+import { backupPlans, servicesOfPlan } from '../backups/plans.ts';
+import type { ServiceReport } from '../queries/services.ts';
+import { type Check, shoal } from './finding.ts';
+
+const anonymousIn = (state: State, { slots }: Service) =>
+  state.table.unnamedBySlot.size === 0 ? [] : slots.flatMap((slot) => anonymousFor(state, slot));
+
+/** Lasts until the lost host is back, or an operator gives its volume up. */
+export const beganEmpty: Check<ServiceReport> = (state, { service }) => {
+  const all = anonymousIn(state, service);
+  const lost = all.find(
+    (one) =>
+      isLostHost(state, one.host) &&
+      one.holds !== 'nothing' &&
+      !isGivenUp(state, one) &&
+      all.some(({ slot, path, host }) => slot === one.slot && path === one.path && !isLostHost(state, host)),
+  );
+  if (!lost) return null;
+  const forget = shoal('volume', 'forget', lost.volume, '--host', hostOfCopy(state, lost.volume, lost.host));
+  return {
+    kind: 'began-empty',
+    severity: 'warning',
+    text: `${lost.task} has started with an empty ${lost.path}`,
+    cause: `its files are in an anonymous volume on ${hostName(state, lost.host)}, which is lost`,
+    done: `shoal keeps that volume; \`${forget}\` clears this alert. With a named volume, the task would wait for its data instead`,
+    command: shoal('volume', 'ls'),
+  };
+};
+
+/** Returns a volume of the service that has a standby or backups. */
+function savedVolume(state: State, service: Service): string | undefined {
+  const saved = backupPlans(state)
+    .filter((plan) => servicesOfPlan(state, plan).includes(service))
+    .flatMap((plan) => contentsOf(state, plan).volumes.map(({ name }) => name));
+  return askedVolumes(state, service)[0] ?? sourcesOf(service.spec).find((source) => saved.includes(source));
+}
+
+export const unsavedData: Check<ServiceReport> = (state, { service }) => {
+  const found = anonymousIn(state, service).find((one) => hasFiles(one) && !isLostHost(state, one.host));
+  const saved = found && savedVolume(state, service);
+  if (!found || saved === undefined) return null;
+  return {
+    kind: 'unsaved-data',
+    severity: 'warning',
+    text: `${found.task} keeps data in ${found.path}, which no standby or backup covers`,
+    cause: `that path is an anonymous volume, and not part of ${saved}`,
+    done: `shoal copies only named volumes: mount one at ${found.path}, and restore the files of ${found.volume} into it`,
+    command: shoal('volume', 'ls'),
+  };
+};

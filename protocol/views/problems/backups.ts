@@ -1,0 +1,52 @@
+/** The last good backup of a stack or volume is too old (rule G4), its new settings do not work (rule U10), or its repository keeps growing. */
+
+import { isoText } from '../../base/time.ts';
+import { whyHeld } from '../../model/objects/mesh-backup.ts';
+import type { BackupPlan } from '../backups/plans.ts';
+import { backupStanding } from '../backups/standing.ts';
+import { trialOf } from '../backups/trial.ts';
+import { type Check, shoal } from './finding.ts';
+
+/** Another backup into the same repository may hold its lock once or twice. */
+const WARNINGS = 3;
+
+export const backupProblem: Check<BackupPlan> = (state, plan) => {
+  const { memory, error, isRunning, isLate } = backupStanding(state, plan);
+  const common = { severity: 'warning', command: shoal('backups', 'ls', plan.name) } as const;
+  const held = whyHeld(state, plan.settings.to);
+  if (isLate && held !== null)
+    return {
+      ...common,
+      kind: 'backup-late',
+      text: `${plan.name} is not being backed up`,
+      cause: held,
+      done: null,
+    };
+  if (isLate)
+    return {
+      ...common,
+      kind: 'backup-late',
+      text: memory?.last
+        ? `${plan.name} has had no backup since ${isoText(memory.last.at).slice(0, 16).replace('T', ' ')} UTC`
+        : `${plan.name} has no backup yet`,
+      cause: error ?? (isRunning ? 'the backup is still running' : null),
+      done: memory ? 'shoal keeps trying' : 'no operator host has started it',
+    };
+  const trial = trialOf(state, plan);
+  if (trial.error !== null)
+    return {
+      ...common,
+      kind: 'backup-unusable',
+      text: `${plan.name} cannot be backed up`,
+      cause: trial.error,
+      done: 'shoal keeps trying',
+    };
+  if (!memory?.last || memory.warnings < WARNINGS) return null;
+  return {
+    ...common,
+    kind: 'backups-pile-up',
+    text: `old backups of ${plan.name} are not being deleted`,
+    cause: memory.last.warning,
+    done: 'shoal keeps making new ones',
+  };
+};

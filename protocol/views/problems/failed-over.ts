@@ -1,0 +1,43 @@
+/** The failover of a stack has given up writes, and no person has dealt with that (rules F10, D27). */
+
+import { fewOf } from '../../base/text/few-of.ts';
+import { hlcWall } from '../../base/time.ts';
+import {
+  type Failover,
+  isUndoable,
+  lostRestoreWarnings,
+  lostWritesText,
+} from '../../model/volumes/failovers.ts';
+import { jobsAfterFailovers } from '../queries/failover.ts';
+import { type Check, shoal } from './finding.ts';
+
+const listed = (names: string[]): string => fewOf([...new Set(names)].sort(), 4);
+
+export const failedOver: Check<Failover> = (state, { stack, from, takeovers }) => {
+  const asides = takeovers.flatMap(({ aside }) => aside?.name ?? []);
+  const isBack = asides.length > 0;
+  const canUndo = takeovers.some((one) => one.aside && isUndoable(state, one));
+  const hosts = listed(takeovers.map(({ to }) => to));
+  const volumes = listed(takeovers.map(({ volume }) => volume));
+  const where = isBack
+    ? `${from} keeps those writes in ${listed(asides)}`
+    : `those writes to ${volumes} are only on ${from}, as are any later ones if that host kept running`;
+  const jobs = jobsAfterFailovers(state, takeovers);
+  const copies = takeovers.flatMap(({ volume, since, stamp, isUndo }) =>
+    isUndo || since === null ? [] : { volume, since, until: hlcWall(stamp) },
+  );
+  const ways = [
+    `\`${shoal('failover', stack, '--keep')}\` accepts the loss`,
+    canUndo ? `\`${shoal('failover', stack, '--undo')}\` goes back to the data of ${from}` : [],
+    isBack ? [] : `shoal sets the data of ${from} aside when that host is back`,
+  ];
+  return {
+    kind: isBack ? 'set-aside' : 'taken-over',
+    severity: jobs.failures.length > 0 ? 'critical' : 'warning',
+    text: `${stack} has failed over from ${from} to ${hosts}, and is missing ${lostWritesText(takeovers)}`,
+    cause: [...jobs.failures, where, ...lostRestoreWarnings(state, copies)].join('; '),
+    done: [...ways.flat(), ...jobs.notes].join('; '),
+    command: shoal('volume', 'ls'),
+    failover: { stack, actions: canUndo ? ['keep', 'undo'] : ['keep'] },
+  };
+};

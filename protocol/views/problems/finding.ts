@@ -1,0 +1,27 @@
+/** The form of a check, and the words that several checks share. */
+
+import type { Problem } from '../../base/contract/problems.ts';
+import type { ServiceInfo, TaskInfo } from '../../base/contract/services.ts';
+import type { State } from '../../base/state.ts';
+import { shellWord } from '../../base/text/shell-word.ts';
+import { isoText, LAST_DATE_MS, type Millis } from '../../base/time.ts';
+
+type Finding = Omit<Problem, 'key' | 'subject'>;
+
+/** Returns null if the subject does not have this kind of problem. */
+export type Check<Subject> = (state: State, subject: Subject) => Finding | null;
+
+export const shoal = (...words: string[]): string => ['shoal', ...words.map(shellWord)].join(' ');
+
+export const severityOf = ({ running }: ServiceInfo): Finding['severity'] =>
+  running === 0 ? 'critical' : 'warning';
+
+export const runsText = ({ running, desired }: ServiceInfo): string =>
+  `runs ${running} of ${desired} ${desired === 1 ? 'task' : 'tasks'}`;
+
+export const taskText = ({ name, state, message }: TaskInfo): string =>
+  message === null ? `${name} is ${state}` : `${name}: ${message}`;
+
+/** Names the end of a problem that outlasts its last failure. */
+export const endsBy = (at: Millis): string =>
+  `without another failure, this alert clears by ${isoText(Math.min(at + 59_999, LAST_DATE_MS)).slice(11, 16)} UTC`;

@@ -1,0 +1,18 @@
+/** An update has failed and was rolled back. The problem lasts until the next version, since the service does not run what was deployed. */
+
+import { stampedAt } from '../../base/time.ts';
+import type { ServiceReport } from '../queries/services.ts';
+import { type Check, shoal } from './finding.ts';
+
+export const rolledBack: Check<ServiceReport> = (_, { service: { back, auto }, info }) => {
+  if (!back || !info.wentBack || info.update === 'paused') return null;
+  const isAutomatic = auto?.stamp === stampedAt(back.from);
+  return {
+    kind: 'rolled-back',
+    severity: 'warning',
+    text: `the ${isAutomatic ? 'automatic ' : ''}update of ${info.name} has failed`,
+    cause: back.why || null,
+    done: `shoal ${info.update === null ? 'has rolled' : 'is rolling'} it back to the previous version${isAutomatic ? ', and does not try this image again' : ''}: a new version, from \`shoal deploy\` or \`${shoal('update', info.name)}\`, clears this alert`,
+    command: shoal('history', info.name),
+  };
+};

@@ -1,0 +1,50 @@
+/** Offers a rollback in the problems that a release may have brought after its deploy had ended well. */
+
+import { runsToEnd } from '../../auction/placement/former-runs.ts';
+import type { State } from '../../base/state.ts';
+import { read } from '../../model/objects/store.ts';
+import { stackDeploys } from '../../model/objects/types/stack-deploys.ts';
+import { isSameMade, versionsOf } from '../../model/services/history.ts';
+import type { Service } from '../../model/services/read.ts';
+import { shoal } from './finding.ts';
+
+const NEW_MS = 24 * 3_600_000;
+
+/** True if `shoal rollback STACK` would take this version back, together with other services of its deploy. */
+function isOfJointDeploy(state: State, id: string, stack: string, version: number): boolean {
+  if ([...state.services.values()].some(({ name }) => name === stack)) return false;
+  const lastDeploy = read(state, stackDeploys, stack)?.at(-1);
+  const renewed = lastDeploy?.services.filter(({ versions }) => versions !== undefined) ?? [];
+  return renewed.length > 1 && renewed.some((one) => one.id === id && one.versions?.[1] === version);
+}
+
+/** Offers the latest version that is not known to be bad. Returns null if none is kept. */
+export function rollbackOffer(state: State, service: Service): string | null {
+  // The rollback of a job would run its previous version on the present data.
+  if (runsToEnd(state, service)) return null;
+  const { id, name, stack } = service;
+  const former = versionsOf(state, id);
+  const current = former.pop();
+  if (!current) return null;
+  const good = former.findLast((one) => !one.wasFailing && !one.failed && !isSameMade(one, current));
+  if (!good) return null;
+  if (good !== former.at(-1))
+    return `\`${shoal('rollback', name, '--to', String(good.number))}\` goes back to the last version without problems`;
+  if (stack !== null && isOfJointDeploy(state, id, stack, current.number))
+    return `\`${shoal('rollback', stack)}\` undoes that deploy`;
+  return `\`${shoal('rollback', name)}\` goes back to the previous version`;
+}
+
+/** Adds the offer to what shoal has done, if the version is new. */
+export function withWayBack(
+  state: State,
+  service: Service,
+  done: string | null,
+  subject = 'the service',
+): string | null {
+  const since = versionsOf(state, service.id).at(-1)?.at;
+  const rollback = since && state.wall - since <= NEW_MS ? rollbackOffer(state, service) : null;
+  if (rollback === null) return done;
+  const offer = `${subject} was updated recently, and ${rollback}`;
+  return done === null ? offer : `${done}; ${offer}`;
+}

@@ -1,0 +1,90 @@
+/** Anonymous volumes are not deleted unsaid (rule D18), against stubs of Docker and of the agent. */
+
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { anonymousIn, borrowsData, withAnonymous } from '../../../agent/drivers/engine/docker/anonymous.ts';
+import type { Connection } from '../../../agent/drivers/engine/docker/connection.ts';
+import { removeContainer } from '../../../agent/drivers/engine/docker/stop.ts';
+import { withAnonymousNotes } from '../../../agent/features/gather/anonymous-notes.ts';
+import type { Member } from '../../../agent/startup/parts.ts';
+import type { ContainerPlan } from '../../../protocol/base/engine.ts';
+import { answering } from '../../engine/requests.ts';
+
+const HostConfig = { VolumesFrom: ['lender:ro'] };
+const plan: ContainerPlan = {
+  ...{ name: 'web.1.a', claim: 'web.1|g', image: 'web:1', labels: {}, options: { HostConfig } },
+  ...{ env: [], ports: [], dns: [], dnsSearch: [], unnamed: { inherited: [], mayKeep: true } },
+};
+
+it.each([
+  ['stays if it outlives updates', true, '0'],
+  ['goes if it does not', false, '1'],
+])("a volume of `volumes_from`, at its last container's removal, %s", async (_, isKept, v) => {
+  const lender = {
+    Mounts: [{ Type: 'volume', Name: 'a'.repeat(64), Destination: '/data' }],
+    Config: { Labels: { 'shoal.unnamed': JSON.stringify({ '/data': isKept }) } },
+    HostConfig: {},
+  };
+  const removals: unknown[] = [];
+  const call = answering((request) => {
+    if (request.method === 'DELETE') removals.push(request.query);
+    return lender;
+  });
+  const connection = { call } as unknown as Connection;
+  const { labels } = await withAnonymous(
+    { connection, owner: { mesh: () => 'm', host: 'h' }, callMs: 1 },
+    plan,
+  );
+  const borrows = borrowsData({ Image: 'web', Config: { Labels: labels }, HostConfig });
+  await removeContainer(connection, { id: 'id', name: plan.name, ...(borrows && { borrowsData: true }) }, 1);
+  expect(removals).toEqual([{ force: '1', v }]);
+});
+
+it('a deploy that makes new containers names the paths that the image fills, unless they hold no data', async () => {
+  const paths = ['/var/lib/mysql', '/app/node_modules', '/tmp'].map((path) => [path, false] as const);
+  const member = { engine: { unnamedPaths: async () => new Map(paths) }, loop: { read: () => [] } };
+  const notesOf = async (changed: string) => {
+    const spec = { Name: 'db', TaskTemplate: { ContainerSpec: { Image: 'seeded:1' } } };
+    const result = { service: 'db', id: 's', result: 'updated' as const, changed: [changed], notes: [] };
+    return (await withAnonymousNotes(member as unknown as Member, [spec], [result]))[0]?.notes;
+  };
+  expect(await notesOf('TaskTemplate')).toEqual([
+    expect.stringContaining('each update deletes what tasks have written in /var/lib/mysql'),
+  ]);
+  expect(await notesOf('Mode')).toEqual([]);
+});
+
+it.each([
+  [['redis-server'], 'other', true],
+  [['valkey-server', '--save', '60', '1'], 'other', true],
+  [['sh', '-c', 'exec redis-server --requirepass "$PASSWORD"'], 'other', true],
+  [['start.sh'], 'dump.rdb', true],
+  [['redis-server', '/etc/r.conf'], 'other', true],
+  [['/etc/r.conf'], 'other', true],
+  [['redis-server', '--dir', '/data/'], 'other', true],
+  [['redis-server', '/etc/r.conf', '--save', ''], 'other', undefined],
+  [['redis-server', '/etc/r.conf', '--sentinel'], 'other', undefined],
+  [['redis-server', '--save', '', '--maxmemory', '1g'], 'other', undefined],
+  [['sh', '-c', 'redis-server --save ""'], 'other', undefined],
+  [['redis-server', '--dir', '/tmp'], 'other', undefined],
+  [['--requirepass', 'secret'], 'other', true],
+  [['--save', ''], 'other', undefined],
+  [['redis-cli', 'monitor'], 'other', undefined],
+  [['minio', 'server'], 'other', undefined],
+  [['--minio-option'], 'other', undefined],
+])('a volume of %j with the file %s has or gets a snapshot: %s', async (Cmd, file, hasRdb) => {
+  const Env = Cmd[0]?.includes('minio') ? [] : ['REDIS_VERSION=7.4.1'];
+  const Source = mkdtempSync(join(tmpdir(), 'shoal-unnamed-'));
+  onTestFinished(() => rmSync(Source, { recursive: true }));
+  writeFileSync(join(Source, file), 'x');
+  const lookup = { connection: {} as Connection, owner: { mesh: () => 'm', host: 'h' }, callMs: 1 };
+  const [volume] = await anonymousIn(lookup, {
+    Image: 'db',
+    Mounts: [{ Type: 'volume', Name: 'a'.repeat(64), Source, Destination: '/data' }],
+    Config: { Labels: { 'shoal.unnamed': '{"/data":true}' }, Cmd, Env, WorkingDir: '/data' },
+    HostConfig: {},
+  });
+  expect([volume?.holds, volume?.hasRdb]).toEqual(['files', hasRdb]);
+});
