@@ -49,6 +49,8 @@ const native = { isolate: false, experimental: { viteModuleRunner: false, nodeLo
 const MOCKING = ['test/laws/determinism.test.ts'];
 /** These tests replace Node's clocks and files, so they share their process with no other. */
 const PROCEDURES = ['test/unit/procedures/*.test.ts'];
+/** A project with its own `exclude` ignores the flag `--exclude`, which `npm test quick` needs. */
+const UNIT = ['test/{unit,laws,style,script,docs}/**/*.test.ts', ...[...MOCKING, ...PROCEDURES].map((path) => `!${path}`)];
 /** Tests that wait for processes, engines and hosts. They mostly wait for timers, so it takes several to keep the cores busy. */
 const waiting = { maxWorkers: CORES + 4, sequence: { groupOrder: 1 } };
 /** Long tests wait much of their time, so three files keep two cores busy. Each raises several hosts, so no machine runs more. */
@@ -61,7 +63,7 @@ export default defineConfig({
   test: {
     sequence: { sequencer: SlowestFirst },
     projects: [
-      project('unit', ['test/{unit,laws,style,script,docs}/**/*.test.ts'], { ...busy, ...native, exclude: [...MOCKING, ...PROCEDURES] }),
+      project('unit', UNIT, { ...busy, ...native }),
       project('mocking', MOCKING, busy),
       project('procedures', PROCEDURES, { ...busy, ...native, isolate: true }),
       project('model', ['test/model/**/*.test.ts'], { ...busy, ...native }),

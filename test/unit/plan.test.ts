@@ -1,5 +1,6 @@
 /** The words after `npm test` choose the folders that run. */
 
+import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, it } from 'vitest';
@@ -31,6 +32,14 @@ it('only quick leaves files out, unless their folder is named too', () => {
   expect(planOf([], FOLDERS)).not.toHaveProperty('leftOut');
   expect(planOf(['quick'], FOLDERS)).toMatchObject({ leftOut: NOT_QUICK });
   expect(planOf(['quick', 'unit'], FOLDERS)).toMatchObject({ leftOut: ['test/laws/determinism.test.ts'] });
+});
+
+it('vitest leaves these files out in every project', () => {
+  const args = ['list', '--filesOnly', ...NOT_QUICK.map((file) => `--exclude=${file}`)];
+  const cwd = new URL('../..', import.meta.url);
+  const listed = execFileSync('node_modules/.bin/vitest', args, { cwd, encoding: 'utf8' });
+  expect(listed).toContain('test/unit/plan.test.ts');
+  expect(NOT_QUICK.filter((file) => listed.includes(file))).toEqual([]);
 });
 
 it('runs virtual machines alone and last, with more time', () => {
