@@ -51,9 +51,10 @@ describe('through the server', () => {
     ]);
   });
 
-  test('a truncated answer is fetched over TCP, and clients that cannot take it whole are told so', async () => {
+  test('a truncated answer is fetched over TCP, and clients that cannot take it whole get what fits', async () => {
     const small = await askUdp(port, question('long.example.com', 'A'));
-    expect(small).toMatchObject({ flag_tc: true, answers: [] });
+    expect(small.flag_tc).toBe(true);
+    expect(small.answers).toHaveLength(14);
     expect(upstream.asked).toEqual(['udp long.example.com', 'tcp long.example.com']);
     const wide = await askUdp(port, question('long.example.com', 'A', { edns: {} }));
     expect(wide).toMatchObject({ flag_tc: false });

@@ -17,7 +17,7 @@ socket.on('message', (packet, from) => {
   const [{ name, type }] = questions;
   require('node:fs').appendFileSync(log, name + ' ');
   const data = known[name];
-  const answers = data && type === 'A' ? [{ name, type, ttl: 60, data }] : [];
+  const answers = data && type === 'A' ? [data].flat().map((data) => ({ name, type, ttl: 60, data })) : [];
   const flags = data ? 0x8180 : 0x8183;
   socket.send(encode({ type: 'response', id, flags, questions, answers }), from.port, from.address);
 });
@@ -31,7 +31,7 @@ const logOf = (bed: Bed, index: number): string => join(bed.host(index).dir, 'qu
 export async function giveResolver(
   bed: Bed,
   index: number,
-  known: Record<string, string> = { [WORLD.name]: WORLD.address },
+  known: Record<string, string | string[]> = { [WORLD.name]: WORLD.address },
 ): Promise<string> {
   const text = `# of h${index}\nnameserver ${SERVER}\n`;
   // Without this mount, the host would write to the machine's file.

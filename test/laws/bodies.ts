@@ -84,6 +84,7 @@ const claimBody: fc.Arbitrary<Bodies['claim']> = fc
     container: fc.option(word),
     containerId: fc.option(word),
     imageId: fc.option(word, { nil: undefined }),
+    hostname: fc.option(word, { nil: undefined }),
     digests: fc.option(fc.array(word, { maxLength: 2 }), { nil: undefined }),
     address: fc.option(word),
     ports: fc.array(

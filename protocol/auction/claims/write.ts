@@ -28,8 +28,8 @@ export function updateClaim(state: State, { row, body }: ClaimEntry, patch: Part
   const next = fitted({ ...body, ...patch });
   if (sameValue(next, body)) return;
   // These facts may become known later. That is no change of the task, so `since` stays.
-  const { imageId, digests, isJob, isChecked, isNotListening, listening, placed, oomAt } = body;
-  const facts = { imageId, digests, isJob, isChecked, isNotListening, listening, placed, oomAt };
+  const { imageId, digests, hostname, isJob, isChecked, isNotListening, listening, placed, oomAt } = body;
+  const facts = { imageId, digests, hostname, isJob, isChecked, isNotListening, listening, placed, oomAt };
   const since = sameValue({ ...next, ...facts }, { ...body, ...facts }) ? body.since : state.wall;
   writeClaim(state, row.id, row.group, { ...next, since });
 }

@@ -50,7 +50,7 @@ export function addressesOf(
 }
 
 /** The second replica of a service has a volume of its own exactly if that volume has another name than in the specification. */
-const hasVolumePerReplica = (state: State, service: Service): boolean =>
+export const hasVolumePerReplica = (state: State, service: Service): boolean =>
   writesVolumes(service) &&
   (isGlobal(service.spec) ||
     volumesOf(state, service, slotOf(service.id, 2)).some(({ name, source }) => name !== source));

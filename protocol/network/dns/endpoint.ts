@@ -2,7 +2,6 @@
  * Finds the address at which a client reaches a task (rule N2): its container's if the client can reach that, else its
  * host's address and port.
  */
-import type { HostId } from '../../base/identity.ts';
 import { FROM, type Standpoint } from './client.ts';
 import { givenLeads, isReached, type Lead } from './leads.ts';
 import { DISTANCE, type Distance } from './record.ts';
@@ -17,14 +16,14 @@ export interface Endpoint {
 }
 
 /** Docker separates its networks: containers on the overlay network do not reach those on other networks of their host. */
-function endpointOf(zone: Zone, task: ZoneTask, from: Standpoint): Endpoint {
+function endpointOf(zone: Zone, service: ZoneService, task: ZoneTask, from: Standpoint): Endpoint {
   const isFar = from === FROM.outside || from === FROM.apart;
-  const distance = isFar ? DISTANCE.elsewhere : distanceTo(zone, task.host);
+  const distance = isFar ? DISTANCE.elsewhere : distanceTo(zone, service, task);
   const isDirect = task.flat ? isOpen(zone, task, from) : isNextDoor(zone, task, from);
   if (isDirect && task.containerAddress !== undefined)
     return { address: task.containerAddress, distance, portOf: (port) => port.target };
   const address = isKeptInside(task, from) ? (zone.hosts.get(zone.self)?.address ?? '') : task.hostAddress;
-  return { address, distance, portOf: (port) => port.published };
+  return { address, distance: distance + DISTANCE.indirect, portOf: (port) => port.published };
 }
 
 const isKeptInside = (task: ZoneTask, from: Standpoint): boolean =>
@@ -33,10 +32,12 @@ const isKeptInside = (task: ZoneTask, from: Standpoint): boolean =>
 /** Hosts with the same value of this label are near each other, as in one room or site. */
 const ZONE_LABEL = 'zone';
 
-export function distanceTo(zone: Zone, host: HostId): Distance {
-  if (host === zone.self) return DISTANCE.host;
+/** Nearness counts only where the user has asked for it, or where a task belongs to its host (rule N27). */
+export function distanceTo(zone: Zone, { isHostBound }: ZoneService, { host, isFar }: ZoneTask): Distance {
+  if (isHostBound && host === zone.self) return DISTANCE.host;
+  if (isFar) return DISTANCE.elsewhere;
   const [own, theirs] = [zone.self, host].map((id) => zone.hosts.get(id)?.labels?.[ZONE_LABEL]);
-  return own !== undefined && own === theirs ? DISTANCE.zone : DISTANCE.elsewhere;
+  return own !== undefined && own === theirs ? DISTANCE.zone : DISTANCE.site;
 }
 
 const isOpen = (zone: Zone, task: ZoneTask, from: Standpoint): boolean =>
@@ -58,6 +59,7 @@ function isBlocked(zone: Zone, task: ZoneTask, from: Standpoint): boolean {
  */
 export function pickServing<T>(
   zone: Zone,
+  service: ZoneService,
   tasks: readonly ZoneTask[],
   from: Standpoint,
   pick: (endpoint: Endpoint, task: ZoneTask) => T[],
@@ -66,7 +68,7 @@ export function pickServing<T>(
   const suspect: T[] = [];
   for (const task of tasks) {
     if (isMasked(zone, task.host) || isBlocked(zone, task, from)) continue;
-    (task.suspect ? suspect : usable).push(...pick(endpointOf(zone, task, from), task));
+    (task.suspect ? suspect : usable).push(...pick(endpointOf(zone, service, task, from), task));
   }
   return usable.length > 0 ? usable : suspect;
 }
@@ -76,6 +78,6 @@ export function pickServing<T>(
  * only, since the kernel leads these addresses to the overlay network alone.
  */
 export function answeredLeads(zone: Zone, service: ZoneService): Lead[] {
-  const serving = pickServing(zone, service.tasks, FROM.flat, (_, task) => [task]);
+  const serving = pickServing(zone, service, service.tasks, FROM.flat, (_, task) => [task]);
   return zone.flat.size > 0 && serving.every(isReached) ? givenLeads(service) : [];
 }

@@ -16,6 +16,8 @@ import {
 } from './wire.ts';
 
 const SOA = 6;
+/** Bytes from a record's time to live to its data. The last two are the length of the data. */
+export const TTL_TO_DATA = 6;
 /** Longest time to keep a finding, since names move. "No such name" is kept for less (RFC 2308). */
 const MAX_KEPT_SECONDS = 3_600;
 const MAX_NONE_KEPT_SECONDS = 300;
@@ -97,25 +99,23 @@ const hasOpt = (refusal: Uint8Array): boolean => readUint16(refusal, 10) === 1;
 
 /**
  * Makes the reply for a client from a finding and the `refusal` that `answer` prepared. `ageSeconds` reduces the
- * times to live, to one second at least. A reply over `limit` bytes has no records and is marked as truncated.
+ * times to live, to one second at least. A reply over `limit` bytes keeps the whole records that fit, and is marked as truncated (rule N29).
  */
 export function tell(finding: Finding, refusal: Uint8Array, ageSeconds: number, limit: number): Uint8Array {
   const questionEnd = questionEndOf(refusal);
-  const isWhole = refusal.length + finding.records.length <= limit;
-  const records = isWhole ? finding.records : new Uint8Array(0);
+  const room = limit - refusal.length;
+  const isWhole = finding.records.length <= room;
+  const { records, counts, ttlsAt } = isWhole ? finding : cutTo(finding, room);
   const reply = new Uint8Array(refusal.length + records.length);
   reply.set(refusal.subarray(0, questionEnd));
   reply.set(records, questionEnd);
   reply.set(refusal.subarray(questionEnd), questionEnd + records.length);
   setRcode(reply, finding.rcode);
-  if (!isWhole) {
-    reply[2]! |= FLAG.truncated >> 8;
-    return reply;
-  }
-  writeUint16(reply, 6, finding.counts[0]);
-  writeUint16(reply, 8, finding.counts[1]);
+  if (!isWhole) reply[2]! |= FLAG.truncated >> 8;
+  writeUint16(reply, 6, counts[0]);
+  writeUint16(reply, 8, counts[1]);
   if (ageSeconds > 0)
-    for (const at of finding.ttlsAt) {
+    for (const at of ttlsAt) {
       const ttlAt = questionEnd + at;
       writeUint32(
         reply,
@@ -124,6 +124,16 @@ export function tell(finding: Finding, refusal: Uint8Array, ageSeconds: number, 
       );
     }
   return reply;
+}
+
+/** Keeps the first records that fit into `room` bytes. They stay readable, since compressed names only point backwards. */
+function cutTo(finding: Finding, room: number): Finding {
+  const endOf = (ttlAt: number): number => ttlAt + TTL_TO_DATA + readUint16(finding.records, ttlAt + 4);
+  const ttlsAt = finding.ttlsAt.filter((at) => endOf(at) <= room);
+  const last = ttlsAt.at(-1);
+  const records = finding.records.subarray(0, last === undefined ? 0 : endOf(last));
+  const answers = Math.min(finding.counts[0], ttlsAt.length);
+  return { ...finding, records, ttlsAt, counts: [answers, ttlsAt.length - answers] };
 }
 
 /** Reason codes for a missing answer (RFC 8914). */

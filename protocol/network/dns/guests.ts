@@ -5,6 +5,7 @@ import { hostName } from '../../membership/verdict/view.ts';
 import { type Guest, guestsOf } from '../overlay/guests.ts';
 import { namedAddress } from './host-address.ts';
 import { ownedNames } from './owners.ts';
+import { taskNamesOf } from './task-names.ts';
 import type { ZoneService } from './zone-view.ts';
 
 /** Null: no guest has this id. */
@@ -29,12 +30,13 @@ export function zoneGuest(state: State, id: string): ZoneService | null {
   };
 }
 
-/** Lists the names of services and guests on the networks of a guest, with and without the mesh's domain. */
+/** Lists the names of services, tasks and guests on the networks of a guest, with and without the mesh's domain. */
 export function namesAround({ zone, config }: State, { networks }: Guest): string[] {
-  const names = [...zone.services].flatMap(([id, service]) =>
-    service?.networks?.some((name) => networks.includes(name))
-      ? [...ownedNames({ id, service, owners: new Map() })].filter(([, { kind }]) => kind === 'service')
-      : [],
-  );
-  return [...new Set(names.flatMap(([name]) => [name, `${name}.${config.domain}`]))].sort();
+  const names = [...zone.services].flatMap(([id, service]) => {
+    if (!service?.networks?.some((name) => networks.includes(name))) return [];
+    const owned = [...ownedNames({ id, service, owners: new Map() })];
+    const ofService = owned.filter(([, { kind }]) => kind === 'service').map(([name]) => name);
+    return [...ofService, ...taskNamesOf(service)];
+  });
+  return [...new Set(names.flatMap((name) => [name, `${name}.${config.domain}`]))].sort();
 }

@@ -7,7 +7,8 @@ import { type Client, FROM, sharesNetwork } from './client.ts';
 import { lowerCase, relativeTo } from './name.ts';
 import { createOwner, type Owner, type ServiceEntry, type Subject, serviceName, taskName } from './owners.ts';
 import { isLocalhost, isOfSite, isPrivate, reversedAddress } from './special.ts';
-import type { Zone, ZoneNode } from './zone.ts';
+import { namedTasks, outranksTasks } from './task-names.ts';
+import type { Zone } from './zone.ts';
 
 /** The result of a search. `ours`: the name is in the mesh's domain, where we are the authority. */
 export type Found =
@@ -62,7 +63,17 @@ function findShort(zone: Zone, name: string, client: Client): Found | undefined 
   );
   // A stack's name has no records, but names below it exist (RFC 8020).
   const isStack = !name.includes('.') && zone.nodes.has(name);
-  return isHeld || isStack ? { ...findOurs(zone, name, client), ours: false } : undefined;
+  const isKnown = isHeld || isStack || taskOwners(zone, name, client).length > 0;
+  return isKnown ? { ...findOurs(zone, name, client), ours: false } : undefined;
+}
+
+/** Lists the owners of a name that Docker would give a task, unless a service or an alias has it (rule N28). */
+function taskOwners(zone: Zone, name: string, client: Client): Owner[] {
+  const subjects = namedTasks(zone, name, client).filter((subject) => !isHidden(subject, client));
+  if (subjects.length === 0) return [];
+  const others = zone.nodes.get(name)?.owners ?? [];
+  const isTaken = others.some(({ subject }) => !isHidden(subject, client) && outranksTasks(subject, client));
+  return isTaken ? [] : subjects.map(createOwner);
 }
 
 /** True for addresses of containers, of services and of this host, which no other resolver knows. */
@@ -73,10 +84,11 @@ function isOwnAddress({ flat, localSubnets }: Zone, text: string): boolean {
 }
 
 function findOurs(zone: Zone, relative: string, client: Client): Extract<Found, { ours: boolean }> {
-  const node = zone.nodes.get(relative);
-  if (node === undefined)
+  const ofTasks = taskOwners(zone, relative, client);
+  const owners = ofTasks.length > 0 ? ofTasks : zone.nodes.get(relative)?.owners;
+  if (owners === undefined)
     return { kind: mayBePortOfIdle(zone, relative, client) ? 'empty' : 'missing', ours: true };
-  const owner = chooseOwner(node, client);
+  const owner = chooseOwner(owners, client);
   return owner === undefined ? { kind: 'empty', ours: true } : { kind: 'owner', ours: true, owner };
 }
 
@@ -87,7 +99,7 @@ function findOurs(zone: Zone, relative: string, client: Client): Extract<Found, 
 function mayBePortOfIdle(zone: Zone, relative: string, client: Client): boolean {
   const service = /^(?:_[^.]+\.)?_(?:tcp|udp)\.(.+)$/.exec(relative)?.[1];
   const node = service === undefined ? undefined : zone.nodes.get(service);
-  const subject = node === undefined ? undefined : chooseOwner(node, client)?.subject;
+  const subject = node === undefined ? undefined : chooseOwner(node.owners, client)?.subject;
   return subject?.kind === 'service' && subject.entry.service.tasks.length === 0;
 }
 
@@ -96,8 +108,8 @@ function mayBePortOfIdle(zone: Zone, relative: string, client: Client): boolean 
  * that only other stacks hold, and several of them, has no owner (rule N6); stacks on a network of the client come
  * first.
  */
-function chooseOwner(node: ZoneNode, client: Client): Owner | undefined {
-  const owners = node.owners.filter(({ subject }) => !isHidden(subject, client));
+function chooseOwner(all: readonly Owner[], client: Client): Owner | undefined {
+  const owners = all.filter(({ subject }) => !isHidden(subject, client));
   if (owners.length <= 1) return owners[0];
   const ranks = owners.map(({ subject }) => {
     const isApart = 'entry' in subject && !sharesNetwork(client, subject.entry);

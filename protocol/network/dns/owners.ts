@@ -18,6 +18,8 @@ export type ServiceSubject =
   /** `isOfTasks`: the name begins with `tasks.`, and always gives the addresses of containers */
   | { kind: 'service'; entry: ServiceEntry; scope: Scope; isOfTasks: boolean }
   | { kind: 'slot'; entry: ServiceEntry; scope: Scope; slot: string }
+  /** `name`: one that Docker gives a container; replicas may share a hostname */
+  | { kind: 'container'; entry: ServiceEntry; scope: Scope; name: string }
   /** `port`: the port's name or its number in the container */
   | { kind: 'port'; entry: ServiceEntry; scope: Scope; port: string; protocol: string };
 
@@ -120,6 +122,10 @@ export function tasksOf(subject: ServiceSubject, relation: Relation): readonly Z
   const { tasks, starting = [] } = subject.entry.service;
   const known = relation === RELATION.none ? tasks : [...tasks, ...starting];
   if (subject.kind === 'slot') return known.filter((task) => lowerCase(task.slot) === subject.slot);
+  if (subject.kind === 'container') {
+    const hasName = ({ names }: ZoneTask) => names?.includes(subject.name);
+    return (tasks.some(hasName) ? tasks : known).filter(hasName);
+  }
   const isLastResort = subject.kind === 'service' && !subject.isOfTasks && tasks.length === 0;
   return relation === RELATION.member || isLastResort ? known : tasks;
 }

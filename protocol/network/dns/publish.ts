@@ -24,7 +24,7 @@ import {
 import { blockOf, isFlat, leasedBlocks, leasesOf } from '../../model/leases.ts';
 import { cloneOf } from '../../model/services/options/clone.ts';
 import { dnsOf, isLoopback } from '../../model/services/options/dns.ts';
-import { hasNoNetwork, hasOtherNetwork } from '../../model/services/options/network-mode.ts';
+import { hasNoNetwork, hasOtherNetwork, isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
 import { isGlobal, portsOf, type Service, shortName } from '../../model/services/read.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
@@ -36,11 +36,12 @@ import { beginEntries, noteEntries } from '../overlay/entries.ts';
 import { guestsOf } from '../overlay/guests.ts';
 import { isNetworkAwaited } from '../overlay/lease.ts';
 import { noteTranslation } from '../overlay/translations.ts';
-import { addressesOf, translationOf } from './addresses.ts';
+import { addressesOf, hasVolumePerReplica, translationOf } from './addresses.ts';
 import { backendsIn, entriesIn } from './entries.ts';
 import { zoneGuest } from './guests.ts';
 import { namedAddress } from './host-address.ts';
 import type { SlotTask } from './state.ts';
+import { dockerNames } from './task-names.ts';
 import type { ZoneDelta, ZoneHost, ZonePort, ZoneService, ZoneTask } from './zone-view.ts';
 
 /** Sends the given services, and the host list if it has changed. Nothing is sent before the first view is loaded (rule N7). */
@@ -137,12 +138,14 @@ function zoneService(state: State, service: Service): ZoneService {
   const { Nameservers = [], Search = [] } = dnsOf(service.spec);
   const resolvers = Nameservers.filter((address) => !isLoopback(address));
   const clients = clientsBeside(state, service, own, [...tasks, ...starting]);
+  const isHostBound = isGlobal(service.spec) || hasVolumePerReplica(state, service);
   return {
     id,
     name: shortName(service),
     fullName,
     ...(stack && { stack }),
     ...(state.config.network && { networks: networksOf(service) }),
+    ...(isHostBound && { isHostBound }),
     ...(aliases.length > 0 && { aliases }),
     ...(cloneOf(service.spec) !== undefined && { isClone: true }),
     ...(resolvers.length > 0 && { resolvers }),
@@ -229,7 +232,11 @@ function zoneTask(state: State, service: Service, claim: ClaimEntry): ZoneTask {
     ...(claim.body.isNotListening && { isNotListening: true }),
     ...(!isSameSite(state, state.self, host) && { isFar: true }),
   };
-  const { address } = claim.body;
+  const { address, containerId, hostname } = claim.body;
+  if (isOnMeshNetwork(service.spec)) {
+    const named = { name: shortName(service), stack: service.stack ?? '' };
+    task.names = dockerNames(named, task.slot, containerId, hostname);
+  }
   if (task.isFar || (host !== state.self && isEncrypted(state) && !hasOtherNetwork(service.spec)))
     task.overlayOnly = isFlat(state, host, address) && hasOwnPorts(state, service) ? 'ingress' : 'direct';
   if (!address) return task;

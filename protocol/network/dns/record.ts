@@ -6,9 +6,20 @@ export const TTL_SECONDS = 1;
 /** Most records in an answer, since resolvers refuse larger ones. Of a larger set, a random part is sent. */
 export const MAX_RECORDS = 100;
 
-/** Distance of a record from the client: on its host, in its zone (hosts with the same label `zone`), elsewhere, not running yet. */
-export const DISTANCE = { host: 0, zone: 1, elsewhere: 2, absent: 3 } as const;
-export type Distance = (typeof DISTANCE)[keyof typeof DISTANCE];
+/** Distance of a record from the client (rule N27). Records at the same distance take turns. */
+export const DISTANCE = {
+  /** a task that belongs to the client's host */
+  host: 0,
+  /** on a host with the same label `zone` */
+  zone: 1,
+  site: 2,
+  elsewhere: 3,
+  /** not running yet, or not healthy */
+  absent: 4,
+  /** added for a host's address, where the container's own ports may be closed */
+  indirect: 5,
+} as const;
+export type Distance = number;
 
 export interface ZoneRecord {
   parts: readonly Part[];

@@ -3,7 +3,7 @@
  * running container cannot change, and musl ignores it on Docker's networks.
  */
 import { clientAt, FROM } from './client.ts';
-import { questionEndOf, readFinding, tell } from './finding.ts';
+import { questionEndOf, readFinding, TTL_TO_DATA, tell } from './finding.ts';
 import { find } from './lookup.ts';
 import { encodeName } from './name.ts';
 import { isPrivate } from './special.ts';
@@ -90,14 +90,15 @@ export function tellAlias(
   const addresses = found.ttlsAt
     .slice(0, found.counts[0])
     .filter((at) => readUint16(records, at - 4) === type)
-    .map((at) => records.subarray(at + 6, at + 6 + readUint16(records, at + 4)));
+    .map((at) => records.subarray(at + TTL_TO_DATA, at + TTL_TO_DATA + readUint16(records, at + 4)));
   if (addresses.length === 0) return undefined;
   const start = questionEndOf(refusal);
   const bytes = new Uint8Array(MAX_TCP_BYTES);
   const writer: Writer = { bytes, at: start, limit: bytes.length, domain: completed.name, domainAt: 0 };
   const alias = { ownerAt: HEADER_BYTES, type: CNAME, ttlSeconds, parts: [completed.name] };
   const ownerAt = writeRecord(writer, alias);
-  const written = addresses.filter((one) => writeRecord(writer, { ownerAt, type, ttlSeconds, parts: [one] }));
-  const counts = [1 + written.length, 0] as const;
-  return tell({ ...found, counts, records: bytes.subarray(start, writer.at) }, refusal, 0, limit);
+  const written = addresses.map((one) => writeRecord(writer, { ownerAt, type, ttlSeconds, parts: [one] }));
+  const ttlsAt = [ownerAt, ...written].filter((at) => at > 0).map((at) => at - start - TTL_TO_DATA);
+  const counts = [ttlsAt.length, 0] as const;
+  return tell({ ...found, counts, ttlsAt, records: bytes.subarray(start, writer.at) }, refusal, 0, limit);
 }

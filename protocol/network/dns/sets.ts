@@ -10,7 +10,7 @@ import {
 } from './client.ts';
 import { lowerCase } from './name.ts';
 import type { Owner } from './owners.ts';
-import { DISTANCE, type Distance, type RecordSet, type ZoneRecord } from './record.ts';
+import { DISTANCE, type RecordSet, type ZoneRecord } from './record.ts';
 import { a, addressRecords } from './types/a.ts';
 import type { RecordType } from './types/record-type.ts';
 import type { Zone } from './zone.ts';
@@ -59,7 +59,7 @@ export function recordSet(
 }
 
 function ringed(records: readonly ZoneRecord[]): RecordSet {
-  const at = (ring: Distance) => records.filter(({ distance = DISTANCE.elsewhere }) => distance === ring);
-  const rings = Object.values(DISTANCE).map(at);
+  const byDistance = Map.groupBy(records, ({ distance = DISTANCE.elsewhere }) => distance);
+  const rings = [...byDistance].sort(([one], [other]) => one - other).map(([, ring]) => ring);
   return { records: rings.flat(), rings: rings.map((ring) => ring.length) };
 }

@@ -23,6 +23,8 @@ export interface ZoneTask {
    * host's own published ports lead to the service. `direct`: only the container's address does.
    */
   overlayOnly?: 'ingress' | 'direct';
+  /** the names that Docker would give its container, in lower case (rule N28) */
+  names?: string[];
   ports: ZonePort[];
   /** left out of answers while other tasks remain (rule V4) */
   suspect: boolean;
@@ -50,6 +52,8 @@ export interface ZoneService {
   networks?: string[];
   /** part of a clone: only the clone's own tasks find it by a name without its stack */
   isClone?: true;
+  /** its tasks belong to their hosts, since it is global or each replica has volumes of its own (rule N27) */
+  isHostBound?: true;
   /** further names within its stack */
   aliases?: string[];
   /** resolvers that its containers want to be asked for names outside the mesh; absent: those of the host */

@@ -17,10 +17,11 @@ import {
   type ServiceEntry,
   type Subject,
 } from './owners.ts';
+import { forgetTaskNames, indexTaskNames } from './task-names.ts';
 import type { ZoneDelta, ZoneHost, ZoneService } from './zone-view.ts';
 
 /** A name exists while it has an owner or a name below it. In the second case it is an empty non-terminal (RFC 8020). */
-export interface ZoneNode {
+interface ZoneNode {
   owners: Owner[];
   /** number of nodes directly below; the zone's own branches count one more, so that they are never deleted */
   below: number;
@@ -60,6 +61,8 @@ export interface Zone {
   hostOwners: [name: string, owner: Owner][];
   /** tasks of this host and of the overlay network by their container's address */
   localTasks: Map<string, KnownTask[]>;
+  /** services by the names that Docker would give their tasks */
+  taskNames: Map<string, Set<ServiceEntry>>;
   /** clients since the last change, with their replies */
   readonly clients: Clients;
 }
@@ -91,6 +94,7 @@ export function createZone(domain: string, self: HostId, localSubnets: readonly 
     hostAddresses: new Set(),
     hostOwners: [],
     localTasks: new Map(),
+    taskNames: new Map(),
     clients: createClients(),
   };
   setLocalSubnets(zone, localSubnets);
@@ -134,7 +138,10 @@ export const isMasked = (zone: Zone, id: HostId): boolean => zone.hosts.get(id)?
 
 function setService(zone: Zone, id: string, service: ZoneService | null): void {
   const known = zone.services.get(id);
-  if (known !== undefined) forgetLocalTasks(zone, known);
+  if (known !== undefined) {
+    forgetLocalTasks(zone, known);
+    forgetTaskNames(zone, known);
+  }
   if (service === null) {
     if (known !== undefined) removeOwners(zone, known, () => false);
     zone.services.delete(id);
@@ -148,6 +155,7 @@ function setService(zone: Zone, id: string, service: ZoneService | null): void {
   const names = ownedNames(entry);
   removeOwners(zone, entry, (name) => names.has(name));
   for (const [name, subject] of names) addOwner(zone, entry, name, subject);
+  indexTaskNames(zone, entry);
   for (const task of knownTasks(zone, entry))
     zone.localTasks.set(task.address, [...(zone.localTasks.get(task.address) ?? []), task]);
 }

@@ -20,6 +20,7 @@ import { happened } from '../../membership/verdict/happened.ts';
 import { listedAddress } from '../../membership/verdict/view.ts';
 import { type Service, sharedPortsOf } from '../../model/services/read.ts';
 import { noteCopies } from '../../model/volumes/home.ts';
+import { claimedHostname } from '../../network/dns/task-names.ts';
 import { giveUpAddress } from '../../network/overlay/address-owners.ts';
 import { type ClaimPort, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
 import { failWork } from './failed.ts';
@@ -151,6 +152,7 @@ function onRunning(
     engineStart: state.local.engine?.startId ?? entry.body.engineStart,
     container: seen.name,
     containerId: seen.id,
+    hostname: claimedHostname(seen.id, seen.hostname),
     // The service that awaits a job may have arrived after the bid.
     ...(work.generation === service.generation && { isJob: runsToEnd(state, service) || undefined }),
     isChecked: seen.health !== 'none' || undefined,

@@ -155,6 +155,8 @@ const shape = object({
   oomAt: optional(time),
   container: nullable(text(300)),
   containerId: nullable(text(100)),
+  /** the container's hostname, if that is a further name for it in DNS (rule N28) */
+  hostname: optional(text(63)),
   address: nullable(text(60)),
   ports: list(port, 200),
   /** Unix ms of the last change by the host's clock: shown to people, never compared */
@@ -176,6 +178,7 @@ const shape = object({
 type Shape = ReturnType<typeof shape>;
 type Facts =
   | 'endedAt'
+  | 'hostname'
   | 'repeats'
   | 'isJob'
   | 'isChecked'
@@ -201,6 +204,7 @@ export type ClaimReasons = NonNullable<ClaimBody['why']>;
 export const NO_CONTAINER = {
   container: null,
   containerId: null,
+  hostname: undefined,
   imageId: undefined,
   digests: undefined,
   address: null,

@@ -71,8 +71,7 @@ function releases(): void {
     const web = orderServer('wget -qO /dev/null http://app/cgi-bin/order', { depends_on: ['app'] });
     const app = orderServer(`[ $(($$ % 100)) -ge ${percent} ]`, {
       environment: { VERSION: version },
-      // wget takes the first address, and a replica on its own host comes first. On one host, both get requests.
-      deploy: { replicas: 2, placement: { constraints: ['node.hostname == h2'] } },
+      deploy: { replicas: 2 },
     });
     return deploy('shop', { web, app }, '--timeout', '5m', ...flags);
   };

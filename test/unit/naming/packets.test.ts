@@ -208,13 +208,13 @@ describe('the order of addresses in an answer', () => {
     // the 99.9th percentile of chi-square at 89 degrees of freedom
     expect(chiSquare).toBeLessThan(135.98);
   });
-  test("begins with tasks on the client's own host", () => {
+  test('begins with containers that the client reaches directly, before published ports', () => {
     for (let i = 0; i < 20; i++)
       expect(ask(zone, WEB, 'A', { rotation: Math.floor(nextFraction(random) * 1e9) }).answers[0]!.data).toBe(
         '172.17.0.2',
       );
   });
-  test('goes on with tasks in its zone, in turn', () => {
+  test("has the task that belongs to the client's host first, and then those of its zone in turn", () => {
     const zoned = mesh();
     const more = ['north', 'south', 'north'].map((where, i) => ({
       ...hosts[1]!,
@@ -225,7 +225,7 @@ describe('the order of addresses in an answer', () => {
     const tasks = [...more, hosts[0]!].map((host, i) => task(`${i}`, host));
     applyDelta(zoned, {
       serial: 8,
-      services: [['30', service('30', 'wide', undefined, tasks)]],
+      services: [['30', { ...service('30', 'wide', undefined, tasks), isHostBound: true }]],
       hosts: [...hosts, ...more],
     });
     const orders = Array.from({ length: 20 }, (_, rotation) =>

@@ -33,7 +33,11 @@ it("a worker's guest is known on its network alone, on all hosts, until it is go
   });
   for (const host of [one, two]) expect(circlesWith(host, address).map(({ length }) => length)).toEqual([3]);
   const names = namesAround(stateOf(one), guestAt(stateOf(one), address)!);
-  expect(names.filter((name) => !name.includes('.'))).toEqual(['tool', 'web']);
+  const ids = [one, two]
+    .flatMap(({ engine }) => [...engine.containers.values()])
+    .filter(({ seen }) => seen.name.startsWith('web.'))
+    .map(({ seen }) => seen.id.slice(0, 12));
+  expect(new Set(names.filter((name) => !name.includes('.')))).toEqual(new Set(['tool', 'web', ...ids]));
   change({ address, guest: null });
   for (const host of [one, two])
     expect([circlesWith(host, address), stateOf(host).zone.services.size]).toEqual([[], 2]);

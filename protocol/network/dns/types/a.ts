@@ -26,7 +26,7 @@ function lastingRecords(zone: Zone, subject: ServiceSubject, relation: Relation)
   if (leads.length === 0) return undefined;
   return leads.flatMap(({ address, slot, tasks }) => {
     const own = tasks.find((task) => task.slot === slot);
-    return addressRecords(address, own ? distanceTo(zone, own.host) : DISTANCE.absent);
+    return addressRecords(address, own ? distanceTo(zone, subject.entry.service, own) : DISTANCE.absent);
   });
 }
 
@@ -38,7 +38,7 @@ function taskRecords(
   relation: Relation,
 ): ZoneRecord[] {
   const recordsOf = (tasks: readonly ZoneTask[]): ZoneRecord[] =>
-    pickServing(zone, tasks, from, (at) => addressRecords(at.address, at.distance));
+    pickServing(zone, subject.entry.service, tasks, from, (at) => addressRecords(at.address, at.distance));
   const all = tasksOf(subject, relation);
   const isOfService = subject.kind === 'service' && !subject.isOfTasks;
   const wantsAll = !isOfService || relation === RELATION.member || subject.entry.service.addresses?.isSharded;
@@ -53,6 +53,7 @@ export const a: RecordType = {
     switch (subject.kind) {
       case 'service':
       case 'slot':
+      case 'container':
         return lastingRecords(zone, subject, relation) ?? taskRecords(zone, subject, from, relation);
       case 'agent':
         return subject.hosts

@@ -21,7 +21,7 @@ export const srv: RecordType = {
     if (subject.kind === 'metrics')
       return [...zone.hosts.values()].flatMap((host) => agentRecord(zone, host));
     if (subject.kind !== 'port') return [];
-    return pickServing(zone, tasksOf(subject, relation), from, (at, task) =>
+    return pickServing(zone, subject.entry.service, tasksOf(subject, relation), from, (at, task) =>
       taskRecords(zone, subject, at, task),
     );
   },

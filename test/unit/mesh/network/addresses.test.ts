@@ -344,3 +344,23 @@ it('Prometheus finds every agent by one name', () => {
   expect(targets).toEqual([1, 2, 3].map((at) => `0 1 7081 agent.h${at}.hosts.shoal.internal.`));
   expect(blockWith(byFront(mesh, 'agent.h2.hosts')[0]!)).toBe(hostOf(mesh, 2).net.block);
 });
+
+it("only tasks that are global or have their own volumes keep the client's host first", () => {
+  const mesh = newMesh();
+  const shards = spec('shards', 3, 'shards', { hasVolume: true });
+  deploy(mesh, spec('api', 3), shards, spec('probe', 1, 'probe', { Mode: { Global: {} } }));
+  atRest(mesh, 30_000);
+  const services = [...hostOf(mesh, 1).agent!.process.zone.services.values()];
+  const bound = services.filter(({ isHostBound }) => isHostBound).map(({ name }) => name);
+  expect(bound.sort()).toEqual(['probe', 'shards']);
+});
+
+it("a task on another host is found by its hostname and by Compose's name", () => {
+  const mesh = newMesh();
+  const db = spec('db', 1, 'db', { on: '==h2' });
+  db.TaskTemplate.ContainerSpec.Hostname = 'store-{{.Task.Slot}}';
+  deploy(mesh, FRONT, db);
+  atRest(mesh, 30_000);
+  const [address] = containersOf(mesh.hosts, 'db');
+  for (const name of ['store-1', 'shop-db-1']) expect(byFront(mesh, name)).toEqual([address]);
+});

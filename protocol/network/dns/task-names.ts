@@ -1,0 +1,70 @@
+/**
+ * The names that Docker gives a container: `shop-web-1`, its short id and its hostname (rule N28). They are kept apart from the zone's
+ * tree, since they exist only for clients on a shared network.
+ */
+import { type Client, FROM, sharesNetwork } from './client.ts';
+import { lowerCase } from './name.ts';
+import type { ServiceEntry, ServiceSubject, Subject } from './owners.ts';
+import type { Zone } from './zone.ts';
+import type { ZoneService } from './zone-view.ts';
+
+const SHORT_ID_LENGTH = 12;
+
+/** A name with a dot stays out, since a hostname such as `git.example.com` must go on leading to the proxy. */
+const isLabel = (name: string): boolean => /^[\w-]{1,63}$/.test(name);
+
+/** Returns the hostname that other hosts must be told. Undefined: it gives the container no further name. */
+export function claimedHostname(id: string, hostname = ''): string | undefined {
+  return isLabel(hostname) && !id.startsWith(hostname) ? hostname : undefined;
+}
+
+type Named = Pick<ZoneService, 'name' | 'stack'>;
+
+const composeName = ({ name, stack }: Named, slot: string): string | undefined =>
+  stack && lowerCase(`${stack}-${name}-${slot}`);
+
+export function dockerNames(service: Named, slot: string, id: string | null, hostname = ''): string[] {
+  const numbered = composeName(service, slot);
+  const labels = [id?.slice(0, SHORT_ID_LENGTH) ?? '', hostname].filter(isLabel).map(lowerCase);
+  return numbered ? [numbered, ...labels] : labels;
+}
+
+export const taskNamesOf = ({ tasks, starting = [] }: ZoneService): string[] =>
+  [...tasks, ...starting].flatMap(({ names = [] }) => names);
+
+export function indexTaskNames({ taskNames }: Zone, entry: ServiceEntry): void {
+  for (const name of taskNamesOf(entry.service)) {
+    const entries = taskNames.get(name) ?? new Set();
+    taskNames.set(name, entries.add(entry));
+  }
+}
+
+export function forgetTaskNames({ taskNames }: Zone, entry: ServiceEntry): void {
+  for (const name of taskNamesOf(entry.service)) {
+    const entries = taskNames.get(name);
+    entries?.delete(entry);
+    if (entries?.size === 0) taskNames.delete(name);
+  }
+}
+
+/** Lists what the name may stand for, with one subject for each service on the client's networks that has such a task. */
+export function namedTasks(zone: Zone, name: string, client: Client): ServiceSubject[] {
+  // A task knows its own name before any claim has it (rule N11).
+  const own = client.tasks.find(
+    ({ entry, slot, isNamed }) => !isNamed && composeName(entry.service, slot) === name,
+  );
+  if (own) return [{ kind: 'slot', entry: own.entry, scope: 'full', slot: lowerCase(own.slot) }];
+  const entries = zone.taskNames.get(name);
+  const isOnNetworks = client.tasks.length > 0 || client.from === FROM.host;
+  if (!entries || !isOnNetworks) return [];
+  return [...entries]
+    .filter((entry) => sharesNetwork(client, entry))
+    .map((entry) => ({ kind: 'container', entry, scope: 'bare', name }));
+}
+
+/**
+ * True if the subject keeps its name although a task has it too. The short name of a service on none of the client's networks does not:
+ * otherwise any stack with a service `db` would take the connections that are meant for `hostname: db`.
+ */
+export const outranksTasks = (subject: Subject, client: Client): boolean =>
+  'entry' in subject && (subject.scope !== 'bare' || sharesNetwork(client, subject.entry));
