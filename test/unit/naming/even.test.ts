@@ -88,5 +88,5 @@ test('each healthy replica comes first equally often, by every name and between 
     const wanted = wantedFirst(layout);
     expect(firsts.sort()).toEqual(wanted.flatMap((number) => Array(ROTATIONS / wanted.length).fill(number)));
   });
-  fc.assert(law, { numRuns: 200 });
+  fc.assert(law, { numRuns: 60 });
 });
