@@ -10,6 +10,7 @@ import { textOf } from '../../base/system/error-text.ts';
 import { probeTcp } from '../mesh/probe.ts';
 import { askEcho, type Echo, type Echoed, openEcho } from './echo.ts';
 import type { FirewallCheck } from './firewall-check.ts';
+import { checkLinkWatch } from './link-watch.ts';
 import type { Network } from './network.ts';
 import { checkTcpFlows } from './tcp-flows.ts';
 
@@ -61,7 +62,7 @@ export async function openCheckup(
 ): Promise<Checkup> {
   const block = network?.status().plan?.block;
   const faults = [...(network ? faultsOf(network) : []), ...(await firewall.look()), ...engineFaults];
-  if (block !== undefined) faults.push(...(await checkTcpFlows()));
+  if (block !== undefined) faults.push(...(await checkTcpFlows()), ...(await checkLinkWatch()));
   const address = block === undefined ? null : addressIn(block, 1);
   const echo = address === null ? null : await echoAt(address, faults);
   return {

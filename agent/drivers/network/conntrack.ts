@@ -2,9 +2,8 @@
  * Lists and deletes flows of the kernel's connection tracking by netlink, as the program `conntrack` does. The numbers are from
  * linux/netlink.h and linux/netfilter/nfnetlink_conntrack.h.
  */
-import { setImmediate as yieldToOthers } from 'node:timers/promises';
-import { getSystemErrorName } from 'node:util';
-import { AF_INET, openRawSocket } from './raw-socket.ts';
+import { type Attributes, askKernel, attribute, attributesIn, FLAG, NESTED, type Take } from './netlink.ts';
+import { AF_INET } from './raw-socket.ts';
 
 /** One direction of a flow. */
 export interface Tuple {
@@ -22,11 +21,10 @@ export interface Flow {
   tcpState: number | undefined;
 }
 
-export const TCP_STATE = { synSent: 1, established: 3, finWait: 4, closeWait: 5 };
+export const TCP_STATE = { synSent: 1, synReceived: 2, established: 3, finWait: 4, closeWait: 5 };
 
-const [AF_NETLINK, NETLINK_NETFILTER, ENOENT, IPS_SEEN_REPLY] = [16, 12, 2, 2];
-const TYPE = { error: 2, done: 3, get: 0x101, delete: 0x102 };
-const FLAG = { request: 1, ack: 4, dump: 0x300 };
+const [NETLINK_NETFILTER, IPS_SEEN_REPLY] = [12, 2];
+const TYPE = { get: 0x101, delete: 0x102 };
 const CTA = {
   original: 1,
   reply: 2,
@@ -43,11 +41,6 @@ const TUPLE = { ip: 1, protocol: 2 };
 const IP = { source: 1, destination: 2 };
 const PROTOCOL = { number: 1, sourcePort: 2, destinationPort: 3 };
 const FILTER = { originalFlags: 1, protocolNumber: 8 };
-const NESTED = 0x8000;
-/** sizes of struct nlmsghdr, struct nfgenmsg and struct nlattr */
-const BYTES = { header: 16, family: 4, attribute: 4 };
-/** The kernel sends at most this much of a dump at a time. */
-const BATCH_BYTES = 32_768;
 
 /** The IPv4 flows of a protocol. `isUnanswered`: the caller wants only those without a reply, so the kernel may leave the others out. */
 export interface Kind {
@@ -73,28 +66,6 @@ export async function listFlows(
 export async function deleteFlows(kind: Kind, isStale: (flow: Flow) => boolean): Promise<void> {
   const keys = (await listFlows(kind, isStale)).map(({ key }) => key);
   await ask(TYPE.delete, FLAG.ack, keys);
-}
-
-type Attributes = Map<number, Buffer>;
-
-const aligned = (bytes: number): number => (bytes + 3) & ~3;
-
-function attribute(type: number, value: Uint8Array): Buffer {
-  const whole = Buffer.alloc(aligned(BYTES.attribute + value.length));
-  whole.writeUInt16LE(BYTES.attribute + value.length);
-  whole.writeUInt16LE(type, 2);
-  whole.set(value, BYTES.attribute);
-  return whole;
-}
-
-function attributesIn(bytes: Buffer = Buffer.alloc(0)): Attributes {
-  const found: Attributes = new Map();
-  for (let at = 0; at + BYTES.attribute <= bytes.length; ) {
-    const length = Math.max(bytes.readUInt16LE(at), BYTES.attribute);
-    found.set(bytes.readUInt16LE(at + 2) & ~NESTED, bytes.subarray(at + BYTES.attribute, at + length));
-    at += aligned(length);
-  }
-  return found;
 }
 
 /** Kernels before 5.8 ignore the protocol in this filter, and those before 5.15 the status. */
@@ -140,44 +111,8 @@ const keyOf = (attributes: Attributes): Buffer =>
     }),
   );
 
-function request(type: number, flags: number, attributes: Buffer): Buffer {
-  const message = Buffer.concat([Buffer.alloc(BYTES.header), Uint8Array.of(AF_INET, 0, 0, 0), attributes]);
-  message.writeUInt32LE(message.length);
-  message.writeUInt16LE(type, 4);
-  message.writeUInt16LE(FLAG.request | flags, 6);
-  return message;
-}
+/** struct nfgenmsg */
+const HEAD = Uint8Array.of(AF_INET, 0, 0, 0);
 
-type Take = (attributes: Attributes) => void;
-
-/** Hands the flows of one batch to `take`. Returns true at the end of the answer. */
-function readBatch(batch: Buffer, take?: Take): boolean {
-  for (let at = 0; at < batch.length; at += aligned(batch.readUInt32LE(at))) {
-    const type = batch.readUInt16LE(at + 4);
-    const body = batch.subarray(at + BYTES.header, at + batch.readUInt32LE(at));
-    if (type === TYPE.done || type === TYPE.error) {
-      const code = body.readInt32LE();
-      // A flow may have expired since the dump.
-      if (code < 0 && code !== -ENOENT) throw new Error(`netlink: ${getSystemErrorName(code)}`);
-      return true;
-    }
-    take?.(attributesIn(body.subarray(BYTES.family)));
-  }
-  return false;
-}
-
-/** Sends one request for each of the bodies, and reads its answer. */
-async function ask(type: number, flags: number, bodies: readonly Buffer[], take?: Take): Promise<void> {
-  const socket = await openRawSocket('netlink', AF_NETLINK, NETLINK_NETFILTER);
-  const batch = Buffer.alloc(BATCH_BYTES);
-  try {
-    for (const body of bodies) {
-      socket.send(request(type, flags, body));
-      // The kernel has the next batch ready when a call returns, so no call has to wait.
-      do await yieldToOthers();
-      while (!readBatch(socket.receive(batch), take));
-    }
-  } finally {
-    socket.close();
-  }
-}
+const ask = (type: number, flags: number, bodies: readonly Buffer[], take?: Take): Promise<void> =>
+  askKernel({ protocol: NETLINK_NETFILTER, type, flags, head: HEAD }, bodies, take);

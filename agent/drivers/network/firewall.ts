@@ -18,7 +18,9 @@ import {
 import { waitingLookupsOf } from '../dns/waiting.ts';
 import { CLONES_IN_BRIDGE, CLONES_IN_ROUTING, FROM_CLONES } from './clones.ts';
 import { encryptedOf, endsOf } from './encrypted-rules.ts';
+import { BRIDGED_TO_GROUP, fromBlockToGroup, hearingOf, OTHER_FRAMES } from './hearing.ts';
 import { KEEPALIVE_PROBE } from './keepalive.ts';
+import type { LinkAddresses } from './link-addresses.ts';
 import { directLinks } from './links.ts';
 import { BLOCK, blockSetOf, byResident, emptied, setOf } from './nft-text.ts';
 import { clientPorts, routedRepliesOf, strayReplies, TO_SERVICES, translatedOf } from './translated.ts';
@@ -27,8 +29,14 @@ import { clientPorts, routedRepliesOf, strayReplies, TO_SERVICES, translatedOf }
 export const NO_RULES = emptied('ip', TABLE) + emptied('bridge', TABLE);
 
 /** Makes one transaction that replaces all rules, so that no packet meets half of them. `mac`: of this host's bridge; '': unknown. */
-export const rulesOf = (plan: NetworkPlan, links = directLinks(plan), mac = ''): string => `
-${NO_RULES}
+export const rulesOf = (
+  plan: NetworkPlan,
+  links = directLinks(plan),
+  mac = '',
+  addresses: LinkAddresses = new Map(),
+): string => NO_RULES + routingRulesOf(plan, links) + bridgeRulesOf(plan, mac, addresses);
+
+const routingRulesOf = (plan: NetworkPlan, links: string[]): string => `
 table ip ${TABLE} {
   ${setOf('hosts', [...plan.peers.flatMap(({ address, way }) => (way ? [] : address)), ...endsOf(plan.peers)])}
   ${setOf(
@@ -71,6 +79,7 @@ table ip ${TABLE} {
     ${openToFailed} goto refuse
     ${strayReplies(plan)} drop
     ${FROM_CLONES} goto clone_forward
+    ${BRIDGED_TO_GROUP} accept
     ip saddr @enclosed ip daddr ${BLOCK} != @blocks drop
     ${shortWays(plan, links)}
     ct status dnat accept
@@ -86,15 +95,20 @@ table ip ${TABLE} {
     oifname != { ${quoted(DEVICES)} } ip saddr ${BLOCK} == @blocks ip daddr ${BLOCK} != @blocks masquerade
     ${clientPorts(plan)}
   }
-}
+}`;
+
+const bridgeRulesOf = (plan: NetworkPlan, mac: string, addresses: LinkAddresses): string => `
 table bridge ${TABLE} {
   ${blocksOf(plan)}
   ${circlesOf(plan)}
   ${routedRepliesOf(plan, mac)}
   ${CLONES_IN_BRIDGE}
+  ${hearingOf(plan, addresses)}
   chain forward {
     type filter hook forward priority 0; policy accept;
+    ${fromBlockToGroup(plan)} goto hearing
     ${WITHIN(plan)}
+    ${OTHER_FRAMES}
   }
 }
 `;

@@ -11,6 +11,7 @@ import { addressIn, blockText, blockWith } from '../../../protocol/base/addresse
 import {
   BACKEND_PORTS,
   BACKEND_RANGE,
+  GRPC_PORTS,
   type LocalBackend,
 } from '../../../protocol/network/overlay/backends.ts';
 import type { Entry } from '../../../protocol/network/overlay/entries.ts';
@@ -58,12 +59,12 @@ table ip ${PORTS_TABLE} {
   }
   chain departing {
     type nat hook output priority -110; policy accept;
-    ip daddr ${BACKEND_RANGE} tcp dport { ${BACKEND_PORTS.join(', ')} } goto backends
+    ip daddr ${BACKEND_RANGE} tcp dport { ${[...BACKEND_PORTS, ...GRPC_PORTS].join(', ')} } goto backends
     ${LEAD}
   }
   chain tunnelled { type filter hook prerouting priority -90; policy accept; ${tunnelled(plan)} }
   chain forward { type filter hook forward priority -20; policy accept; ct mark ${PORT_MARK} jump refuse_ended; }
-  chain output { type filter hook output priority -20; policy accept; ${DROP_MISSED} ${endShut(plan)}ct mark ${PORT_MARK} jump refuse_ended; }
+  chain output { type filter hook output priority -20; policy accept; ${DROP_MISSED} ${endShut(plan)}${endUnhealthy(plan)}ct mark ${PORT_MARK} jump refuse_ended; }
   chain input { type filter hook input priority -20; policy accept; ${DROP_MISSED} meta l4proto . th dport @shut goto refuse; }
   chain postrouting { type nat hook postrouting priority 80; policy accept; ct mark ${PORT_MARK} jump mask; }
   chain mask {
@@ -123,6 +124,14 @@ function endShut({ backends = [] }: NetworkPlan): string {
   return shut.length === 0
     ? ''
     : `ct mark ${PORT_MARK} ct direction original ct original ip daddr { ${shut.join(', ')} } meta l4proto tcp reject with tcp reset; `;
+}
+
+/** Ends the proxy's gRPC connections to unhealthy tasks. One stream would keep such a connection open, and new calls would use it (rule E26). */
+function endUnhealthy({ backends = [] }: NetworkPlan): string {
+  const tasks = new Set(backends.flatMap(({ unhealthy = [] }) => unhealthy));
+  if (tasks.size === 0) return '';
+  const isGrpc = `meta l4proto tcp ct original ip daddr ${BACKEND_RANGE} ct original proto-dst { ${GRPC_PORTS.join(', ')} }`;
+  return `ip daddr { ${[...tasks].join(', ')} } ${isGrpc} reject with tcp reset; `;
 }
 
 /** Connections of the proxy go to all tasks in turn, since DNS may lead all visitors to one host. */

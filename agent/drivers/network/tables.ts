@@ -8,6 +8,7 @@ import { hasLegacyTables } from '../../base/system/firewall-openings.ts';
 import { ADDRESSES_TABLE, TABLE } from '../../base/system/link-names.ts';
 import { run } from '../../base/system/tools.ts';
 import { NO_RULES, rulesOf } from './firewall.ts';
+import { watchLinks } from './link-watch.ts';
 import { readChains } from './ruleset.ts';
 import { NO_SHORTCUT, shortcutOf } from './shortcut.ts';
 import { skippedChain } from './skipped.ts';
@@ -26,7 +27,7 @@ export interface Tables {
   survey(range: string): Promise<boolean>;
   /** makes the next `program` write the rules in any case */
   distrust(): void;
-  /** true if `program` has put a change off */
+  /** true if `program` has put a change off, or may have new links to add */
   isBehind(): boolean;
   /** why this host takes no fast path; null: nothing is in its way */
   hindrance(): string | null;
@@ -51,6 +52,7 @@ function withoutGone(wiring: Wiring): Wiring {
 
 /** `again`: asks for another call of `program`, after one that has put a change off. */
 export function openTables(again: () => void): Tables {
+  const links = watchLinks(again);
   let mac = '';
   /** null: no fast path is possible */
   let wiring: Wiring | null = null;
@@ -82,7 +84,8 @@ export function openTables(again: () => void): Tables {
   };
   const program = async (plan: NetworkPlan): Promise<void> => {
     const used = wiring && veto === null ? withoutGone(wiring) : null;
-    const rules = rulesOf(plan, undefined, mac) + (used ? shortcutOf(plan, used) : '');
+    const rules =
+      rulesOf(plan, undefined, mac, links.follow(plan.residents)) + (used ? shortcutOf(plan, used) : '');
     const wanted = `${used?.indexes}${rules}`;
     const translations = dueTranslations(plan);
     if (wanted === loaded && !translations) return;
@@ -105,6 +108,7 @@ export function openTables(again: () => void): Tables {
   return {
     program,
     rewire: async (block) => {
+      await links.read();
       try {
         wiring = await readWiring(block);
         mac = wiring?.mac ?? mac;
@@ -129,7 +133,7 @@ export function openTables(again: () => void): Tables {
       const hasTranslations = !translated || chains.some(({ table }) => table === `ip ${ADDRESSES_TABLE}`);
       return has('ip') && has('bridge') && hasTranslations && hasShortcut === hadShortcut;
     },
-    isBehind: () => putOff !== undefined,
+    isBehind: () => putOff !== undefined || links.hasLooked(),
     hindrance: () => veto ?? refusal,
     distrust: () => {
       loaded = '';

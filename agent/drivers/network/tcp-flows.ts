@@ -1,7 +1,8 @@
 /**
  * Keeps TCP clients from waiting for tasks that are gone. A connect without an answer is led to another task (rule L10), and an open
- * connection to a host that has failed or rebooted is ended (rule L11).
+ * connection to a host that has failed or rebooted is ended (rule L11), as is one to a container that has gone (rule L13).
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Block, blockWith } from '../../../protocol/base/addresses/range.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import { containersBehind } from '../../../protocol/network/overlay/translations.ts';
@@ -9,11 +10,14 @@ import { textOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { deleteFlows, type Flow, listFlows, TCP_STATE } from './conntrack.ts';
 import { probeClients } from './keepalive.ts';
+import { type LinkAddresses, readLinkAddresses } from './link-addresses.ts';
 
 /** A task that still runs has answered by then, and TCP repeats a SYN only after a second. */
 const ANSWER_MS = 250;
 /** Pauses between repeated probes: one may be lost, and a rebooted host answers only once its tasks run. */
 const PAUSES_MS = [1_000, 3_000, 6_000, 10_000];
+/** Containers end in groups, and one list of the flows serves them all. */
+const GATHER_MS = 1_000;
 
 const UNANSWERED = { protocol: 'tcp', isUnanswered: true } as const;
 const OPEN: (number | undefined)[] = [TCP_STATE.established, TCP_STATE.finWait, TCP_STATE.closeWait];
@@ -36,10 +40,16 @@ export function followTcpFlows(log: Log): (plan: NetworkPlan) => void {
     if (fault !== faultOf(error)) log('warn', faultOf(error));
     fault = faultOf(error);
   };
-  const followers = [followTasks(fail), followHosts(fail)];
+  const followers = [followTasks(fail), followContainers(fail), followHosts(fail)];
   return (plan) => {
     for (const follow of followers) follow(plan);
   };
+}
+
+/** Lists the containers that get new connections. */
+function servingIn({ translations = [], entries = [], backends = [] }: NetworkPlan): Set<string> {
+  const ofPorts = [...entries, ...backends].flatMap(({ to }) => to);
+  return new Set([...translations.flatMap(containersBehind), ...ofPorts]);
 }
 
 /** Connection tracking leads each repeated SYN to the task that the first one went to. Without its entry, the present rules choose again. */
@@ -53,9 +63,8 @@ function followTasks(fail: (error: unknown) => void): (plan: NetworkPlan) => voi
       tcpState === TCP_STATE.synSent && tasks.has(reply.source) && original.destination !== reply.source;
     deleteFlows(UNANSWERED, isStale).catch(fail);
   };
-  return ({ translations = [], entries = [], backends = [] }) => {
-    const ofPorts = [...entries, ...backends].flatMap(({ to }) => to);
-    const now = new Set([...translations.flatMap(containersBehind), ...ofPorts]);
+  return (plan) => {
+    const now = servingIn(plan);
     const left = [...before].filter((task) => !now.has(task));
     before = now;
     if (left.length > 0 && gone.size === 0) setTimeout(forget, ANSWER_MS).unref();
@@ -63,18 +72,108 @@ function followTasks(fail: (error: unknown) => void): (plan: NetworkPlan) => voi
   };
 }
 
+/** Probes the clients of open connections, and again after each pause while any are left. */
+async function probe(isMeant: (flow: Flow) => boolean, [pause, ...pauses]: readonly number[]): Promise<void> {
+  const flows = await listFlows({ protocol: 'tcp' }, (flow) => OPEN.includes(flow.tcpState) && isMeant(flow));
+  if (flows.length === 0) return;
+  await probeClients(flows.map(({ original }) => original));
+  if (!pause) return;
+  await sleep(pause, undefined, { ref: false });
+  await probe(isMeant, pauses);
+}
+
+/** `resting`: the container gets no new connections, but the firewall lets its open ones pass. */
+type Standing = 'serving' | 'unhealthy' | 'resting' | 'gone';
+
+function standingsIn(plan: NetworkPlan): Map<string, Standing> {
+  const { living = [], circles, backends = [] } = plan;
+  const standings = new Map<string, Standing>();
+  for (const task of [...living, ...circles.flatMap(({ members }) => members)])
+    standings.set(task, 'resting');
+  for (const task of servingIn(plan)) standings.set(task, 'serving');
+  for (const task of backends.flatMap(({ unhealthy = [] }) => unhealthy)) standings.set(task, 'unhealthy');
+  return standings;
+}
+
+/**
+ * A reset only answers a packet, and a client that waits sends none. So clients are probed when their container has gone or turned
+ * unhealthy, and when its address serves again, since a new container may have it by then.
+ */
+function followContainers(fail: (error: unknown) => void): (plan: NetworkPlan) => void {
+  /** the containers that have served, until they are gone */
+  const followed = new Map<string, Standing>();
+  const lastClients = openLastClients();
+  let due = new Set<string>();
+  let standings = new Map<string, Standing>();
+  let links: LinkAddresses = new Map();
+  const probeSoon = (task: string): void => {
+    if (due.size === 0) setTimeout(() => probeDue().catch(fail), GATHER_MS).unref();
+    due.add(task);
+  };
+  const probeDue = async (): Promise<void> => {
+    const tasks = due;
+    due = new Set();
+    links = await readLinkAddresses(links).catch(() => new Map());
+    // This host's containers of a removed service leave the plan at once, but may answer until they have ended.
+    const ending = [...links.values()].filter((task) => tasks.has(task) && !standings.has(task));
+    for (const task of ending) {
+      tasks.delete(task);
+      probeSoon(task);
+    }
+    if (tasks.size === 0) return;
+    const replaced = [...tasks].filter((task) => ['serving', undefined].includes(followed.get(task)));
+    await Promise.all([probe(isLedTo(tasks), PAUSES_MS), lastClients.probe(replaced)]);
+  };
+  return (plan) => {
+    standings = standingsIn(plan);
+    const left: string[] = [];
+    for (const task of new Set([...followed.keys(), ...servingIn(plan)])) {
+      const now = standings.get(task) ?? 'gone';
+      const before = followed.get(task) ?? now;
+      if (now === 'gone') followed.delete(task);
+      else followed.set(task, now);
+      if (now === before) continue;
+      if (now !== 'resting') probeSoon(task);
+      if (before === 'serving' && blockWith(task) === plan.block) left.push(task);
+    }
+    if (left.length > 0) lastClients.note(left).catch(fail);
+  };
+}
+
+const isLedTo =
+  (tasks: ReadonlySet<string>) =>
+  ({ original, reply }: Flow): boolean =>
+    tasks.has(reply.source) && original.destination !== reply.source;
+
+/** Docker deletes the flows of a container that ends. So its own host notes its clients earlier, when it leaves service. */
+function openLastClients() {
+  let noted: Flow[] = [];
+  return {
+    note: async (tasks: readonly string[]): Promise<void> => {
+      const isMeant = isLedTo(new Set(tasks));
+      const states = [TCP_STATE.synSent, TCP_STATE.synReceived, ...OPEN];
+      const flows = await listFlows(
+        { protocol: 'tcp' },
+        (flow) => states.includes(flow.tcpState) && isMeant(flow),
+      );
+      noted = noted.concat(flows);
+    },
+    probe: async (tasks: readonly string[]): Promise<void> => {
+      const isMeant = isLedTo(new Set(tasks));
+      const clients = noted.filter(isMeant).map(({ original }) => original);
+      noted = noted.filter((flow) => !isMeant(flow));
+      if (clients.length === 0) return;
+      await probeClients(clients);
+      // A probe may be lost, and no flow shows that.
+      await sleep(PAUSES_MS[0], undefined, { ref: false });
+      await probeClients(clients);
+    },
+  };
+}
+
 function followHosts(fail: (error: unknown) => void): (plan: NetworkPlan) => void {
   /** the boot of the host of each block; null: it has failed */
   const boots = new Map<Block, number | null | undefined>();
-  const probe = async (blocks: readonly Block[], [pause, ...pauses]: readonly number[]): Promise<void> => {
-    const flows = await listFlows(
-      { protocol: 'tcp' },
-      ({ reply, tcpState }) => OPEN.includes(tcpState) && blocks.includes(blockWith(reply.source) ?? -1),
-    );
-    if (flows.length === 0) return;
-    await probeClients(flows.map(({ original }) => original));
-    if (pause) setTimeout(() => probe(blocks, pauses).catch(fail), pause).unref();
-  };
   return ({ leased, peers, block: own }) => {
     // A new agent probes all connections once, since any host may have rebooted meanwhile.
     const pauses = boots.size === 0 ? [] : PAUSES_MS;
@@ -83,6 +182,7 @@ function followHosts(fail: (error: unknown) => void): (plan: NetworkPlan) => voi
     const blocks = [...new Set([...boots.keys(), ...leased])].filter((block) => block !== own);
     const changed = blocks.filter((block) => boots.get(block) !== bootOf(block));
     for (const block of changed) boots.set(block, bootOf(block));
-    if (changed.length > 0) probe(changed, pauses).catch(fail);
+    const isMeant = ({ reply }: Flow): boolean => changed.includes(blockWith(reply.source) ?? -1);
+    if (changed.length > 0) probe(isMeant, pauses).catch(fail);
   };
 }

@@ -6,6 +6,8 @@ import type { State } from '../../base/state.ts';
 export function drainOf({ local, network }: State, name: string): { id: string; endpoints: string[] } | null {
   const container = local.containers.get(name);
   if (container?.state !== 'running' || !container.address || !local.ending.has(name)) return null;
+  // Proxies would go on sending it gRPC calls while it waits (rule E26).
+  if (container.health === 'unhealthy') return null;
   // With no other task the service is down anyway, and its next task may be waiting for this one to end.
   const served = (network.backends.get(slotService(container.claim)) ?? []).filter(({ to }) => to.length > 0);
   if (served.length === 0) return null;

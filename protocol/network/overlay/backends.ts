@@ -28,6 +28,8 @@ export interface LocalBackend {
   to: string[];
   /** the addresses that a service had without its access rule. Connections to them are ended (rule E18). */
   isShut?: true;
+  /** containers that are out of service for their health. The proxy's gRPC connections to them are ended (rule E26). */
+  unhealthy?: string[];
 }
 
 /** All local addresses of backends are in this range. */
@@ -35,6 +37,8 @@ export const BACKEND_RANGE = '127.128.0.0/9';
 const portsFrom = (first: number, length: number): number[] => Array.from({ length }, (_, at) => first + at);
 /** Ports of the local addresses. IANA has assigned none of them, so a request reaches nothing while the kernel lacks its rules. */
 export const BACKEND_PORTS = [4, 6, 8, 10, ...portsFrom(288, 20), ...portsFrom(325, 8)];
+/** gRPC has ports of its own, so that the kernel can tell its connections from the others. These are unassigned too. */
+export const GRPC_PORTS = portsFrom(955, 32);
 
 export function noteBackends({ network }: State, id: string, backends: Backend[]): void {
   if (sameValue(network.backends.get(id) ?? [], backends)) return;
@@ -60,13 +64,21 @@ export function localBackends({ network }: State): Map<string, LocalBackend> {
     local.set(key, { prefix: prefixOf(number), ...backend });
   };
   for (const [id, backends] of [...network.backends].sort(([a], [b]) => (a < b ? -1 : 1)))
-    for (const { port, to: all, slots, isLocked } of backends.filter(({ isFlat }) => isFlat))
+    for (const { port, to: all, slots, isLocked } of backends.filter(({ isFlat }) => isFlat)) {
+      const inService = [...all, ...Object.values(slots ?? {}).flat()];
+      const turned = network.placed.get(id)?.unhealthy ?? [];
+      const unhealthy = turned.filter((address) => !inService.includes(`${address}:${port}`));
       for (const [slot, endpoints] of Object.entries({ '': all, ...slots })) {
         const key = backendKey(id, port, slot);
         const to = endpoints.map((endpoint) => endpoint.slice(0, endpoint.indexOf(':')));
         if (isLocked) add(`${key} shut`, key, { target: port, to: [], isShut: true });
-        add(key, isLocked ? `${key} locked` : key, { target: port, to });
+        add(key, isLocked ? `${key} locked` : key, {
+          target: port,
+          to,
+          ...(unhealthy.length > 0 && { unhealthy }),
+        });
       }
+    }
   return local;
 }
 

@@ -3,6 +3,7 @@
  * other, and services without a stack share one.
  */
 
+import { hasTurnedUnhealthy } from '../../auction/claims/unhealthy.ts';
 import { ipv4Bytes, parseIpv4 } from '../../base/addresses/subnet.ts';
 import { METRICS_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
@@ -35,6 +36,8 @@ export interface Resident {
 export interface Placed {
   networks: string[];
   addresses: string[];
+  /** those of the addresses whose containers have turned unhealthy */
+  unhealthy?: string[];
   /** ports of its containers that published ports lead to */
   targets: number[];
   /** time that its containers may take to end */
@@ -72,7 +75,11 @@ export function placeService(state: State, service: Service): Placed {
   const claimed = [...slots]
     .flatMap((slot) => entriesOf(state.table, 'claim', slot))
     .filter(({ body }) => body.run >= RUN.started)
-    .map(({ row, body }) => ({ host: row.origin, address: body.address }));
+    .map(({ row, body }) => ({
+      host: row.origin,
+      address: body.address,
+      isUnhealthy: hasTurnedUnhealthy(body),
+    }));
   const here = [...state.local.containers.values()]
     .filter((seen) => seen.state === 'running' && seen.claim.startsWith(`${service.id}.`))
     .map(({ address = null }) => ({ host: state.self, address }));
@@ -80,10 +87,14 @@ export function placeService(state: State, service: Service): Placed {
   const addresses = [...claimed, ...here, ...starting].flatMap(({ host, address }) =>
     isFlat(state, host, address) ? [plain(address)] : [],
   );
+  const unhealthy = claimed.flatMap(({ host, address, isUnhealthy }) =>
+    isUnhealthy && isFlat(state, host, address) ? [plain(address)] : [],
+  );
   const { StopGracePeriod } = service.spec.TaskTemplate.ContainerSpec;
   return {
     networks: networksOf(service),
     addresses: [...new Set(addresses)].sort(),
+    ...(unhealthy.length > 0 && { unhealthy: unhealthy.sort() }),
     targets: portsOf(service.spec).map(({ TargetPort }) => TargetPort),
     graceMs: StopGracePeriod === undefined ? state.config.tunables.stopGraceMs : fromNanos(StopGracePeriod),
     ...(isEnclosed(service.spec) && { isEnclosed: true }),

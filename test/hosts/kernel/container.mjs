@@ -11,6 +11,18 @@ for (const port of [80, 50_051])
 const udp = createSocket('udp4');
 udp.on('message', (_, from) => udp.send(`${own} ${from.address}`, from.port, from.address)).bind(53);
 
+const GROUP_PORT = 5400;
+const heard = [];
+const group = createSocket('udp4', (text) => heard.push(JSON.parse(text)));
+group.bind(GROUP_PORT, () => group.setBroadcast(true));
+
+const say = ({ say: word, address }) =>
+  new Promise((resolve) =>
+    group.send(JSON.stringify({ word, from: own, to: address }), GROUP_PORT, address, resolve),
+  );
+const sayersOf = (word) =>
+  heard.filter((one) => one.word === word && one.from !== own).map(({ from, to }) => `${from} to ${to}`);
+
 /** connections and UDP flows that stay open, by name */
 const kept = new Map();
 
@@ -21,6 +33,8 @@ function open({ protocol, address, port, from }) {
 }
 
 async function ask(request) {
+  if (request.say) return say(request);
+  if (request.heard) return sayersOf(request.heard).sort().join();
   const socket = kept.get(request.keep) ?? (await open(request));
   if (request.keep) kept.set(request.keep, socket);
   return new Promise((resolve) => {

@@ -15,6 +15,10 @@ export interface Request {
   waitMs?: number;
   /** repeat the request for so long, on the kept connection */
   forMs?: number;
+  /** only send this word to the address, which stands for a group */
+  say?: string;
+  /** only list the others that have said this word */
+  heard?: string;
 }
 
 export interface Namespace {

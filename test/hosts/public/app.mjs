@@ -53,6 +53,6 @@ server.listen(80);
 
 /** Answers like a gRPC server: HTTP/2 without TLS, each message at once, and the status in a trailer. */
 createHttp2Server((request, response) => {
-  response.writeHead(200, { 'content-type': 'application/grpc' }).addTrailers({ 'grpc-status': '0' });
+  response.writeHead(200, { 'content-type': 'application/grpc', task }).addTrailers({ 'grpc-status': '0' });
   request.pipe(response);
 }).listen(50051);

@@ -3,7 +3,7 @@
 import type { ProxyOption } from '../../../../protocol/base/formats/access.ts';
 import { hash32 } from '../../../../protocol/base/random.ts';
 import type { ProxyPlan, Tasks } from '../../../../protocol/network/domains/proxy.ts';
-import { BACKEND_PORTS } from '../../../../protocol/network/overlay/backends.ts';
+import { BACKEND_PORTS, GRPC_PORTS } from '../../../../protocol/network/overlay/backends.ts';
 import { CONSOLE_SOCKET, FOLDER_INSIDE } from './admin.ts';
 import { survivingLostHost } from './answers.ts';
 import type { Dialect } from './dialect.ts';
@@ -37,10 +37,13 @@ export const SECOND = {
 type Upstream = Tasks | { isConsole: true };
 
 /** Each port of a backend has its own connection pool, so even a single client's requests are spread over the tasks. */
-function dialsOf(to: Upstream, digit: string): string[] {
+function dialsOf(to: Upstream, isGrpc: boolean): string[] {
+  // A stream outlasts the change of addresses, so gRPC keeps one, and the kernel ends its connections instead (rule E26).
+  const digit = isGrpc ? '0' : '{second}';
+  const ports = isGrpc ? GRPC_PORTS : BACKEND_PORTS;
   if ('isConsole' in to) return [`unix/${FOLDER_INSIDE}/${CONSOLE_SOCKET}`];
-  if ('slots' in to) return to.slots.map((prefix) => `${prefix}${digit}:${BACKEND_PORTS[0]}`);
-  return 'prefix' in to ? BACKEND_PORTS.map((port) => `${to.prefix}${digit}:${port}`) : to.endpoints;
+  if ('slots' in to) return to.slots.map((prefix) => `${prefix}${digit}:${ports[0]}`);
+  return 'prefix' in to ? ports.map((port) => `${to.prefix}${digit}:${port}`) : to.endpoints;
 }
 
 /**
@@ -62,7 +65,7 @@ const visitorAddress = ({ isRecent }: Context): string =>
   isRecent ? '{http.vars.client_ip}' : '{http.request.remote.host}';
 
 interface More {
-  digit?: string;
+  isGrpc?: boolean;
   headers?: object;
   transport?: object;
   /** the name of the cookie that keeps a visitor with one upstream */
@@ -72,10 +75,10 @@ interface More {
 export const proxyTo = (
   to: Upstream,
   setting: Context,
-  { digit = '{second}', headers, transport, cookie }: More,
+  { isGrpc = false, headers, transport, cookie }: More,
 ): object => ({
   handler: 'reverse_proxy',
-  upstreams: dialsOf(to, digit).map((dial) => ({ dial })),
+  upstreams: dialsOf(to, isGrpc).map((dial) => ({ dial })),
   // A request that reaches no task is retried for as long as the mesh needs to replace a task.
   load_balancing: {
     selection_policy: cookie ? { policy: 'cookie', name: cookie } : { policy: 'round_robin' },
@@ -107,13 +110,15 @@ export function upstreamRoutes(
 ): object[] {
   const isTls = options.includes('https-task');
   // A task is known by its address, so it may have made its certificate itself.
-  const transport = isTls ? { tls: { insecure_skip_verify: true, server_name: '{http.request.host}' } } : {};
+  const tls = { insecure_skip_verify: true, server_name: '{http.request.host}' };
+  // With HTTP/2, one long answer would keep a connection open for new requests, also to an unhealthy task.
+  const transport = isTls ? { tls, versions: ['1.1'] } : {};
   const more = {
     transport,
     headers: isTls ? { Host: ['{http.request.hostport}'] } : {},
     cookie: options.includes('sticky') ? `shoal_${hash32(path).toString(36)}` : undefined,
   };
-  const grpc = { ...more, digit: '0', transport: { ...transport, versions: isTls ? ['2'] : ['h2c', '2'] } };
+  const grpc = { ...more, isGrpc: true, transport: { ...transport, versions: isTls ? ['2'] : ['h2c', '2'] } };
   const proxy = {
     ...proxyTo(to, setting, more),
     ...(setting.isRecent && { handle_response: sampling(domain) }),

@@ -5,6 +5,7 @@ import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL, UNHEALTHY_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { translationOf } from '../../../../protocol/network/dns/addresses.ts';
+import { drainOf } from '../../../../protocol/network/domains/drain.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { listServices } from '../../../../protocol/views/queries/services.ts';
 import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
@@ -80,6 +81,34 @@ function expectInService(mesh: Mesh, ...replicas: number[]): void {
     );
   }
 }
+
+it('gRPC connections are ended only to unhealthy replicas that are out of service (rule E26)', () => {
+  const mesh = meshWith(app('web', 2, { setting: 'keep' }));
+  const [first, second] = containersOf(mesh).map(({ address }) => address);
+  const steps = [
+    [sicken, 1, [first]],
+    [sicken, 2, undefined],
+    [cure, 1, [second]],
+    [cure, 2, undefined],
+  ] as const;
+  for (const [act, replica, ended] of steps) {
+    change(mesh, act, replica);
+    runFor(mesh, 5_000);
+    for (const { agent } of mesh.hosts) expect(agent?.process.ports?.backends?.[0]?.unhealthy).toEqual(ended);
+  }
+});
+
+it('a replica that is stopped for its check does not wait for the connections of proxies (rule E26)', () => {
+  const mesh = meshWith(app('web', 2, { setting: 'restart' }));
+  const { engine, name } = containersOf(mesh)[0]!;
+  const state = stateOf(mesh.hosts.find((host) => host.engine === engine)!);
+  sicken(engine, name);
+  runUntilTrue(mesh, 30_000, () => {
+    expect(drainOf(state, name)).toBeNull();
+    return running(engine).every((container) => container.name !== name);
+  });
+  expect(running(engine).map((container) => container.name)).not.toContain(name);
+});
 
 describe('a task with a writable volume', () => {
   it.each([NAMED, ANONYMOUS])('comes up after a recovery that outlasts its check: %j', (mount) => {

@@ -1,0 +1,41 @@
+/**
+ * The firewall's rules for frames whose address names no container: multicast, broadcast, and other protocols than IPv4. All networks
+ * of a host share one bridge, so these rules choose by the link that a frame leaves on (rule L12).
+ */
+import { blockText, blockWith } from '../../../protocol/base/addresses/range.ts';
+import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
+import { BRIDGES, quoted } from '../../base/system/link-names.ts';
+import type { LinkAddresses } from './link-addresses.ts';
+import { elementsOf } from './nft-text.ts';
+
+const TO_GROUP = 'meta pkttype { broadcast, multicast }';
+
+/** Matches frames that the bridge has checked already. They meet the rules of routing only where bridged packets pass the firewall. */
+export const BRIDGED_TO_GROUP = `${TO_GROUP} iifname { ${quoted(BRIDGES)} } oifname { ${quoted(BRIDGES)} }`;
+
+export const fromBlockToGroup = ({ block }: NetworkPlan): string =>
+  `${TO_GROUP} ip saddr ${blockText(block)}`;
+
+/** The chain `forward` sees the frames of all bridges of the host, and not every kernel can match the name of a bridge. */
+export const OTHER_FRAMES = `meta protocol arp accept
+    iifname @links goto hearing
+    oifname @links goto hearing`;
+
+/** Makes the chain `hearing`. A container whose link is not known yet hears nothing, but is heard by its address. */
+export function hearingOf({ block, residents }: NetworkPlan, addresses: LinkAddresses): string {
+  const linkSet = (name: string, isMember: (address: string) => boolean): string => {
+    const links = [...addresses].flatMap(([link, address]) => (isMember(address) ? `"${link}"` : []));
+    return `set ${name} { type ifname; ${elementsOf(links)} }`;
+  };
+  const sets = [linkSet('links', (address) => blockWith(address) === block)];
+  const rules: string[] = [];
+  for (const at of new Set(residents.flatMap(({ circles }) => circles))) {
+    const members = residents.flatMap(({ address, circles }) => (circles.includes(at) ? address : []));
+    if (members.length < 2) continue;
+    sets.push(linkSet(`links${at}`, (address) => members.includes(address)));
+    rules.push(`oifname @links${at} iifname @links${at} accept`);
+    rules.push(`oifname @links${at} iifname != @links ip saddr @circle${at} accept`);
+  }
+  return `${sets.join('\n  ')}
+  chain hearing { ${[...rules, 'drop'].join('; ')}; }`;
+}

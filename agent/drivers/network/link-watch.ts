@@ -1,0 +1,67 @@
+/** Learns the links of new containers in the background, once for a batch of starts, so that no start waits for it (rule L12). */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Resident } from '../../../protocol/network/overlay/circles.ts';
+import { textOf } from '../../base/system/error-text.ts';
+import { type LinkAddresses, readLinkAddresses } from './link-addresses.ts';
+import { containerLinks } from './wiring.ts';
+
+const GATHER_MS = 1_000;
+/** A container that takes more looks to start is found by the regular check of the devices. */
+const MAX_LOOKS = 30;
+
+export interface LinkWatch {
+  /** reads the links now; never throws */
+  read(): Promise<void>;
+  /** returns the links that are known, and begins to look for those that are missing */
+  follow(residents: readonly Resident[]): LinkAddresses;
+  /** true if a look has ended since the last call of `follow` */
+  hasLooked(): boolean;
+}
+
+/** Returns one line if this host cannot read the links. */
+export const checkLinkWatch = (): Promise<string[]> =>
+  readLinkAddresses(new Map()).then(
+    () => [],
+    (error) => [
+      `containers on this host get no multicast or broadcast (${textOf(error)}): the agent needs Linux 4.20 or later and the package koffi`,
+    ],
+  );
+
+/** Lists the containers that share a network with another one of this host. The others have nobody to hear. */
+const withNeighbours = (residents: readonly Resident[]): Resident[] =>
+  residents.filter((one) =>
+    residents.some((other) => other !== one && other.circles.some((at) => one.circles.includes(at))),
+  );
+
+/** `again`: asks for another call of `follow`, after a look. */
+export function watchLinks(again: () => void): LinkWatch {
+  let known: LinkAddresses = new Map();
+  let missing: string[] = [];
+  let looks = 0;
+  let hasLooked = false;
+  let isLooking = false;
+
+  const read = async (): Promise<void> => {
+    // `shoal doctor` reports a lasting failure.
+    known = await readLinkAddresses(known).catch(() => known);
+  };
+  const look = async (): Promise<void> => {
+    isLooking = true;
+    looks += 1;
+    await sleep(GATHER_MS, undefined, { ref: false });
+    await read();
+    isLooking = false;
+    hasLooked = true;
+    again();
+  };
+  const follow = (residents: readonly Resident[]): LinkAddresses => {
+    hasLooked = false;
+    const found = new Set(containerLinks().map((link) => known.get(link)));
+    const before = missing;
+    missing = withNeighbours(residents).flatMap(({ address }) => (found.has(address) ? [] : address));
+    if (missing.some((address) => !before.includes(address))) looks = 0;
+    if (missing.length > 0 && looks < MAX_LOOKS && !isLooking) void look();
+    return known;
+  };
+  return { read, follow, hasLooked: () => hasLooked };
+}
