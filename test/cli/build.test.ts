@@ -197,3 +197,22 @@ it('`compose run` never falls back to the running service on an agent that is to
   expect(await composeRun('web')).toMatchObject(refused);
   expect(runs()).toHaveLength(1);
 });
+
+it('an image that a user has built is sent, unless its registry confirms it or the service runs its digest', async () => {
+  const digest = `sha256:${'a'.repeat(64)}`;
+  const inspected = [{ Id: digest, RepoDigests: [`site@${digest}`], Config: {} }];
+  writeFileSync(join(cwd, 'images', 'site:2'), JSON.stringify(inspected));
+  writeFileSync(join(cwd, 'compose.yaml'), 'services: {web: {build: ., image: "site:2"}}');
+  const question = `pull --quiet site@${digest}`;
+  await deploy();
+  expect([images(), asked()]).toEqual([['site:2-aaaaaaaaaaaa'], [question]]);
+  env['PUSHED'] = `site@${digest}`;
+  await deploy();
+  expect([images(), asked()]).toEqual([['site:2'], [question]]);
+  env['PUSHED'] = '';
+  const ContainerSpec = { Image: `site:2@${digest}` };
+  agent.answers['GET /services'] = () => [service()];
+  agent.answers['GET /services/:service'] = () => ({ spec: { TaskTemplate: { ContainerSpec } } });
+  await deploy();
+  expect([images(), asked()]).toEqual([['site:2'], []]);
+});

@@ -6,7 +6,12 @@
 import { Readable } from 'node:stream';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { sharedLayers } from '../../../protocol/base/formats/image-archive.ts';
-import { familiarImage, repositoryOf, withoutDigest } from '../../../protocol/base/formats/image-name.ts';
+import {
+  digestOf,
+  familiarImage,
+  repositoryOf,
+  withoutDigest,
+} from '../../../protocol/base/formats/image-name.ts';
 import { BUILT_ID_LABEL, BUILT_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { isFor, machineOf } from '../../../protocol/base/formats/platform.ts';
 import { CommandError } from '../../base/failure.ts';
@@ -36,9 +41,11 @@ interface Found {
   /** such as `linux/amd64`; empty if the engine does not tell */
   platform: string;
   /** a registry has the image, so hosts pull it themselves */
-  isPublic: boolean;
-  /** its name with a digest, if it may have been pushed to the registry that the file names */
-  pushedAs: string | undefined;
+  isPublic?: boolean;
+  /** shoal or Compose has built it */
+  isBuilt: boolean;
+  /** its names with a digest, if it may have been pushed to the registry that the file names */
+  pushedAs: string[];
   /** this command has built the image; otherwise a user may have loaded it */
   isNew?: boolean;
 }
@@ -52,10 +59,9 @@ const find = async (context: Context, { image, isNamed }: ImageBuild): Promise<F
       (key) => key === BUILT_LABEL || key === 'com.docker.compose.service',
     );
     const platform = [Os, Architecture, Architecture === 'arm' && Variant].filter(Boolean).join('/');
-    const isPublic = isNamed && !isBuilt && (RepoDigests?.length ?? 0) > 0;
     const digests: string[] = isNamed ? (RepoDigests ?? []) : [];
-    const pushedAs = digests.find((one) => repositoryOf(one) === repositoryOf(image));
-    return { id: Id, layers: RootFS?.Layers ?? [], platform, isPublic, pushedAs };
+    const pushedAs = digests.filter((one) => repositoryOf(one) === repositoryOf(image));
+    return { id: Id, layers: RootFS?.Layers ?? [], platform, isBuilt, pushedAs };
   }
   if (/no such (image|object)/i.test(err)) return null;
   throw new NoDocker(err.trim().split('\n')[0]);
@@ -106,9 +112,34 @@ const faultOf = async (context: Context, { image }: ImageBuild, users: ServiceSp
   (await askFit(context, withImage(users, image, exactName(image, found.id), found.id), found.platform))
     .fault;
 
+/** Returns the containers of those of these services that are deployed, as they are now. */
+const deployedContainers = async (context: Context, users: readonly ServiceSpec[]) => {
+  const { data } = await context.call('GET /services', {});
+  const held = users.flatMap(({ Name }) => data.find(({ name }) => name === Name) ?? []);
+  const details = await Promise.all(
+    held.map(({ id }) => context.call('GET /services/:service', { params: { service: id } })),
+  );
+  return details.map((detail) => detail.data.spec.TaskTemplate.ContainerSpec);
+};
+
+/** The containerd image store gives a digest to images that were never pushed, so only the registry can tell. A pull by digest moves no tag. */
+const isInRegistry = async ({ io }: Context, { pushedAs: [name], platform }: Found): Promise<boolean> => {
+  if (name === undefined) return false;
+  const env = { DOCKER_DEFAULT_PLATFORM: platform };
+  return (await runDocker(io, { args: ['pull', '--quiet', name], env })).code === 0;
+};
+
+/** A digest that a service runs needs no question, so a registry that is down replaces no container. */
+const isPublic = async (context: Context, users: ServiceSpec[], held: Found): Promise<boolean> => {
+  if (held.isBuilt || held.pushedAs.length === 0) return false;
+  const digests = held.pushedAs.map(digestOf);
+  const deployed = await deployedContainers(context, users);
+  return deployed.some(({ Image }) => digests.includes(digestOf(Image))) || isInRegistry(context, held);
+};
+
 /** An image that is here for another platform counts as missing. */
 const suits = async (context: Context, wanted: ImageBuild, users: ServiceSpec[], held: Found) => {
-  if (held.isPublic || held.platform === '') return true;
+  if (held.platform === '') return true;
   const asked = askedPlatform(context, wanted);
   return asked ? isFor(asked, machineOf(held.platform)) : !(await faultOf(context, wanted, users, held));
 };
@@ -123,13 +154,14 @@ const provide = async (
   const { image, isNamed, isAlways } = wanted;
   const isForced = !isDry && (mode === 'always' || (isAlways && mode === 'missing'));
   const held = await find(context, wanted);
+  if (held && !isForced && (await isPublic(context, users, held))) return { ...held, isPublic: true };
   if (held && !isForced && (mode === 'never' || (await suits(context, wanted, users, held)))) return held;
   if (mode === 'never' || isDry) return null;
   const mayPull = isNamed && !isForced && !held;
   const isPulled = mayPull && (await runDocker(context.io, { args: ['pull', '--quiet', image] })).code === 0;
   if (!isPulled) await build(context, wanted, users);
   const found = await find(context, wanted);
-  return found && { ...found, isNew: !isPulled };
+  return found && { ...found, isNew: !isPulled, isPublic: isPulled && !found.isBuilt };
 };
 
 const send = async (context: Context, image: string, layers: string[], shared: number): Promise<void> => {
@@ -154,21 +186,14 @@ const give = async (context: Context, image: string, layers: string[]): Promise<
   });
 };
 
-/**
- * True if the caller may not send builds, as a deployer may not, and the registry has this very image. The containerd image store
- * gives a digest to images that were never pushed, so only the registry can tell. A pull by digest moves no tag.
- */
-const mustComeFromRegistry = async (
-  context: Context,
-  image: string,
-  { pushedAs }: Found,
-): Promise<boolean> => {
-  if (pushedAs === undefined) return false;
+/** True if the caller may not send builds, as a deployer may not, and the registry has this very build. */
+const mustComeFromRegistry = async (context: Context, image: string, found: Found): Promise<boolean> => {
+  if (!found.isBuilt || found.pushedAs.length === 0) return false;
   const isRefused = await context.call('GET /images/:image', { params: { image } }).then(
     () => false,
     (error) => error instanceof CommandError && error.code === 'NOT_ALLOWED',
   );
-  return isRefused && (await runDocker(context.io, { args: ['pull', '--quiet', pushedAs] })).code === 0;
+  return isRefused && isInRegistry(context, found);
 };
 
 /** Tells the agent that it may remove the image once nothing needs it. The image works without that. */
@@ -201,12 +226,7 @@ const presentImage = async (
   services: readonly ServiceSpec[],
   { image, isNamed }: ImageBuild,
 ) => {
-  const { data } = await context.call('GET /services', {});
-  for (const { Name, TaskTemplate } of services) {
-    const held = data.find(({ name }) => name === Name);
-    if (!held || familiarImage(TaskTemplate.ContainerSpec.Image) !== image) continue;
-    const { data: detail } = await context.call('GET /services/:service', { params: { service: held.id } });
-    const { Image, Labels } = detail.spec.TaskTemplate.ContainerSpec;
+  for (const { Image, Labels } of await deployedContainers(context, usersOf(services, image))) {
     const id = Labels?.[BUILT_ID_LABEL];
     if (id === undefined) continue;
     if (!isNamed || familiarImage(withoutDigest(Image)) === exactName(image, id)) return { exact: Image, id };
