@@ -10,11 +10,12 @@ export async function carryImage(
   image: string,
   chains: string[],
   meanwhile?: () => Promise<unknown>,
+  id: string | null = null,
 ): Promise<number> {
   const pieces: Uint8Array[] = [];
   for await (const { bytes } of (await giveImage(source, image, chains)).output) pieces.push(bytes);
   await meanwhile?.();
-  const session = takeImage(target, image, true);
+  const session = takeImage(target, image, true, id);
   for (const piece of pieces) await session.write(piece);
   session.endInput();
   await expectDone(session);

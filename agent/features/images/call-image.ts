@@ -34,8 +34,8 @@ export interface Taker {
   images: Pick<Arrivals, 'watch'>;
 }
 
-/** Loads the image into the engine, or rejects with one line. `count` gets the bytes so far. */
-type Load = (taker: Taker, count: (bytes: number) => void) => Promise<void>;
+/** Loads the image into the engine, or rejects with one line. `count` gets the bytes so far. `id`: the id that the image must have. */
+type Load = (taker: Taker, count: (bytes: number) => void, id: string | null) => Promise<void>;
 
 /** Throws CallRefused when the other host does not have the image. */
 export async function remoteImage(
@@ -46,16 +46,16 @@ export async function remoteImage(
 ): Promise<Load> {
   const { session, startCarrier } = await remoteBulkSession(stream, 'image', { image, chains }, peer);
   if (startCarrier) return byCarrier(session, startCarrier, image);
-  return ({ engine }, count) => feed(takeImage(engine, image, true), bytesOf(session), count);
+  return ({ engine }, count, id) => feed(takeImage(engine, image, true, id), bytesOf(session), count);
 }
 
 const byCarrier =
   (session: ExecSession, startCarrier: StartCarrier, image: string): Load =>
-  async ({ engine, images }, count) => {
+  async ({ engine, images }, count, id) => {
     const target = engine.docker?.target;
     if (!target) throw new Error('the container engine of this host does not support images');
     const carrier = startCarrier<ImageCarrier>(PROGRAM, { count });
-    const taken = images.watch(image, 'built', () => carrier.remote.take(target, image));
+    const taken = images.watch(image, 'built', () => carrier.remote.take(target, image, id));
     // The source's output is empty, and throws the reason if the archive breaks off.
     const given = session.output[Symbol.asyncIterator]().next();
     await Promise.all([given, taken]).finally(() => carrier.end('the image is no longer needed'));

@@ -18,10 +18,10 @@ const methodsOf = (link: Duplex, agent: Remote<{ count(bytes: number): void }>) 
   ...linkMethods(link),
   give: (target: DockerTarget, image: string, chains: string[]) =>
     sendPayload(link, imageArchive(engineAt(target), image, chains, new AbortController().signal)),
-  async take(target: DockerTarget, image: string): Promise<void> {
+  async take(target: DockerTarget, image: string, id: string | null): Promise<void> {
     let countedAt = Number.NEGATIVE_INFINITY;
     // The link proves that the archive is whole, so it needs no trailer.
-    await feed(takeImage(engineAt(target), image, false), receivePayload(link), (bytes) => {
+    await feed(takeImage(engineAt(target), image, false, id), receivePayload(link), (bytes) => {
       if (performance.now() - countedAt < COUNT_EVERY_MS) return;
       countedAt = performance.now();
       void agent.count(bytes);

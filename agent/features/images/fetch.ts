@@ -1,21 +1,36 @@
 /** Fetches images that are in no registry from other hosts. */
 
+import type { State } from '../../../protocol/base/state.ts';
 import { hostName, liveHosts } from '../../../protocol/membership/verdict/view.ts';
+import { isOperator } from '../../../protocol/model/objects/readers.ts';
+import { imageNeeds } from '../../../protocol/reconcile/images/needs.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { peerOf, type Reaching, reach } from '../../between/calls/reach.ts';
 import type { Count } from '../../drivers/engine/docker/pull.ts';
 import { remoteImage, type Taker } from './call-image.ts';
 
+/**
+ * Lists the hosts to ask, operators first, each with the id that its copy of a build must match. An operator's copy is trusted,
+ * because the classic image store cannot prove an id of the containerd store.
+ */
+export function imageSources(state: State, image: string) {
+  const build = imageNeeds(state).find((need) => need.image === image && need.builtId !== null);
+  return liveHosts(state)
+    .filter((host) => host !== state.self)
+    .sort((a, b) => Number(isOperator(state, b)) - Number(isOperator(state, a)))
+    .map((host) => ({
+      host,
+      name: hostName(state, host),
+      id: isOperator(state, host) ? null : (build?.builtId ?? null),
+    }));
+}
+
 /** Asks the live hosts in turn, and loads the image from the first host that has it. Rejects with one line. */
 export async function fetchImage(caller: Reaching & Taker, image: string, count: Count): Promise<void> {
-  const hosts = caller.loop.read((state) =>
-    liveHosts(state)
-      .filter((host) => host !== state.self)
-      .map((host) => ({ host, name: hostName(state, host) })),
-  );
+  const hosts = caller.loop.read((state) => imageSources(state, image));
   const reasons: string[] = [];
   const chains = await caller.engine.layerChains();
-  for (const { host, name } of hosts) {
+  for (const { host, name, id } of hosts) {
     let hasBegun = false;
     const fetch = async (offered: string[]): Promise<void> => {
       const over = new AbortController();
@@ -23,7 +38,7 @@ export async function fetchImage(caller: Reaching & Taker, image: string, count:
         const stream = await reach(caller, host, over.signal);
         const load = await remoteImage(stream, image, offered, peerOf(caller, host));
         hasBegun = true;
-        await load(caller, (bytes) => count({ bytes, from: name }));
+        await load(caller, (bytes) => count({ bytes, from: name }), id);
       } finally {
         over.abort();
       }

@@ -4,15 +4,19 @@ import { startTail } from '../../between/bulk/trailer.ts';
 import { resultOf } from '../../drivers/engine/copy.ts';
 import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
 import { roomIn } from '../../drivers/engine/writing.ts';
+import { type ArchiveCheck, checkArchive } from './checked-archive.ts';
+
+const UNCHECKED: ArchiveCheck = { add: (bytes) => [bytes], end: () => [] };
 
 /**
  * Loads an image from an archive. An archive that comes over a call has a checksum trailer. The engine sees the end of
- * such an archive only if the checksum matches, and keeps nothing otherwise.
+ * such an archive only if the checksum matches, and keeps nothing otherwise. With `id`, nothing but that image is loaded.
  */
 export function takeImage(
   engine: Pick<Engine, 'hasImage' | 'loadImage'>,
   image: string,
   hasTrailer: boolean,
+  id: string | null = null,
 ): ExecSession {
   const layers = new PassThrough();
   // The engine's answer says why it stopped reading.
@@ -28,15 +32,26 @@ export function takeImage(
     .catch(firstLineOf);
   // Otherwise a sender would wait for ever for an engine that has stopped reading.
   void failure.then(() => layers.destroy());
+  const check = id === null ? UNCHECKED : checkArchive(image, id);
+  function pass(next: () => Uint8Array[]): void {
+    try {
+      if (layers.writable) for (const piece of next()) layers.write(piece);
+    } catch (error) {
+      layers.destroy(new Error(firstLineOf(error)));
+    }
+  }
   return {
     ...resultOf(failure),
     async write(bytes) {
       const data = hasTrailer ? tail.add(bytes) : bytes;
-      if (layers.writable && !layers.write(data)) await roomIn(layers);
+      pass(() => check.add(data));
+      if (layers.writableNeedDrain) await roomIn(layers);
     },
     endInput: () => {
-      if (!hasTrailer || tail.isWhole()) layers.end();
-      else layers.destroy(new Error('the image was truncated or damaged in transit'));
+      if (hasTrailer && !tail.isWhole())
+        layers.destroy(new Error('the image was truncated or damaged in transit'));
+      pass(check.end);
+      if (layers.writable) layers.end();
     },
     close: () => layers.destroy(new Error('the connection was lost')),
   };

@@ -30,10 +30,16 @@ let cwd: string;
 const engineOf = (host: number) =>
   openEngine(`unix://${bed.host(host).dockerSocket}`, { mesh: () => 'test', host: 'test' });
 
-async function carry(from: number, to: number, image: string, chains?: string[]): Promise<number> {
+async function carry(
+  from: number,
+  to: number,
+  image: string,
+  chains?: string[],
+  id?: string,
+): Promise<number> {
   const [source, target] = [engineOf(from), engineOf(to)];
   try {
-    return await carryImage(source, target, image, chains ?? (await target.layerChains()));
+    return await carryImage(source, target, image, chains ?? (await target.layerChains()), undefined, id);
   } finally {
     await Promise.all([source.close(), target.close()]);
   }
@@ -138,6 +144,40 @@ describe.skipIf(!ready.ok)('an image with one changed line', () => {
     expect(stdout).toBe(image);
     // The containerd image store uses the digest of the manifest as the id.
     if (from !== 3 && to !== 3) expect(await idOf(to, image)).toBe(await idOf(from, image));
+  });
+
+  it.each(HOSTS)('that host %i has built is only loaded if it matches its id', async (from) => {
+    const image = `checked:${from}`;
+    ok(
+      await bed.exec(from, [
+        'docker',
+        'run',
+        '--name',
+        'checked',
+        '--entrypoint',
+        'touch',
+        WEB_IMAGE,
+        `/${from}`,
+      ]),
+    );
+    ok(await bed.docker(from, 'commit', 'checked', image));
+    const id = (await idOf(from, image)).trim();
+    const otherId = (await idOf(from, WEB_IMAGE)).trim();
+    const expectImage = async (host: number) =>
+      ok(await bed.docker(host, 'run', '--rm', '--pull=never', '--entrypoint', 'ls', image, `/${from}`));
+    for (const to of HOSTS.filter((host) => host !== from)) {
+      await expect(carry(from, to, image, [], otherId)).rejects.toThrow('does not match the id');
+      expect((await bed.docker(to, 'image', 'inspect', image)).code).not.toBe(0);
+      // The containerd image store needs all layers of an image that it gets by the id of its config.
+      await carry(from, to, image, to === 3 ? [] : undefined, id);
+      await expectImage(to);
+    }
+    // The containerd image store can prove the id of either store to its like.
+    ok(await bed.docker(from, 'rm', 'checked'));
+    const engine = engineOf(3);
+    const remove = async () => ok(await bed.docker(3, 'rmi', image));
+    await carryImage(engine, engine, image, [], remove, id).finally(() => engine.close());
+    await expectImage(3);
   });
 
   it.each([1, 3])('is not kept by host %i if a layer is missing', async (to) => {
