@@ -64,6 +64,7 @@ import { reviewRuns } from './reconcile/containers/runs.ts';
 import { reviewShutdown } from './reconcile/containers/shutdown.ts';
 import { adoptUnclaimed, sweepContainers } from './reconcile/containers/sweep.ts';
 import { advanceWorks } from './reconcile/containers/work.ts';
+import { reviewImages } from './reconcile/images/doubts.ts';
 import { reviewRequests } from './views/requests/judge.ts';
 
 const MAX_ROUNDS = 50;
@@ -337,6 +338,7 @@ function review(state: State): void {
   retryRivals(state);
   lookAgain(state);
   keepCopies(state);
+  reviewImages(state);
   revokeRemoved(state);
   shareKeys(state);
   hideProtectedRoutes(state);

@@ -13,7 +13,7 @@ export type ClaimId = string;
  * A host requirement of a service: `path:/dev/ttyUSB0`, `runtime:nvidia`, `platform:linux/arm64`,
  * `gpu:nvidia`, or `mount:` with a shared folder and its mount point.
  */
-export type Requirement = `${'path' | 'mount' | 'runtime' | 'platform' | 'gpu'}:${string}`;
+export type Requirement = `${'path' | 'mount' | 'runtime' | 'platform' | 'gpu' | 'image'}:${string}`;
 
 /** `always`: pull the image even if it is present, since its tag may have moved. `never`: use only a present image. `mesh`: no registry has the image, so another host gives it. */
 export type PullPolicy = 'always' | 'never' | 'mesh';

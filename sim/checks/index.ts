@@ -87,6 +87,7 @@ import { sameAnswers } from './eventually-same-answers.ts';
 import { sameDigest } from './eventually-same-digest.ts';
 import { sameView } from './eventually-same-view.ts';
 import { sameZone } from './eventually-same-zone.ts';
+import { singleImageShown } from './eventually-single-image-shown.ts';
 import { standbysFollow } from './eventually-standbys-follow.ts';
 import { takesPart } from './eventually-takes-part.ts';
 import { alertsTold } from './finally-alerts-told.ts';
@@ -183,6 +184,7 @@ export const CHECKS: Check[] = [
   sameDigest,
   sameView,
   sameZone,
+  singleImageShown,
   standbysFollow,
   takesPart,
   runsAsAsked,

@@ -58,11 +58,15 @@ function fence(engine: EngineModel, driver: Driver, name: string, isFrozen: bool
   });
 }
 
-const look = ({ lacks }: EngineModel, driver: Driver, requirements: Requirement[]): void =>
+const look = ({ lacks, images }: EngineModel, driver: Driver, requirements: Requirement[]): void =>
   driver.report({
     event: 'looked',
     requirements,
-    missing: requirements.filter((requirement) => lacks.has(requirement)),
+    missing: requirements.filter((requirement) =>
+      requirement.startsWith('image:')
+        ? !images.has(requirement.slice('image:'.length))
+        : lacks.has(requirement),
+    ),
   });
 
 function pull(engine: EngineModel, driver: Driver, image: string): void {
@@ -83,7 +87,14 @@ function pull(engine: EngineModel, driver: Driver, image: string): void {
       engine.images.add(image);
       return null;
     },
-    next: (reason) => (reason === null ? driver.report({ event: 'pulled', image }) : fail(reason)),
+    next(reason) {
+      if (reason !== null) {
+        engine.failedPulls.add(image);
+        return fail(reason);
+      }
+      engine.failedPulls.delete(image);
+      driver.report({ event: 'pulled', image });
+    },
     lost: fail,
   });
 }

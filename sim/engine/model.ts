@@ -111,6 +111,8 @@ export interface EngineModel {
   /** how often the engine was started */
   starts: number;
   images: Set<string>;
+  /** for checks: the images whose last pull has failed */
+  failedPulls: Set<string>;
   containers: Map<string, Container>;
   /** names of the volumes that exist, with the time at which each was created */
   volumes: Map<string, Millis>;
@@ -192,6 +194,7 @@ export const createEngine = (
   isUp: true,
   starts: 0,
   images: new Set(),
+  failedPulls: new Set(),
   containers: new Map(),
   volumes: new Map(),
   writes: new Map(),

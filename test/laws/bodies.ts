@@ -184,6 +184,7 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
         backAt: undefined,
       }),
       proxyImage: fc.constantFrom(undefined, 'no image'),
+      images: fc.constantFrom(undefined, [{ image: 'web:1', status: 'failed' as const }]),
       missingVolumes: fc.constantFrom(undefined, ['shop_db']),
       unlinked: fc.constantFrom(undefined, [{ host: 'other', isPortOpen: true, isApart: false }]),
       narrow: fc.constantFrom(undefined, [700_416]),

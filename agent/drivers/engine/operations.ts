@@ -101,7 +101,7 @@ export function operations(
     stops: semaphore(STOPS.width, STOPS.releaseAfterMs),
     pulls: semaphore(PULLS.width, PULLS.releaseAfterMs),
     pulling: new Map(),
-    missingOf: requirementChecker(),
+    missingOf: requirementChecker(undefined, (image) => hasImage(driver, image)),
     isListingAgain: false,
     observing: new Map(),
     latest: new Map(),
@@ -112,6 +112,12 @@ export function operations(
     lacks: (requirements) => lacks(context, requirements),
   };
 }
+
+const hasImage = (driver: Driver, image: string): Promise<boolean> =>
+  driver.pull(image, 'never').then(
+    () => true,
+    () => false,
+  );
 
 function performOne(context: OperationContext, op: EngineOp): Promise<void> {
   switch (op.op) {

@@ -1,4 +1,4 @@
-/** Finds the host requirements of services that this host does not meet: paths, shared folders, GPUs, runtimes and platforms. */
+/** Finds the host requirements of services that this host does not meet: paths, shared folders, GPUs, runtimes, platforms and images. */
 
 import { stat } from 'node:fs/promises';
 import type { Requirement } from '../../../protocol/base/engine.ts';
@@ -19,17 +19,22 @@ type Look = (path: string) => Promise<boolean>;
  * Returns a function that lists the missing host requirements. Paths are checked one at a time, so a hung file
  * server blocks only one thread of Node's pool. The agent needs the other threads to store rows.
  */
-export function requirementChecker(look: Look = isThere) {
+export function requirementChecker(look: Look = isThere, hasImage: Look = async () => true) {
   const exists = unlessHanging(look);
   return async (requirements: readonly Requirement[], traits: Traits | null): Promise<Requirement[]> => {
     const missing: Requirement[] = [];
     for (const requirement of requirements)
-      if (!(await isHere(requirement, traits, exists))) missing.push(requirement);
+      if (!(await isHere(requirement, traits, exists, hasImage))) missing.push(requirement);
     return missing;
   };
 }
 
-async function isHere(requirement: Requirement, traits: Traits | null, exists: Look): Promise<boolean> {
+async function isHere(
+  requirement: Requirement,
+  traits: Traits | null,
+  exists: Look,
+  hasImage: Look,
+): Promise<boolean> {
   const at = requirement.indexOf(':');
   const [kind, name] = [requirement.slice(0, at), requirement.slice(at + 1)];
   if (kind === 'path') return exists(name);
@@ -37,6 +42,7 @@ async function isHere(requirement: Requirement, traits: Traits | null, exists: L
     const { path, point } = partsOfMount(name);
     return (await answers(path)) && hasSharedFolder(path, point);
   }
+  if (kind === 'image') return hasImage(name);
   if (kind === 'gpu') return hasGpu(exists);
   // Without an engine the host takes no tasks. The check runs again once the engine is back.
   if (traits === null) return true;

@@ -33,6 +33,7 @@ import { claimStatus, isLost } from '../claims/status.ts';
 import { failureText, reasonText } from '../claims/texts.ts';
 import { anonymousElsewhere } from './anonymous-home.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
+import { servicesWithoutImage } from './image-reports.ts';
 import { quarantineIn } from './quarantine.ts';
 import { isWantedIn } from './rollout-rows.ts';
 import { taskName } from './task-name.ts';
@@ -120,7 +121,7 @@ export function bareCandidate(state: State, host: HostId): Candidate {
     memoryMille: usage?.memoryMille ?? 0,
     disk: load?.disk,
     diskPressure: Math.max(0, ((load?.disk?.usedMille ?? 0) - diskTightMille) / (1000 - diskTightMille)),
-    quarantine: new Map(),
+    quarantine: servicesWithoutImage(state, host),
     pauses: host === state.self ? pausesHere(state) : new Map(),
   };
 }

@@ -8,6 +8,7 @@ import type { Millis } from '../../base/time.ts';
 import { isBuilt } from '../../model/services/options/built.ts';
 import { containerOptions } from '../../model/services/options/index.ts';
 import type { Service } from '../../model/services/read.ts';
+import { reportPull } from './image-reports.ts';
 
 /** An image that was seen this recently counts as present. If it is gone after all, the start of the container fails. */
 const SEEN_MS: Millis = 5_000;
@@ -38,6 +39,8 @@ export function noteFetched(state: State, image: string, error: string | null): 
   fetching.delete(image);
   for (const other of images.keys()) if (!isSeen(state, other)) images.delete(other);
   if (error === null) images.set(image, state.now);
+  // A failure of the engine says nothing about the image.
+  if (state.local.engine !== null) reportPull(state, image, error !== null);
   const kept = state.standbys.pulls.get(image);
   if (!kept) return;
   // The host of a standby asks the other hosts for an image that its registry does not give (rule F2).

@@ -7,6 +7,7 @@ import type { EngineEvent, Requirement } from '../../base/engine.ts';
 import { emit, type State } from '../../base/state.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
 import type { Service } from '../../model/services/read.ts';
+import { reportLook } from './image-reports.ts';
 
 /** Returns whether this host has all that the service needs; null: its engine has not answered yet. */
 export function meetsRequirements(state: State, { requirements }: Service): boolean | null {
@@ -31,6 +32,10 @@ export function onLooked(
   for (const requirement of requirements) {
     asked.delete(requirement);
     const isHere = !missing.includes(requirement);
+    if (requirement.startsWith('image:')) {
+      reportLook(state, requirement.slice('image:'.length), isHere);
+      continue;
+    }
     if (known.get(requirement) === isHere) continue;
     known.set(requirement, isHere);
     // Services that waited for this answer may count as idle.

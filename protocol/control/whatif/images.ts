@@ -1,7 +1,8 @@
 /** Tells which hosts could get an image that no registry provides. */
 
+import { hostsThatFailed } from '../../auction/placement/image-reports.ts';
 import { pullOf } from '../../auction/placement/images.ts';
-import { digestOf } from '../../base/formats/image-name.ts';
+import { digestOf, imageText } from '../../base/formats/image-name.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { hostName, liveHosts } from '../../membership/verdict/view.ts';
@@ -19,7 +20,7 @@ export const IMAGE_FILTER = 'image';
 export function imagesToFind(state: State): string[] {
   const images = [...state.services.values()].flatMap(({ id, spec }) => {
     const { image, policy } = pullOf(spec);
-    if (policy === 'mesh' || policy === 'never') return image;
+    if (policy === 'mesh' || policy === 'never' || hostsThatFailed(state, image).length > 0) return image;
     const isPulled = entriesOfService(state.table, id).some(
       ({ row, body }) =>
         row.kind === 'claim' && (body as ClaimBody).image === image && hasRegistryDigest(body as ClaimBody),
@@ -40,6 +41,12 @@ export function imageMissing(
   const held = copies.get(image);
   if (!held || held.some((copy) => copy.host === host)) return null;
   if (policy === 'never') return `does not have the image ${image}, and pull_policy is never`;
+  const failed = hostsThatFailed(state, image);
+  // A registry that has refused one host is not expected to serve another.
+  if (policy === 'mesh' ? failed.includes(host) : failed.length > 0) {
+    const [name] = failed.map((one) => hostName(state, one)).sort();
+    return `does not have the image ${imageText(image)}, which ${name} has failed to get`;
+  }
   if (policy !== 'mesh')
     return held.length === 0 || held.some(({ hasDigest }) => hasDigest)
       ? null

@@ -96,6 +96,7 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     failingDomains: state.local.requests.failing.length > 0 ? state.local.requests.failing : undefined,
     pathReports: state.local.requests.pathReports.length > 0 ? state.local.requests.pathReports : undefined,
     missingVolumes: missingOf(state),
+    images: state.local.imageReports?.length === 0 ? undefined : (state.local.imageReports ?? held?.images),
     ipv6: state.network.up ? state.network.up.hasIpv6 : held?.ipv6,
     setBack: setBackToRecord(state, held?.setBack),
   };

@@ -11,7 +11,7 @@ import type { Millis } from '../../base/time.ts';
 import type { SeenShutdown } from '../../membership/verdict/shutdown.ts';
 import type { PathCount } from '../../network/domains/paths.ts';
 import type { RequestCount, Trial } from '../../network/domains/requests.ts';
-import type { PathReport } from '../../rows/records/host.ts';
+import type { ImageReport, PathReport } from '../../rows/records/host.ts';
 
 export interface Failures {
   slot: Slot;
@@ -110,6 +110,11 @@ export interface LocalState {
   images: Map<string, Millis>;
   /** images that this host keeps a copy of, with the time of the last check */
   keptImages: Map<string, Millis>;
+  /** absent: as in the host record of the last start (rule N30) */
+  imageReports?: ImageReport[];
+  /** the next look or pull for each image that is in doubt */
+  imageChecks: Map<string, { dueAt: Millis; failingSince?: Millis }>;
+  nextImageReviewAt: Millis;
   work: Map<ClaimId, Work>;
   ending: Map<string, Ending>;
   /** names of the containers that were killed at the end of their grace period */
@@ -158,6 +163,8 @@ export const createLocal = (): LocalState => ({
   fetching: new Set(),
   images: new Map(),
   keptImages: new Map(),
+  imageChecks: new Map(),
+  nextImageReviewAt: 0,
   work: new Map(),
   ending: new Map(),
   killed: new Set(),

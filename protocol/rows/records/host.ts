@@ -1,7 +1,7 @@
 /** The record of a host about itself. A higher incarnation voids all accusations of lower ones (rule V15). */
 
 import type { Requirement } from '../../base/engine.ts';
-import { dictionary, flag, integer, list, object, optional, text } from '../../base/wire/shape.ts';
+import { dictionary, flag, integer, list, object, oneOf, optional, text } from '../../base/wire/shape.ts';
 import type { Entry, RecordKind } from './kind.ts';
 import { entriesOf } from './table.ts';
 
@@ -67,6 +67,13 @@ const shutdown = object({
   backAt: optional(integer()),
 });
 export type Shutdown = ReturnType<typeof shutdown>;
+
+export const MAX_IMAGE_REPORTS = 50;
+export const MAX_IMAGE_NAME = 500;
+
+/** `absent`: the host lacks the image, and has not tried to get it; `failed`: its last try has failed */
+const imageReport = object({ image: text(MAX_IMAGE_NAME), status: oneOf('present', 'absent', 'failed') });
+export type ImageReport = ReturnType<typeof imageReport>;
 
 const parse = object({
   name: text(253),
@@ -135,6 +142,8 @@ const parse = object({
   pathReports: optional(list(pathReport, MAX_PATH_REPORTS)),
   /** volumes of stopped services that this host should have, and lacks */
   missingVolumes: optional(list(text(300), 20)),
+  /** the images that hosts may be unable to get (rule N30) */
+  images: optional(list(imageReport, MAX_IMAGE_REPORTS)),
   /** true if this host has an IPv6 address that clients can reach */
   ipv6: optional(flag),
   /** the address of a NAT router that forwards to this host, from `--public-address` */

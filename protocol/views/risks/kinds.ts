@@ -23,6 +23,7 @@ import { unfencedVolumes, volumesInFirstSync, volumesWithoutFailover } from './f
 import { keyExpires } from './key-expires.ts';
 import { openPaths } from './open-paths.ts';
 import { scatteredData } from './scattered-data.ts';
+import { singleImage } from './single-image.ts';
 import { splitStack } from './split-stack.ts';
 
 interface Kind {
@@ -86,6 +87,7 @@ export const RISKS: Record<string, Kind> = {
     text: (domains) => `a single task serves ${domains}`,
     fix: 'deploy: {replicas: 2}',
   },
+  'single-image': singleImage,
   'open-path': {
     subjects: openPaths,
     text: (paths) => `anyone can visit ${paths}, although other parts of the domain are private`,

@@ -220,4 +220,46 @@ describe.skipIf(needs.some((need) => !need.ok))('hosts of both image stores', ()
     });
     await untilServes();
   });
+
+  it('send an image that a user has built and not pushed, so that the service outlives its host', async () => {
+    const registry = registryOf(bed, 5000);
+    await registry.start();
+    const image = `${registry.address}/team-app`;
+    writeFileSync(join(cwd, 'text'), 'team');
+    ok(await bed.exec(2, ['docker', 'build', '-t', image, cwd], { env: { DOCKER_BUILDKIT: '0' } }));
+    const deployTeam = async (stack: string, keys: string): Promise<void> => {
+      const service = `{image: "${image}", stop_grace_period: 0s, deploy: {replicas: 2}, ${keys}}`;
+      writeFileSync(join(cwd, 'compose.yaml'), `services:\n  web: ${service}\n`);
+      const { code, out, err } = await shoal(['deploy', stack], {
+        socket: bed.host(2).shoalSocket,
+        cwd,
+        env: envOf(2),
+      });
+      expect(code, out + err).toBe(0);
+    };
+    const hostsOf = async (service: string) => (await running(bed, service)).map(({ host }) => host).sort();
+    const showsRisk = async () => (await cli(bed.host(1), 'status')).out.includes('the image of bare_web or');
+    await deployTeam('team', 'build: .');
+    expect(await hostsOf('team_web')).toEqual([1, 2]);
+
+    // Without `build` nothing is sent, which is a risk until the registry has the image.
+    await deployTeam('bare', '');
+    expect(await hostsOf('bare_web')).toEqual([2, 2]);
+    await until('the risk is shown', HEAL_MS, showsRisk);
+    expect((await cli(bed.host(1), 'whatif', '--json')).out).toContain('which h1 has failed to get');
+    ok(await bed.docker(2, 'push', image));
+    await until('the risk is gone', HEAL_MS, async () => !(await showsRisk()));
+    await deployTeam('pushed', 'build: .');
+    expect((await running(bed, 'pushed_web')).map(({ labels }) => labels['shoal.built'])).toEqual([
+      undefined,
+      undefined,
+    ]);
+
+    await registry.stop();
+    await bed.kill(2);
+    await until('host 1 runs both replicas', HEAL_MS, async () => {
+      const ids = ok(await bed.docker(1, 'ps', '--quiet', '--filter', 'name=team_web'));
+      return ids.trim().split('\n').length === 2;
+    });
+  });
 });

@@ -296,6 +296,14 @@ const AT_REST: Record<string, Proof> = {
   'an unfilled slot shows a reason': {
     doctor: (mesh) => void dropRow(hostOf(mesh, 2), claimOf(mesh, 2).row),
   },
+  'after a failed pull, two hosts have the image or the risk is shown': {
+    doctor: (mesh) => {
+      for (const index of [2, 3]) hostOf(mesh, index).engine.images.clear();
+      hostOf(mesh, 2).engine.failedPulls.add('web:1');
+      const reason = { kind: 'image-failed', image: 'web:1', text: '' } as const;
+      claimOf(mesh, 2).body.lastFailure = { host: hostOf(mesh, 2).id, times: 1, reason };
+    },
+  },
   'no ended container is left behind': { doctor: (mesh) => endTooOften(mesh, 2), says: /earlier is exited/ },
   'every slot that some host can run is held': {
     doctor: (mesh) => {

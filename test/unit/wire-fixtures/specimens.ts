@@ -165,6 +165,7 @@ function host(): Bodies['host'] {
     shutdown: undefined,
     proxyImage: undefined,
     locks: undefined,
+    images: undefined,
     missingVolumes: undefined,
     unlinked: undefined,
     narrow: undefined,

@@ -46,7 +46,7 @@ export interface Candidate extends Described {
   disk: Disk | undefined;
   /** 0 if the disk has plenty of space, 1 if it has none */
   diskPressure: number;
-  /** services in a crash loop on this host, with the reason (rule C17) */
+  /** services in a crash loop on this host, or whose image it cannot get, with the reason (rules C17, N30) */
   quarantine: Map<string, string>;
   /** slots that the host does not take for now after a failure, with the reason; each host knows only its own */
   pauses: Map<Slot, string>;

@@ -1,0 +1,52 @@
+/** Keeps this host's reports on images up to date, while it is in doubt whether hosts can get them (rule N30). */
+
+import {
+  hostsThatFailed,
+  imageStatus,
+  reportImage,
+  reportsOf,
+} from '../../auction/placement/image-reports.ts';
+import { fetchImage, pullOf } from '../../auction/placement/images.ts';
+import { isOneOff } from '../../auction/placement/one-off.ts';
+import { digestOf } from '../../base/formats/image-name.ts';
+import { emit, type State } from '../../base/state.ts';
+import type { Millis } from '../../base/time.ts';
+import { imageIn } from '../../model/services/image.ts';
+import { isAtStop, type Service } from '../../model/services/read.ts';
+import { type ClaimBody, hasRegistryDigest } from '../../rows/records/claim.ts';
+import { entriesOfService } from '../../rows/records/table.ts';
+
+const REVIEW_MS: Millis = 5_000;
+/** Users load and prune images without shoal. */
+const LOOK_EVERY_MS: Millis = 60_000;
+
+/** True if a host has failed to get the image, hosts may not pull it, or no registry is known to have it. */
+function isInDoubt(state: State, service: Service): boolean {
+  if (isOneOff(service) || isAtStop(service)) return false;
+  const { image, policy } = pullOf(service.spec);
+  if (policy === 'never' || hostsThatFailed(state, image).length > 0) return true;
+  if (policy === 'mesh' || digestOf(image) !== null) return false;
+  const started = entriesOfService(state.table, service.id)
+    .flatMap(({ row, body }) => (row.kind === 'claim' ? (body as ClaimBody) : []))
+    .filter((claim) => claim.image === image && claim.imageId !== undefined);
+  return started.length > 0 && !started.some(hasRegistryDigest);
+}
+
+/** Called at intervals. A host whose pull has failed tries again. The others only look, since a spare copy would cost them disk space. */
+export function reviewImages(state: State): void {
+  const { local, now, self } = state;
+  if (!local.isReady || local.engine === null || now < local.nextImageReviewAt) return;
+  local.nextImageReviewAt = now + REVIEW_MS;
+  const services = [...state.services.values()].filter((service) => isInDoubt(state, service));
+  const inDoubt = new Map(services.map((service) => [imageIn(service.spec), service]));
+  for (const { image } of reportsOf(state, self)) if (!inDoubt.has(image)) reportImage(state, image);
+  for (const image of local.imageChecks.keys()) if (!inDoubt.has(image)) local.imageChecks.delete(image);
+  for (const [image, service] of inDoubt) {
+    const check = local.imageChecks.get(image);
+    if (check && now < check.dueAt) continue;
+    local.imageChecks.set(image, { ...check, dueAt: now + LOOK_EVERY_MS });
+    if (imageStatus(state, self, image) !== 'failed')
+      emit(state, { kind: 'engine', op: { op: 'look', requirements: [`image:${image}`] } });
+    else if (!state.membership.load.disk?.isFull) fetchImage(state, service);
+  }
+}
