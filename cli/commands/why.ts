@@ -1,6 +1,6 @@
 /** `shoal why SERVICE[.SLOT]`: explains where each task runs, with the bids, refusals and loads that decided it. */
 
-import type { WhyInfo } from '../../protocol/base/contract/api.ts';
+import type { WhyInfo } from '../../protocol/base/contract/why.ts';
 import { mille, oneLine, type Style, span } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
@@ -46,6 +46,7 @@ const loadRows = (info: WhyInfo): string[][] =>
 const explain = (info: WhyInfo, context: Context): string =>
   [
     headline(info, context),
+    ...(info.decidedBy ? [indent(oneLine(info.decidedBy.text))] : []),
     ...section(context, ['bid of', 'score', 'term', 'result'], bidRows(info, context)),
     ...section(
       context,

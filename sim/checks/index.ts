@@ -39,6 +39,7 @@ import { noBidAgainstHolder } from './anytime-no-bid-against-holder.ts';
 import { noEmptyVolume } from './anytime-no-empty-volume.ts';
 import { noFailedStep } from './anytime-no-failed-step.ts';
 import { noFalseDeath } from './anytime-no-false-death.ts';
+import { noMoveBack } from './anytime-no-move-back.ts';
 import { noWriteLost } from './anytime-no-write-lost.ts';
 import { oldBootUnnamed } from './anytime-old-boot-unnamed.ts';
 import { oneHolderPerSide } from './anytime-one-holder-per-side.ts';
@@ -63,6 +64,7 @@ import { scaleChangesModeOnly } from './anytime-scale-changes-mode-only.ts';
 import { selfIsMember } from './anytime-self-is-member.ts';
 import { sequenceNeverReused } from './anytime-sequence-never-reused.ts';
 import { servedUntilReplaced } from './anytime-served-until-replaced.ts';
+import { spreadKept } from './anytime-spread-kept.ts';
 import { startsInOrder } from './anytime-starts-in-order.ts';
 import { storeMatchesMemory } from './anytime-store-matches-memory.ts';
 import { verdictHasAccuser } from './anytime-verdict-has-accuser.ts';
@@ -92,6 +94,7 @@ import { standbysFollow } from './eventually-standbys-follow.ts';
 import { takesPart } from './eventually-takes-part.ts';
 import { alertsTold } from './finally-alerts-told.ts';
 import { dnsAnswers } from './finally-dns-answers.ts';
+import { evenOrRisk } from './finally-even-or-risk.ts';
 import { mergeLaws } from './finally-merge-laws.ts';
 import { reasonsGiven } from './finally-reasons-given.ts';
 import { removedIsGone } from './finally-removed-is-gone.ts';
@@ -166,6 +169,8 @@ export const CHECKS: Check[] = [
   runBeginsOnce,
   runsOncePerHost,
   servedUntilReplaced,
+  spreadKept,
+  noMoveBack,
   startsInOrder,
   verdictHasObservers,
   verdictsSettle,
@@ -190,6 +195,7 @@ export const CHECKS: Check[] = [
   runsAsAsked,
   alertsTold,
   dnsAnswers,
+  evenOrRisk,
   mergeLaws,
   reasonsGiven,
   removedIsGone,

@@ -199,6 +199,7 @@ describe('detailed answers', () => {
         holder: 'beta',
         state: 'running',
         message: null,
+        decidedBy: { entry: 'score', text: 'beta came before alpha because it had a better score' },
         bids: [
           { host: 'beta', score: 912_000, term: 0, won: true },
           { host: 'alpha', score: 400_000, term: 0, won: false },
@@ -210,8 +211,9 @@ describe('detailed answers', () => {
       },
     ];
     const { out } = await ask('why', 'shop_web.1');
-    expect(out.split('\n').slice(0, 8)).toEqual([
+    expect(out.split('\n').slice(0, 9)).toEqual([
       'shop_web.1 is running on beta',
+      '  beta came before alpha because it had a better score',
       '  BID OF  SCORE  TERM  RESULT',
       '  beta    0.912  0     won',
       '  alpha   0.400  0     lost',

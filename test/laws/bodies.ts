@@ -49,7 +49,13 @@ const risingIncarnation = <B extends { incarnation: number }>(before: B, next: B
 
 /** The latest date in JavaScript. */
 const LAST_DATE_MS = 8_640_000_000_000_000;
-const NO_REASONS: ClaimReasons = { bids: [], refused: [], loads: {}, movedFrom: undefined };
+const NO_REASONS: ClaimReasons = {
+  bids: [],
+  refused: [],
+  loads: {},
+  decidedBy: undefined,
+  movedFrom: undefined,
+};
 
 const reason = fc.constantFrom<Reason>(
   { kind: 'scaled-down' },

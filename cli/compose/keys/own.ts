@@ -102,7 +102,7 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
     },
   ),
   rebalance: flag(
-    '`false`: running tasks never move to a host that joins or returns. ' +
+    '`false`: running tasks never move to even out the hosts. ' +
       '`true`: they may move even with one replica, or with `restart: "no"` or `on-failure`.',
     (draft, isOn) => {
       draft.rebalance = isOn;

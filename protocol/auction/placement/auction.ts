@@ -169,30 +169,37 @@ function bidFor(state: State, service: Service, open: SlotView[]): void {
     return Math.min(MAX_WIDEN, 2 ** Math.floor(ageMs / WIDEN_EVERY_MS));
   };
   const views = new Map(open.map((view) => [view.slot, view]));
-  for (const nomination of nominate(state, service, [...views.keys()], bidderFactor, true)) {
+  const nominations = nominate(state, service, [...views.keys()], bidderFactor, true);
+  const hasBid = (slot: Slot): boolean => state.local.work.has(claimId(slot, service.generation));
+  // Ranks do not count this host's bids, nor the later slots that it is to win.
+  let getsReplica = nominations.some(({ slot, expected }) => expected === state.self || hasBid(slot));
+  for (const nomination of nominations) {
     const view = views.get(nomination.slot);
     const slot = state.openSlots.get(nomination.slot);
     if (slot) slot.expected = nomination.expected;
-    if (view && nomination.bid && !leavesToExpected(state, service, nomination))
-      bid(state, serviceInSlot(state, service, view.slot), view, nomination);
+    if (!view || !nomination.bid || leavesToExpected(state, service, nomination, getsReplica)) continue;
+    bid(state, serviceInSlot(state, service, view.slot), view, nomination);
+    getsReplica ||= hasBid(view.slot);
   }
 }
 
 /**
  * Returns true while this host leaves the slot to the host that is expected to win it (rule C14). The wait is
  * longer while hosts are new to each other: a host that has not heard all other hosts expects to win too
- * often, and the first one to start would take every slot. It is longest if this host would get a further replica,
- * since the expected host may just be slow.
+ * often, and the first one to start would take every slot. It is longest if this host has a worse rank
+ * or is about to get another replica, since the expected host may just be slow.
  */
 function leavesToExpected(
   state: State,
   service: Service,
-  { slot, expected, wouldCrowd }: Nomination,
+  { slot, expected, isOutranked }: Nomination,
+  getsReplica: boolean,
 ): boolean {
   const isForming = !isEverybodyHeard(state);
   if (expected === null || (expected === state.self && !isForming)) return false;
   const { resumeAloneMs, slowHostMs } = state.config.tunables;
-  const extraWaitMs = wouldCrowd ? slowHostMs : isForming || isNew(state, expected) ? resumeAloneMs : 0;
+  const maySpoilSpread = isOutranked || (getsReplica && expected !== state.self);
+  const extraWaitMs = maySpoilSpread ? slowHostMs : isForming || isNew(state, expected) ? resumeAloneMs : 0;
   const until = (state.openSlots.get(slot)?.since ?? 0) + standbyMs(state) + extraWaitMs;
   if (state.now >= until) return false;
   lookAgainAt(state, service.id, until);
@@ -251,6 +258,7 @@ export function bidBody(state: State, service: Service, view: SlotView, nominati
     repeats: repeatOf(state, service)?.stamp,
     term: view.nextTerm,
     score: nomination.score,
+    keepsSpread: true,
     boot: bootOf(state),
     engineStart: state.local.engine?.startId ?? '',
     memoryBytes: nomination.item.memoryBytes,
@@ -322,6 +330,7 @@ const reasonsOf = (nomination: Nomination, term: number): ClaimReasons => ({
         [Math.min(MAX_AMOUNT, cpuMille), Math.min(MAX_AMOUNT, tasks)],
       ]),
   ),
+  decidedBy: nomination.decidedBy,
   movedFrom: undefined,
 });
 

@@ -1,5 +1,5 @@
 /**
- * Decides whether a move of one task evens out the hosts (rule C42). Only published rows count, and no measured load, so the two hosts
+ * Decides whether a move of one task evens out the hosts (rules C42, C65). Only published rows count, and no measured load, so the two hosts
  * agree. The measures are, in this order: how evenly the service is spread over zones, then over hosts, then reservations, then the
  * number of tasks. A move improves one measure and worsens no earlier one, so no task moves back.
  */
@@ -7,15 +7,15 @@
 import type { HostId } from '../../base/identity.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { attributeOf } from '../../model/services/constraints/parse.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { candidatesOf, itemOf, reserve } from './candidates.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';
 import { tasksAmong } from './kin.ts';
 import { offerIn, successorOf } from './moves.ts';
+import { differenceOf, measuresOf, SPREAD } from './rank.ts';
 import { hasReservations, reservedShare } from './score.ts';
-import { spreadFactors } from './spread.ts';
+import { replicasOn, zoneOf } from './spread.ts';
 
 /** Hosts count as even if the emptier one has this much of what the fuller one has. */
 const EVEN = 0.9;
@@ -34,51 +34,57 @@ export function hostsAfter(state: State, offers: readonly ClaimEntry[]): Candida
   return hosts;
 }
 
-/** Returns how much the move improves the balance, for comparison with other moves; 0: the task stays. */
-export function gainOf(hosts: readonly Candidate[], item: Item, source: HostId, target: HostId): number {
+/**
+ * Returns how much the move improves the balance, for comparison with other moves; 0: the task stays.
+ * `countsLoad`: reservations and the number of tasks may justify the move too.
+ */
+export function gainOf(
+  hosts: readonly Candidate[],
+  item: Item,
+  source: HostId,
+  target: HostId,
+  countsLoad = true,
+): number {
   const [from, to] = [source, target].map((id) => hosts.find(({ host }) => host === id));
-  if (!from || !to || !isWelcome(to, item)) return 0;
-  if (tasksAmong(to, item.kin?.alike) > tasksAmong(from, item.kin?.alike)) return 0;
-  const replicas = (host: Candidate): number => host.tasksOf.get(item.service) ?? 0;
-  const isCloser = item.spreadOver.length > 0 ? comparePlaces(hosts, item, from, to) : 0;
-  if (isCloser !== 0) return isCloser > 0 ? 3 : 0;
-  if (replicas(to) >= replicas(from)) return 0;
-  const placeOf = (host: Candidate): string =>
-    item.spreadOver
-      .map((one) => attributeOf(host, one))
-      .join()
-      .toLowerCase();
+  if (!from || !to) return 0;
+  const { entry, lead } = differenceOf(measuresOf(item, hosts, SPREAD), to, from);
+  if (lead < 0 || (lead === 0 && !countsLoad) || !isWelcome(to, item)) return 0;
+  const replicas = (host: Candidate): number => replicasOn(host, item.service);
+  if (entry === 'zones') return 2 + lead + 1 / (1 + replicas(to));
   // Compare only with hosts of the two zones involved, since zones may differ in size.
-  const places = [from, to].map(placeOf);
+  const zones = [from, to].map((host) => zoneOf(host, item.spreadOver));
   const others = (): Candidate[] =>
-    hosts.filter((host) => host === from || (places.includes(placeOf(host)) && isWelcome(host, item)));
-  if (replicas(from) - replicas(to) > 1) {
-    const gain = gainBy(replicas, replicas(to) + 1, from, to, others);
-    return gain > 0 ? 1 + gain : 0;
+    hosts.filter(
+      (host) => host === from || (zones.includes(zoneOf(host, item.spreadOver)) && isWelcome(host, item)),
+    );
+  if (lead > 0) {
+    const [high, low] = [replicas(from), replicas(to)];
+    return isFinalMove(high, low, others().map(replicas)) ? 2 - low / high : 0;
   }
+  if (tasksAmong(to, item.kin?.alike) > tasksAmong(from, item.kin?.alike)) return 0;
   return hasReservations(item)
     ? gainBy((host) => reservedShare(host), reservedShare(to, item), from, to, others)
     : gainBy(({ tasks }) => tasks, to.tasks + 1, from, to, others);
 }
 
-const isWelcome = (host: Candidate, item: Item): boolean =>
-  !host.slots.has(item.slot) &&
-  !host.quarantine.has(item.service) &&
-  host.diskPressure === 0 &&
-  host.memoryMille < FULL_MILLE &&
-  firstRefusal(host, item) === null;
+export const isWelcome = (host: Candidate, item: Item): boolean =>
+  !host.slots.has(item.slot) && whyUnwelcome(host, item) === null;
 
-/** Positive if the preferences of the service favour the new host, negative if they favour the present one. */
-function comparePlaces(hosts: readonly Candidate[], item: Item, from: Candidate, to: Candidate): number {
-  for (let depth = 1; depth <= item.spreadOver.length; depth++) {
-    const factors = spreadFactors(hosts, [from, to], {
-      ...item,
-      spreadOver: item.spreadOver.slice(0, depth),
-    });
-    const lead = (factors.get(to) ?? 1) - (factors.get(from) ?? 1);
-    if (lead !== 0) return lead;
-  }
-  return 0;
+/** Returns why a task that runs well elsewhere does not move to this host, or null. */
+export function whyUnwelcome(host: Candidate, item: Item): string | null {
+  if (host.diskPressure > 0) return 'its disk is nearly full';
+  if (host.memoryMille >= FULL_MILLE) return 'its memory is nearly full';
+  return host.quarantine.get(item.service) ?? firstRefusal(host, item)?.reason ?? null;
+}
+
+const meanOf = (values: number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;
+
+/** True if no later move must make up for this one. Only the fullest and the emptiest host may pass the mean. */
+function isFinalMove(high: number, low: number, counts: number[]): boolean {
+  const mean = meanOf(counts);
+  const mayGive = high - 1 >= mean || high === Math.max(...counts);
+  const mayTake = low + 1 <= mean || low === Math.min(...counts);
+  return mayGive && mayTake;
 }
 
 /**
@@ -95,7 +101,6 @@ function gainBy(
 ): number {
   const [high, low] = [loadOf(from), loadOf(to)];
   if (after >= high || low >= EVEN * high) return 0;
-  const loads = others().map(loadOf);
-  const mean = loads.reduce((sum, load) => sum + load, 0) / loads.length;
+  const mean = meanOf(others().map(loadOf));
   return low < mean && mean < high ? 1 - low / high : 0;
 }

@@ -28,7 +28,7 @@ import { lostVolumesOf } from '../../model/volumes/lost.ts';
 import { replacementOf } from '../../model/volumes/replacement.ts';
 import { RUN, takenPort } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import type { ClaimEntry } from '../claims/order.ts';
+import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { claimStatus, isLost } from '../claims/status.ts';
 import { failureText, reasonText } from '../claims/texts.ts';
 import { anonymousElsewhere } from './anonymous-home.ts';
@@ -116,7 +116,7 @@ export function bareCandidate(state: State, host: HostId): Candidate {
     slots: new Set(),
     roomOf: new Map(),
     tasks: 0,
-    tasksOf: new Map(),
+    replicas: new Map(),
     cpuMille: usage?.cpuMille ?? 0,
     memoryMille: usage?.memoryMille ?? 0,
     disk: load?.disk,
@@ -143,12 +143,40 @@ const sentLoad = (state: State): Load | null =>
 
 function occupy(state: State, candidate: Candidate, entry: ClaimEntry): void {
   const { body } = entry;
-  reserve(candidate, {
-    slot: entry.row.id,
-    memoryBytes: body.memoryBytes,
-    nanoCpus: body.nanoCpus,
-    ports: portsOf(state, entry),
-  });
+  reserve(
+    candidate,
+    {
+      slot: entry.row.id,
+      memoryBytes: body.memoryBytes,
+      nanoCpus: body.nanoCpus,
+      ports: portsOf(state, entry),
+    },
+    countsForSpread(state, entry),
+  );
+}
+
+/** True for the newest claim of a slot that the service still has. After a rollback, that is the wanted version. */
+function countsForSpread(state: State, entry: ClaimEntry): boolean {
+  const slot = entry.row.id;
+  const service = state.services.get(slotService(slot));
+  if (!service || !(Number(slotIndex(slot)) <= service.slots.length)) return false;
+  const wanted = ({ row }: ClaimEntry): number => Number(isWantedIn(state, service, slot, row.group));
+  const isNewer = (other: ClaimEntry): boolean => {
+    const laterTerm = other.row.group === entry.row.group ? other.body.term - entry.body.term : 0;
+    return (wanted(other) - wanted(entry) || laterTerm || compareClaims(entry, other)) > 0;
+  };
+  return !entriesOf(state.table, 'claim', slot).some(
+    (other) => other.row.origin !== entry.row.origin && takesRoom(state, other) && isNewer(other),
+  );
+}
+
+/** Adds a task to the host that is expected to win it. The task that it replaces no longer counts for the spread. */
+export function expectOn(state: State, hosts: readonly Candidate[], winner: Candidate, item: Item): void {
+  for (const { row } of entriesOf(state.table, 'claim', item.slot)) {
+    const former = hosts.find(({ host }) => host === row.origin);
+    former?.replicas.get(item.service)?.delete(item.slot);
+  }
+  reserve(winner, item);
 }
 
 /**
@@ -157,6 +185,7 @@ function occupy(state: State, candidate: Candidate, entry: ClaimEntry): void {
 export function reserve(
   candidate: Candidate,
   item: Pick<Item, 'slot' | 'memoryBytes' | 'nanoCpus' | 'ports'>,
+  isReplica = true,
 ): void {
   const service = slotService(item.slot);
   candidate.tasks += 1;
@@ -166,7 +195,8 @@ export function reserve(
     memoryBytes: memoryBytes + item.memoryBytes,
     nanoCpus: nanoCpus + item.nanoCpus,
   });
-  candidate.tasksOf.set(service, (candidate.tasksOf.get(service) ?? 0) + 1);
+  if (isReplica)
+    candidate.replicas.set(service, (candidate.replicas.get(service) ?? new Set<Slot>()).add(item.slot));
   candidate.usedMemoryBytes += item.memoryBytes;
   candidate.usedNanoCpus += item.nanoCpus;
   for (const port of item.ports) candidate.ports.set(port, [...(candidate.ports.get(port) ?? []), item.slot]);

@@ -6,6 +6,7 @@ import { sameValue } from '../../base/wire/same.ts';
 import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { isOneOff } from './one-off.ts';
+import { replicasOn } from './spread.ts';
 
 const isMember = (service: Service): boolean =>
   service.stack !== null && !isGlobal(service.spec) && !isJob(service.spec) && !isOneOff(service);
@@ -23,8 +24,8 @@ export function kinOf(state: State, service: Service): Item['kin'] {
   return kin.alike.length + kin.related.length > 0 ? kin : undefined;
 }
 
-export const tasksAmong = ({ tasksOf }: Candidate, services: readonly string[] = []): number =>
-  services.reduce((sum, id) => sum + (tasksOf.get(id) ?? 0), 0);
+export const tasksAmong = (host: Candidate, services: readonly string[] = []): number =>
+  services.reduce((sum, id) => sum + replicasOn(host, id), 0);
 
 export const withKin = (item: Item, kin: Item['kin'], hosts: readonly Candidate[]): Item =>
   kin
@@ -34,12 +35,8 @@ export const withKin = (item: Item, kin: Item['kin'], hosts: readonly Candidate[
       }
     : item;
 
-/** Counts the replicas on a host, with the tasks of alike services. Related tasks beyond those that every host has count as less than one more. */
-export function crowdOn(candidate: Candidate, { service, kin }: Item): number {
+/** Weighs the tasks with the same image and another command, beyond those that every host has: 0 to 0.6. */
+export function relatedOn(candidate: Candidate, { kin }: Item): number {
   const related = tasksAmong(candidate, kin?.related) - (kin?.fewestRelated ?? 0);
-  return (
-    (candidate.tasksOf.get(service) ?? 0) +
-    tasksAmong(candidate, kin?.alike) +
-    (0.6 * related) / (1 + related)
-  );
+  return (0.6 * related) / (1 + related);
 }

@@ -1,5 +1,5 @@
 /**
- * Notes which hosts have joined, returned or been activated, since rebalancing moves tasks only to such
+ * Notes which hosts have joined, returned or been activated, since load moves tasks only to such
  * newcomers (rule C42). Each host keeps its own notes, in memory. An agent that starts takes all hosts in its
  * store for settled, so an upgrade moves nothing.
  */
@@ -24,6 +24,7 @@ import { REBALANCING } from '../../model/services/needs.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { latest } from '../../rows/records/table.ts';
 import { isLost } from '../claims/status.ts';
+import type { MovePauses } from './move-pauses.ts';
 
 /** `lost`: the host has failed, or other hosts have taken its tasks. `closed`: an operator has drained or paused it, or it reboots. */
 type Presence = 'here' | 'lost' | 'closed';
@@ -33,8 +34,6 @@ interface Newcomer {
   from: Millis;
   /** true: it is back from a failure and has accepted no task since, so the next one counts as a share of the day */
   isToCount: boolean;
-  /** services that this host failed to move to the newcomer */
-  failed: Set<string>;
 }
 
 export interface Arrivals {
@@ -49,6 +48,7 @@ export interface Arrivals {
   newcomers: Map<HostId, Newcomer>;
   /** when each host last got its share after a failure, the latest time first */
   shares: Map<HostId, Millis[]>;
+  pauses: MovePauses;
 }
 
 export const createArrivals = (): Arrivals => ({
@@ -57,6 +57,7 @@ export const createArrivals = (): Arrivals => ({
   stamps: new Map(),
   newcomers: new Map(),
   shares: new Map(),
+  pauses: new Map(),
 });
 
 /**
@@ -79,7 +80,7 @@ export function noteStoredHosts(state: State, { stamps }: Arrivals): void {
 }
 
 export function noteArrivals(state: State, arrivals: Arrivals): void {
-  const { presence, stamps, newcomers, shares } = arrivals;
+  const { presence, stamps, newcomers, shares, pauses } = arrivals;
   for (const [host, { from }] of newcomers)
     if (state.now >= from + state.config.tunables.rebalanceForMs) newcomers.delete(host);
   const view = viewOf(state);
@@ -91,7 +92,7 @@ export function noteArrivals(state: State, arrivals: Arrivals): void {
   const unattended = [...view.withoutVote, ...state.membership.engineGone.keys()];
   for (const host of [...changedSince(view, arrivals.view), ...unattended].sort()) {
     if (!isKnownHost(state, host)) {
-      for (const notes of [presence, stamps, newcomers, shares]) notes.delete(host);
+      for (const notes of [presence, stamps, newcomers, shares, pauses]) notes.delete(host);
       continue;
     }
     const stamp = stampOf(state, host);
@@ -100,12 +101,13 @@ export function noteArrivals(state: State, arrivals: Arrivals): void {
     const now = presenceOf(state, host, before);
     presence.set(host, now);
     const hasArrived = arrivals.view === null ? before === 'closed' : before !== 'here';
+    // The host may have been repaired meanwhile.
+    if (hasArrived) pauses.delete(host);
     if (now !== 'here') newcomers.delete(host);
     else if (hasArrived && hasTasks && host !== state.self)
       newcomers.set(host, {
         from: dueAt(state, arrivals, host, before),
         isToCount: before === 'lost',
-        failed: new Set(),
       });
   }
   arrivals.view = view;

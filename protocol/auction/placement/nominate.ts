@@ -11,15 +11,15 @@ import type { State } from '../../base/state.ts';
 import { atSite } from '../../base/words/sites.ts';
 import { slotsWith } from '../../model/services/groups.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
-import { candidatesOf, itemOf, reserve } from './candidates.ts';
+import { candidatesOf, expectOn, itemOf } from './candidates.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';
 import { mustMakeRoom } from './constraints/room.ts';
 import { isAtSite } from './constraints/site.ts';
 import { kinOf, withKin } from './kin.ts';
-import { hasReservations, packingOf, scoreOf, shownParts } from './score.ts';
-import { byRank, createField, hashOfSlot, shortlist } from './shortlist.ts';
-import { othersOn, spreadFactors } from './spread.ts';
+import { differenceOf, measuresOf, rankHosts } from './rank.ts';
+import { hasReservations, packingOf, shownParts } from './score.ts';
+import { createField, shortlist } from './shortlist.ts';
 import { preferredSite, siteOfSlot } from './stack-site.ts';
 import { hostOfOthers } from './together.ts';
 
@@ -37,8 +37,10 @@ export interface Nomination {
   ranking: { host: HostId; score: number; parts?: Record<string, number> }[];
   /** the host that wins by the published records; null: no host can take the slot */
   expected: HostId | null;
-  /** this host has more tasks of the service than the expected one, so it would spoil the spread */
-  wouldCrowd: boolean;
+  /** the expected host is ahead of this one by more than its score */
+  isOutranked: boolean;
+  /** the entry of the order that separates the best two hosts; absent if there are fewer */
+  decidedBy: string | undefined;
   /** only one host can take the slot, so no bid delay is needed */
   alone: boolean;
   refused: { host: string; filter: string; reason: string }[];
@@ -67,7 +69,7 @@ export function nominate(
     const bidders = Math.max(allBidUpTo, rankBidders * factor(slot), hashBidders * factor(slot));
     const few = field && shortlist(field, item, bidders);
     const isOfOthers = few?.every(({ host }) => host !== state.self);
-    return nominateSlot(state, few && isOfOthers ? few : possible, item, factor(slot));
+    return nominateSlot(state, possible, few && isOfOthers ? few : possible, item, factor(slot));
   });
 }
 
@@ -82,7 +84,7 @@ export function nominateAmong(
   const item = withKin(itemAmong(state, candidates, service, slot, site), kinOf(state, service), candidates);
   // One slot shares its scores with no other, so the slots of the hosts need not be listed.
   const field = createField(candidates, new Set([slot]));
-  return nominateSlot(state, shortlist(field, item, 1) ?? candidates, item, 1);
+  return nominateSlot(state, candidates, shortlist(field, item, 1) ?? candidates, item, 1);
 }
 
 function itemAmong(
@@ -109,39 +111,41 @@ function withFollowers(state: State, item: Item): Item {
   return { ...item, followers, near: hostOfOthers(state, item.slot) };
 }
 
-function nominateSlot(state: State, candidates: Candidate[], item: Item, factor: number): Nomination {
-  const { takers, refused } = takersOf(candidates, item);
-  const factors = spreadFactors(candidates, takers, item);
-  const hashOf = hashOfSlot(item);
-  const eligible = takers.map((candidate) => ({
-    candidate,
-    score: Math.round(scoreOf(candidate, item) * (factors.get(candidate) ?? 1)),
-    hash: hashOf(candidate.host),
-  }));
-  eligible.sort(byRank);
+/** `asked`: all of `hosts`, or a shortlist of them. */
+function nominateSlot(
+  state: State,
+  hosts: Candidate[],
+  asked: Candidate[],
+  item: Item,
+  factor: number,
+): Nomination {
+  const { takers, refused } = takersOf(asked, item);
+  const measures = measuresOf(item, hosts);
+  const eligible = rankHosts(takers, item, measures);
   const own = eligible.find((entry) => entry.candidate.host === state.self);
   const bid = own !== undefined && isNominated(state, eligible, own, factor);
   const loads = Object.fromEntries(
     eligible.map(({ candidate: c }): [string, [number, number]] => [c.host, [c.cpuMille, c.tasks]]),
   );
-  const ranking = eligible.map(({ candidate, score }, at) =>
+  const ranking = eligible.map(({ candidate, bid: score }, at) =>
     bid && at < EXPLAINED_BIDS
       ? { host: candidate.host, score, parts: shownParts(candidate, item) }
       : { host: candidate.host, score },
   );
   const winner = eligible[0]?.candidate;
-  const wouldCrowd =
-    own !== undefined && winner !== undefined && othersOn(own.candidate, item) > othersOn(winner, item);
-  if (winner) reserve(winner, item);
+  const second = eligible[1]?.candidate;
+  const decidedBy = winner && second && differenceOf(measures, winner, second).entry;
+  if (winner) expectOn(state, hosts, winner, item);
   const expected = winner?.host ?? null;
   return {
     slot: item.slot,
     item,
     bid,
-    score: own?.score ?? 0,
+    score: own?.bid ?? 0,
     ranking,
     expected,
-    wouldCrowd,
+    isOutranked: own !== undefined && own.rank > 0,
+    decidedBy,
     alone: eligible.length === 1,
     refused,
     loads,
@@ -197,6 +201,6 @@ function reserveExpected(state: State, candidates: Candidate[], slots: ReadonlyS
   for (const [slot, { expected }] of state.openSlots) {
     const candidate = expected === null || slots.has(slot) ? undefined : byHost.get(expected);
     const service = state.services.get(slotService(slot));
-    if (candidate && service) reserve(candidate, itemOf(service, slot));
+    if (candidate && service) expectOn(state, candidates, candidate, itemOf(service, slot));
   }
 }

@@ -13,7 +13,7 @@ import { remoteVolumesOf, usersOf } from '../../model/volumes/of-slot.ts';
 import { candidatesOf, dataElsewhere, itemOf } from './candidates.ts';
 import type { Candidate } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';
-import { scoreOf } from './score.ts';
+import { bestOf } from './rank.ts';
 
 /**
  * Returns true if this host may hand over volumes of the service, once its last container that mounts them
@@ -48,7 +48,7 @@ export function passOnVolumes(
   const isAble = able.some(({ host }) => host === state.self) || startsSoon(state, slot);
   if (isAble || volumes.some((name) => mayBeWritten(state, name))) return;
   const near = able.filter(({ site }) => site === confirmedSiteOf(state, state.self));
-  const [best] = (near.length > 0 ? near : able).toSorted((a, b) => scoreOf(b, item) - scoreOf(a, item));
+  const best = bestOf(near.length > 0 ? near : able, item, candidates);
   if (!best) return;
   beginCommand(state);
   for (const name of volumes) writeHome(state, name, best.host, true);

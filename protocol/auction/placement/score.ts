@@ -1,5 +1,6 @@
 /**
- * Computes how well a host suits a task: 0 to 10^6, larger is better. Measured loads count in coarse steps: hosts hear of a new load at
+ * Computes how well a host suits a task: 0 to 10^6, larger is better. It decides only between hosts of one rank (`rank.ts`).
+ * Measured loads count in coarse steps: hosts hear of a new load at
  * different times, and all must still compute the same winner.
  *
  * Greedy auctions converge if no score rises when a host takes more tasks (Choi, Brunet, How 2009). A tight fit breaks that, which does
@@ -7,11 +8,11 @@
  */
 
 import type { Candidate, Item, Packing } from './constraints/filter.ts';
-import { crowdOn } from './kin.ts';
+import { relatedOn } from './kin.ts';
 
 const WEIGHT = { spread: 0.5, tasks: 0.2, memory: 0.15, cpu: 0.15 };
-/** For tasks with reservations. A tight fit adds up to 0.18. */
-const RESERVING_WEIGHT = { spread: 0.4, level: 0.24, measured: 0.12, tasks: 0.05 };
+/** For tasks with reservations. */
+const RESERVING_WEIGHT = { spread: 0.4, fit: 0.18, level: 0.24, measured: 0.12, tasks: 0.05 };
 /** Hosts are filled to this multiple of the mean share, and almost completely once the mesh is crowded. */
 const ABOVE_MEAN = 1.1;
 const CROWDED = 0.6;
@@ -50,14 +51,14 @@ export function scoreOf(candidate: Candidate, item: Item): number {
 export const hasReservations = ({ memoryBytes, nanoCpus }: Item): boolean => memoryBytes + nanoCpus > 0;
 
 function byLoad(candidate: Candidate, item: Item): Parts {
-  const own = crowdOn(candidate, item);
+  const related = relatedOn(candidate, item);
   const memoryUsed = Math.max(
     candidate.memoryMille / 1000,
     share(candidate.usedMemoryBytes, candidate.memoryBytes),
   );
   const cpuUsed = Math.max(candidate.cpuMille / 1000, share(candidate.usedNanoCpus, candidate.nanoCpus));
   return {
-    spread: WEIGHT.spread / (1 + own),
+    spread: WEIGHT.spread / (1 + related),
     tasks: WEIGHT.tasks / (1 + candidate.tasks),
     memory: WEIGHT.memory * coarse(1 - memoryUsed),
     cpu: WEIGHT.cpu * coarse(1 - cpuUsed),
@@ -69,14 +70,12 @@ function byLoad(candidate: Candidate, item: Item): Parts {
  * host stays within it, the emptiest is best (rule C44).
  */
 function byReservations(candidate: Candidate, item: Item): Parts {
-  const { spread, level: levelWeight, measured, tasks } = RESERVING_WEIGHT;
-  const own = crowdOn(candidate, item);
+  const { spread, fit, level: levelWeight, measured, tasks } = RESERVING_WEIGHT;
+  const related = relatedOn(candidate, item);
   const [after, level] = [Math.min(1, reservedShare(candidate, item)), item.packing?.level ?? 0];
-  // A tight fit counts less than one replica more, or all replicas would go to one host.
-  const oneReplica = spread / (1 + own) - spread / (2 + own);
   return {
-    spread: spread / (1 + own),
-    fit: item.packing && after <= level ? 0.9 * oneReplica * tightness(candidate, item, item.packing) : 0,
+    spread: spread / (1 + related),
+    fit: item.packing && after <= level ? fit * tightness(candidate, item, item.packing) : 0,
     room: levelWeight * (1 - Math.max(after, level)),
     load: measured * coarse(1 - Math.max(candidate.memoryMille, candidate.cpuMille) / 1000),
     tasks: tasks / (1 + candidate.tasks),

@@ -5,7 +5,6 @@
 
 import type { Kept } from '../effect.ts';
 import type { HostId, MeshId } from '../identity.ts';
-import type { Load } from '../load.ts';
 import type { Backup, Located, LocateRequest, NetworkInput } from './backup.ts';
 import type { DomainRoutes } from './domains.ts';
 import type { NetworkRoutes } from './encryption.ts';
@@ -28,7 +27,7 @@ import type { RecoverRoutes } from './recover.ts';
 import type { RestoreRoutes } from './restore.ts';
 import type { DeployPlan, DeployResult, Monitor, VersionInfo } from './results.ts';
 import type { RunRoutes } from './run.ts';
-import type { ServiceDetail, ServiceInfo, TaskInfo, TaskState } from './services.ts';
+import type { ServiceDetail, ServiceInfo, TaskInfo } from './services.ts';
 import type {
   CopyRequest,
   ExecRequest,
@@ -43,6 +42,7 @@ import type { StatusRoutes } from './status.ts';
 import type { EventGap, EventInfo, LogLine } from './streams.ts';
 import type { VolumeInfo } from './volume-info.ts';
 import type { WhatIfRoutes } from './whatif.ts';
+import type { WhyInfo } from './why.ts';
 
 export type { Backup, BackupFile, BackupHost, BackupService, BackupVolume, NetworkInput } from './backup.ts';
 export type { HostInfo, HostState, NetworkInfo } from './hosts.ts';
@@ -377,23 +377,4 @@ export interface TargetInfo {
   name: string;
   kind: 'service' | 'task' | 'stack' | 'host';
   services: { id: string; name: string }[];
-}
-
-export interface WhyInfo {
-  task: string;
-  holder: string | null;
-  state: TaskState;
-  message: string | null;
-  /** `parts`: the terms that add up to the score, such as `spread` and `memory`; kept for the best three bids */
-  bids: {
-    host: string;
-    score: number;
-    term: number;
-    won: boolean;
-    parts?: { name: string; score: number }[];
-  }[];
-  /** hosts that could not take the task, and the constraint that refused it */
-  refused: { host: string; filter: string; reason: string }[];
-  /** published loads from which hosts were ranked */
-  loads: { host: string; load: Load | null; ageMs: number | null; tasks: number }[];
 }

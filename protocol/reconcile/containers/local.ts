@@ -47,6 +47,8 @@ interface Rebalancing {
   offers: Map<ClaimId, Offer>;
   /** this host offers nothing before this time */
   offerAt: Millis;
+  /** the last search for moves, with the count of changes to the table; null: search again */
+  searched: { at: Millis; changes: number } | null;
   /** count of changes to the table at which no host had an offer; null: check again */
   lookedAt: number | null;
 }
@@ -177,5 +179,5 @@ export const createLocal = (): LocalState => ({
   reached: new Map(),
   schedules: new Map(),
   downAt: new Map(),
-  rebalancing: { arrivals: createArrivals(), offers: new Map(), offerAt: 0, lookedAt: null },
+  rebalancing: { arrivals: createArrivals(), offers: new Map(), offerAt: 0, searched: null, lookedAt: null },
 });

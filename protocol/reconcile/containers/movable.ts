@@ -1,7 +1,7 @@
 /** Decides which services may have their tasks moved although no operator asked for it (rule C43). */
 
 import { isOneOff } from '../../auction/placement/one-off.ts';
-import { viewSlot } from '../../auction/placement/slots.ts';
+import { runningClaims, viewSlot } from '../../auction/placement/slots.ts';
 import { REBALANCE_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { hasAnonymousVolumes } from '../../model/services/options/mounts.ts';
@@ -12,18 +12,32 @@ import { replacementOf } from '../../model/volumes/replacement.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { hasOldRows } from './rollout.ts';
 
-export function isMovable(state: State, service: Service): boolean {
+export const isMovable = (state: State, service: Service): boolean => whyUnmovable(state, service) === null;
+
+export function whyUnmovable(state: State, service: Service): string | null {
   const { spec, slots } = service;
-  if (isGlobal(spec) || isJob(spec) || isOneOff(service)) return false;
+  if (isGlobal(spec) || isJob(spec) || isOneOff(service)) return 'it is a job or a global service';
   const hasData = hasVolumes(service) || hasAnonymousVolumes(spec.TaskTemplate);
-  if (hasData || slots.some((slot) => state.groups.has(slot) || anonymousFor(state, slot).length > 0))
-    return false;
-  if (spec.UpdateConfig?.Order === 'stop-first' || replacementOf(service).isStopFirst) return false;
+  if (hasData || slots.some((slot) => anonymousFor(state, slot).length > 0)) return 'it has volumes';
+  if (slots.some((slot) => state.groups.has(slot)))
+    return 'its tasks run together with those of another service';
+  if (spec.UpdateConfig?.Order === 'stop-first' || replacementOf(service).isStopFirst)
+    return 'a replica would have to stop before it moves';
   const setting = spec.Labels?.[REBALANCE_LABEL];
-  if (setting !== undefined) return setting === 'true';
+  if (setting !== undefined) return setting === 'true' ? null : 'it has `rebalance: false`';
   // A service with one replica may break if two tasks run at once. A task that is not always restarted is probably a job.
-  return slots.length > 1 && (spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') === 'any';
+  if (slots.length <= 1) return 'it has one replica';
+  const isRestarted = (spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') === 'any';
+  return isRestarted ? null : 'its restart policy lets it move only with `rebalance: true`';
 }
+
+/** False while all tasks were placed by 0.5, so that an upgrade moves nothing (rule C65). */
+export const keepsSpread = (state: State, service: Service): boolean =>
+  runningClaims(state, service).some(({ body }) => body.keepsSpread);
+
+/** True while an auction is about to change the spread of the service. */
+export const isBeingPlaced = ({ openSlots }: State, { slots }: Service): boolean =>
+  slots.some((slot) => openSlots.get(slot)?.expected != null);
 
 /** Returns true if no update of the service is under way, and all its tasks that have a host are healthy. */
 export function isSteady(state: State, service: Service): boolean {

@@ -1,19 +1,21 @@
 /**
- * Moves tasks to hosts that have joined or returned: offers own tasks, accepts offers of other hosts, and
- * ends each move (rules C41 to C43).
+ * Moves tasks to even out a service, or to give a newcomer its share: offers own tasks, accepts offers of
+ * other hosts, and ends each move (rules C41 to C43, C65).
  */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { updateClaim, writeClaim } from '../../auction/claims/write.ts';
 import { bidBody, canBid, createWork, release } from '../../auction/placement/auction.ts';
-import { gainOf, hostsAfter } from '../../auction/placement/balance.ts';
+import { gainOf, hostsAfter, isWelcome } from '../../auction/placement/balance.ts';
 import { itemOf, ownCandidate } from '../../auction/placement/candidates.ts';
 import type { Candidate } from '../../auction/placement/constraints/filter.ts';
 import { firstRefusal } from '../../auction/placement/constraints/index.ts';
 import { kinOf } from '../../auction/placement/kin.ts';
+import { areMovesPaused, forgetDeclined, pauseMoves } from '../../auction/placement/move-pauses.ts';
 import { offerIn, successorOf } from '../../auction/placement/moves.ts';
 import { isInDoubt, noteArrivals, noteShare, takesPart } from '../../auction/placement/newcomers.ts';
 import { nominate } from '../../auction/placement/nominate.ts';
+import { differenceOf, measuresOf, SPREAD } from '../../auction/placement/rank.ts';
 import { isReached } from '../../auction/placement/release.ts';
 import { meetsRequirements } from '../../auction/placement/requirements.ts';
 import { viewSlot } from '../../auction/placement/slots.ts';
@@ -29,7 +31,7 @@ import type { Service } from '../../model/services/read.ts';
 import { promisedAddress } from '../../network/overlay/address.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import type { Offer } from './local.ts';
-import { isMovable, isSteady } from './movable.ts';
+import { isBeingPlaced, isMovable, isSteady, keepsSpread } from './movable.ts';
 import { pull } from './work.ts';
 
 /** Most tasks that one host offers at a time. */
@@ -38,14 +40,24 @@ const MAX_OFFERS = 8;
 const TIMEOUT_MS = 10_000;
 /** Pause after a check that found nothing to offer, or after an offer that was not accepted. */
 const PAUSE_MS = 5_000;
+/** Loads and pauses change without a row, so a host at rest still searches for moves this often. */
+const IDLE_SEARCH_MS = 60_000;
 
 /** Called once a second. */
 export function rebalance(state: State): void {
   if (!canBid(state)) return;
   const { rebalancing } = state.local;
+  if (rebalancing.arrivals.newcomers.size > 0) rebalancing.searched = null;
   noteArrivals(state, rebalancing.arrivals);
   if (rebalancing.lookedAt !== state.table.changes) followOffers(state);
-  if (rebalancing.arrivals.newcomers.size > 0 && state.now >= rebalancing.offerAt) offerTasks(state);
+  if (isSearchDue(state)) offerTasks(state);
+}
+
+function isSearchDue({ local, now, table, membership, config }: State): boolean {
+  const { offerAt, offers, searched } = local.rebalancing;
+  if (now < offerAt || offers.size >= MAX_OFFERS) return false;
+  if (now < membership.startedAt + config.tunables.rebalanceAfterMs) return false;
+  return searched?.changes !== table.changes || now >= searched.at + IDLE_SEARCH_MS;
 }
 
 const offersOf = (state: State): ClaimEntry[] =>
@@ -98,14 +110,16 @@ function nextStep(state: State, holder: ClaimEntry, offer: Offer): Step {
 function endOffer(state: State, holder: ClaimEntry, to: HostId, step: Step): void {
   const { rebalancing } = state.local;
   const newcomer = rebalancing.arrivals.newcomers.get(to);
+  const service = serviceOf(state, holder);
   if (step === 'hand over') {
+    if (service) forgetDeclined(state, service, to);
     release(state, holder, { kind: 'moved', to });
     // The host gets tasks for as long as moves succeed.
     if (newcomer) newcomer.from = state.now;
     return;
   }
   updateClaim(state, holder, { reason: undefined });
-  if (step === 'give up') newcomer?.failed.add(slotService(holder.row.id));
+  if (service) pauseMoves(state, service, to, step === 'give up' ? 'failed' : 'declined');
   rebalancing.offerAt = state.now + PAUSE_MS;
 }
 
@@ -152,61 +166,86 @@ function accept(state: State, holder: ClaimEntry): void {
   pull(state, service, work);
 }
 
-/** A service that prefers a site is evened out only within each site (rule C63). */
+/**
+ * A service that prefers a site is evened out only within each site (rule C63). Hosts that get none of its
+ * tasks now count as paused, so that no move waits for them.
+ */
 function hostsFor(state: State, service: Service, hosts: Candidate[]): Candidate[] {
-  if (preferredSite(state, service) === null) return hosts;
-  return hosts.filter(({ site }) => site === confirmedSiteOf(state, state.self));
+  const { newcomers } = state.local.rebalancing.arrivals;
+  const isOpen = (host: HostId): boolean =>
+    takesPart(state, host) &&
+    state.now >= (newcomers.get(host)?.from ?? 0) &&
+    !areMovesPaused(state, service, host);
+  const hasSite = preferredSite(state, service) !== null;
+  return hosts
+    .filter(({ site }) => !hasSite || site === confirmedSiteOf(state, state.self))
+    .map((one) => (isOpen(one.host) ? one : { ...one, paused: true }));
+}
+
+interface Movable {
+  service: Service;
+  claims: ClaimEntry[];
+  /** its tasks may also move to hosts that are no newcomers */
+  evensOut: boolean;
+}
+
+function ownMovable(state: State): Movable[] {
+  const hasNewcomers = state.local.rebalancing.arrivals.newcomers.size > 0;
+  const healthy = claimsOfHost(state, state.self).filter(
+    ({ body }) => body.run === RUN.healthy && !body.finished && !body.reason,
+  );
+  return [...Map.groupBy(healthy, (claim) => serviceOf(state, claim))].flatMap(([service, claims]) => {
+    if (!service) return [];
+    const mayBeCrowded = claims.length > 1 || itemOf(service, '').spreadOver.length > 0;
+    if (!(mayBeCrowded || hasNewcomers) || !isMovable(state, service) || !isSteady(state, service)) return [];
+    const evensOut = mayBeCrowded && keepsSpread(state, service) && !isBeingPlaced(state, service);
+    return { service, evensOut, claims: claims.filter((claim) => isOnlyClaim(state, service, claim)) };
+  });
 }
 
 function offerTasks(state: State): void {
   const { rebalancing } = state.local;
-  if (rebalancing.offers.size >= MAX_OFFERS) return;
-  const due = [...rebalancing.arrivals.newcomers].filter(
-    ([host, { from }]) => state.now >= from && takesPart(state, host),
-  );
-  if (due.length === 0 || !takesPart(state, state.self) || isInDoubt(state)) return;
-  const hasFailed = (to: HostId, service: Service): boolean =>
-    rebalancing.arrivals.newcomers.get(to)?.failed.has(service.id) === true;
-  const own = Map.groupBy(
-    claimsOfHost(state, state.self).filter(
-      ({ body }) => body.run === RUN.healthy && !body.finished && !body.reason,
-    ),
-    (claim) => serviceOf(state, claim),
-  );
-  const movable = [...own].flatMap(([service, claims]) =>
-    service && isMovable(state, service) && isSteady(state, service)
-      ? { service, claims: claims.filter((claim) => isOnlyClaim(state, service, claim)) }
-      : [],
-  );
-  const targets = new Set(due.map(([host]) => host));
-  while (rebalancing.offers.size < MAX_OFFERS) {
+  if (!takesPart(state, state.self) || isInDoubt(state)) return;
+  rebalancing.searched = { at: state.now, changes: state.table.changes };
+  const movable = ownMovable(state);
+  while (movable.length > 0 && rebalancing.offers.size < MAX_OFFERS) {
     // Offers of other hosts count only once they are accepted. Otherwise two offers could each be made for the sake of the other one.
     const planned = offersOf(state).filter((one) => one.row.origin === state.self || successorOf(state, one));
-    const hosts = movable.length > 0 ? hostsAfter(state, planned) : [];
-    const emptiest = hosts
-      .filter(({ host }) => targets.has(host))
-      .sort((a, b) => a.tasks - b.tasks)
-      .slice(0, MAX_TARGETS);
-    const moves = movable.flatMap(({ service, claims }) => {
-      // The tasks of one service are alike, so one stands for all.
-      const [claim] = claims;
-      if (!claim) return [];
-      const item = { ...itemOf(service, claim.row.id), kin: kinOf(state, service) };
-      const among = hostsFor(state, service, hosts);
-      return emptiest
-        .filter(({ host }) => !hasFailed(host, service))
-        .map(({ host: to }) => ({ service, claims, claim, to, gain: gainOf(among, item, state.self, to) }));
-    });
+    const hosts = hostsAfter(state, planned);
+    const moves = movable.flatMap((one) => movesOf(state, one, hosts));
     const [best] = moves.filter(({ gain }) => gain > 0).sort((a, b) => b.gain - a.gain);
     if (!best) break;
     best.claims.shift();
     offer(state, best.service, best.claim, best.to);
   }
-  if (rebalancing.offers.size === 0) rebalancing.offerAt = state.now + PAUSE_MS;
+  if (rebalancing.offers.size > 0) return;
+  const arrivals = [...rebalancing.arrivals.newcomers.values()].map(({ from }) => from);
+  rebalancing.offerAt = Math.min(state.now + PAUSE_MS, ...arrivals.filter((at) => at > state.now));
 }
 
-/** With many newcomers, only this number of the emptiest are tried. That limits the work in a large mesh. */
+/** Only this number of the emptiest hosts are tried. That limits the work in a large mesh. */
 const MAX_TARGETS = 16;
+
+function movesOf(state: State, { service, claims, evensOut }: Movable, hosts: Candidate[]) {
+  // The tasks of one service are alike, so one stands for all.
+  const [claim] = claims;
+  if (!claim) return [];
+  // A crash loop counts as a failed move, or the task would return to that host whenever the loop is forgotten.
+  for (const { host, quarantine } of hosts)
+    if (quarantine.has(service.id)) pauseMoves(state, service, host, 'failed');
+  const { newcomers } = state.local.rebalancing.arrivals;
+  const item = { ...itemOf(service, claim.row.id), kin: kinOf(state, service) };
+  const among = hostsFor(state, service, hosts);
+  const measures = measuresOf(item, among, SPREAD);
+  return among
+    .filter((one) => (evensOut || newcomers.has(one.host)) && isWelcome(one, item))
+    .sort((a, b) => differenceOf(measures, b, a).lead || a.tasks - b.tasks)
+    .slice(0, MAX_TARGETS)
+    .map(({ host: to }) => {
+      const gain = gainOf(among, item, state.self, to, newcomers.has(to));
+      return { service, claims, claim, to, gain };
+    });
+}
 
 function isOnlyClaim(state: State, service: Service, claim: ClaimEntry): boolean {
   const { current } = viewSlot(state, service, claim.row.id);

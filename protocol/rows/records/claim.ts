@@ -69,6 +69,8 @@ const why = object({
   bids: list(bid, 200),
   refused: list(object({ host: text(40), filter: text(40), reason: text(300) }), 200),
   loads: dictionary(pair(integer(0, 1000), integer(0, 1000)), 200),
+  /** the entry of the order of hosts that separated the first two bids (rule C64) */
+  decidedBy: optional(text(40)),
   /** the host that gave the task to this one, without an auction (rule C41) */
   movedFrom: optional(text(40)),
 });
@@ -113,6 +115,8 @@ const shape = object({
   term: integer(0, MAX_TERM),
   /** 0..10^6, larger is better */
   score: integer(0, 1_000_000),
+  /** set since 0.6: the score begins with the host's rank, and the service may be evened out (rules C64, C65) */
+  keepsSpread: optional(flag),
   boot: text(200),
   engineStart: text(200),
   /** reserved resources, so that all hosts compute the same free capacity */
@@ -179,6 +183,7 @@ type Shape = ReturnType<typeof shape>;
 type Facts =
   | 'endedAt'
   | 'hostname'
+  | 'keepsSpread'
   | 'repeats'
   | 'isJob'
   | 'isChecked'

@@ -4,11 +4,13 @@ import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { expression } from '../../auction/placement/constraints/expression.ts';
 import { requirements } from '../../auction/placement/constraints/requirements.ts';
 import type { Nomination } from '../../auction/placement/nominate.ts';
+import { ORDER, RANK_STEP } from '../../auction/placement/rank.ts';
 import { desiredSlots, viewSlot } from '../../auction/placement/slots.ts';
 import { preferredSite } from '../../auction/placement/stack-site.ts';
 import { straysOf, takersAt } from '../../auction/placement/strays.ts';
 import { taskName } from '../../auction/placement/task-name.ts';
-import type { TaskInfo, TaskState, WhyInfo } from '../../base/contract/api.ts';
+import type { TaskInfo, TaskState } from '../../base/contract/api.ts';
+import type { WhyInfo } from '../../base/contract/why.ts';
 import { type Slot, slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { atSite } from '../../base/words/sites.ts';
@@ -60,6 +62,7 @@ function whySlot(
       (tried ? triedText(tried) : task?.message) ??
       strayText(state, service, slot) ??
       movedText(state, reasons),
+    decidedBy: winner && reasons && decisionOf(state, winner, reasons),
     bids: bidsOf(state, winner, reasons, view.current),
     refused: refusalsOf(reasons, now).map((r) => ({
       ...r,
@@ -104,6 +107,20 @@ const movedText = (state: State, kept: ClaimReasons | undefined): string | null 
     ? null
     : `moved from ${hostName(state, kept.movedFrom)} to rebalance the hosts`;
 
+/** Names the entry in the order of hosts that put the winner before the next best host (rule C64). */
+function decisionOf(state: State, winner: ClaimEntry, kept: ClaimReasons): WhyInfo['decidedBy'] {
+  const { decidedBy: entry, movedFrom } = kept;
+  const [first, second] = kept.bids;
+  if (entry === undefined || movedFrom !== undefined || !first || !second) return undefined;
+  const [best, next] = [first, second].map(({ host }) => hostName(state, host));
+  if (first.host !== winner.row.origin)
+    return { entry: 'late', text: `${best} was the first choice, but did not take the task in time` };
+  if (entry === 'score' && first.score === second.score)
+    return { entry: 'tie', text: `${best} and ${next} suited the task equally well` };
+  const advantage = ORDER.find(({ name }) => name === entry)?.advantage ?? 'a better score';
+  return { entry, text: `${best} came before ${next} because it had ${advantage}` };
+}
+
 const BEFORE_RUNNING = new Set<TaskState>([
   'pending',
   'bidding',
@@ -125,11 +142,12 @@ function bidsOf(
   const kept = reasons?.bids ?? [];
   const live = current.map(({ row, body }) => ({ host: row.origin, score: body.score, term: body.term }));
   const bids: ClaimReasons['bids'] = kept.length > 0 ? kept : live;
+  const divide = winner?.body.keepsSpread ? sharesWithRank : sharesOf;
   return bids.map(({ parts, ...bid }) => ({
     ...bid,
     host: hostName(state, bid.host),
     won: bid.host === winner?.row.origin,
-    ...(parts && { parts: sharesOf(bid.score, parts) }),
+    ...(parts && { parts: divide(bid.score, parts) }),
   }));
 }
 
@@ -137,6 +155,11 @@ function bidsOf(
 function sharesOf(score: number, parts: Record<string, number>): { name: string; score: number }[] {
   const sum = Object.values(parts).reduce((all, part) => all + part, 0) || 1;
   return Object.entries(parts).map(([name, part]) => ({ name, score: Math.round((score * part) / sum) }));
+}
+
+function sharesWithRank(bid: number, parts: Record<string, number>): ReturnType<typeof sharesOf> {
+  const score = bid % RANK_STEP;
+  return [{ name: 'rank', score: bid - score }, ...sharesOf(score, parts)];
 }
 
 function loadsOf(

@@ -22,7 +22,7 @@ export function listRisks(state: State, stack?: string): Risk[] {
         subjects,
         fix: typeof fix === 'string' ? fix : fix(subjects, state),
         isDismissed,
-        text: text(fewOf(subjects, 5), state),
+        text: text(fewOf(subjects, 5), state, subjects),
       }),
     );
   });

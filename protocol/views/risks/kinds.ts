@@ -25,11 +25,12 @@ import { openPaths } from './open-paths.ts';
 import { scatteredData } from './scattered-data.ts';
 import { singleImage } from './single-image.ts';
 import { splitStack } from './split-stack.ts';
+import { uneven } from './uneven.ts';
 
 interface Kind {
   /** Lists what has this risk, among these services and the mesh. */
   subjects(state: State, services: readonly Service[]): string[];
-  text(subjects: string, state: State): string;
+  text(listed: string, state: State, subjects: string[]): string;
   fix: string | ((subjects: string[], state: State) => string);
 }
 
@@ -88,6 +89,7 @@ export const RISKS: Record<string, Kind> = {
     fix: 'deploy: {replicas: 2}',
   },
   'single-image': singleImage,
+  uneven,
   'open-path': {
     subjects: openPaths,
     text: (paths) => `anyone can visit ${paths}, although other parts of the domain are private`,

@@ -15,6 +15,7 @@ import { DECISIONS, HOLDINGS } from './decisions.ts';
 import { claimOf, containerOf, dropRow, endTooOften, hostOf, peerOf, rowsOf, taskOn } from './edit.ts';
 import { type Proof, prove } from './proof.ts';
 import { SCHEDULES } from './schedules.ts';
+import { SPREAD } from './spread.ts';
 import { STANDBYS } from './standbys.ts';
 
 const ANYTIME: Record<string, Proof> = {
@@ -354,6 +355,7 @@ const PROOFS = {
   ...DECISIONS,
   ...HOLDINGS,
   ...SCHEDULES,
+  ...SPREAD,
   ...STANDBYS,
 };
 

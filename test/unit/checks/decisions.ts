@@ -141,7 +141,7 @@ export const DECISIONS: Record<string, Proof> = {
       work.set(`${row.id}|${row.group}`, {
         ...any!,
         bidDelayMs: 0,
-        reasons: { bids: [], refused: [], loads, movedFrom: undefined },
+        reasons: { bids: [], refused: [], loads, decidedBy: undefined, movedFrom: undefined },
       });
       return wroteClaim(hostOf(mesh, 1), { row, body: { ...body, run: RUN.started } });
     },

@@ -80,6 +80,7 @@ const BODIES: [kind: Kind, id: string, group: string, body: Bodies[Kind]][] = [
         bids: [{ host: OTHER, score: 910_000, term: 1 }],
         refused: [{ host: HOST, filter: 'ports', reason: 'port 80/tcp is taken' }],
         loads: { [OTHER]: [120, 450] },
+        decidedBy: undefined,
         movedFrom: undefined,
       },
     }),

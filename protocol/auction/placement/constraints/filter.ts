@@ -38,9 +38,10 @@ export interface Candidate extends Described {
   hasFormer?(slot: Slot): boolean;
   /** slots of the host's tasks */
   slots: Set<Slot>;
-  /** tasks that run or are about to start, in all and by service */
+  /** tasks that run or are about to start */
   tasks: number;
-  tasksOf: Map<string, number>;
+  /** by service, the slots that count here for the spread: each one counts only at the host of its newest claim */
+  replicas: Map<string, Set<Slot>>;
   cpuMille: number;
   memoryMille: number;
   disk: Disk | undefined;

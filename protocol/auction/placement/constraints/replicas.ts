@@ -1,4 +1,4 @@
-import { othersOn } from '../spread.ts';
+import { slotService } from '../../../base/slot.ts';
 import type { Filter } from './filter.ts';
 
 /** Refuses a host that has reached the service's `max_replicas_per_node`. */
@@ -6,7 +6,10 @@ export const replicas: Filter = {
   name: 'replicas',
   refuse: (candidate, item) => {
     if (item.maxReplicas === 0) return null;
-    const others = othersOn(candidate, item);
+    // The limit also counts containers that are being replaced on other hosts.
+    const others = [...candidate.slots].filter(
+      (slot) => slot !== item.slot && slotService(slot) === item.service,
+    ).length;
     return others < item.maxReplicas
       ? null
       : `already runs ${others} of this service's tasks, and max_replicas_per_node is ${item.maxReplicas}`;

@@ -1,8 +1,7 @@
 /** Moves the home of volumes to a host that has just got a copy of their files. */
 
 import { bareCandidate, candidatesOf, itemOf } from '../../../auction/placement/candidates.ts';
-import type { Candidate } from '../../../auction/placement/constraints/filter.ts';
-import { scoreOf } from '../../../auction/placement/score.ts';
+import { bestOf } from '../../../auction/placement/rank.ts';
 import { usersWith, whyNoRoom } from '../../../auction/placement/volume-users.ts';
 import { whyNoLease } from '../../../auction/standby/fence.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
@@ -73,12 +72,12 @@ export function planMove(state: State, volume: string, to: HostId): Move | Failu
 /** The host that suits the tasks of this volume best. */
 export function bestHostFor(state: State, volume: string): HostId | Failure {
   const [user] = usersWith(state, volume);
-  const able = candidatesOf(state).filter(({ host }) => !isFailure(planMove(state, volume, host)));
-  const score = (candidate: Candidate): number =>
-    user ? scoreOf(candidate, itemOf(user.service, user.slot)) : 0;
+  const hosts = candidatesOf(state);
+  const able = hosts.filter(({ host }) => !isFailure(planMove(state, volume, host)));
   // The whole stack would follow its data to another site (rule C61).
   const near = able.filter(({ site }) => site === confirmedSiteOf(state, state.self));
-  const [best] = (near.length > 0 ? near : able).toSorted((a, b) => score(b) - score(a));
+  const takers = near.length > 0 ? near : able;
+  const best = user ? bestOf(takers, itemOf(user.service, user.slot), hosts) : takers[0];
   if (best) return best.host;
   const others = liveHosts(state).filter((host) => host !== state.self);
   const refusals = others.map((host) => planMove(state, volume, host)).filter(isFailure);

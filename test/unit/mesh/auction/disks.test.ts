@@ -60,13 +60,17 @@ it('a nearly full host keeps its tasks but takes no new ones, and all hosts know
   expect(counts(mesh)).toEqual([4, 4, 4]);
 });
 
-it('a fuller disk lowers bids long before it is full', () => {
-  const mesh = readyMesh(2);
-  tell(hostOf(mesh, 1), space(900, 100));
-  runFor(mesh, 3_000);
-  deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 6));
-  atRest(mesh, 10_000);
-  const [tight = 0, roomy = 0] = counts(mesh);
-  expect(tight).toBeGreaterThan(0);
-  expect(tight).toBeLessThan(roomy);
-});
+it.each([
+  [1, [2, 3]],
+  [2, [3, 2]],
+])(
+  'a fuller disk on h%i lowers its bids long before it is full, but the spread comes first',
+  (tight, expected) => {
+    const mesh = readyMesh(2);
+    tell(hostOf(mesh, tight), space(900, 100));
+    runFor(mesh, 3_000);
+    deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 5));
+    atRest(mesh, 10_000);
+    expect(counts(mesh)).toEqual(expected);
+  },
+);

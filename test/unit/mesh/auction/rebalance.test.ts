@@ -164,13 +164,16 @@ describe('a host that joins', () => {
   });
 });
 
+/** Single tasks are never uneven, so they move only to a newcomer. */
+const SINGLES = [...'abcd'].map((name) => serviceSpec(name, 1, asked('true')));
+
 it('gives its share to an empty host that is drained and activated at once', () => {
   const mesh = readyMesh(2, { tunables: { rebalanceForMs: 0 } });
   const first = hostOf(mesh, 1);
   const set = (availability: 'drain' | 'active'): void =>
     void commandOk(mesh, first, { command: 'setAvailability', host: 'h2', availability });
   set('drain');
-  deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 4));
+  deploy(mesh, hostOf(mesh, 1), ...SINGLES);
   runFor(mesh, 3_000);
   set('active');
   runFor(mesh, 25_000);
@@ -193,7 +196,7 @@ it('gives its share to a host that is activated while the other agent restarts',
   const mesh = readyMesh(2);
   const [first, second] = [hostOf(mesh, 1), hostOf(mesh, 2)];
   commandOk(mesh, first, { command: 'setAvailability', host: 'h2', availability: 'drain' });
-  deploy(mesh, first, serviceSpec('web', 4));
+  deploy(mesh, first, ...SINGLES);
   runFor(mesh, 3_000);
   killAgent(first);
   commandOk(mesh, second, { command: 'setAvailability', host: 'h2', availability: 'active' });
@@ -205,7 +208,7 @@ it('gives its share to a host that is activated while the other agent restarts',
 it('moves nothing when agents restart, however uneven the hosts are', () => {
   const mesh = readyMesh(2, { tunables: { rebalanceForMs: 0 } });
   commandOk(mesh, hostOf(mesh, 1), { command: 'setAvailability', host: 'h2', availability: 'pause' });
-  deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 4));
+  deploy(mesh, hostOf(mesh, 1), ...SINGLES);
   runFor(mesh, 3_000);
   commandOk(mesh, hostOf(mesh, 1), { command: 'setAvailability', host: 'h2', availability: 'active' });
   runFor(mesh, 25_000);
@@ -224,7 +227,7 @@ it('moves nothing for an old activation that a host learns again after it has lo
   const mesh = readyMesh(2, { tunables: { rebalanceForMs: 0 } });
   const first = hostOf(mesh, 1);
   commandOk(mesh, first, { command: 'setAvailability', host: 'h2', availability: 'pause' });
-  deploy(mesh, first, serviceSpec('web', 4));
+  deploy(mesh, first, ...SINGLES);
   runFor(mesh, 3_000);
   commandOk(mesh, first, { command: 'setAvailability', host: 'h2', availability: 'active' });
   runFor(mesh, 25_000);

@@ -66,8 +66,9 @@ it('why divides the scores of the best bids into their parts, on every host', ()
   atRest(mesh, 5_000);
   for (const state of mesh.hosts.map(stateOf)) {
     const { bids } = whyService(state, [...state.services.values()][0]!, null)[0]!;
-    expect(bids.map(({ parts }) => parts?.length)).toEqual([4, 4, 4, undefined]);
-    expect(bids[0]?.parts).toContainEqual({ name: 'spread', score: 500_000 });
+    expect(bids.map(({ parts }) => parts?.length)).toEqual([5, 5, 5, undefined]);
+    expect(bids[0]?.parts).toContainEqual({ name: 'rank', score: 900_000 });
+    expect(bids[0]?.parts).toContainEqual({ name: 'spread', score: 50_000 });
   }
 });
 

@@ -1,5 +1,7 @@
 /** The bids and refusals behind the place of each task, as `shoal why` has them. */
-import type { ServiceInfo, WhyInfo } from '../../../../../protocol/base/contract/api.ts';
+
+import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
+import type { WhyInfo } from '../../../../../protocol/base/contract/why.ts';
 import { mesh } from '../../connection/index.ts';
 import {
   Bar,
@@ -40,8 +42,8 @@ export function Placement({ service, task }: { service: ServiceInfo; task: strin
     <>
       <div class="placement-head">
         <p class="muted">
-          Each host that can run a task gets a score, and the highest score wins. The scores are from the time
-          of placement.
+          Hosts are ranked by how well they keep replicas apart, and then by their load. The highest score
+          wins. The scores are from the time of placement.
         </p>
         <select
           aria-label="Task"
@@ -68,7 +70,7 @@ export function Placement({ service, task }: { service: ServiceInfo; task: strin
 }
 
 function Why({ why }: { why: WhyInfo }) {
-  const { task, holder, state, message, bids, refused, loads } = why;
+  const { task, holder, state, message, decidedBy, bids, refused, loads } = why;
   const reasons = Map.groupBy(refused, ({ reason }) => reason);
   const quiet = loads
     .map(({ host }) => host)
@@ -84,6 +86,7 @@ function Why({ why }: { why: WhyInfo }) {
           <Sentence text={message} />
         </p>
       )}
+      {decidedBy && <p class="service-text">{decidedBy.text}.</p>}
       {bids
         .toSorted((a, b) => b.score - a.score)
         .map((bid) => (

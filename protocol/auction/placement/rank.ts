@@ -1,0 +1,119 @@
+/** The one order of the hosts that can take a task (rule C64). To add an entry, list it in `ORDER`. */
+
+import { hashAfter } from '../../base/random.ts';
+import type { Candidate, Item } from './constraints/filter.ts';
+import { tasksAmong } from './kin.ts';
+import { scoreOf } from './score.ts';
+import { othersInZones, othersOn } from './spread.ts';
+
+interface Entry {
+  /** stored in claims and shown by the API, so it never changes */
+  name: string;
+  /** for `why`: what the better host had */
+  advantage: string;
+  /** Returns what to count on each host, in order. Less is better. `hosts` includes those that refuse the task. */
+  measures(item: Item, hosts: readonly Candidate[]): ((host: Candidate) => number)[];
+}
+
+const zones: Entry = { name: 'zones', advantage: 'fewer replicas in its zone', measures: othersInZones };
+
+const replicas: Entry = {
+  name: 'replicas',
+  advantage: 'fewer replicas of this service',
+  measures: (item) => [(host) => othersOn(host, item)],
+};
+
+const alike: Entry = {
+  name: 'alike',
+  advantage: 'fewer tasks with the same image and command',
+  measures: (item) => [(host) => tasksAmong(host, item.kin?.alike)],
+};
+
+/** The first entry in which two hosts differ decides. If they differ in none, their scores do. */
+export const ORDER: readonly Entry[] = [zones, replicas, alike];
+/** The entries that make a service even. Only they move running tasks at any time (rule C65). */
+export const SPREAD: readonly Entry[] = [zones, replicas];
+
+/** The first digit of a bid tells the rank, and the others the score. Hosts refuse a bid above 1,000,000. */
+export const RANK_STEP = 100_000;
+const MAX_RANK = 9;
+
+interface Measure {
+  entry: string;
+  of(host: Candidate): number;
+}
+
+export const measuresOf = (item: Item, hosts: readonly Candidate[], entries = ORDER): Measure[] =>
+  entries.flatMap(({ name, measures }) => measures(item, hosts).map((of) => ({ entry: name, of })));
+
+/** Returns the first entry in which the hosts differ, with a lead that is positive if `a` is better. */
+export function differenceOf(
+  measures: readonly Measure[],
+  a: Candidate,
+  b: Candidate,
+): { entry: string; lead: number } {
+  const first = measures.find(({ of }) => of(a) !== of(b));
+  return first ? { entry: first.entry, lead: first.of(b) - first.of(a) } : { entry: 'score', lead: 0 };
+}
+
+export interface Merit {
+  /** the result of each measure */
+  counts: number[];
+  /** below `RANK_STEP` */
+  score: number;
+}
+
+export const meritOf = (host: Candidate, item: Item, measures: readonly Measure[]): Merit => ({
+  counts: measures.map(({ of }) => of(host)),
+  score: Math.min(RANK_STEP - 1, Math.floor(scoreOf(host, item) / 10)),
+});
+
+function byCounts({ counts: a }: Merit, { counts: b }: Merit): number {
+  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return a[at]! - b[at]!;
+  return 0;
+}
+
+export interface Contender {
+  candidate: Candidate;
+  merit: Merit;
+  /** decides between equal hosts, and chooses some bidders whatever their merit */
+  hash: number;
+}
+
+export const hashOfSlot = ({ slot }: Item): ((host: string) => number) => hashAfter(`${slot}@`);
+
+export const byHash = (a: Contender, b: Contender): number =>
+  b.hash - a.hash || (a.candidate.host > b.candidate.host ? -1 : 1);
+
+export const byRank = (a: Contender, b: Contender): number =>
+  byCounts(a.merit, b.merit) || b.merit.score - a.merit.score || byHash(a, b);
+
+interface Ranked extends Contender {
+  /** 0 is best; hosts that differ only in their scores have the same rank */
+  rank: number;
+  bid: number;
+}
+
+/** Sorts the best host first. The worse ones stay in the list, since they must bid if the best one does not. */
+export function rankHosts(takers: readonly Candidate[], item: Item, measures: readonly Measure[]): Ranked[] {
+  const hashOf = hashOfSlot(item);
+  const sorted = takers
+    .map((candidate) => ({
+      candidate,
+      merit: meritOf(candidate, item, measures),
+      hash: hashOf(candidate.host),
+    }))
+    .sort(byRank);
+  let rank = 0;
+  return sorted.map(({ candidate, merit, hash }, at) => {
+    const previous = sorted[at - 1];
+    if (previous && rank < MAX_RANK && byCounts(previous.merit, merit) !== 0) rank += 1;
+    return { candidate, merit, hash, rank, bid: (MAX_RANK - rank) * RANK_STEP + merit.score };
+  });
+}
+
+export const bestOf = (
+  takers: readonly Candidate[],
+  item: Item,
+  hosts: readonly Candidate[],
+): Candidate | undefined => rankHosts(takers, item, measuresOf(item, hosts))[0]?.candidate;

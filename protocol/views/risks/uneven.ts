@@ -1,0 +1,122 @@
+/** Finds the services whose replicas could be spread better, and says why they are not (rule C65). */
+
+import { whyUnwelcome } from '../../auction/placement/balance.ts';
+import { candidatesOf, itemOf } from '../../auction/placement/candidates.ts';
+import { cores } from '../../auction/placement/constraints/cores.ts';
+import { engine } from '../../auction/placement/constraints/engine.ts';
+import { expression } from '../../auction/placement/constraints/expression.ts';
+import { files } from '../../auction/placement/constraints/files.ts';
+import type { Candidate, Item } from '../../auction/placement/constraints/filter.ts';
+import { replicas } from '../../auction/placement/constraints/replicas.ts';
+import { requirements } from '../../auction/placement/constraints/requirements.ts';
+import { takesPart } from '../../auction/placement/newcomers.ts';
+import { bestOf, differenceOf, measuresOf, SPREAD } from '../../auction/placement/rank.ts';
+import { replicasOn, zoneOf } from '../../auction/placement/spread.ts';
+import { preferredSite } from '../../auction/placement/stack-site.ts';
+import type { State } from '../../base/state.ts';
+import { shellWord } from '../../base/text/shell-word.ts';
+import { hostName } from '../../membership/verdict/view.ts';
+import { leaderOf } from '../../model/services/groups.ts';
+import { isJob, type Service } from '../../model/services/read.ts';
+import { anonymousFor } from '../../model/volumes/anonymous.ts';
+import { foldersReadBy, isShared, sourcesOf, volumesOf } from '../../model/volumes/of-slot.ts';
+import { isBeingPlaced, keepsSpread, whyUnmovable } from '../../reconcile/containers/movable.ts';
+
+/** A move that would spread a service better. */
+interface Move {
+  service: Service;
+  item: Item;
+  from: Candidate;
+  to: Candidate;
+}
+
+/** A host that one of these filters refuses is not meant to run the task. */
+const LIMITS = [expression, requirements, cores, files, engine, replicas];
+
+/** Replicas that share local data, or follow another service, have no choice of hosts. */
+const isMeantToSpread = (state: State, service: Service): boolean =>
+  service.slots.length > 1 &&
+  !isJob(service.spec) &&
+  !sourcesOf(service.spec).some((source) => isShared(state, source)) &&
+  foldersReadBy(state, service).length === 0 &&
+  service.slots.every((slot) => leaderOf(state, slot) === slot);
+
+function missingMove(state: State, service: Service, all: readonly Candidate[]): Move | undefined {
+  const site = preferredSite(state, service);
+  const hosts = all
+    .filter((host) => site === null || host.site === site)
+    .sort((a, b) => replicasOn(b, service.id) - replicasOn(a, service.id));
+  const { spreadOver } = itemOf(service, '');
+  // The fullest host of each zone stands for the others.
+  for (const [from] of Map.groupBy(hosts, (host) => zoneOf(host, spreadOver)).values()) {
+    const slot = service.slots.findLast((one) => from?.replicas.get(service.id)?.has(one));
+    if (!from || !slot) continue;
+    const item = itemOf(service, slot);
+    const measures = measuresOf(item, hosts, SPREAD);
+    const better = hosts
+      .filter((host) => differenceOf(measures, host, from).lead > 0)
+      .filter((host) => !host.drained && !host.paused && LIMITS.every(({ refuse }) => !refuse(host, item)));
+    const able = better.filter((host) => obstacleOn(host, item) === null);
+    const to = bestOf(able.length > 0 ? able : better, item, hosts);
+    if (to) return { service, item, from, to };
+  }
+  return undefined;
+}
+
+/** Returns why the host could not take the task even with its data. */
+const obstacleOn = (host: Candidate, item: Item): string | null =>
+  whyUnwelcome({ ...host, dataElsewhere: () => null }, item);
+
+function missingMoves(state: State, services: readonly Service[]): Move[] {
+  const spreading = services.filter((one) => isMeantToSpread(state, one) && !isBeingPlaced(state, one));
+  const hosts = spreading.length > 0 ? candidatesOf(state) : [];
+  return spreading.flatMap((service) => missingMove(state, service, hosts) ?? []);
+}
+
+function adviceFor(state: State, { service, item, from, to }: Move): { reason: string; fix: string } {
+  const target = hostName(state, to.host);
+  const fix = `shoal update --force ${shellWord(service.name)}`;
+  const obstacle = obstacleOn(to, item);
+  if (obstacle !== null)
+    return {
+      reason: `${target} cannot take one (${obstacle})`,
+      fix: `solve that on ${target}, or add a host`,
+    };
+  const [volume] = volumesOf(state, service, item.slot);
+  const withData = 'its replicas stay with their data';
+  if (volume) return { reason: withData, fix: `shoal volume move ${shellWord(volume.name)} --to ${target}` };
+  if (anonymousFor(state, item.slot).length > 0)
+    return { reason: withData, fix: 'name its volumes, and then use `shoal volume move`' };
+  const unmovable = whyUnmovable(state, service);
+  if (unmovable !== null) return { reason: unmovable, fix };
+  if (!keepsSpread(state, service)) return { reason: 'its replicas were placed before the upgrade', fix };
+  const exempt = [from, to].find(({ host }) => !takesPart(state, host));
+  if (exempt) return { reason: `${hostName(state, exempt.host)} takes no part in rebalancing`, fix };
+  return {
+    reason: 'a move waits until tasks and hosts have been stable for a while',
+    fix: `wait, or run \`${fix}\``,
+  };
+}
+
+/** One line has room to explain only the first service. */
+function firstMove(state: State, [name]: string[]): Move | undefined {
+  const named = [...state.services.values()].filter((service) => service.name === name);
+  return missingMoves(state, named)[0];
+}
+
+export const uneven = {
+  subjects: (state: State, services: readonly Service[]): string[] =>
+    missingMoves(state, services).map(({ service }) => service.name),
+  text(listed: string, state: State, names: string[]): string {
+    const summary = `the replicas of ${listed} are spread unevenly`;
+    const move = firstMove(state, names);
+    if (!move) return summary;
+    const { service, from, to } = move;
+    const shares = [from, to].map((one) => `${replicasOn(one, service.id)} on ${hostName(state, one.host)}`);
+    return `${summary}: ${service.name} has ${shares.join(' and ')}, and ${adviceFor(state, move).reason}`;
+  },
+  fix(names: string[], state: State): string {
+    const move = firstMove(state, names);
+    return move ? adviceFor(state, move).fix : 'shoal update --force SERVICE';
+  },
+};

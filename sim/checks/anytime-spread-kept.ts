@@ -1,0 +1,59 @@
+import { candidatesOf, itemOf, takesRoom } from '../../protocol/auction/placement/candidates.ts';
+import { takersOf } from '../../protocol/auction/placement/nominate.ts';
+import { preferredSite } from '../../protocol/auction/placement/stack-site.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
+import { type Slot, slotService } from '../../protocol/base/slot.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { hostName } from '../../protocol/membership/verdict/view.ts';
+import type { Service } from '../../protocol/model/services/read.ts';
+import { RUN } from '../../protocol/rows/records/claim.ts';
+import { entriesOf } from '../../protocol/rows/records/table.ts';
+import type { Check } from './check.ts';
+
+/**
+ * An even service stays even if each task goes to a host with the fewest other replicas. Each bid is judged by
+ * what its host knows, so this holds during faults too.
+ */
+export const spreadKept: Check = {
+  name: 'a task goes to a host with the fewest other replicas',
+  when: 'anytime',
+  source: 'rule C64',
+  look: () => [],
+  wrote: (_mesh, _memory, { host, state, claims }) =>
+    claims.flatMap(({ row, body }) => {
+      const service = state.services.get(slotService(row.id));
+      if (!service || body.run !== RUN.bidding || !isPrompt(state, row.id)) return [];
+      return emptierHosts(state, service, row.id).map(
+        (other) =>
+          `${host.name} bids for ${service.name}, though ${hostName(state, other)} has fewer replicas`,
+      );
+    }),
+};
+
+/** Any host may bid once the better ones have had their time (rule C14). */
+function isPrompt({ openSlots, now, config }: State, slot: Slot): boolean {
+  const open = openSlots.get(slot);
+  return open !== undefined && now - open.since < config.tunables.slowHostMs;
+}
+
+function emptierHosts(state: State, service: Service, slot: Slot): HostId[] {
+  const item = itemOf(service, slot);
+  if (item.spreadOver.length > 0 || state.groups.has(slot) || preferredSite(state, service) !== null)
+    return [];
+  // Other tasks that are being placed may take the room of a host.
+  const needsRoom = item.memoryBytes + item.nanoCpus + item.ports.length > 0;
+  if (needsRoom && state.openSlots.size > 1) return [];
+  const places = service.slots.filter((other) => other !== slot).map((other) => placesOf(state, other));
+  const surelyHere = places.filter((hosts) => hosts.size === 1 && hosts.has(state.self)).length;
+  return takersOf(candidatesOf(state), item)
+    .takers.map(({ host }) => host)
+    .filter((host) => places.filter((hosts) => hosts.has(host)).length < surelyHere);
+}
+
+/** Returns the hosts that run a slot, or are about to. */
+function placesOf(state: State, slot: Slot): Set<HostId> {
+  const claims = entriesOf(state.table, 'claim', slot).filter((claim) => takesRoom(state, claim));
+  const hosts = new Set(claims.map(({ row }) => row.origin));
+  const expected = state.openSlots.get(slot)?.expected;
+  return expected ? hosts.add(expected) : hosts;
+}
