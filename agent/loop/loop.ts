@@ -25,6 +25,7 @@ import { type Row, type RowKey, rowKey } from '../../protocol/rows/records/row.t
 import type { HostCrypto } from '../../protocol/rows/trust/sealing.ts';
 import { calendar as systemCalendar } from '../base/system/calendar.ts';
 import { joinBatches } from './batch.ts';
+import { type Delays, measureDelays } from './delays.ts';
 
 export interface Batch {
   put: Row[];
@@ -66,6 +67,7 @@ export interface Loop {
   post(event: Event): void;
   command(command: Command, done: (result: CommandResult) => void): void;
   read: ReadState;
+  delays(): Delays;
   /** no further turn runs; nothing is persisted any more */
   stop(): void;
 }
@@ -108,9 +110,10 @@ export function createLoop(
   config: Config,
   restored: Restored,
   crypto: HostCrypto,
-  drivers: Drivers,
+  plainDrivers: Drivers,
   calendar = systemCalendar,
 ): Loop {
+  const { drivers, delays } = measureDelays(plainDrivers);
   const runner: Runner = {
     config,
     restored,
@@ -139,6 +142,7 @@ export function createLoop(
       post(runner, { kind: 'command', request, command });
     },
     read: (query) => query(runner.state),
+    delays,
     stop: () => {
       runner.stopped = true;
     },
