@@ -15,7 +15,8 @@ const isLabel = (name: string): boolean => /^[\w-]{1,63}$/.test(name);
 
 /** Returns the hostname that other hosts must be told. Undefined: it gives the container no further name. */
 export function claimedHostname(id: string, hostname = ''): string | undefined {
-  return isLabel(hostname) && !id.startsWith(hostname) ? hostname : undefined;
+  const isId = hostname === id || hostname === id.slice(0, SHORT_ID_LENGTH);
+  return isLabel(hostname) && !isId ? hostname : undefined;
 }
 
 type Named = Pick<ZoneService, 'name' | 'stack'>;

@@ -1,7 +1,7 @@
 /** Which task or service a name that Docker would give stands for (rule N28). Plain Docker is the oracle in the long topic `network`. */
 import { expect, test } from 'vitest';
 import { blockWith } from '../../../protocol/base/addresses/range.ts';
-import { dockerNames } from '../../../protocol/network/dns/task-names.ts';
+import { claimedHostname, dockerNames } from '../../../protocol/network/dns/task-names.ts';
 import { applyDelta } from '../../../protocol/network/dns/zone.ts';
 import type { ZoneService } from '../../../protocol/network/dns/zone-view.ts';
 import { brief, DOMAIN, HERE, hosts, mesh, STRANGER, service, task } from './mesh.ts';
@@ -56,4 +56,10 @@ test('the names end with their container', () => {
   expect(brief(zone, 'one-pg-1', 'A', { client: at(1) })).toBe('NXDOMAIN');
   applyDelta(zone, { serial: 10, services: SERVICES.map(({ id }) => [id, null]) });
   expect(zone.taskNames.size).toBe(0);
+});
+
+test("a hostname is a further name unless it is the container's short id", () => {
+  const id = 'db'.repeat(32);
+  expect(claimedHostname(id, 'db')).toBe('db');
+  expect(claimedHostname(id, id.slice(0, 12))).toBeUndefined();
 });
