@@ -1,3 +1,4 @@
+import { meetsConstraints } from '../../protocol/auction/placement/image-reports.ts';
 import { runningClaims } from '../../protocol/auction/placement/slots.ts';
 import { hostBody } from '../../protocol/membership/verdict/view.ts';
 import { imageIn } from '../../protocol/model/services/image.ts';
@@ -19,7 +20,7 @@ export const singleImageShown: Check = {
 function unshown(mesh: Mesh, host: Host): string[] {
   const state = stateOf(host);
   const atRisk = [...state.services.values()].filter((service) => {
-    if (!hasFailedToPull(host, service)) return false;
+    if (!hasFailedToPull(host, service) || !meetsConstraints(state, host.id, service)) return false;
     const holders = alive(mesh).filter(({ engine }) => engine.images.has(imageIn(service.spec)));
     return holders.length < 2 && runningClaims(state, service).some(({ body }) => body.container !== null);
   });

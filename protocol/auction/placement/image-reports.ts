@@ -6,8 +6,13 @@ import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
 import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
+import { describeHost } from '../../model/services/constraints/describe.ts';
 import { imageIn } from '../../model/services/image.ts';
+import { isBuilt } from '../../model/services/options/built.ts';
+import { isAtStop, type Service } from '../../model/services/read.ts';
 import { type ImageReport, MAX_IMAGE_NAME, MAX_IMAGE_REPORTS } from '../../rows/records/host.ts';
+import { unmetConstraint } from './constraints/expression.ts';
+import { isOneOff } from './one-off.ts';
 
 type Status = ImageReport['status'];
 
@@ -32,6 +37,17 @@ export function servicesWithoutImage(state: State, host: HostId): Map<string, st
   return reasons;
 }
 
+export const isImageWatched = (service: Service): boolean => !isOneOff(service) && !isAtStop(service);
+
+export const meetsConstraints = (state: State, host: HostId, { spec }: Service): boolean =>
+  unmetConstraint(describeHost(state, host), spec.TaskTemplate.Placement?.Constraints ?? []) === null;
+
+/** A failure counts only while this host may have to run the image, or to keep a spare copy of a build. */
+export const mayNeedImage = (state: State, image: string): boolean =>
+  [...state.services.values()]
+    .filter((service) => imageIn(service.spec) === image && isImageWatched(service))
+    .some((service) => isBuilt(service.spec) || meetsConstraints(state, state.self, service));
+
 /** Changes this host's report on an image. Without a status the report is removed. */
 export function reportImage(state: State, image: string, status?: Status): void {
   if (imageStatus(state, state.self, image) === status || image.length > MAX_IMAGE_NAME) return;
@@ -49,6 +65,7 @@ export function reportPull(state: State, image: string, hasFailed: boolean): voi
     if (imageStatus(state, state.self, image)) reportImage(state, image, 'present');
     return;
   }
+  if (!mayNeedImage(state, image)) return;
   const failingSince = local.imageChecks.get(image)?.failingSince ?? now;
   const pauseMs = Math.min(MAX_RETRY_MS, Math.max(MIN_RETRY_MS, (now - failingSince) / 4));
   local.imageChecks.set(image, { dueAt: now + pauseMs, failingSince });

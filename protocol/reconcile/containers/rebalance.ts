@@ -10,6 +10,7 @@ import { gainOf, hostsAfter, isWelcome } from '../../auction/placement/balance.t
 import { itemOf, ownCandidate } from '../../auction/placement/candidates.ts';
 import type { Candidate } from '../../auction/placement/constraints/filter.ts';
 import { firstRefusal } from '../../auction/placement/constraints/index.ts';
+import { servicesWithoutImage } from '../../auction/placement/image-reports.ts';
 import { kinOf } from '../../auction/placement/kin.ts';
 import { areMovesPaused, forgetDeclined, pauseMoves } from '../../auction/placement/move-pauses.ts';
 import { offerIn, successorOf } from '../../auction/placement/moves.ts';
@@ -231,8 +232,11 @@ function movesOf(state: State, { service, claims, evensOut }: Movable, hosts: Ca
   const [claim] = claims;
   if (!claim) return [];
   // A crash loop counts as a failed move, or the task would return to that host whenever the loop is forgotten.
-  for (const { host, quarantine } of hosts)
-    if (quarantine.has(service.id)) pauseMoves(state, service, host, 'failed');
+  // A missing image needs no pause, since that host reports it until a pull has worked.
+  for (const { host, quarantine } of hosts) {
+    const isCrashing = quarantine.has(service.id) && !servicesWithoutImage(state, host).has(service.id);
+    if (isCrashing) pauseMoves(state, service, host, 'failed');
+  }
   const { newcomers } = state.local.rebalancing.arrivals;
   const item = { ...itemOf(service, claim.row.id), kin: kinOf(state, service) };
   const among = hostsFor(state, service, hosts);

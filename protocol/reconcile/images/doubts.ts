@@ -3,16 +3,17 @@
 import {
   hostsThatFailed,
   imageStatus,
+  isImageWatched,
+  mayNeedImage,
   reportImage,
   reportsOf,
 } from '../../auction/placement/image-reports.ts';
 import { fetchImage, pullOf } from '../../auction/placement/images.ts';
-import { isOneOff } from '../../auction/placement/one-off.ts';
 import { digestOf } from '../../base/formats/image-name.ts';
 import { emit, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { imageIn } from '../../model/services/image.ts';
-import { isAtStop, type Service } from '../../model/services/read.ts';
+import type { Service } from '../../model/services/read.ts';
 import { type ClaimBody, hasRegistryDigest } from '../../rows/records/claim.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
 
@@ -22,7 +23,7 @@ const LOOK_EVERY_MS: Millis = 60_000;
 
 /** True if a host has failed to get the image, hosts may not pull it, or no registry is known to have it. */
 function isInDoubt(state: State, service: Service): boolean {
-  if (isOneOff(service) || isAtStop(service)) return false;
+  if (!isImageWatched(service)) return false;
   const { image, policy } = pullOf(service.spec);
   if (policy === 'never' || hostsThatFailed(state, image).length > 0) return true;
   if (policy === 'mesh' || digestOf(image) !== null) return false;
@@ -39,7 +40,10 @@ export function reviewImages(state: State): void {
   local.nextImageReviewAt = now + REVIEW_MS;
   const services = [...state.services.values()].filter((service) => isInDoubt(state, service));
   const inDoubt = new Map(services.map((service) => [imageIn(service.spec), service]));
-  for (const { image } of reportsOf(state, self)) if (!inDoubt.has(image)) reportImage(state, image);
+  for (const { image, status } of reportsOf(state, self)) {
+    const isOutdated = status === 'failed' ? !mayNeedImage(state, image) : !inDoubt.has(image);
+    if (isOutdated) reportImage(state, image);
+  }
   for (const image of local.imageChecks.keys()) if (!inDoubt.has(image)) local.imageChecks.delete(image);
   for (const [image, service] of inDoubt) {
     const check = local.imageChecks.get(image);

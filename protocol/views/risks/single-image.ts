@@ -1,8 +1,6 @@
 /** The risk that a service would be lost with the only host that has its image (rule N30). */
 
-import { bareCandidate } from '../../auction/placement/candidates.ts';
-import { unmetConstraint } from '../../auction/placement/constraints/expression.ts';
-import { imageStatus } from '../../auction/placement/image-reports.ts';
+import { imageStatus, meetsConstraints } from '../../auction/placement/image-reports.ts';
 import { runningClaims } from '../../auction/placement/slots.ts';
 import type { State } from '../../base/state.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
@@ -13,10 +11,8 @@ function hasSingleImage(state: State, service: Service): boolean {
   const image = imageIn(service.spec);
   const byStatus = Object.groupBy(liveHosts(state), (host) => imageStatus(state, host, image) ?? 'unknown');
   const { present = [], absent = [], failed = [], unknown = [] } = byStatus;
-  const constraints = service.spec.TaskTemplate.Placement?.Constraints ?? [];
   const isNeededElsewhere =
-    failed.length > 0 ||
-    absent.some((host) => unmetConstraint(bareCandidate(state, host), constraints) === null);
+    failed.length > 0 || absent.some((host) => meetsConstraints(state, host, service));
   if (!isNeededElsewhere || isAtStop(service)) return false;
   const running = runningClaims(state, service).flatMap(({ row, body }) =>
     body.container === null ? [] : row.origin,

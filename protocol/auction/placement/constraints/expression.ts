@@ -1,6 +1,11 @@
 /** Checks the constraints that a service names. `services/constraints` parses them. */
-import { type Expression, isMet, parseConstraint } from '../../../model/services/constraints/parse.ts';
-import type { Candidate, Filter, Item } from './filter.ts';
+import {
+  type Described,
+  type Expression,
+  isMet,
+  parseConstraint,
+} from '../../../model/services/constraints/parse.ts';
+import type { Filter, Item } from './filter.ts';
 
 export const expression: Filter = {
   name: 'constraint',
@@ -8,7 +13,7 @@ export const expression: Filter = {
 };
 
 /** Returns the first constraint that the host does not meet, in words. */
-export function unmetConstraint(candidate: Candidate, constraints: readonly string[]): string | null {
+export function unmetConstraint(candidate: Described, constraints: readonly string[]): string | null {
   for (const text of constraints) {
     const parsed = parseConstraint(text);
     if ('why' in parsed) return parsed.why;

@@ -1,11 +1,19 @@
 /** No image depends on one host without a risk that says so (rule N30). */
 import { expect, it } from 'vitest';
-import { PULL_POLICY_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { BUILT_ID_LABEL, PULL_POLICY_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { imagesToFind } from '../../../../protocol/control/whatif/images.ts';
 import { hostBody } from '../../../../protocol/membership/verdict/view.ts';
 import { listRisks } from '../../../../protocol/views/risks/index.ts';
 import { boot, cutPower, startAgent } from '../../../../sim/machine/host.ts';
-import { deploy, type Mesh, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
+import {
+  commandOk,
+  deploy,
+  type Mesh,
+  runFor,
+  runUntilTrue,
+  serviceSpec,
+  stateOf,
+} from '../../../../sim/mesh/mesh.ts';
 import { ask } from '../../whatif/compare.ts';
 import { atRest, hostOf, readyMesh, runningOn } from '../scenario.ts';
 
@@ -73,4 +81,46 @@ it.each([
   for (const { engine } of mesh.hosts) engine.images.add('web:1');
   runFor(mesh, 70_000);
   expect(atRisk(mesh)).toEqual([]);
+});
+
+/** h1 runs both replicas, because h2 has failed to get their image. */
+function afterFailedPull(spec = web(2), isMissing = () => true): Mesh {
+  const mesh = readyMesh(2, { image: () => ({ missing: isMissing() }) });
+  hostOf(mesh, 1).engine.images.add(IMAGE);
+  deploy(mesh, hostOf(mesh, 1), spec);
+  runFor(mesh, 60_000);
+  expect([runningOn(hostOf(mesh, 1)).length, atRisk(mesh)]).toEqual([2, ['web']]);
+  return mesh;
+}
+
+it('replicas are evened out soon after the registry is back', () => {
+  let isMissing = true;
+  const mesh = afterFailedPull(web(2), () => isMissing);
+  isMissing = false;
+  runFor(mesh, 60_000);
+  expect(mesh.hosts.map((host) => runningOn(host).length)).toEqual([1, 1]);
+});
+
+it('a host that a new constraint rules out ends its pulls and the risk', () => {
+  const mesh = afterFailedPull();
+  const TaskTemplate = { ...web(2).TaskTemplate, Placement: { Constraints: ['node.hostname==h1'] } };
+  deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 2, { TaskTemplate }));
+  runFor(mesh, 30_000);
+  const { failedPulls } = hostOf(mesh, 2).engine;
+  failedPulls.clear();
+  runFor(mesh, 60_000);
+  expect([atRisk(mesh), [...failedPulls]]).toEqual([[], []]);
+});
+
+it('a host writes nothing while it fails to get a spare copy for a stopped service', () => {
+  const ContainerSpec = { Image: IMAGE, Labels: { [BUILT_ID_LABEL]: `sha256:${'b'.repeat(64)}` } };
+  const mesh = afterFailedPull(serviceSpec('web', 2, { TaskTemplate: { ContainerSpec } }));
+  commandOk(mesh, hostOf(mesh, 1), { command: 'stop', names: ['web'] });
+  runFor(mesh, 30_000);
+  const other = hostOf(mesh, 2);
+  const record = hostBody(stateOf(other), other.id);
+  other.engine.failedPulls.clear();
+  runFor(mesh, 70_000);
+  expect(other.engine.failedPulls).toContain(IMAGE);
+  expect(hostBody(stateOf(other), other.id)).toBe(record);
 });
