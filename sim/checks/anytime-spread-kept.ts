@@ -2,7 +2,7 @@ import { candidatesOf, itemOf, takesRoom } from '../../protocol/auction/placemen
 import { takersOf } from '../../protocol/auction/placement/nominate.ts';
 import { preferredSite } from '../../protocol/auction/placement/stack-site.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
-import { type Slot, slotService } from '../../protocol/base/slot.ts';
+import { claimId, type Slot, slotService } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { hostName } from '../../protocol/membership/verdict/view.ts';
 import type { Service } from '../../protocol/model/services/read.ts';
@@ -45,8 +45,11 @@ function emptierHosts(state: State, service: Service, slot: Slot): HostId[] {
   if (needsRoom && state.openSlots.size > 1) return [];
   const places = service.slots.filter((other) => other !== slot).map((other) => placesOf(state, other));
   const surelyHere = places.filter((hosts) => hosts.size === 1 && hosts.has(state.self)).length;
+  // A host may have become known after the bid, in the same turn.
+  const known = state.local.work.get(claimId(slot, service.generation))?.bidders;
   return takersOf(candidatesOf(state), item)
     .takers.map(({ host }) => host)
+    .filter((host) => known?.includes(host) ?? true)
     .filter((host) => places.filter((hosts) => hosts.has(host)).length < surelyHere);
 }
 
@@ -55,5 +58,10 @@ function placesOf(state: State, slot: Slot): Set<HostId> {
   const claims = entriesOf(state.table, 'claim', slot).filter((claim) => takesRoom(state, claim));
   const hosts = new Set(claims.map(({ row }) => row.origin));
   const expected = state.openSlots.get(slot)?.expected;
-  return expected ? hosts.add(expected) : hosts;
+  const hasBid = [...state.local.work.values()].some(
+    (work) => work.slot === slot && work.phase === 'delaying',
+  );
+  if (expected && expected !== state.self) hosts.add(expected);
+  if (expected === state.self && hasBid) hosts.add(expected);
+  return hosts;
 }

@@ -173,11 +173,17 @@ function bidFor(state: State, service: Service, open: SlotView[]): void {
   const hasBid = (slot: Slot): boolean => state.local.work.has(claimId(slot, service.generation));
   // Ranks do not count this host's bids, nor the later slots that it is to win.
   let getsReplica = nominations.some(({ slot, expected }) => expected === state.self || hasBid(slot));
+  // Such a bid may still win, so the slots that this host is to win instead wait for its outcome.
+  const hasUnexpectedBid = nominations.some(({ slot, expected }) => expected !== state.self && hasBid(slot));
   for (const nomination of nominations) {
     const view = views.get(nomination.slot);
     const slot = state.openSlots.get(nomination.slot);
     if (slot) slot.expected = nomination.expected;
-    if (!view || !nomination.bid || leavesToExpected(state, service, nomination, getsReplica)) continue;
+    const isExpected = nomination.expected === state.self;
+    const mayCrowd = isExpected
+      ? hasUnexpectedBid && !nomination.alone
+      : getsReplica || nomination.isOutranked;
+    if (!view || !nomination.bid || leavesToExpected(state, service, nomination, mayCrowd)) continue;
     bid(state, serviceInSlot(state, service, view.slot), view, nomination);
     getsReplica ||= hasBid(view.slot);
   }
@@ -192,14 +198,13 @@ function bidFor(state: State, service: Service, open: SlotView[]): void {
 function leavesToExpected(
   state: State,
   service: Service,
-  { slot, expected, isOutranked }: Nomination,
-  getsReplica: boolean,
+  { slot, expected }: Nomination,
+  mayCrowd: boolean,
 ): boolean {
   const isForming = !isEverybodyHeard(state);
-  if (expected === null || (expected === state.self && !isForming)) return false;
+  if (expected === null || (expected === state.self && !isForming && !mayCrowd)) return false;
   const { resumeAloneMs, slowHostMs } = state.config.tunables;
-  const maySpoilSpread = isOutranked || (getsReplica && expected !== state.self);
-  const extraWaitMs = maySpoilSpread ? slowHostMs : isForming || isNew(state, expected) ? resumeAloneMs : 0;
+  const extraWaitMs = mayCrowd ? slowHostMs : isForming || isNew(state, expected) ? resumeAloneMs : 0;
   const until = (state.openSlots.get(slot)?.since ?? 0) + standbyMs(state) + extraWaitMs;
   if (state.now >= until) return false;
   lookAgainAt(state, service.id, until);
