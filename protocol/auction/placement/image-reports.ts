@@ -5,7 +5,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
-import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
+import { hostBody, liveHosts, viewOf } from '../../membership/verdict/view.ts';
 import { describeHost } from '../../model/services/constraints/describe.ts';
 import { imageIn } from '../../model/services/image.ts';
 import { isBuilt } from '../../model/services/options/built.ts';
@@ -26,7 +26,9 @@ export const imageStatus = (state: State, host: HostId, image: string): Status |
 
 /** Lists the live hosts whose last try to get the image has failed. */
 export const hostsThatFailed = (state: State, image: string): HostId[] =>
-  liveHosts(state).filter((host) => imageStatus(state, host, image) === 'failed');
+  viewOf(state).withImageReports.filter(
+    (host) => imageStatus(state, host, image) === 'failed' && liveHosts(state).includes(host),
+  );
 
 /** Returns the services that a host leaves to others because it cannot get their images, each with that reason. */
 export function servicesWithoutImage(state: State, host: HostId): Map<string, string> {

@@ -98,6 +98,8 @@ export interface View {
   readonly live: readonly HostId[];
   /** hosts with any other verdict than `alive`; usually few */
   readonly notAlive: readonly HostId[];
+  /** hosts whose records report on images; usually none (rule N30) */
+  readonly withImageReports: readonly HostId[];
   readonly rings: Rings;
   /** members whose agent is down or stalled, or whose store is read-only: they cannot accuse or object */
   readonly withoutVote: ReadonlySet<HostId>;
@@ -130,6 +132,7 @@ const NO_VIEW: View = {
   members: [],
   live: [],
   notAlive: [],
+  withImageReports: [],
   rings: createRings([]),
   withoutVote: new Set(),
   sites: new Map(),

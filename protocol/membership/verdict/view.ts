@@ -110,6 +110,9 @@ export function viewOf(state: State): View {
     members,
     live: listOf(before.live, (seen) => seen === 'alive' || seen === 'suspect'),
     notAlive,
+    withImageReports: revised(IDS, before.withImageReports, changed, (host) =>
+      hostBody(state, host)?.images?.length ? host : undefined,
+    ),
     rings: inRings === before.rings.hosts ? before.rings : createRings(inRings, before.rings),
     withoutVote: new Set(
       notAlive.filter((host) => ['stalled', 'agent-down'].includes(hostState(state, host))),
