@@ -259,8 +259,8 @@ it('a deploy, an update and the restart of an agent are not told, but an agent t
   expect(told(mesh)).toEqual(['firing: h3 is not responding', FAILED[0], FAILED[0]]);
   const [, atFirst, settled] = received(mesh).map(({ message }) => message.items[0]?.done);
   expect([atFirst, settled]).toEqual([
-    expect.stringContaining('but not yet app.'),
-    'other hosts are running all of its 2 tasks',
+    'its task is not running anywhere else yet',
+    'its task is running on another host',
   ]);
 });
 
