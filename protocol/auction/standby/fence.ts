@@ -1,6 +1,6 @@
 /**
  * Freezes the tasks of a volume with `failover: fenced` while this host has no lease on it (rule F8).
- * This needs no write, so it also works on a read-only host.
+ * This needs no write, so it also works on a read-only host, which freezes the tasks of any volume that has failed over.
  */
 
 import type { ObservedContainer } from '../../base/engine.ts';
@@ -16,7 +16,7 @@ import { homeOf, homeSince, isSuperseded } from '../../model/volumes/home.ts';
 import { latestHome } from '../../model/volumes/home-row.ts';
 import { volumesOf } from '../../model/volumes/of-slot.ts';
 import { isLostHost, planOf, standbyRow } from '../../model/volumes/standbys.ts';
-import { mustInstall } from '../../model/volumes/volume-failover.ts';
+import { isOnGivenUpData, mustInstall } from '../../model/volumes/volume-failover.ts';
 import type { StandbyPlan } from '../../rows/records/standby.ts';
 import { askForLeases, hasLease, heirsOf, mayGoOn } from './lease.ts';
 import { setOf } from './sets.ts';
@@ -83,10 +83,18 @@ function volumesIn(state: State, { claim }: ObservedContainer): string[] {
 const isGivenUp = (state: State, volume: string): boolean =>
   isSuperseded(state, volume, state.self) && setOf(state, volume).settings?.isFenced === true;
 
-/** A new agent does not remember what the last one froze, so a paused container with a fenced volume counts too. */
+/** True if the container's data has failed over to another host, with or without a fence. */
+function hasFailedOver(state: State, { claim }: ObservedContainer): boolean {
+  const { slot } = splitClaimId(claim);
+  const service = state.services.get(slotService(slot));
+  return service !== undefined && isOnGivenUpData(state, service, slot);
+}
+
+/** A new agent does not remember what the last one froze, so a paused container counts too if it had a reason to freeze. */
 export function isFrozen(state: State, container: ObservedContainer): boolean {
   if (state.standbys.leases.frozen.has(container.name)) return true;
   if (!container.isPaused) return false;
+  if (hasFailedOver(state, container)) return true;
   return volumesIn(state, container).some((volume) => ownFence(state, volume) || isGivenUp(state, volume));
 }
 
@@ -151,6 +159,9 @@ interface Decision {
 function decide(state: State, container: ObservedContainer): Decision {
   const volumes = volumesIn(state, container);
   const wasFrozen = isFrozen(state, container);
+  // A read-only host cannot release its claim, which is how a task without a fence is stopped.
+  if (state.commands.readOnly !== null && hasFailedOver(state, container))
+    return { volumes, wasFrozen, mayRun: false };
   const mayRun = wasFrozen ? mayThaw(state, volumes) : mayKeepRunning(state, volumes);
   return { volumes, wasFrozen, mayRun };
 }
