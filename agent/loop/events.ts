@@ -2,13 +2,14 @@
  * Keeps this host's newest events in memory and in two files of bounded size, so that they outlive the agent. No
  * decision depends on events, so the files are not synced, and a full disk only loses some events.
  */
-import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { appendFile, rename } from 'node:fs/promises';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { appendFile, mkdir, rename, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { hlcWall } from '../../protocol/base/time.ts';
 import { integer, nullable, object, text } from '../../protocol/base/wire/shape.ts';
 import type { MeshEvent } from '../../protocol/membership/verdict/happened.ts';
+import { writeInBackground } from '../base/background-writes.ts';
 import type { Log } from '../base/system/log.ts';
 
 export interface EventRing {
@@ -79,7 +80,7 @@ export function openEventRing(dataDir: string, log: Log, bounds: RingBounds = BO
       const lines = unwritten.join('');
       unwritten = [];
       try {
-        await append(file, older, lines, bounds.fileBytes);
+        await writeInBackground(() => append(file, older, lines, bounds.fileBytes));
         isComplained = false;
       } catch (error) {
         if (!isComplained)
@@ -127,8 +128,8 @@ function trim(held: Map<string, MeshEvent>, most: number): void {
 }
 
 async function append(file: string, older: string, lines: string, most: number): Promise<void> {
-  const found = statSync(file, { throwIfNoEntry: false });
-  if (!found) mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+  const found = await stat(file).catch(() => null);
+  if (!found) await mkdir(dirname(file), { recursive: true, mode: 0o700 });
   else if (found.size > most) await rename(file, older);
   await appendFile(file, lines, { mode: 0o600 });
 }

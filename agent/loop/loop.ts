@@ -6,9 +6,9 @@
 
 import { createAgent, type Restored, step } from '../../protocol/agent.ts';
 import type { Config } from '../../protocol/base/config.ts';
+import type { Failure } from '../../protocol/base/contract/errors.ts';
 import type { CommandResult, Effect, LinkTarget, Meta } from '../../protocol/base/effect.ts';
 import type { EngineEvent, EngineOp } from '../../protocol/base/engine.ts';
-import { failure } from '../../protocol/base/failures/errors.ts';
 import type { Address, HostId } from '../../protocol/base/identity.ts';
 import type { Command, Event, ProbeOutcome, RequestId } from '../../protocol/base/input.ts';
 import type { Message } from '../../protocol/base/message.ts';
@@ -21,16 +21,21 @@ import type { MeshEvent } from '../../protocol/membership/verdict/happened.ts';
 import { liveHosts } from '../../protocol/membership/verdict/view.ts';
 import type { ZoneDelta } from '../../protocol/network/dns/zone-view.ts';
 import type { NetworkPlan } from '../../protocol/network/overlay/plan.ts';
-import { type Row, type RowKey, rowKey } from '../../protocol/rows/records/row.ts';
+import type { Row, RowKey } from '../../protocol/rows/records/row.ts';
 import type { HostCrypto } from '../../protocol/rows/trust/sealing.ts';
 import { calendar as systemCalendar } from '../base/system/calendar.ts';
+import { type Backlog, createBacklog, keepForLater, undoLater } from './backlog.ts';
 import { joinBatches } from './batch.ts';
 import { type Delays, measureDelays } from './delays.ts';
+import { stepFailed, unconfirmed, writeFailed } from './failures.ts';
+import { type WatchedStore, watchStore } from './progress.ts';
 
 export interface Batch {
   put: Row[];
   remove: RowKey[];
   meta: Meta;
+  /** the batch has no rows, and only shows whether the disk works */
+  isProbe?: true;
 }
 
 /** All IO that the loop needs. Drivers take callbacks, since promises do not run under the simulator's virtual time. */
@@ -68,6 +73,8 @@ export interface Loop {
   command(command: Command, done: (result: CommandResult) => void): void;
   read: ReadState;
   delays(): Delays;
+  /** how long the store has made no progress; heartbeats report it (rule V19) */
+  waitedMs(): Millis;
   /** no further turn runs; nothing is persisted any more */
   stop(): void;
 }
@@ -84,9 +91,10 @@ interface Runner {
   readonly restored: Restored;
   readonly crypto: HostCrypto;
   readonly drivers: Drivers;
+  readonly store: WatchedStore;
   state: State;
   queue: Event[];
-  /** true while the store reads or writes: no turn runs, and inputs queue */
+  /** true while the loop waits for the store: no turn runs, and inputs queue */
   busy: boolean;
   begun: boolean;
   stopped: boolean;
@@ -94,7 +102,7 @@ interface Runner {
   /** why the store refuses to write; null: it works */
   refusal: string | null;
   /** rows that were not stored because the store refuses */
-  backlog: { put: Map<RowKey, Row>; remove: Set<RowKey> };
+  backlog: Backlog;
   callers: Map<RequestId, (result: CommandResult) => void>;
   /** inputs that a reloaded core needs again */
   peers: Map<HostId, Event>;
@@ -119,6 +127,7 @@ export function createLoop(
     restored,
     crypto,
     drivers,
+    store: watchStore(drivers),
     state: createAgent(config, restored, crypto, calendar),
     queue: [],
     busy: false,
@@ -126,7 +135,7 @@ export function createLoop(
     stopped: false,
     nextRequest: 1,
     refusal: null,
-    backlog: { put: new Map(), remove: new Set() },
+    backlog: createBacklog(),
     callers: new Map(),
     peers: new Map(),
     engine: null,
@@ -143,6 +152,7 @@ export function createLoop(
     },
     read: (query) => query(runner.state),
     delays,
+    waitedMs: runner.store.waitedMs,
     stop: () => {
       runner.stopped = true;
     },
@@ -182,10 +192,12 @@ function turn(runner: Runner): void {
     const crashed = runStep(runner, event, effects);
     if (crashed === null) continue;
     // The step may be half done, so drop all effects of this turn and load the state from disk.
-    answerFailed(runner, events, crashed, 'INTERNAL');
+    answerFailed(runner, events, stepFailed(crashed));
     return reload(runner);
   }
-  if (events.length > 0) commit(runner, events, effects);
+  if (events.length > 0) commit(runner, events, effects, joinBatches(effects));
+  if (runner.stopped || !runner.store.isProbeDue()) return;
+  commit(runner, [], [], { put: [], remove: [], meta: { ...runner.state.meta }, isProbe: true });
 }
 
 /** Steps the core. Returns null, or the error of a step that failed. */
@@ -206,22 +218,21 @@ function runStep({ state, drivers, crashes }: Runner, event: Event, effects: Eff
   }
 }
 
-function commit(runner: Runner, events: Event[], effects: Effect[]): void {
-  const batch = joinBatches(effects);
+function commit(runner: Runner, events: Event[], effects: Effect[], batch: Batch | null): void {
   if (!batch) return finish(runner, effects);
   if (runner.refusal !== null) {
-    keepForLater(runner, batch);
+    keepForLater(runner.backlog, batch);
     return finish(runner, effects);
   }
   runner.busy = true;
-  runner.drivers.persist(batch, (error) => {
+  runner.store.write(batch, (error) => {
     runner.busy = false;
     if (runner.stopped) return;
     if (error === null) return finish(runner, effects);
-    answerFailed(runner, events, error);
-    runner.refusal = error;
+    answerFailed(runner, events, writeFailed(error));
+    runner.refusal = error.reason;
     runner.drivers.after(RETRY_MS, () => retryStore(runner));
-    reload(runner);
+    reload(runner, error.isHung ? batch : undefined);
   });
 }
 
@@ -295,27 +306,20 @@ function answer({ callers }: Runner, request: RequestId, result: CommandResult):
   callers.delete(request);
 }
 
-function answerFailed(
-  runner: Runner,
-  events: Event[],
-  error: string,
-  code: 'READ_ONLY' | 'INTERNAL' = 'READ_ONLY',
-): void {
-  const cause = code === 'READ_ONLY' ? 'this host could not save the change' : 'this is a bug in shoal';
-  const message = `nothing was done: ${cause} (${error.split('\n')[0]})`;
+function answerFailed(runner: Runner, events: Event[], failure: Failure): void {
   for (const event of events) {
-    if (event.kind !== 'command') continue;
-    answer(runner, event.request, { ok: false, failure: failure(code, message) });
+    if (event.kind === 'command') answer(runner, event.request, { ok: false, failure });
   }
 }
 
 /** Throws the core's memory away and starts it from the disk (rule R8). */
-function reload(runner: Runner): void {
+function reload(runner: Runner, hung?: Batch): void {
   const { drivers } = runner;
   runner.busy = true;
-  drivers.reload((held) => {
+  runner.store.reload((held) => {
     runner.busy = false;
     if (runner.stopped) return;
+    if (hung) undoLater(runner.backlog, hung, held.rows);
     const { config, crypto, restored, named } = runner;
     const { facts, nextToken, calendar, standbys } = runner.state;
     const kept = { leases: standbys.leases, named, facts, nextToken, alive: liveHosts(runner.state) };
@@ -344,22 +348,8 @@ function toldAgain({ peers, engine, network, refusal }: Runner): Event[] {
 /** After a reload, answers the commands that were stored but still waited for confirmation by other hosts. */
 function answerUnconfirmed(runner: Runner): void {
   const waiting = new Set(runner.queue.flatMap((event) => (event.kind === 'command' ? [event.request] : [])));
-  const message =
-    'the change was saved, but this host had to reload its state: check the result before you repeat the command';
   for (const request of [...runner.callers.keys()]) {
-    if (!waiting.has(request)) answer(runner, request, { ok: false, failure: failure('TIMED_OUT', message) });
-  }
-}
-
-/** Keeps rows in memory until the store works again. They are never confirmed to other hosts. */
-function keepForLater({ backlog }: Runner, batch: Batch): void {
-  for (const row of batch.put) {
-    backlog.put.set(rowKey(row), row);
-    backlog.remove.delete(rowKey(row));
-  }
-  for (const key of batch.remove) {
-    backlog.put.delete(key);
-    backlog.remove.add(key);
+    if (!waiting.has(request)) answer(runner, request, { ok: false, failure: unconfirmed() });
   }
 }
 
@@ -367,14 +357,14 @@ function retryStore(runner: Runner): void {
   const { backlog, drivers } = runner;
   const again = (): void => drivers.after(RETRY_MS, () => retryStore(runner));
   if (runner.stopped) return;
-  if (runner.busy) return again();
+  if (runner.busy || runner.store.isWriting()) return again();
   runner.busy = true;
   const batch: Batch = {
     put: [...backlog.put.values()],
     remove: [...backlog.remove],
     meta: { ...runner.state.meta },
   };
-  drivers.persist(batch, (error) => {
+  runner.store.write(batch, (error) => {
     runner.busy = false;
     if (runner.stopped) return;
     if (error !== null) {
@@ -383,8 +373,7 @@ function retryStore(runner: Runner): void {
       return;
     }
     runner.refusal = null;
-    for (const row of batch.put) backlog.put.delete(rowKey(row));
-    for (const key of batch.remove) backlog.remove.delete(key);
+    runner.backlog = createBacklog();
     // Reload: the read-only core made no decisions while much may have changed, so start afresh as a new agent
     // would.
     reload(runner);

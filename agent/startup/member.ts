@@ -310,13 +310,15 @@ const openOwnMulticast = (parts: Parts): Multicast =>
     (line) => parts.log('info', line),
   );
 
-function openHeartbeat({ settings, identity, log, inbox }: Parts): Promise<Heartbeat> {
+function openHeartbeat(parts: Parts): Promise<Heartbeat> {
+  const { settings, identity, log, inbox } = parts;
   const starts = countStart(settings.dataDir, Date.now());
   return startHeartbeat({
     listen: settings.listen,
     identity: { mesh: identity.mesh, self: identity.host, epoch: HEARTBEAT_EPOCH, starts },
     dhPrivateKey: identity.sealing.seed,
     report: (report) => inbox.post({ kind: 'heartbeat', report }),
+    waitedMs: () => parts.member?.loop.waitedMs() ?? 0,
     warn: (line) => log('warn', line),
   });
 }

@@ -25,6 +25,7 @@ import { failedHostUnnamed } from './anytime-failed-host-unnamed.ts';
 import { filesBeforeStart } from './anytime-files-before-start.ts';
 import { foreignUntouched } from './anytime-foreign-untouched.ts';
 import { graceKept } from './anytime-grace-kept.ts';
+import { hungIsStalled } from './anytime-hung-is-stalled.ts';
 import { incarnationNewAtStart } from './anytime-incarnation-new-at-start.ts';
 import { incarnationRises } from './anytime-incarnation-rises.ts';
 import { indexesTrue } from './anytime-indexes-true.ts';
@@ -159,6 +160,7 @@ export const CHECKS: Check[] = [
   endedRowsVoid,
   epochRepeatsClaims,
   graceKept,
+  hungIsStalled,
   bidDelayKept,
   incarnationNewAtStart,
   isolatedWaits,

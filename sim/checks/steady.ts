@@ -91,6 +91,7 @@ export const isWell = (host: Host): boolean =>
   !host.engine.trouble.hangs &&
   !host.engine.trouble.losesEvents &&
   !host.disk.isFull &&
+  !host.disk.hung &&
   host.agent !== null &&
   host.agent.process.frozen === null &&
   host.agent.process.stalledUntil <= host.world.now;
@@ -141,7 +142,7 @@ function describe({ hosts, twins, retired, net: { paths, floodLoss } }: Mesh): u
     words.push(hasLeft(host));
     words.push(host.clockOffsetMs, host.clockDrift, host.slowMs);
     words.push(agent?.process.frozen !== null, (agent?.process.stalledUntil ?? 0) > host.world.now);
-    words.push(disk.isFull, disk.slowMs, disk.lies, disk.setbacks, disk.crashAt);
+    words.push(disk.isFull, disk.hung !== null, disk.slowMs, disk.lies, disk.setbacks, disk.crashAt);
     words.push(engine.isUp, engine.info.startId, ...engine.foreign.keys());
     for (const value of Object.values(engine.trouble)) if (!Array.isArray(value)) words.push(value);
   }

@@ -16,6 +16,7 @@ import { clog } from './clog.ts';
 import { crashAtPersist } from './crash-at-persist.ts';
 import { die } from './die.ts';
 import { diskFull } from './disk-full.ts';
+import { diskHung } from './disk-hung.ts';
 import { diskSlow } from './disk-slow.ts';
 import { disorder } from './disorder.ts';
 import { engineAway } from './engine-away.ts';
@@ -89,4 +90,5 @@ export const FAULTS: Record<string, Action> = {
   'all-moved': allMoved,
   upgrade,
   'blocked-link': blockedLink,
+  'disk-hung': diskHung,
 };

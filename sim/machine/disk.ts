@@ -14,6 +14,8 @@ export interface Disk {
   rows: Map<RowKey, Row>;
   meta: Meta;
   isFull: boolean;
+  /** the ends of writes that wait while the disk hangs; null if it does not hang */
+  hung: (() => void)[] | null;
   /** added to the time of each sync */
   slowMs: Millis;
   /**
@@ -61,6 +63,7 @@ export const createDisk = (random: Random): Disk => ({
   rows: new Map(),
   meta: NEW_META,
   isFull: false,
+  hung: null,
   slowMs: 0,
   lies: false,
   unsynced: [],
@@ -76,12 +79,30 @@ export const createDisk = (random: Random): Disk => ({
 
 export function write(world: World, disk: Disk, batch: Batch, done: (error: string | null) => void): void {
   disk.underWay.add(batch);
-  after(world, SYNC_MS.least + disk.slowMs + SYNC_MS.spread * nextFraction(disk.random), () => {
+  const end = (): void => {
     if (!disk.underWay.delete(batch)) return;
     if (disk.isFull) return done('no space left on device');
     apply(disk, batch);
     done(null);
+  };
+  // The writes of an idle loop draw no number, so that they do not shift the times of a recorded run.
+  const spreadMs = batch.isProbe ? 0 : SYNC_MS.spread * nextFraction(disk.random);
+  after(world, SYNC_MS.least + disk.slowMs + spreadMs, () => {
+    if (disk.hung) disk.hung.push(end);
+    else end();
   });
+}
+
+/** From now on no write ends. Reads still work, as on a frozen file system. */
+export function hang(disk: Disk): void {
+  disk.hung ??= [];
+}
+
+/** Finishes the writes that have waited. */
+export function endHang(disk: Disk): void {
+  const waiting = disk.hung ?? [];
+  disk.hung = null;
+  for (const end of waiting) end();
 }
 
 /** Ends all writes under way, as the process or the machine has ended. Each batch is written or lost. */

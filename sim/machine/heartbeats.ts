@@ -24,7 +24,8 @@ export function stepMachine(host: Host, happening: Happening): void {
 export function tickHeartbeat(host: Host, process: Process): void {
   const { now } = host.world;
   process.nextTick = null;
-  stepMachine(host, { kind: 'tick', mainAgeMs: process.stalledUntil > now ? now - process.stalledSince : 0 });
+  const stalledMs = process.stalledUntil > now ? now - process.stalledSince : 0;
+  stepMachine(host, { kind: 'tick', mainAgeMs: Math.max(stalledMs, host.agent?.loop.waitedMs() ?? 0) });
 }
 
 function planTick(host: Host, process: Process, at: Millis): void {

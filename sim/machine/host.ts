@@ -331,7 +331,7 @@ function driversOf(host: Host, process: Process): Drivers {
       leaves(`persist ${batch.put.length} ${batch.remove.length} ${batch.meta.seq}`);
       host.agent?.loop.read((state) => countBatch(world, state, batch));
       host.tap?.persist(batch);
-      if (disk.crashAt) return crashNow(host, batch);
+      if (disk.crashAt && !batch.isProbe) return crashNow(host, batch);
       write(world, disk, batch, (error) => enter(process, () => done(error)));
     },
     reload: (done) => later(2, () => turnOf(host, () => done(read(disk)))),

@@ -7,7 +7,7 @@ import { REMOVED } from '../../protocol/rows/records/service.ts';
 import { isRemoved } from '../checks/truth.ts';
 import { cure, recover, running } from '../engine/engine.ts';
 import type { EngineModel } from '../engine/model.ts';
-import { syncTruly } from '../machine/disk.ts';
+import { endHang, syncTruly } from '../machine/disk.ts';
 import { boot, cutPower, type Host, startAgent } from '../machine/host.ts';
 import { endStall, thaw } from '../machine/process.ts';
 import { alive, heal, join, type Mesh, stateOf } from '../mesh/mesh.ts';
@@ -93,6 +93,7 @@ function mendHost(host: Host, staysDown: boolean): void {
   host.disk.isFull = false;
   host.disk.slowMs = 0;
   host.disk.crashAt = null;
+  endHang(host.disk);
   syncTruly(host.disk);
   host.slowMs = 0;
   host.clockOffsetMs = 0;

@@ -54,9 +54,11 @@ const JOBS = Object.keys(ON_JOBS);
 /** Every fifth seed above this one has blocked links. Lower seeds replay unchanged. */
 const BLOCKED_ABOVE = 1_000;
 const BLOCKED = 'blocked-link';
+/** A third of the seeds has hung disks, by a random stream of its own. */
+const HUNG = 'disk-hung';
 /** These faults hand out private addresses, which would put a second site behind NAT. */
 const READDRESSING = ['address', 'all-moved', 'twin'];
-const USUAL_FAULTS = Object.keys(FAULTS).filter((name) => name !== BLOCKED);
+const USUAL_FAULTS = Object.keys(FAULTS).filter((name) => name !== BLOCKED && name !== HUNG);
 
 /** Chooses a random share of the kinds of faults or operations. If each run had all kinds, they would mask one another. */
 const someOf = (random: { seed: number }, names: string[], share: number): string[] =>
@@ -84,6 +86,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const jobs = createRandom(hash32(`jobs of ${seed}`));
   const targets = createRandom(hash32(`targets of ${seed}`));
   const standbys = createRandom(hash32(`standbys of ${seed}`));
+  const hangs = createRandom(hash32(`hangs of ${seed}`));
   const ways = createRandom(hash32(`ways of ${seed}`));
   const versions = createRandom(hash32(`versions of ${seed}`));
   const older = nextBelow(versions, 4) === 0 && !options.home ? someOf(versions, names, 0.5) : [];
@@ -104,6 +107,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
         (fault) => !options.home || !READDRESSING.includes(fault),
       ),
       ...(seed > BLOCKED_ABOVE && seed % 5 === 0 ? [BLOCKED] : []),
+      ...(nextBelow(hangs, 3) === 0 ? [HUNG] : []),
     ],
     older,
     operations: [

@@ -124,6 +124,7 @@ function machineState(host: Host): string {
   if (!host.agent) return 'no agent';
   if (host.agent.process.frozen) return 'frozen';
   if (host.agent.process.stalledUntil > host.world.now) return 'stalled';
+  if (host.disk.hung) return 'disk hung';
   return host.disk.isFull ? 'disk full' : 'up';
 }
 

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import type { AgentStart } from '../../../protocol/views/events/start.ts';
+import { writeInBackground } from '../background-writes.ts';
 import { writeStateFile } from '../state-file.ts';
 import { everySeconds } from './periodic.ts';
 
@@ -37,7 +38,7 @@ export function beginRun(dataDir: string, now: Omit<Run, 'hasStopped'>): { start
   write(false);
   const stopTouching = everySeconds(
     TOUCH_EVERY_S,
-    () => void utimes(path, new Date(), new Date()).catch(() => undefined),
+    () => void writeInBackground(() => utimes(path, new Date(), new Date())).catch(() => undefined),
   );
   return {
     start,

@@ -24,6 +24,8 @@ export interface HeartbeatOptions {
   dhPrivateKey: Uint8Array;
   tunables?: Partial<HeartbeatTunables>;
   report(report: HeartbeatReport): void;
+  /** how long the main loop has waited for its store; heartbeats count that as time without a turn */
+  waitedMs?(): number;
   /** gets one line when the thread has died */
   warn?(line: string): void;
   /** creates the thread; tests use this hook to kill a thread */
@@ -53,7 +55,7 @@ export async function startHeartbeat(options: HeartbeatOptions): Promise<Heartbe
   let isBound = false;
   let isClosed = false;
 
-  const alive = (): void => noteMainTurn(words);
+  const alive = (): void => noteMainTurn(words, options.waitedMs?.());
   const hear = (message: FromWorker): void => {
     if (isClosed) return;
     if (message.kind === 'report') report(message.report);
@@ -81,8 +83,7 @@ export async function startHeartbeat(options: HeartbeatOptions): Promise<Heartbe
     options.warn?.(`the heartbeat thread died and is being restarted: ${reason}`);
     bound.reject(new Error(`the heartbeat thread died at startup: ${reason}`));
   });
-  // Report liveness every second too: the main loop has no turns while it waits for a slow disk, but is still
-  // alive.
+  // Report every second too, since a loop that is idle or has not begun has few turns.
   const stopNoting = everySeconds(1, alive);
   const close = async (): Promise<void> => {
     isClosed = true;

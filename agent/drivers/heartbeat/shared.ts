@@ -30,8 +30,8 @@ export const createSharedWords = (): SharedWords =>
 /** Milliseconds since the start of the process, the same in all its threads. 32 bits hold differences of up to 24 days. */
 const clockWord = (): number => performance.now() | 0;
 
-export const noteMainTurn = (words: SharedWords): void => {
-  Atomics.store(words, MAIN_TURN, clockWord());
+export const noteMainTurn = (words: SharedWords, agoMs: Millis = 0): void => {
+  Atomics.store(words, MAIN_TURN, (clockWord() - agoMs) | 0);
 };
 
 export const mainAgeMs = (words: SharedWords): Millis =>

@@ -3,6 +3,7 @@ import { constants, rmSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fewOf } from '../../../protocol/base/text/few-of.ts';
+import { writeInBackground } from '../../base/background-writes.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
@@ -50,8 +51,10 @@ export function openHistory({ dataDir, measure, events, log }: Sources): History
     if (!figures || isClosed || tick < 0) return fault;
     const samples = samplesOf(figures, restarts);
     restarts.clear();
-    const file = await open(path, constants.O_RDWR | constants.O_CREAT, 0o600);
-    return noRoom(await writeTick(file, scratch, tick, samples).finally(() => file.close()));
+    return writeInBackground(async () => {
+      const file = await open(path, constants.O_RDWR | constants.O_CREAT, 0o600);
+      return noRoom(await writeTick(file, scratch, tick, samples).finally(() => file.close()));
+    });
   }
 
   async function onSecond(): Promise<void> {

@@ -120,7 +120,7 @@ function review(parts: Parts): void {
       );
     }
   });
-  ledger.save();
+  saveLedger(parts);
 }
 
 const occasionOf = ({ read }: Parts, isAsked: boolean): Occasion => ({
@@ -180,7 +180,7 @@ async function sweep(parts: Parts, isAsked: boolean): Promise<HostImages> {
       done.faults.push(`kept ${stored.get(id)?.names[0] ?? id}: ${oneLineOf(error)}`);
     }
   }
-  ledger.save();
+  saveLedger(parts);
   return { ...done, faults: [...waitLine(parts), ...done.faults] };
 }
 
@@ -215,4 +215,9 @@ async function removeIfDue(
     );
   else log('info', `removed image ${name}, which no version of any service needs`);
   return info;
+}
+
+/** The ledger is written synchronously, so a disk that hangs would stop the whole agent. */
+function saveLedger({ ledger, read }: Parts): void {
+  if (read((state) => state.commands.readOnly === null)) ledger.save();
 }

@@ -1,6 +1,7 @@
 /** Alerts on three real hosts, with two webhooks, a watcher and a mail server. Each test goes on where the last has ended. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, type Host, until, WEB_IMAGE } from '../../hosts/bed.ts';
+import { moveToOwnDisk, whileFrozen } from '../../hosts/frozen-disk.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { gatewayOf } from '../../hosts/network.ts';
 import * as scene from '../../hosts/scenario.ts';
@@ -95,5 +96,44 @@ describe.skipIf(!available().ok)('alerts on real hosts', () => {
     }
     await until('the last mail', WAIT_MS, () => mailsAboutTeller() >= 2);
     expect(mailsAboutTeller()).toBeLessThanOrEqual(3);
+  });
+
+  it('a host whose disk hangs hands over the alerts, is told by another host, and recovers by itself', async () => {
+    // A restart may move the duty, so all hosts get their disks before we find out who has it.
+    for (const host of bed.hosts()) await moveToOwnDisk(bed, host);
+    await scene.untilAllAlive(bed);
+    const before = hook!.hooked('/hook').length;
+    const news = () => hook!.hooked('/hook').slice(before);
+    await scene.deploy(bed, 1, 'again', JOB, '-d');
+    const { from } = await until('the failed job is told', WAIT_MS, async () =>
+      news().find(({ alerts }) =>
+        alerts.some(({ kind, state }) => kind === 'job-failed' && state === 'firing'),
+      ),
+    );
+    const hung = bed.hosts().find(({ name }) => name === from)!;
+    const other = bed.host((hung.index % 3) + 1);
+    const untilHungIs = (state: 'firing' | 'resolved') =>
+      until(
+        `${hung.name} is told as ${state}`,
+        WAIT_MS,
+        async () => aboutLossOf(hung.name, news(), state)[0],
+      );
+
+    await whileFrozen(bed, hung, async () => {
+      const began = performance.now();
+      await tell(other, 'scale', '-d', 'shop_web=5');
+      await until(`${hung.name} is stalled`, WAIT_MS, async () =>
+        (await scene.hostsAt(other)).some(({ name, state }) => name === hung.name && state === 'stalled'),
+      );
+      scene.measured('a host with a frozen disk is stalled after', performance.now() - began);
+      const message = await untilHungIs('firing');
+      scene.measured('a host with a frozen disk is told after', message.at - began);
+      expect(message.from).not.toBe(hung.name);
+      const refused = await bed.shoal(hung.index, 'scale', 'shop_web=4');
+      expect(refused.stderr).toContain('its disk has not finished a write');
+    });
+
+    await untilHungIs('resolved');
+    await tell(hung, 'scale', 'shop_web=4');
   });
 });

@@ -9,6 +9,7 @@ import { insertEntry } from '../../../protocol/rows/records/table.ts';
 import { writeRow } from '../../../protocol/rows/records/write.ts';
 import { CHECKS } from '../../../sim/checks/index.ts';
 import { die } from '../../../sim/engine/engine.ts';
+import { hang } from '../../../sim/machine/disk.ts';
 import { killAgent } from '../../../sim/machine/host.ts';
 import { runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { DECISIONS, HOLDINGS } from './decisions.ts';
@@ -42,6 +43,14 @@ const ANYTIME: Record<string, Proof> = {
   },
   'no host counts as alive for long without its agent': {
     doctor: (mesh) => killAgent(hostOf(mesh, 2)),
+    says: /h1 sees h2/,
+  },
+  'no host counts as alive for long while its write hangs': {
+    doctor: (mesh) => {
+      const { disk } = hostOf(mesh, 2);
+      hang(disk);
+      disk.underWay.add({ put: [], remove: [], meta: disk.meta });
+    },
     says: /h1 sees h2/,
   },
   'verdicts settle': {
