@@ -7,6 +7,7 @@ import { noise } from '@chainsafe/libp2p-noise';
 import { yamux } from '@chainsafe/libp2p-yamux';
 import type { ConnectionEncrypter, ConnectionProtector, StreamMuxerFactory } from '@libp2p/interface';
 import { before } from './before.ts';
+import { dropLateFrames } from './closed.ts';
 import { joinPackets } from './packets.ts';
 import { updateWindowRarely } from './window.ts';
 
@@ -54,6 +55,7 @@ export const guardedYamux =
       protocol: inner.protocol,
       createStreamMuxer: (connection) => {
         const muxer = inner.createStreamMuxer(connection);
+        dropLateFrames(muxer, connection);
         before(muxer, 'onRemoteStream', (stream) => {
           if (!isGuarded(stream)) return true;
           guard(stream, () => stream.protocol !== '');
