@@ -9,8 +9,8 @@ import { expect, test } from 'vitest';
 const ALONE = ['--net', 'sh', '-c', 'ip link set lo up && exec "$0" "$@"'];
 const canBeAlone = spawnSync('unshare', [...ALONE, 'iptables', '-S']).status === 0;
 
-const openNames = async (path = process.env.PATH): Promise<unknown> => {
-  const args = [...ALONE, process.execPath, join(import.meta.dirname, 'opened-names.ts')];
+const openNames = async (path = process.env.PATH, script = 'opened-names.ts'): Promise<unknown> => {
+  const args = [...ALONE, process.execPath, join(import.meta.dirname, script)];
   const { stdout } = await promisify(execFile)('unshare', args, { env: { ...process.env, PATH: path } });
   return JSON.parse(stdout);
 };
@@ -18,7 +18,19 @@ const openNames = async (path = process.env.PATH): Promise<unknown> => {
 test.skipIf(!canBeAlone)(
   'the firewall lets containers ask for names, also after it was reloaded',
   async () => {
-    expect(await openNames()).toEqual({ said: [], opened: 2, again: 2, whileServed: 2, left: 0 });
+    expect(await openNames()).toEqual({ said: [], opened: 6, again: 6, whileServed: 6, left: 0 });
+  },
+);
+
+test.skipIf(!canBeAlone)(
+  "the host's network has DNS under Oracle Cloud's rules, and doctor checks that",
+  async () => {
+    const open = { faults: [], isTcpOpen: true };
+    expect(await openNames(process.env.PATH, 'host-network.ts')).toEqual({
+      started: open,
+      reloaded: { faults: [expect.stringContaining('network_mode: host')], isTcpOpen: false },
+      repaired: open,
+    });
   },
 );
 

@@ -66,7 +66,18 @@ export const openingForSites = (agentPort: number): Opening => toPort('tcp', age
 
 /** Lists the openings that let containers anywhere on this host ask it for names. */
 export const openingsOfNames = (address: string): Opening[] =>
-  (['udp', 'tcp'] as const).map((protocol) => toPort(protocol, DNS_PORT, `-d ${address}/32`));
+  (['udp', 'tcp'] as const).flatMap((protocol) => [
+    toPort(protocol, DNS_PORT, `-d ${address}/32`),
+    // Oracle Cloud rejects what the host's own network sends to link-local addresses. The answers go to this address too.
+    ...['--dport', '--sport'].map(
+      (side): Opening => ({
+        table: 'filter',
+        chain: 'OUTPUT',
+        match: `-d ${address}/32 -o lo -p ${protocol} -m ${protocol} ${side} ${DNS_PORT}`,
+        place: () => 0,
+      }),
+    ),
+  ]);
 
 const toPort = (protocol: 'udp' | 'tcp', port: number | string, match: string): Opening => ({
   table: 'filter',

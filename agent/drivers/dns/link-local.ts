@@ -2,6 +2,7 @@
  * The DNS server's address for containers. It is the same on every host and for every bridge, as with Kubernetes'
  * NodeLocal DNSCache, and belongs to the loopback device.
  */
+import { CONNREFUSED, Resolver, TIMEOUT } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
 import { textOf } from '../../base/system/error-text.ts';
@@ -49,6 +50,22 @@ const SERVED = /^ *\d+: 0A14FEA9:0035 /m;
 /** True if an agent listens on the link-local address, perhaps another agent of this machine. */
 const isServed = async (): Promise<boolean> =>
   SERVED.test(await readFile('/proc/net/udp', 'utf8').catch(() => ''));
+
+/** The agent answers for this name itself, without asking another resolver. */
+const NO_SUCH_NAME = 'doctor.invalid';
+
+/** Asks for a name as a task on the host's network does. Returns one line if no answer comes. */
+export async function checkHostNames(): Promise<string[]> {
+  if (!isPresent() || !(await isServed())) return [];
+  const resolver = new Resolver({ timeout: 1_000, tries: 2 });
+  resolver.setServers([LINK_LOCAL]);
+  const outcome = await resolver.resolve4(NO_SUCH_NAME).catch(({ code }: NodeJS.ErrnoException) => code);
+  if (outcome !== CONNREFUSED && outcome !== TIMEOUT) return [];
+  return [
+    `tasks with \`network_mode: host\` cannot resolve names, because ${LINK_LOCAL}:53 does not answer on the host's own network: ` +
+      `allow packets to ${LINK_LOCAL} on the device lo in the firewall's output and input chains`,
+  ];
+}
 
 /** Removes the address and its firewall rules unless an agent still answers there. Never rejects. */
 export async function removeLinkLocal(): Promise<void> {

@@ -7,6 +7,7 @@ import type { State } from '../../../protocol/base/state.ts';
 import { dialAddressOf } from '../../../protocol/membership/verdict/way.ts';
 import { blockOf } from '../../../protocol/model/leases.ts';
 import { textOf } from '../../base/system/error-text.ts';
+import { checkHostNames } from '../dns/link-local.ts';
 import { probeTcp } from '../mesh/probe.ts';
 import { askEcho, type Echo, type Echoed, openEcho } from './echo.ts';
 import type { FirewallCheck } from './firewall-check.ts';
@@ -61,7 +62,8 @@ export async function openCheckup(
   engineFaults: readonly string[] = [],
 ): Promise<Checkup> {
   const block = network?.status().plan?.block;
-  const faults = [...(network ? faultsOf(network) : []), ...(await firewall.look()), ...engineFaults];
+  const blocked = await Promise.all([firewall.look(), checkHostNames()]);
+  const faults = [...(network ? faultsOf(network) : []), ...blocked.flat(), ...engineFaults];
   if (block !== undefined) faults.push(...(await checkTcpFlows()), ...(await checkLinkWatch()));
   const address = block === undefined ? null : addressIn(block, 1);
   const echo = address === null ? null : await echoAt(address, faults);
