@@ -65,6 +65,7 @@ import { reviewShutdown } from './reconcile/containers/shutdown.ts';
 import { adoptUnclaimed, sweepContainers } from './reconcile/containers/sweep.ts';
 import { advanceWorks } from './reconcile/containers/work.ts';
 import { reviewImages } from './reconcile/images/doubts.ts';
+import { reportFaults } from './views/problems/reports.ts';
 import { reviewRequests } from './views/requests/judge.ts';
 
 const MAX_ROUNDS = 50;
@@ -347,6 +348,7 @@ function review(state: State): void {
   seekMissing(state);
   pingUnknownHosts(state);
   reviewLinks(state);
+  reportFaults(state);
   moveContainers(state);
   rejoin(state);
   publishDisk(state);

@@ -84,14 +84,14 @@ export const disputes = (state: State): { by: HostId; removed: HostId }[] =>
     .filter(([removed, { at }]) => state.now - at < DISPUTE_MS && !isRevoked(state, removed))
     .map(([removed, { by }]) => ({ by, removed }));
 
-/** Tells each dispute and the way out, one line each. */
-export function disputeTexts(state: State): string[] {
-  const name = (host: HostId): string => (host === state.self ? 'this host' : hostName(state, host));
+/** Tells each dispute and the way out, one line each. `own` is what the lines call this host. */
+export function disputeTexts(state: State, own = 'this host'): string[] {
+  const name = (host: HostId): string => (host === state.self ? own : hostName(state, host));
   const texts = [...Map.groupBy(disputes(state), ({ by }) => by)].map(([by, list]) => {
     const removed = list.map((dispute) => name(dispute.removed)).sort();
-    const why = isRevoked(state, by) ? 'was removed itself' : 'did not know of a removal by this host';
+    const why = isRevoked(state, by) ? 'was removed itself' : `did not know of a removal by ${own}`;
     return (
-      `${name(by)} has removed ${removed.join(', ')}, but this host ignores that removal, since ${name(by)} ${why}: ` +
+      `${name(by)} has removed ${removed.join(', ')}, but ${own} ignores that removal, since ${name(by)} ${why}: ` +
       `while ${name(by)} is running there are two meshes, and each runs every service. ` +
       'Choose one side, and run `shoal leave --force` and `shoal join INVITE` on the hosts of the other'
     );
@@ -100,7 +100,7 @@ export function disputeTexts(state: State): string[] {
   if (inviter === undefined) return texts;
   return [
     ...texts,
-    `this host was invited by ${name(inviter)}, which was then removed by a host that did not know this one had joined: ` +
-      'the other hosts refuse this one, so there are two meshes. Run `shoal leave --force` here, and `shoal join` with a new invite',
+    `${own} was invited by ${name(inviter)}, which was then removed by a host that did not know ${own} had joined: ` +
+      `the other hosts refuse it, so there are two meshes. Run \`shoal leave --force\` on ${own}, and \`shoal join\` with a new invite`,
   ];
 }

@@ -100,6 +100,7 @@ import { mergeLaws } from './finally-merge-laws.ts';
 import { reasonsGiven } from './finally-reasons-given.ts';
 import { removedIsGone } from './finally-removed-is-gone.ts';
 import { restartEqual } from './finally-restart-equal.ts';
+import { sameStatus } from './finally-same-status.ts';
 import { stateIsLean } from './finally-state-is-lean.ts';
 import { type Watcher, watchWith } from './watch.ts';
 
@@ -200,6 +201,7 @@ export const CHECKS: Check[] = [
   evenOrRisk,
   mergeLaws,
   reasonsGiven,
+  sameStatus,
   removedIsGone,
   restartEqual,
   stateIsLean,

@@ -1,23 +1,18 @@
-/** Heartbeats carry the state of a disk only to nearby hosts. So in a larger mesh a host records a disk that is nearly full (rule R11). */
+/** Heartbeats carry the state of a disk only to nearby hosts. So a host records a disk that is nearly full (rule R11). */
 import { type Disk, diskLoad, type Load } from '../../base/load.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { type HostBody, MAX_DATA_DISKS, MAX_DISK_NAMES } from '../../rows/records/host.ts';
-import { knownHosts } from './view.ts';
 
 const NEARLY_FULL_MILLE = 900;
 
 export const fullDiskIn = (load: Load | undefined): Disk | undefined =>
   load?.disk && (load.disk.isFull || load.disk.usedMille >= NEARLY_FULL_MILLE) ? load.disk : undefined;
 
-export const recordsDisks = (state: State): boolean =>
-  knownHosts(state).length > state.config.tunables.observers + 1;
+export const diskToRecord = (state: State): Disk | undefined => fullDiskIn(state.membership.load);
 
-export const diskToRecord = (state: State): Disk | undefined =>
-  recordsDisks(state) ? fullDiskIn(state.membership.load) : undefined;
-
-/** Heartbeats tell of no disk with data, so the record has those in any mesh. It keeps `held` until they are measured after a start. */
+/** Heartbeats tell of no disk with data, so only the record has those. It keeps `held` until they are measured after a start. */
 export function dataDisksToRecord(
   { local, config }: State,
   held: HostBody | undefined,

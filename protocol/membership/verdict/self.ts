@@ -58,6 +58,7 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
   const { engine } = state.local;
   return {
     ...state.facts,
+    ...state.membership.reports,
     incarnation: state.membership.incarnation,
     // Keep the last known facts while the engine is away: claims are compared with its start id.
     engineStart: engine?.startId ?? held?.engineStart ?? '',

@@ -154,6 +154,11 @@ interface DiscoveryState {
 
 export interface MembershipState {
   twin: TwinState;
+  /** what only this host can see, for its record (rule V36) */
+  reports: Pick<HostBody, 'faults' | 'disputes' | 'unreached'>;
+  /** since when the heartbeats of live hosts have been missing, and since when the overlay network has not reached them */
+  silentSince: Map<HostId, Millis>;
+  lostSince: Map<HostId, Millis>;
   discovery: DiscoveryState;
   /** lists that follow from the hosts and their verdicts, and whether they must be computed again (see view.ts) */
   view: View;
@@ -201,6 +206,9 @@ export interface MembershipState {
 
 export const createMembership = (): MembershipState => ({
   twin: createTwin(),
+  reports: { faults: undefined, disputes: undefined, unreached: undefined },
+  silentSince: new Map(),
+  lostSince: new Map(),
   discovery: {
     announcedAt: Number.NEGATIVE_INFINITY,
     heardAny: false,

@@ -7,7 +7,7 @@
  */
 
 import { tryOr } from '../../base/failures/try-or.ts';
-import type { HostId } from '../../base/identity.ts';
+import type { Address, HostId } from '../../base/identity.ts';
 import { log, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { decode } from '../../base/wire/codec.ts';
@@ -138,7 +138,7 @@ function readBody(row: Row, self: HostId): HostBody | null {
   return tryOr(null, () => host.parse(decode(row.body), ''));
 }
 
-const placeOf = ({ address, port }: HostBody): string => `${address}:${port}`;
+const placeOf = ({ address, port }: Address): string => `${address}:${port}`;
 
 function noteLeaver(state: State, body: HostBody, nonce: string): void {
   const { twin } = state.membership;
@@ -150,10 +150,10 @@ function noteLeaver(state: State, body: HostBody, nonce: string): void {
 const SHOWN_FOR_MS = 3_600_000;
 
 /** Returns a warning for operators if another host has used this host's key in the last hour; else null. */
-export function twinText({ membership: { twin }, now }: State): string | null {
+export function twinText({ membership: { twin }, facts, now }: State): string | null {
   if (!twin.leaver || now - twin.leaver.since > SHOWN_FOR_MS) return null;
   return (
-    `another host, at ${twin.leaver.at}, ran with this host's key (was a disk or a machine's image copied?): ` +
-    'that host is leaving the mesh; run `shoal join INVITE` there to make it a separate host'
+    `two machines, at ${placeOf(facts)} and ${twin.leaver.at}, ran with the same key, and either may be the copy of the other's disk: ` +
+    'the second has left the mesh, but its containers still run; check which has the right data before you run `shoal join INVITE` there'
   );
 }

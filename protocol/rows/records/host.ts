@@ -59,6 +59,13 @@ export const MAX_BAD_PATHS = 20;
 const missingLink = object({ host: text(100), isPortOpen: flag, isApart: flag });
 export type MissingLink = ReturnType<typeof missingLink>;
 
+export const MAX_FAULTS = 5;
+export const MAX_FAULT_LENGTH = 700;
+
+/** `isSilent`: its heartbeats are missing, else only the overlay network fails; `domains`: those that cannot be served, in words */
+const unreached = object({ host: text(100), isSilent: flag, domains: optional(text(MAX_FAULT_LENGTH)) });
+export type Unreached = ReturnType<typeof unreached>;
+
 /** `isStopping`: the tasks that stay are being stopped; `backAt`: when the agent started again. Times are Unix ms. */
 const shutdown = object({
   since: integer(),
@@ -122,9 +129,14 @@ const parse = object({
   noOverlay: optional(text(300)),
   /** neighbours whose heartbeats arrive while no link to them works (rule V29) */
   unlinked: optional(list(missingLink, MAX_BAD_PATHS)),
+  /** live hosts that this one has not reached for a while (rule V36) */
+  unreached: optional(list(unreached, MAX_BAD_PATHS)),
+  /** one line for each fault of the agent, and for each removal that it does not obey (rule V36) */
+  faults: optional(list(text(MAX_FAULT_LENGTH), MAX_FAULTS)),
+  disputes: optional(list(text(MAX_FAULT_LENGTH), MAX_FAULTS)),
   /** blocks of the hosts to which the overlay network loses large packets (rule V31) */
   narrow: optional(list(integer(), MAX_BAD_PATHS)),
-  /** the fullest disk while it is nearly full, in a mesh too large for heartbeats to tell all hosts */
+  /** the fullest disk while it is nearly full */
   fullDisk: optional(object({ usedMille: integer(0, 1000), isFull: flag })),
   /** the further disks with data that are nearly full, the fullest first (rule R11) */
   fullDataDisks: optional(list(dataDisk, MAX_DATA_DISKS)),

@@ -1,4 +1,4 @@
-/** Paths between live hosts that carry only small packets. The hosts at their ends report them in their records (rules V29, V31). */
+/** Paths between live hosts that carry nothing, or only small packets. The hosts at their ends report them in their records (rules V29, V31, V36). */
 
 import type { Address, HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
@@ -7,9 +7,26 @@ import { addressOf, hostBody, hostName, hostState, liveHosts } from '../../membe
 import { outerAddressOf, wayBetween } from '../../membership/verdict/way.ts';
 import { blockOf } from '../../model/leases.ts';
 import { type Check, shoal } from './finding.ts';
+import { brokenPaths } from './reports.ts';
 
-const namesOf = (state: State, reports: { by: HostId }[]): string =>
+export const namesOf = (state: State, reports: { by: HostId }[]): string =>
   fewOf(reports.map(({ by }) => hostName(state, by)).sort());
+
+export function noHeartbeats(state: State): Check<HostId> {
+  const all = brokenPaths(state).filter(({ isSilent }) => isSilent);
+  return (_, host) => {
+    const reports = all.filter((report) => report.host === host);
+    if (reports.length === 0) return null;
+    return {
+      kind: 'host-silent',
+      severity: 'warning',
+      text: `${hostName(state, host)} is not responding to ${namesOf(state, reports)}`,
+      cause: 'other hosts still reach it, so a firewall or a broken route probably blocks that path',
+      done: 'its tasks keep running, and other hosts pass changes on',
+      command: shoal('doctor', '--network'),
+    };
+  };
+}
 
 /** Returns the port that must be open for a link. A host behind NAT dials the other one. */
 function neededPort(state: State, from: HostId, to: HostId): Address | undefined {

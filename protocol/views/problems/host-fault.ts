@@ -5,7 +5,10 @@ import { agentFaults } from '../queries/hosts.ts';
 import { type Check, shoal } from './finding.ts';
 
 export const hostFault: Check<HostId> = (state, host) => {
-  const faults = [...(host === state.self ? agentFaults(state) : []), ...(hostBody(state, host)?.shut ?? [])];
+  const body = hostBody(state, host);
+  // A read-only host cannot record its fault. The others see it as stalled.
+  const ofAgent = host === state.self && state.commands.readOnly ? agentFaults(state) : body?.faults;
+  const faults = [...(ofAgent ?? []), ...(body?.shut ?? [])];
   if (faults.length === 0 || hostState(state, host) === 'failed') return null;
   return {
     kind: 'host-fault',

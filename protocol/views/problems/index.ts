@@ -19,7 +19,7 @@ import { type ServiceReport, serviceReport } from '../queries/services.ts';
 import { consoleAccess, domainAccess, serviceAccess } from './access.ts';
 import { beganEmpty, unsavedData } from './anonymous-data.ts';
 import { backupProblem } from './backups.ts';
-import { largePackets, noLink } from './bad-paths.ts';
+import { largePackets, noHeartbeats, noLink } from './bad-paths.ts';
 import { noCallBack, secondSite } from './behind-nat.ts';
 import { certificate } from './certificate.ts';
 import { crashing, slowCrashes } from './crashing.ts';
@@ -70,7 +70,6 @@ import { waitsForData } from './waits-for-data.ts';
 type Topics<Subject> = Record<string, Check<Subject>[]>;
 
 const OF_HOSTS = {
-  host: [hostRebooting, hostFailed, hostSilent],
   engine: [engineDown],
   disk: [diskFull],
   data: [dataDiskFull],
@@ -78,7 +77,6 @@ const OF_HOSTS = {
   agent: [dispute, hostFault],
   version: [hostTooOld],
   proxy: [proxyFault],
-  overlay: [overlayFault],
   site: [noCallBack, secondSite],
 };
 const OF_SERVICES = {
@@ -144,7 +142,13 @@ export function listProblems(
       }
       return [];
     });
-  const ofHosts = { ...OF_HOSTS, link: [noLink(state)], packets: [largePackets(state)] };
+  const ofHosts = {
+    ...OF_HOSTS,
+    host: [hostRebooting, hostFailed, noHeartbeats(state), hostSilent],
+    overlay: [overlayFault(state)],
+    link: [noLink(state)],
+    packets: [largePackets(state)],
+  };
   const ofServices = { ...OF_SERVICES, room: [noRoom(state)] };
   return [
     ...presentHosts(state).flatMap((host) =>

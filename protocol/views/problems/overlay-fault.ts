@@ -1,50 +1,52 @@
-/** A host has no overlay network, or this host does not reach another host over it. No host publishes its blocked paths. */
+/** A host has no overlay network, or other hosts report that they do not reach it over that network. */
 
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
 import { WIREGUARD_PORT } from '../../base/words/encryption.ts';
-import { hasProxy } from '../../membership/verdict/proxies.ts';
-import { isAtOtherSite } from '../../membership/verdict/sites.ts';
-import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts';
+import { isSameSite } from '../../membership/verdict/sites.ts';
+import { hostBody, hostName, liveHosts } from '../../membership/verdict/view.ts';
 import { outerAddressOf } from '../../membership/verdict/way.ts';
-import { blockOf } from '../../model/leases.ts';
 import { unableText } from '../../network/overlay/changeover.ts';
 import { wireGuardOf } from '../../network/overlay/encryption.ts';
-import { cutOffDomains } from '../queries/tunnels.ts';
+import { namesOf } from './bad-paths.ts';
 import { type Check, shoal } from './finding.ts';
+import { type BrokenPath, brokenPaths } from './reports.ts';
 
-export const overlayFault: Check<HostId> = (state, host) => {
-  const { self, network } = state;
+export function overlayFault(state: State): Check<HostId> {
+  const all = brokenPaths(state).filter(({ isSilent }) => !isSilent);
   const about = {
     kind: 'overlay-fault',
     severity: 'critical',
     done: 'tasks there are reachable through published ports only',
     command: shoal('doctor', '--network'),
   } as const;
-  if (hostState(state, host) !== 'alive') return null;
-  const cause = host === self ? network.failure : hostBody(state, host)?.noOverlay;
-  if (cause) return { ...about, text: `${hostName(state, host)} has no overlay network`, cause };
-  if (!network.up?.lost.includes(blockOf(state, host) ?? -1)) return null;
-  if (isAtOtherSite(state, host))
+  return (_, host) => {
+    const cause = hostBody(state, host)?.noOverlay;
+    if (cause && liveHosts(state).includes(host))
+      return { ...about, text: `${hostName(state, host)} has no overlay network`, cause };
+    const reports = all.filter((report) => report.host === host);
+    if (reports.length === 0) return null;
+    const tunnels = reports.filter(({ by }) => !isSameSite(state, by, host));
+    const tunnel = tunnels.find(({ domains }) => domains) ?? tunnels[0];
+    if (tunnel)
+      return {
+        ...about,
+        text: tunnelText(state, tunnel),
+        cause: tunnelCause(state, [tunnel.by, host]),
+        done: 'their containers cannot reach each other, and nothing is sent unencrypted',
+      };
     return {
       ...about,
-      text: tunnelText(state, host),
-      cause: tunnelCause(state, [self, host]),
-      done: 'their containers cannot reach each other, and nothing is sent unencrypted',
+      text: `${namesOf(state, reports)} cannot reach the containers of ${hostName(state, host)}`,
+      cause: 'a firewall blocks the overlay network, or another route leads to its addresses',
     };
-  return {
-    ...about,
-    text: `${hostName(state, self)} cannot reach the containers of ${hostName(state, host)}`,
-    cause: 'a firewall blocks the overlay network, or another route leads to its addresses',
   };
-};
+}
 
-function tunnelText(state: State, host: HostId): string {
-  const own = hostName(state, state.self);
-  const text = `the tunnel between ${own} and ${hostName(state, host)} is down`;
-  const domains = hasProxy(state, state.self) ? cutOffDomains(state, host) : [];
-  return domains.length === 0 ? text : `${text}, so ${own} cannot serve ${fewOf(domains)}`;
+function tunnelText(state: State, { by, host, domains }: BrokenPath): string {
+  const reporter = hostName(state, by);
+  const text = `the tunnel between ${reporter} and ${hostName(state, host)} is down`;
+  return domains ? `${text}, so ${reporter} cannot serve ${domains}` : text;
 }
 
 function tunnelCause(state: State, pair: readonly HostId[]): string {

@@ -1,13 +1,12 @@
-/** A removal does not hold everywhere: this host hears of two meshes. */
+/** A removal does not hold everywhere: a host hears of two meshes. */
 
 import type { HostId } from '../../base/identity.ts';
-import { disputeTexts } from '../../gossip/removed.ts';
-import { hostName } from '../../membership/verdict/view.ts';
+import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts';
 import { type Check, shoal } from './finding.ts';
 
 export const dispute: Check<HostId> = (state, host) => {
-  const texts = host === state.self ? disputeTexts(state) : [];
-  if (texts.length === 0) return null;
+  const texts = hostBody(state, host)?.disputes ?? [];
+  if (texts.length === 0 || hostState(state, host) === 'failed') return null;
   return {
     kind: 'dispute',
     severity: 'critical',

@@ -251,7 +251,7 @@ describe.skipIf(!ready.ok)('a server at home', () => {
         text: 'the tunnel between h1 and h2 is down, so h1 cannot serve notes.test',
         cause: `a firewall probably blocks UDP port 7949 of ${sites.publicAddress(RENTED)}`,
       };
-      await expect.poll(() => faults(RENTED), POLL).toMatchObject([fault]);
+      await expect.poll(() => faults(RENTED), POLL).toContainEqual(expect.objectContaining(fault));
       await expect.poll(() => at(RENTED, 'logs', 'pair_at2'), POLL).toContain('started');
       expect(await at(RENTED, 'host', 'ls')).toContain('tunnel down');
       const fetched = scene.cli(

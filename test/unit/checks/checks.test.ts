@@ -337,6 +337,12 @@ const AT_THE_END: Record<string, Proof> = {
       taskOn(mesh, 1, 2).hostAddress = '10.9.9.9';
     },
   },
+  'all hosts give the same status': {
+    doctor: (mesh) => {
+      peerOf(mesh, 1, 2).state = 'suspect';
+    },
+    says: /h1: host-silent h2/,
+  },
   'every slot can be explained by `why`': {
     doctor: (mesh) => void dropRow(hostOf(mesh, 2), claimOf(mesh, 2).row),
   },

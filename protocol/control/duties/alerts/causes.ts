@@ -18,6 +18,8 @@ const SHARED: readonly ProblemKind[] = [
   'host-failed',
   'host-silent',
   'no-link',
+  'overlay-fault',
+  'dispute',
   'large-packets',
   'proxy-fault',
   'no-room',

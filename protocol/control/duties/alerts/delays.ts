@@ -52,12 +52,6 @@ export function waitOf(state: State, problem: Problem): Millis {
 /** Each return of this problem is the failure of another version, so it is told each time and never counts as flapping. */
 export const isNewEachTime = ({ kind }: Problem): boolean => kind === 'rolled-back';
 
-/** Only one host sees these problems, so no other host can say that they are over. */
-const SEEN_BY_ONE: readonly ProblemKind[] = ['overlay-fault', 'host-fault', 'dispute'];
-
-export const canJudge = ({ self }: State, { kind, by }: Member): boolean =>
-  by === self || !SEEN_BY_ONE.includes(kind);
-
 /** True if the host or service of the problem was removed. */
 export function isRemoved(state: State, member: Member): boolean {
   const id = subjectId(member);

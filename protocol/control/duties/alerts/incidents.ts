@@ -7,7 +7,7 @@ import { shorten } from '../../../base/text/shorten.ts';
 import { hostName, liveHosts, presentHosts } from '../../../membership/verdict/view.ts';
 import { areTasksMoving } from '../../../views/problems/host-failed.ts';
 import { follows, type Group, grouped, isEffect, isOfStoppedUpdate, subjectId } from './causes.ts';
-import { CALM_MS, canJudge, FLAPPING_MS, isHidden, isNewEachTime, isRemoved } from './delays.ts';
+import { CALM_MS, FLAPPING_MS, isHidden, isNewEachTime, isRemoved } from './delays.ts';
 import {
   bytesOf,
   fitted,
@@ -190,7 +190,7 @@ function end(look: Look, incident: Incident): void {
   const { state, sightings } = look;
   incident.endedAt = look.wall;
   const over = incident.members
-    .filter((member) => canJudge(state, member) && !sightings.troubles.has(member.key))
+    .filter((member) => !sightings.troubles.has(member.key))
     .map((member) => {
       const done = isRemoved(state, member) ? `${member.subject.name} was removed` : null;
       return { ...member, cause: null, done };

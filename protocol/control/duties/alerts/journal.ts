@@ -30,7 +30,7 @@ const about = {
   command: text(LINE_LENGTH),
 };
 
-/** `isCause`: false for a problem that a cause has brought about; `by`: the host that has told it */
+/** `isCause`: false for a problem that a cause has brought about; `by`: the host that has told it, which only 0.5 reads */
 const member = object({ ...about, isCause: flag, isOver: flag, by: text(80) });
 export type Member = ReturnType<typeof member>;
 

@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { disputes, removedTargets } from '../../../../protocol/gossip/removed.ts';
 import { hostState, knownHosts } from '../../../../protocol/membership/verdict/view.ts';
+import { entriesOfOrigin } from '../../../../protocol/rows/records/table.ts';
 import { agentFaults } from '../../../../protocol/views/queries/hosts.ts';
 import { boot, cutPower, type Host, startAgent, stopAgent } from '../../../../sim/machine/host.ts';
 import {
@@ -150,7 +151,17 @@ it('a removal by a removed host changes nothing, however late it comes', () => {
   h3.clockOffsetMs = 30 * 24 * 3_600_000;
   runFor(mesh, 15_000);
   remove(mesh, h3, h1, h2);
-  const digest = stateOf(h1).table.digest.join();
+  // Only the hosts' own records change, since they report the dispute.
+  const rowsAt = (host: Host) =>
+    mesh.hosts.map(({ id }) => {
+      const entries = entriesOfOrigin(stateOf(host).table, id);
+      return new Set(
+        entries.map(({ row, body }) =>
+          row.kind === 'host' ? { ...Object(body), disputes: undefined } : row,
+        ),
+      );
+    });
+  const rows = rowsAt(h1);
   expectNoStop(mesh);
-  for (const host of [h1, h2]) expect(stateOf(host).table.digest.join()).toBe(digest);
+  for (const host of [h1, h2]) expect(rowsAt(host)).toEqual(rows);
 });

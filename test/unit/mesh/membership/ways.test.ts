@@ -151,8 +151,9 @@ it('blames a tunnel that is down for the ports and domains behind it', async () 
   rented.net.lost = [nas.net.block!];
   const up = { ...stateOf(rented).network.up!, lost: rented.net.lost };
   rented.agent?.loop.post({ kind: 'network', up, failure: null });
-  runFor(mesh, 1_000);
-  expect(overlayFault(stateOf(rented), nas.id)?.text).toContain('h1 cannot serve web.test');
+  runFor(mesh, 18_000);
+  for (const state of [rented, nas].map(stateOf))
+    expect(overlayFault(state)(state, nas.id)?.text).toContain('h1 cannot serve web.test');
   const { cutOff, ports, backends } = entryTargets(stateOf(rented));
   expect([ports, backends]).toEqual([[], []]);
   expect(await tryEntry({ hosts: [], names: [], ports: [], backends: [], cutOff })).toEqual([

@@ -1,0 +1,70 @@
+/** Puts the faults that only this host can see into its record, so that every host gives the same status (rule V36). */
+
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { shorten } from '../../base/text/shorten.ts';
+import type { Millis } from '../../base/time.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { disputeTexts } from '../../gossip/removed.ts';
+import { isObserver } from '../../membership/verdict/accuse.ts';
+import { hasProxy } from '../../membership/verdict/proxies.ts';
+import { publishHost } from '../../membership/verdict/self.ts';
+import { twinText } from '../../membership/verdict/twin.ts';
+import { hostBody, hostName, liveHosts, nearPeers } from '../../membership/verdict/view.ts';
+import { leasesOf } from '../../model/leases.ts';
+import { MAX_BAD_PATHS, MAX_FAULT_LENGTH, MAX_FAULTS, type Unreached } from '../../rows/records/host.ts';
+import { cutOffDomains } from '../queries/tunnels.ts';
+
+/** By then a host that has died counts as failed, and one that has returned is reached. So neither costs a write. */
+const REPORT_MS = 15_000;
+
+/** Called about once a second. */
+export function reportFaults(state: State): void {
+  const twin = twinText(state);
+  const unreached = unreachedHosts(state);
+  const reports = {
+    faults: linesToRecord(twin === null ? [] : [twin]),
+    disputes: linesToRecord(disputeTexts(state, hostName(state, state.self))),
+    unreached: unreached.length > 0 ? unreached : undefined,
+  };
+  if (sameValue(reports, state.membership.reports)) return;
+  state.membership.reports = reports;
+  publishHost(state);
+}
+
+const linesToRecord = (lines: string[]): string[] | undefined =>
+  lines.length > 0 ? lines.slice(0, MAX_FAULTS).map((line) => shorten(line, MAX_FAULT_LENGTH)) : undefined;
+
+function unreachedHosts(state: State): Unreached[] {
+  const { silentSince, lostSince } = state.membership;
+  const silentNow = nearPeers(state).flatMap(([host, { silentMs }]) =>
+    silentMs > 0 && isObserver(state, host) ? host : [],
+  );
+  const lostNow = state.network.up?.lost.flatMap((block) => leasesOf(state).holders.get(block)?.host ?? []);
+  const silent = lasting(state, silentSince, silentNow);
+  const lost = lasting(state, lostSince, lostNow ?? []);
+  return [...new Set([...silent, ...lost])].slice(0, MAX_BAD_PATHS).map((host) => {
+    const names = hasProxy(state, state.self) ? cutOffDomains(state, host) : [];
+    const domains = names.length > 0 ? shorten(fewOf(names), MAX_FAULT_LENGTH) : undefined;
+    return { host, isSilent: silent.includes(host), domains };
+  });
+}
+
+/** Notes since when each live host has been among `hosts`, and returns those that are due to be reported. */
+function lasting(state: State, since: Map<HostId, Millis>, hosts: HostId[]): HostId[] {
+  const live = hosts.filter((host) => liveHosts(state).includes(host));
+  for (const host of since.keys()) if (!live.includes(host)) since.delete(host);
+  for (const host of live) if (!since.has(host)) since.set(host, state.now);
+  return [...since].flatMap(([host, at]) => (state.now - at >= REPORT_MS ? host : []));
+}
+
+export type BrokenPath = Unreached & { by: HostId };
+
+/** Lists the reported paths between live hosts, in the same order on every host. */
+export function brokenPaths(state: State): BrokenPath[] {
+  const live = liveHosts(state).toSorted();
+  return live
+    .flatMap((by) => hostBody(state, by)?.unreached?.map((report) => ({ ...report, by })) ?? [])
+    .filter(({ host }) => live.includes(host));
+}
