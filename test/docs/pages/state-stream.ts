@@ -22,9 +22,10 @@ const PROBLEMS: Record<ProblemKind, string> = {
     'The access rule of a service or of the console is missing or can be got round, or a proxy has not confirmed it.',
   'public-dns':
     'A zone has named a failed host for two minutes, a name has no records since no host has a public address, or its provider keeps failing.',
-  'host-silent': 'A host is suspected or not reached yet, or its agent is down or stalled.',
-  'host-fault': 'A host reports a fault, such as a store that it cannot write.',
-  dispute: 'The answering host has heard of a removal that it does not obey, so there are two meshes.',
+  'host-silent':
+    'A host is suspected or not reached yet, another host has missed its heartbeats for 15 seconds, or its agent is down or stalled.',
+  'host-fault': 'A host reports a fault, such as a store that it cannot write, or a copy of its machine.',
+  dispute: 'A host has heard of a removal that it does not obey, so there are two meshes.',
   'host-too-old':
     'The host runs a version before 0.5. Changes to services are refused until it is upgraded or removed.',
   'revocation-ignored':
@@ -33,7 +34,7 @@ const PROBLEMS: Record<ProblemKind, string> = {
   'disk-full': 'A disk of a host, or one with the data of its tasks, is at least 90 % full.',
   'proxy-fault': 'The proxy of a host is not running as planned.',
   'overlay-fault':
-    'A host has no overlay network, or the answering host cannot reach the containers of another host over it. It tries each path once a minute, and a tunnel to another site every 15 seconds.',
+    'A host has no overlay network, or another host has not reached its containers over it for 15 seconds. A host tries each path once a minute, and a tunnel to another site every 15 seconds.',
   'behind-nat':
     'Other hosts cannot connect to a host that they must reach without a tunnel, or two sites have hosts without a public address.',
   'no-link':
