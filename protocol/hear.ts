@@ -24,6 +24,7 @@ import {
 import { onLinkProbed } from './gossip/unlinked.ts';
 import type { HeartbeatReport } from './membership/heartbeat/types.ts';
 import { onHostProbed, onLinkLost } from './membership/verdict/accuse.ts';
+import { judgeStrain } from './membership/verdict/condition.ts';
 import { hearAnnouncement, noteLinkedAt } from './membership/verdict/discovery.ts';
 import { onEndpointProbed } from './membership/verdict/endpoints.ts';
 import { answerPing, onHeartbeat, onPong } from './membership/verdict/news.ts';
@@ -31,6 +32,7 @@ import { answeredProbe } from './membership/verdict/probe.ts';
 import { isRevoked } from './membership/verdict/revoked.ts';
 import { publishHost } from './membership/verdict/self.ts';
 import { onNetwork } from './network/overlay/news.ts';
+import { noteUsedMemory } from './reconcile/containers/used-memory.ts';
 import { shortenBidDelays } from './reconcile/containers/work.ts';
 import type { Row } from './rows/records/row.ts';
 import { tellRows } from './views/events/rows.ts';
@@ -73,7 +75,10 @@ export function hear(state: State, input: Heard): void {
         dataDisks: input.dataDisks,
       };
       state.dirty.view = true;
+      if (judgeStrain(state, input) && state.commands.readOnly === null) publishHost(state);
       return;
+    case 'used':
+      return noteUsedMemory(state, input.bytes);
     default:
       assertNever(input);
   }

@@ -86,7 +86,7 @@ function isRoutine(state: State, input: Input): boolean {
       if (input.report.report === 'load-sent') return true;
       return input.report.report === 'heard' && !isRepairNear(state, input.report.host);
     default:
-      return input.kind === 'load' || input.kind === 'requests' || isOfLease(input);
+      return input.kind === 'load' || input.kind === 'used' || input.kind === 'requests' || isOfLease(input);
   }
 }
 

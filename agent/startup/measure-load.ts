@@ -5,6 +5,7 @@ import type { Settings } from '../base/settings.ts';
 import { type DataPlace, dataDisks, diskSpaces } from '../base/system/disks.ts';
 import { everySeconds } from '../base/system/periodic.ts';
 import type { Engine } from '../drivers/engine/engine.ts';
+import { oomKills } from '../drivers/engine/host-usage.ts';
 import type { Loop } from '../loop/loop.ts';
 
 const LOAD_EVERY_S = 5;
@@ -43,7 +44,7 @@ export function measureLoad(engine: Engine, loop: Loop, { dataDir, engine: url }
     measureData();
     const { own, volumes } = places();
     const [usage, disks] = await Promise.all([engine.usage(), diskSpaces([own, volumes ?? []].flat())]);
-    loop.post({ kind: 'load', ...usage, disks, dataDisks: withData });
+    loop.post({ kind: 'load', ...usage, ...loop.delays(), disks, dataDisks: withData, oomKills: oomKills() });
   });
   measure();
   return everySeconds(LOAD_EVERY_S, measure);

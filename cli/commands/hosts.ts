@@ -4,6 +4,7 @@ import type { HostInfo } from '../../protocol/base/contract/api.ts';
 import { bytes } from '../../protocol/base/text/bytes.ts';
 import { SHUTDOWN_WORDS } from '../../protocol/base/words/shutdown.ts';
 import { reachedText } from '../../protocol/base/words/sites.ts';
+import { strainText } from '../../protocol/base/words/strain.ts';
 import { mille, span } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
@@ -40,11 +41,13 @@ const clockOf = (host: HostInfo, all: readonly HostInfo[]): string => {
 };
 
 const stateOf = (
-  { state, shutdown, availability, engine, load, encryption }: HostInfo,
+  { state, condition, strain, shutdown, availability, engine, load, encryption }: HostInfo,
   clock: string,
 ): string => {
   const parts = [
     shutdown ? SHUTDOWN_WORDS[shutdown] : state,
+    condition === 'stalled' && state !== 'stalled' ? 'stalled' : '',
+    strainText(strain?.filter((name) => name !== 'disk' || !load?.disk?.isFull)),
     availability === 'drain' ? 'drained' : '',
     availability === 'pause' ? 'paused' : '',
     engine === 'gone' ? 'no engine' : '',
@@ -63,6 +66,7 @@ const row = (host: HostInfo, all: readonly HostInfo[], { style }: Context): Cell
   const clock = clockOf(host, all);
   const isWell =
     host.state === 'alive' &&
+    (host.condition ?? 'well') === 'well' &&
     host.engine !== 'gone' &&
     !load?.disk?.isFull &&
     clock === '' &&

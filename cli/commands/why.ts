@@ -1,6 +1,7 @@
 /** `shoal why SERVICE[.SLOT]`: explains where each task runs, with the bids, refusals and loads that decided it. */
 
 import type { WhyInfo } from '../../protocol/base/contract/why.ts';
+import { strainText } from '../../protocol/base/words/strain.ts';
 import { mille, oneLine, type Style, span } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
@@ -27,33 +28,35 @@ const section = (context: Context, head: readonly string[], rows: readonly (read
   rows.length === 0 ? [] : [indent(table(head, rows, narrower(context.style)))];
 
 const bidRows = (info: WhyInfo, context: Context): Cell[][] =>
-  info.bids.map(({ host, score, term, won }) => [
+  info.bids.map(({ host, score, term, won, parts = [] }) => [
     host,
     share(score),
     String(term),
     won ? { text: 'won', paint: context.style.good } : 'lost',
+    parts.map((part) => `${part.name} ${share(part.score)}`).join(' + '),
   ]);
 
 const loadRows = (info: WhyInfo): string[][] =>
-  info.loads.map(({ host, load, ageMs, tasks }) => [
+  info.loads.map(({ host, load, ageMs, tasks, strain }) => [
     host,
     load ? mille(load.cpuMille) : '',
     load ? mille(load.memoryMille) : '',
     String(tasks),
-    ageMs === null ? '' : `${span(ageMs)} old`,
+    ageMs === null ? 'unknown' : `${span(ageMs)} before the bids`,
+    strainText(strain),
   ]);
 
 const explain = (info: WhyInfo, context: Context): string =>
   [
     headline(info, context),
     ...(info.decidedBy ? [indent(oneLine(info.decidedBy.text))] : []),
-    ...section(context, ['bid of', 'score', 'term', 'result'], bidRows(info, context)),
+    ...section(context, ['bid of', 'score', 'term', 'result', 'made of'], bidRows(info, context)),
     ...section(
       context,
       ['refused by', 'filter', 'reason'],
       info.refused.map(({ host, filter, reason }) => [host, filter, reason]),
     ),
-    ...section(context, ['load of', 'cpu', 'memory', 'tasks', 'reported'], loadRows(info)),
+    ...section(context, ['load of', 'cpu', 'memory', 'tasks', 'reported', 'strain'], loadRows(info)),
   ].join('\n');
 
 export const examples: CommandModule['examples'] = [

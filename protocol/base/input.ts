@@ -29,7 +29,7 @@ import type { Grant, NewUser, UserUpdate } from './contract/users.ts';
 import type { EngineEvent } from './engine.ts';
 import type { Route } from './formats/route.ts';
 import type { HostId } from './identity.ts';
-import type { DataDisk, DiskSpace } from './load.ts';
+import type { Reading } from './load.ts';
 import type { Message } from './message.ts';
 import type { Slot } from './slot.ts';
 import type { HostFacts } from './state.ts';
@@ -220,13 +220,9 @@ export type Event =
   | { kind: 'missing'; names: string[] }
   /** the requests at this host's proxy since the last such input, by domain */
   | { kind: 'requests'; counts: Record<string, RequestCount> }
-  | {
-      kind: 'load';
-      cpuMille: number;
-      memoryMille: number;
-      disks?: DiskSpace[];
-      dataDisks?: DataDisk[] | undefined;
-    }
+  | ({ kind: 'load' } & Reading)
+  /** the memory that running containers use, by their ids */
+  | { kind: 'used'; bytes: Record<string, number> }
   | { kind: 'command'; request: RequestId; command: Command }
   /**
    * The store refused a batch, as with a full disk. The state was loaded from it again, and

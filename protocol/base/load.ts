@@ -12,6 +12,19 @@ export interface Load {
   disk?: Disk;
 }
 
+/** What a host measures of itself every few seconds. */
+export interface Reading {
+  cpuMille: number;
+  memoryMille: number;
+  disks?: DiskSpace[];
+  dataDisks?: DataDisk[] | undefined;
+  /** the medians of the last minute: how long a synced write took, and how long the loop waited for the processor */
+  syncMs?: number;
+  loopDelayMs?: number;
+  /** processes that the kernel has killed for memory since it booted */
+  oomKills?: number;
+}
+
 export interface Disk {
   /** in steps of 10, as sent in heartbeats */
   usedMille: number;

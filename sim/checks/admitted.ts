@@ -4,11 +4,14 @@ import type { ClaimEntry } from '../../protocol/auction/claims/order.ts';
 import { nominate } from '../../protocol/auction/placement/nominate.ts';
 import { isStopped } from '../../protocol/auction/placement/rollout-rows.ts';
 import { desiredSlots, viewSlot } from '../../protocol/auction/placement/slots.ts';
+import type { Load } from '../../protocol/base/load.ts';
 import type { Slot } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
+import { viewOf } from '../../protocol/membership/verdict/view.ts';
 import type { Service } from '../../protocol/model/services/read.ts';
 import { RUN } from '../../protocol/rows/records/claim.ts';
 import type { Mesh } from '../mesh/mesh.ts';
+import { withStrain } from './room.ts';
 import { isHalfBroken } from './truth.ts';
 
 /** Slots of a service that have a holder, or that some live host could take. */
@@ -35,4 +38,15 @@ export const standIns = (state: State, service: Service): ClaimEntry[] =>
 /** True if some live host could take the slot. No host takes it once an update was stopped and the old version still runs. */
 export const isAdmitted = (state: State, service: Service, slot: Slot): boolean =>
   !(isStopped(state, service) && viewSlot(state, service, slot).older.length > 0) &&
-  Object.keys(nominate(state, service, [slot], () => 1)[0]?.loads ?? {}).length > 0;
+  Object.keys(nominate(withIdleHosts(state), service, [slot], () => 1)[0]?.loads ?? {}).length > 0;
+
+/** No load excuses an open slot (rule C66), so the checks ask which hosts could take it if all were idle and well. */
+function withIdleHosts(state: State): State {
+  viewOf(state);
+  const idle = (load: Load): Load => ({ ...load, cpuMille: 0, memoryMille: 0 });
+  const peers = new Map(state.membership.peers);
+  for (const [id, peer] of peers)
+    if (peer.load) peers.set(id, { ...peer, load: { load: idle(peer.load.load), at: state.now } });
+  const membership = { ...state.membership, peers, load: idle(state.membership.load), sentLoad: null };
+  return { ...withStrain(state, []), membership };
+}

@@ -9,6 +9,7 @@ import type { Service } from '../../protocol/model/services/read.ts';
 import { RUN } from '../../protocol/rows/records/claim.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
 import type { Check } from './check.ts';
+import { hasNewerLoad, surelyHasRoom, surelyLacksRoom } from './room.ts';
 
 /**
  * An even service stays even if each task goes to a host with the fewest other replicas. Each bid is judged by
@@ -31,26 +32,33 @@ export const spreadKept: Check = {
 };
 
 /** Any host may bid once the better ones have had their time (rule C14). */
-function isPrompt({ openSlots, now, config }: State, slot: Slot): boolean {
+export function isPrompt({ openSlots, now, config }: State, slot: Slot): boolean {
   const open = openSlots.get(slot);
   return open !== undefined && now - open.since < config.tunables.slowHostMs;
 }
 
-function emptierHosts(state: State, service: Service, slot: Slot): HostId[] {
+/** Returns the hosts that could surely take the task, if the order of hosts alone decides among them. */
+export function sureTakers(state: State, service: Service, slot: Slot): HostId[] {
   const item = itemOf(service, slot);
   if (item.spreadOver.length > 0 || state.groups.has(slot) || preferredSite(state, service) !== null)
     return [];
+  if (hasNewerLoad(state, slot)) return [];
   // Other tasks that are being placed may take the room of a host.
   const needsRoom = item.memoryBytes + item.nanoCpus + item.ports.length > 0;
   if (needsRoom && state.openSlots.size > 1) return [];
+  return takersOf(candidatesOf(state), item).takers.map(({ host }) => host);
+}
+
+/** Memory comes before the spread, so a host that may have less room than this one does not count. */
+function emptierHosts(state: State, service: Service, slot: Slot): HostId[] {
   const places = service.slots.filter((other) => other !== slot).map((other) => placesOf(state, other));
   const surelyHere = places.filter((hosts) => hosts.size === 1 && hosts.has(state.self)).length;
   // A host may have become known after the bid, in the same turn.
   const known = state.local.work.get(claimId(slot, service.generation))?.bidders;
-  return takersOf(candidatesOf(state), item)
-    .takers.map(({ host }) => host)
+  return sureTakers(state, service, slot)
     .filter((host) => known?.includes(host) ?? true)
-    .filter((host) => places.filter((hosts) => hosts.has(host)).length < surelyHere);
+    .filter((host) => places.filter((hosts) => hosts.has(host)).length < surelyHere)
+    .filter((host) => surelyHasRoom(state, host) || surelyLacksRoom(state, slot));
 }
 
 /** Returns the hosts that run a slot, or are about to. */

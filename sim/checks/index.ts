@@ -32,7 +32,9 @@ import { indexesTrue } from './anytime-indexes-true.ts';
 import { isolatedWaits } from './anytime-isolated-waits.ts';
 import { leaseBeforeUse } from './anytime-lease-before-use.ts';
 import { leavesWithCause } from './anytime-leaves-with-cause.ts';
+import { loadWritesBounded } from './anytime-load-writes-bounded.ts';
 import { losingRowsVoid } from './anytime-losing-rows-void.ts';
+import { memoryFirst } from './anytime-memory-first.ts';
 import { movesHaveCauses } from './anytime-moves-have-causes.ts';
 import { nameOfOldest } from './anytime-name-of-oldest.ts';
 import { newestRecordsHeld } from './anytime-newest-records-held.ts';
@@ -68,6 +70,7 @@ import { servedUntilReplaced } from './anytime-served-until-replaced.ts';
 import { spreadKept } from './anytime-spread-kept.ts';
 import { startsInOrder } from './anytime-starts-in-order.ts';
 import { storeMatchesMemory } from './anytime-store-matches-memory.ts';
+import { strainIsHarmless } from './anytime-strain-is-harmless.ts';
 import { verdictHasAccuser } from './anytime-verdict-has-accuser.ts';
 import { verdictHasObservers } from './anytime-verdict-has-observers.ts';
 import { verdictsSettle } from './anytime-verdicts-settle.ts';
@@ -173,6 +176,9 @@ export const CHECKS: Check[] = [
   runsOncePerHost,
   servedUntilReplaced,
   spreadKept,
+  memoryFirst,
+  loadWritesBounded,
+  strainIsHarmless,
   noMoveBack,
   startsInOrder,
   verdictHasObservers,

@@ -28,6 +28,8 @@ export interface Plan {
   rest: string[];
   /** containers are on the overlay network, which has hardly more blocks than there are hosts */
   isFlat: boolean;
+  /** hosts and tasks use memory and processors; absent in recordings that were made without */
+  hasLoads?: boolean;
   /** hosts behind a router; no seed chooses this by itself */
   home?: string[];
 }
@@ -125,6 +127,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     ],
     rest: (rest.length < hosts ? rest : rest.slice(1)).map((name) => `${name} ${pick(ways, BROKEN)}`),
     isFlat: false,
+    hasLoads: true,
     ...options,
   };
 }

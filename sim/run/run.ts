@@ -6,7 +6,6 @@
 import { claimStatus } from '../../protocol/auction/claims/status.ts';
 import { isInDoubt } from '../../protocol/auction/placement/newcomers.ts';
 import { crashLoop, quarantineIn } from '../../protocol/auction/placement/quarantine.ts';
-import type { Range } from '../../protocol/base/addresses/range.ts';
 import { nextFraction, type Random } from '../../protocol/base/random.ts';
 import { slotService } from '../../protocol/base/slot.ts';
 import { hlcWall, type Millis } from '../../protocol/base/time.ts';
@@ -19,9 +18,9 @@ import { hasUnsent } from '../checks/finally-alerts-told.ts';
 import { createRestWatcher, faults, lastFaults, watch } from '../checks/index.ts';
 import type { Watcher } from '../checks/watch.ts';
 import { FAULTS } from '../faults/index.ts';
-import { alive, command, createMesh, type Mesh, runFor, stateOf } from '../mesh/mesh.ts';
+import { measuredRows } from '../mesh/loads.ts';
+import { alive, command, type Mesh, runFor, stateOf } from '../mesh/mesh.ts';
 import { RESTLESS } from '../network/fabric.ts';
-import { imageModel } from '../workload/images.ts';
 import { OPERATIONS } from '../workload/index.ts';
 import { removeRivals } from '../workload/rivals.ts';
 import { untilLastTickMs } from '../workload/schedule.ts';
@@ -30,6 +29,7 @@ import { withoutAmbient } from '../world/guard.ts';
 import { at, START_MS, streamOf } from '../world/world.ts';
 import { type Action, pick, type Recording, type SimEvent } from './event.ts';
 import { healCore } from './heal.ts';
+import { meshOf } from './mesh-of.ts';
 import { type Plan, type PlanOptions, planOf } from './plan.ts';
 import { watchRare } from './rare.ts';
 import { isAgentSilent } from './rest.ts';
@@ -51,8 +51,6 @@ export interface Outcome {
   mesh: Mesh;
 }
 
-/** A range of only 32 blocks, so that hosts which join apart often take the same one. */
-const FEW_BLOCKS: Range = { first: 0x0a_d0_00, bits: 19 };
 const MAX_SETTLE_MS = 90_000;
 const START_UP_MS = 4_000;
 /** Time for acknowledged rows of a host that was cut off to reach the other hosts before operators act again. */
@@ -113,14 +111,7 @@ function run(
   isEnough: Session['isEnough'] = () => false,
 ): Outcome {
   return withoutAmbient(() => {
-    const mesh = createMesh({
-      hosts: plan.hosts,
-      seed: plan.seed,
-      image: imageModel,
-      older: plan.older,
-      ...(plan.isFlat && { range: FEW_BLOCKS }),
-      ...(plan.home && { home: plan.home }),
-    });
+    const mesh = meshOf(plan);
     const session: Session = { plan, mesh, watcher: watch(mesh), events: [], timeline: [], isEnough };
     mesh.net.isCoded = plan.isCoded;
     mesh.net.paths.jitterMs = plan.jitterMs;
@@ -169,11 +160,11 @@ function runQuietly(mesh: Mesh): Map<string, number> {
       hasOffers(mesh) ||
       hasUnsent(mesh);
     const before = new Map(mesh.net.sent);
-    const [files, data] = [filesHeld(mesh), dataRows(mesh)];
+    const [files, data, measured] = [filesHeld(mesh), dataRows(mesh), measuredRows(mesh)];
     runFor(mesh, QUIET_MS);
     // Rebalancing is looked at afterwards, since it may begin at any time, as when a crash loop has ended.
     const hasMoved = isRebalancing(mesh) || filesHeld(mesh) < files || dataRows(mesh) !== data;
-    if (ms >= LAST_MOVES_MS || !(isAnyDue || hasMoved)) return before;
+    if (ms >= LAST_MOVES_MS || !(isAnyDue || hasMoved || measuredRows(mesh) !== measured)) return before;
   }
 }
 

@@ -193,6 +193,10 @@ describe('shoal version', () => {
 
 describe('detailed answers', () => {
   it('of `why` list bids, refusals and loads', async () => {
+    const parts = [
+      { name: 'rank', score: 900_000 },
+      { name: 'cpu', score: 12_000 },
+    ];
     agent.answers['GET /why/:target'] = () => [
       {
         task: 'shop_web.1',
@@ -201,7 +205,7 @@ describe('detailed answers', () => {
         message: null,
         decidedBy: { entry: 'score', text: 'beta came before alpha because it had a better score' },
         bids: [
-          { host: 'beta', score: 912_000, term: 0, won: true },
+          { host: 'beta', score: 912_000, term: 0, won: true, parts },
           { host: 'alpha', score: 400_000, term: 0, won: false },
         ],
         refused: [{ host: 'gamma', filter: 'memory', reason: 'needs 512 MiB, 100 MiB are free' }],
@@ -214,13 +218,13 @@ describe('detailed answers', () => {
     expect(out.split('\n').slice(0, 9)).toEqual([
       'shop_web.1 is running on beta',
       '  beta came before alpha because it had a better score',
-      '  BID OF  SCORE  TERM  RESULT',
-      '  beta    0.912  0     won',
-      '  alpha   0.400  0     lost',
+      '  BID OF  SCORE  TERM  RESULT  MADE OF',
+      '  beta    0.912  0     won     rank 0.900 + cpu 0.012',
+      '  alpha   0.400  0     lost    -',
       '  REFUSED BY  FILTER  REASON',
       '  gamma       memory  needs 512 MiB, 100 MiB are free',
       '  LOAD OF  CPU   MEMORY  TASKS  REPORTED',
-      '  beta     11 %  30 %    1      0.7 s old',
+      '  beta     11 %  30 %    1      0.7 s before the bids',
     ]);
   });
 

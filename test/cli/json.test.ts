@@ -19,7 +19,7 @@ afterAll(endAll);
 const TASK = 'address containerId host hostId image message name ports service serviceId since slot state';
 const SERVICE = 'conflict desired id image mode name ports running stack update version';
 const HOST =
-  'address availability clockOffsetMs engine heardMsAgo id labels level load memoryBytes name nanoCpus observers port rttMs self state tasks version';
+  'address availability clockOffsetMs condition engine heardMsAgo id labels level load memoryBytes name nanoCpus observers port rttMs self state strain tasks version';
 
 /** Each command with the keys of its document and of `data`, or of the first item if `data` is a list. */
 const CONTRACT: [command: string, document: string, data: string][] = [

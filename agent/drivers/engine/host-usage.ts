@@ -28,7 +28,8 @@ export function usageReader(): () => Promise<Usage> {
       cpuMille = mille(now.busy - last.busy, total);
       last = now;
     }
-    return { cpuMille, memoryMille: memoryMille() };
+    const memoryMille = memoryMilleIn(readProc('meminfo'), readProc('spl/kstat/zfs/arcstats'));
+    return { cpuMille, memoryMille };
   };
 }
 
@@ -59,10 +60,18 @@ function ticksOfOs(): CpuTicks {
   return { busy: total - idle, total };
 }
 
-function memoryMille(): number {
-  const text = readProc('meminfo');
-  const total = Number(text.match(/^MemTotal:\s+(\d+)/m)?.[1] ?? 0);
-  const available = Number(text.match(/^MemAvailable:\s+(\d+)/m)?.[1] ?? 0);
-  if (total > 0) return mille(total - available, total);
-  return mille(totalmem() - freemem(), totalmem());
+const figureIn = (text: string, pattern: RegExp): number => Number(pattern.exec(text)?.[1] ?? 0);
+
+/** Counts the processes that the kernel has killed for memory since it booted. */
+export const oomKills = (): number => figureIn(readProc('vmstat'), /^oom_kill (\d+)/m);
+
+/** ZFS gives its cache back on demand, down to `c_min`, but the kernel does not count it as available. */
+export function memoryMilleIn(meminfo: string, arcstats: string): number {
+  const total = 1024 * figureIn(meminfo, /^MemTotal:\s+(\d+)/m);
+  if (total === 0) return mille(totalmem() - freemem(), totalmem());
+  const used = total - 1024 * figureIn(meminfo, /^MemAvailable:\s+(\d+)/m);
+  const cache = figureIn(arcstats, /^size\s+\d+\s+(\d+)/m);
+  const reclaimable = Math.max(0, cache - figureIn(arcstats, /^c_min\s+\d+\s+(\d+)/m));
+  // A system container sees its own memory, but the cache of the whole machine.
+  return mille(cache > used ? used : used - reclaimable, total);
 }

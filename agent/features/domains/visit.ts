@@ -7,14 +7,15 @@ import type { VisitAction, VisitResult } from '../../../protocol/control/duties/
 import { CLOUDFLARE } from '../../../protocol/network/domains/trusted.ts';
 import { askedHost, askText } from '../../../protocol/network/domains/visits.ts';
 import type { FrontPage } from '../../../protocol/views/queries/front-pages.ts';
-import type { NameTarget, SignInTarget, Vantage } from '../../../protocol/views/queries/visits.ts';
+import type { NameTarget, SignInTarget, Timeout, Vantage } from '../../../protocol/views/queries/visits.ts';
 import { MADE_UP_NAME, servedPageFault } from './front-page.ts';
 import { type Answers, httpsFault, NO_ROUTE } from './in-front.ts';
 import { addressesOf, askForMesh } from './public-dns.ts';
 import { isIn } from './ranges.ts';
 import { askHttp } from './request.ts';
 
-type Fault = VisitResult[number]['fault'];
+type Finding = Omit<VisitResult[number], 'name'>;
+type Fault = Finding['fault'];
 
 const SIGN_IN_MS = 1_500;
 const VISIT_MS = 4_000;
@@ -92,14 +93,30 @@ export function judgeVisit(
   return answering.flatMap((one) => httpsFault(one.address, one) ?? [])[0] ?? null;
 }
 
+const TIMED_OUT = ['ABORT_ERR', 'ETIMEDOUT'];
+
+/** Returns the addresses that failed, if all of them timed out. A refusal is no sign of an overloaded host. */
+export function timeoutsIn(
+  { hasCertificate }: NameTarget,
+  tried: Tried[],
+  reached: ReadonlySet<string>,
+): Timeout[] | undefined {
+  const failed = tried.flatMap(({ address, http, https }) => {
+    const code = hasCertificate ? https : http;
+    return typeof code === 'string' && !NO_ROUTE.includes(code) ? { address, code } : [];
+  });
+  if (failed.length === 0 || !failed.every(({ code }) => TIMED_OUT.includes(code))) return undefined;
+  return failed.map(({ address }) => ({ address, wasReached: reached.has(address) }));
+}
+
 const everReached = new Set<string>();
 
-async function tryName(target: NameTarget, vantage: Vantage): Promise<Fault> {
+async function tryName(target: NameTarget, vantage: Vantage): Promise<Finding> {
   const name = target.name.replace('*', 'any-name');
   const addresses = await addressesOf(name, VISIT_MS);
-  if (addresses === null) return undefined;
+  if (addresses === null) return { fault: undefined };
   // Only the visitors' own DNS may know the name.
-  if (addresses.length === 0) return null;
+  if (addresses.length === 0) return { fault: null };
   const tried = await Promise.all(
     addresses
       .slice(0, MAX_ADDRESSES)
@@ -108,25 +125,26 @@ async function tryName(target: NameTarget, vantage: Vantage): Promise<Fault> {
   for (const { address, http, https } of tried)
     if ([http, https].some((one) => typeof one === 'object' && one.text === vantage.mesh))
       everReached.add(address);
-  return judgeVisit(target, tried, vantage, everReached);
+  const fault = judgeVisit(target, tried, vantage, everReached);
+  return { fault, timeouts: timeoutsIn(target, tried, everReached) };
 }
 
 async function tryEach<T extends { name: string }>(
   targets: readonly T[],
-  tryOne: (target: T) => Promise<Fault>,
+  tryOne: (target: T) => Promise<Finding>,
 ): Promise<VisitResult> {
   const result: VisitResult = [];
   for (let at = 0; at < targets.length; at += NAMES_AT_ONCE) {
     const tries = targets
       .slice(at, at + NAMES_AT_ONCE)
-      .map(async (one) => ({ name: one.name, fault: await tryOne(one) }));
+      .map(async (one) => ({ name: one.name, ...(await tryOne(one)) }));
     result.push(...(await Promise.all(tries)));
   }
   return result;
 }
 
 export const visitPages = (pages: readonly FrontPage[]): Promise<VisitResult> =>
-  tryEach(pages, servedPageFault);
+  tryEach(pages, async (page) => ({ fault: await servedPageFault(page) }));
 
 export function actOnVisit(action: VisitAction): Promise<VisitResult> {
   if ('signIns' in action) return Promise.all(action.signIns.map(visitSignIn));

@@ -24,7 +24,7 @@ const MIN_MS = 2_000;
 /** Each call returns the figures since the last one, by series. The first call only reads the counters, and returns null. */
 export function measurer(
   engine: Pick<Engine, 'counters'>,
-  loop: Pick<Loop, 'read'>,
+  loop: Pick<Loop, 'read' | 'post'>,
   requests?: Pick<Requests, 'totals'>,
 ): () => Promise<Map<string, Figures> | null> {
   const hostUsage = usageReader();
@@ -36,6 +36,7 @@ export function measurer(
     const [at, nowMs, traffic] = [performance.now(), Date.now(), hostTraffic()];
     const { cpuMille, memoryMille } = await hostUsage();
     const counters = (await engine.counters?.(running)) ?? new Map<string, Counters>();
+    if (counters.size > 0) loop.post({ kind: 'used', bytes: memoryById(counters) });
     const before = last;
     last = { at, counters, traffic, totals: requests?.totals() ?? [] };
     if (!before || at - before.at < MIN_MS) return null;
@@ -54,6 +55,13 @@ export function measurer(
     }
     return new Map([...series, ...requestRates(before.totals, last.totals, tookMs), ...loop.read(seenOf)]);
   };
+}
+
+/** The auction needs these figures too (rule C66). */
+function memoryById(counters: Map<string, Counters>): Record<string, number> {
+  const bytes: Record<string, number> = {};
+  for (const [id, { memoryBytes }] of counters) if (memoryBytes !== null) bytes[id] = memoryBytes;
+  return bytes;
 }
 
 const requestRates = (before: Totals[], now: Totals[], ms: number): [string, Figures][] =>

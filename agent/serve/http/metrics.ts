@@ -8,6 +8,7 @@ import type { HostInfo } from '../../../protocol/base/contract/api.ts';
 import type { JobInfo } from '../../../protocol/base/contract/jobs.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { isFailed, lastEnded } from '../../../protocol/base/words/job-words.ts';
+import { STRAINS } from '../../../protocol/base/words/strain.ts';
 import { listDomains } from '../../../protocol/views/queries/domains.ts';
 import { listHosts } from '../../../protocol/views/queries/hosts.ts';
 import { listJobs } from '../../../protocol/views/queries/jobs.ts';
@@ -66,6 +67,18 @@ const clock = gauge('host_clock_offset_seconds', "another host's clock minus thi
 const cpu = gauge('host_cpu_ratio', 'CPU use of a host, 0 to 1', 'host');
 const memory = gauge('host_memory_ratio', 'memory use of a host, 0 to 1', 'host');
 const disk = gauge('host_disk_ratio', 'use of the fullest disk that the host needs, 0 to 1', 'host');
+const condition = gauge(
+  'host_condition',
+  '1 for the condition that a host is in: well, strained or stalled',
+  'host',
+  'condition',
+);
+const strain = gauge(
+  'host_strain',
+  '1 while a host has this strain: memory, disk, slow or processor',
+  'host',
+  'strain',
+);
 const tasks = gauge('host_tasks', 'tasks running on a host', 'host');
 const running = gauge(
   'service_tasks_running',
@@ -197,4 +210,7 @@ function setHost(one: HostInfo): void {
   setIf(memory, host, one.load ? one.load.memoryMille / 1000 : null);
   setIf(disk, host, one.load?.disk ? one.load.disk.usedMille / 1000 : null);
   tasks.set({ host }, one.tasks);
+  if (!one.condition) return;
+  condition.set({ host, condition: one.condition }, 1);
+  for (const name of STRAINS) strain.set({ host, strain: name }, one.strain?.includes(name) ? 1 : 0);
 }

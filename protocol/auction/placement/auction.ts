@@ -268,6 +268,7 @@ export function bidBody(state: State, service: Service, view: SlotView, nominati
     engineStart: state.local.engine?.startId ?? '',
     memoryBytes: nomination.item.memoryBytes,
     nanoCpus: nomination.item.nanoCpus,
+    usedBytes: held?.usedBytes,
     image: service.spec.TaskTemplate.ContainerSpec.Image,
     ...NO_CONTAINER,
     since: state.wall,

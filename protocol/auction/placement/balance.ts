@@ -1,17 +1,19 @@
 /**
- * Decides whether a move of one task evens out the hosts (rules C42, C65). Only published rows count, and no measured load, so the two hosts
- * agree. The measures are, in this order: how evenly the service is spread over zones, then over hosts, then reservations, then the
+ * Decides whether a move of one task evens out the hosts (rules C42, C65). Measured load can prevent a move, but never
+ * causes one. The measures are, in this order: how evenly the service is spread over zones, then over hosts, then reservations, then the
  * number of tasks. A move improves one measure and worsens no earlier one, so no task moves back.
  */
 
 import type { HostId } from '../../base/identity.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { bytes } from '../../base/text/bytes.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { candidatesOf, itemOf, reserve } from './candidates.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';
 import { tasksAmong } from './kin.ts';
+import { hasMemoryFor } from './memory.ts';
 import { offerIn, successorOf } from './moves.ts';
 import { differenceOf, measuresOf, SPREAD } from './rank.ts';
 import { hasReservations, reservedShare } from './score.ts';
@@ -19,8 +21,6 @@ import { replicasOn, zoneOf } from './spread.ts';
 
 /** Hosts count as even if the emptier one has this much of what the fuller one has. */
 const EVEN = 0.9;
-/** A host whose memory is this full gets no task that runs well elsewhere. */
-const FULL_MILLE = 900;
 
 /** Describes the hosts as they will be once the offered tasks have moved. */
 export function hostsAfter(state: State, offers: readonly ClaimEntry[]): Candidate[] {
@@ -73,8 +73,10 @@ export const isWelcome = (host: Candidate, item: Item): boolean =>
 /** Returns why a task that runs well elsewhere does not move to this host, or null. */
 export function whyUnwelcome(host: Candidate, item: Item): string | null {
   if (host.diskPressure > 0) return 'its disk is nearly full';
-  if (host.memoryMille >= FULL_MILLE) return 'its memory is nearly full';
-  return host.quarantine.get(item.service) ?? firstRefusal(host, item)?.reason ?? null;
+  const refusal = host.quarantine.get(item.service) ?? firstRefusal(host, item)?.reason;
+  if (refusal !== undefined) return refusal;
+  if (host.strain.includes('memory') || host.headroomBytes <= 0) return 'its memory is nearly full';
+  return hasMemoryFor(host, item) ? null : `it cannot spare ${bytes(host.needOf(item))} of memory`;
 }
 
 const meanOf = (values: number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;

@@ -5,7 +5,6 @@
 
 import type { Placement } from '../../base/contract/spec.ts';
 import type { HostId } from '../../base/identity.ts';
-import type { Load } from '../../base/load.ts';
 import { type Slot, slotIndex, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
@@ -34,6 +33,8 @@ import { failureText, reasonText } from '../claims/texts.ts';
 import { anonymousElsewhere } from './anonymous-home.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { servicesWithoutImage } from './image-reports.ts';
+import { levelLoads, usageOf } from './loads.ts';
+import { isInLoad, needOf } from './memory.ts';
 import { quarantineIn } from './quarantine.ts';
 import { isWantedIn } from './rollout-rows.ts';
 import { taskName } from './task-name.ts';
@@ -41,7 +42,9 @@ import { leaderElsewhere } from './together.ts';
 
 /** `isLeftOut`: claims whose tasks are about to leave their hosts. */
 export function candidatesOf(state: State, isLeftOut?: (entry: ClaimEntry) => boolean): Candidate[] {
-  return liveHosts(state).map((host) => candidateOf(state, host, isLeftOut));
+  const hosts = liveHosts(state).map((host) => candidateOf(state, host, isLeftOut));
+  levelLoads(hosts);
+  return hosts;
 }
 
 /** Describes this host alone, for a last check of its free capacity before it starts something (rule C16). */
@@ -90,7 +93,6 @@ export function bareCandidate(state: State, host: HostId): Candidate {
   const { diskTightMille } = state.config.tunables;
   const body = hostBody(state, host);
   const load = loadOf(state, host);
-  const usage = (host === state.self ? sentLoad(state) : null) ?? load;
   return {
     ...describeHost(state, host),
     site: confirmedSiteOf(state, host),
@@ -117,8 +119,8 @@ export function bareCandidate(state: State, host: HostId): Candidate {
     roomOf: new Map(),
     tasks: 0,
     replicas: new Map(),
-    cpuMille: usage?.cpuMille ?? 0,
-    memoryMille: usage?.memoryMille ?? 0,
+    ...usageOf(state, host),
+    needOf: (item) => needOf(state, item),
     disk: load?.disk,
     diskPressure: Math.max(0, ((load?.disk?.usedMille ?? 0) - diskTightMille) / (1000 - diskTightMille)),
     quarantine: servicesWithoutImage(state, host),
@@ -134,13 +136,6 @@ export function hasFormer(state: State, host: HostId, slot: Slot): boolean {
     .some((entry) => takesRoom(state, entry) && !isWantedIn(state, service, slot, entry.row.group));
 }
 
-/**
- * A host ranks itself by the load that it last sent. Otherwise other hosts would expect a different winner
- * (rule C14).
- */
-const sentLoad = (state: State): Load | null =>
-  liveHosts(state).length > 1 ? state.membership.sentLoad : null;
-
 function occupy(state: State, candidate: Candidate, entry: ClaimEntry): void {
   const { body } = entry;
   reserve(
@@ -152,6 +147,7 @@ function occupy(state: State, candidate: Candidate, entry: ClaimEntry): void {
       ports: portsOf(state, entry),
     },
     countsForSpread(state, entry),
+    isInLoad(body),
   );
 }
 
@@ -186,6 +182,7 @@ export function reserve(
   candidate: Candidate,
   item: Pick<Item, 'slot' | 'memoryBytes' | 'nanoCpus' | 'ports'>,
   isReplica = true,
+  isMeasured = false,
 ): void {
   const service = slotService(item.slot);
   candidate.tasks += 1;
@@ -197,6 +194,7 @@ export function reserve(
   });
   if (isReplica)
     candidate.replicas.set(service, (candidate.replicas.get(service) ?? new Set<Slot>()).add(item.slot));
+  if (!isMeasured) candidate.headroomBytes -= candidate.needOf(item);
   candidate.usedMemoryBytes += item.memoryBytes;
   candidate.usedNanoCpus += item.nanoCpus;
   for (const port of item.ports) candidate.ports.set(port, [...(candidate.ports.get(port) ?? []), item.slot]);

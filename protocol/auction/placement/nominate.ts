@@ -11,12 +11,15 @@ import type { State } from '../../base/state.ts';
 import { atSite } from '../../base/words/sites.ts';
 import { slotsWith } from '../../model/services/groups.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
+import type { Bid } from '../../rows/records/claim.ts';
 import { candidatesOf, expectOn, itemOf } from './candidates.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';
 import { mustMakeRoom } from './constraints/room.ts';
 import { isAtSite } from './constraints/site.ts';
 import { kinOf, withKin } from './kin.ts';
+import { shownBid } from './loads.ts';
+import { hasMemoryFor } from './memory.ts';
 import { differenceOf, measuresOf, rankHosts } from './rank.ts';
 import { hasReservations, packingOf, shownParts } from './score.ts';
 import { createField, shortlist } from './shortlist.ts';
@@ -34,9 +37,11 @@ export interface Nomination {
   /** this host's score, lowered by the slots that this evaluation has already placed on it */
   score: number;
   /** scores of all hosts that can take the slot, best first; if this host bids, the first ones have their parts */
-  ranking: { host: HostId; score: number; parts?: Record<string, number> }[];
+  ranking: Omit<Bid, 'term'>[];
   /** the host that wins by the published records; null: no host can take the slot */
   expected: HostId | null;
+  /** not even the expected host has the memory for the task */
+  lacksMemory: boolean;
   /** the expected host is ahead of this one by more than its score */
   isOutranked: boolean;
   /** the entry of the order that separates the best two hosts; absent if there are fewer */
@@ -125,16 +130,20 @@ function nominateSlot(
   const own = eligible.find((entry) => entry.candidate.host === state.self);
   const bid = own !== undefined && isNominated(state, eligible, own, factor);
   const loads = Object.fromEntries(
-    eligible.map(({ candidate: c }): [string, [number, number]] => [c.host, [c.cpuMille, c.tasks]]),
+    eligible.map(({ candidate: c }): [string, [number, number]] => [
+      c.host,
+      [c.heard?.load.cpuMille ?? c.cpuMille, c.tasks],
+    ]),
   );
   const ranking = eligible.map(({ candidate, bid: score }, at) =>
     bid && at < EXPLAINED_BIDS
-      ? { host: candidate.host, score, parts: shownParts(candidate, item) }
-      : { host: candidate.host, score },
+      ? { ...shownBid(candidate, score), parts: shownParts(candidate, item) }
+      : shownBid(candidate, score),
   );
   const winner = eligible[0]?.candidate;
   const second = eligible[1]?.candidate;
   const decidedBy = winner && second && differenceOf(measures, winner, second).entry;
+  const lacksMemory = winner !== undefined && !hasMemoryFor(winner, item);
   if (winner) expectOn(state, hosts, winner, item);
   const expected = winner?.host ?? null;
   return {
@@ -144,6 +153,7 @@ function nominateSlot(
     score: own?.bid ?? 0,
     ranking,
     expected,
+    lacksMemory,
     isOutranked: own !== undefined && own.rank > 0,
     decidedBy,
     alone: eligible.length === 1,

@@ -3,6 +3,7 @@
 import { hashAfter } from '../../base/random.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { tasksAmong } from './kin.ts';
+import { hasMemoryFor } from './memory.ts';
 import { scoreOf } from './score.ts';
 import { othersInZones, othersOn } from './spread.ts';
 
@@ -14,6 +15,12 @@ interface Entry {
   /** Returns what to count on each host, in order. Less is better. `hosts` includes those that refuse the task. */
   measures(item: Item, hosts: readonly Candidate[]): ((host: Candidate) => number)[];
 }
+
+const memory: Entry = {
+  name: 'memory',
+  advantage: 'enough available memory for the task',
+  measures: (item) => [(host) => Number(!hasMemoryFor(host, item))],
+};
 
 const zones: Entry = { name: 'zones', advantage: 'fewer replicas in its zone', measures: othersInZones };
 
@@ -29,8 +36,14 @@ const alike: Entry = {
   measures: (item) => [(host) => tasksAmong(host, item.kin?.alike)],
 };
 
+const well: Entry = {
+  name: 'well',
+  advantage: 'no strain',
+  measures: () => [(host) => Number(host.strain.length > 0)],
+};
+
 /** The first entry in which two hosts differ decides. If they differ in none, their scores do. */
-export const ORDER: readonly Entry[] = [zones, replicas, alike];
+export const ORDER: readonly Entry[] = [memory, zones, replicas, alike, well];
 /** The entries that make a service even. Only they move running tasks at any time (rule C65). */
 export const SPREAD: readonly Entry[] = [zones, replicas];
 

@@ -6,6 +6,11 @@ import type { HostEncryption } from './encryption.ts';
 
 export type HostState = 'alive' | 'unknown' | 'suspect' | 'stalled' | 'agent-down' | 'failed' | 'left';
 
+/** What a host is short of, by its own measurements. `slow`: its disk or its agent responds slowly. */
+export type Strain = 'memory' | 'disk' | 'slow' | 'processor';
+
+export type Condition = 'well' | 'strained' | 'stalled';
+
 export interface Reserved {
   nanoCpus: number;
   memoryBytes: number;
@@ -17,6 +22,9 @@ export interface HostInfo {
   address: string;
   port: number;
   state: HostState;
+  /** null while its agent is not heard; absent in answers before 0.6, like `strain` */
+  condition?: Condition | null;
+  strain?: Strain[];
   availability: 'active' | 'pause' | 'drain';
   /** only during an orderly shutdown, and for as long as the host is expected back */
   shutdown?: 'reboot' | 'power-off';

@@ -11,6 +11,7 @@ export type ProblemKind =
   | 'revocation-ignored'
   | 'engine-down'
   | 'disk-full'
+  | 'no-memory'
   | 'cut-off'
   | 'unencrypted'
   | 'proxy-fault'

@@ -2,13 +2,14 @@
 
 import type { Load } from '../load.ts';
 import type { TaskState } from './api.ts';
+import type { Strain } from './hosts.ts';
 
 export interface WhyInfo {
   task: string;
   holder: string | null;
   state: TaskState;
   message: string | null;
-  /** what chose the host among several: `zones`, `replicas`, `alike` or `score`; `tie`; or `late` if a better host did not bid in time */
+  /** what chose the host among several: `memory`, `zones`, `replicas`, `alike`, `well` or `score`; `tie`; or `late` if a better host did not bid in time */
   decidedBy?: { entry: string; text: string } | undefined;
   /** `parts`: the terms that add up to the score, such as `rank` and `memory`; kept for the best three bids */
   bids: {
@@ -20,6 +21,6 @@ export interface WhyInfo {
   }[];
   /** hosts that could not take the task, and the constraint that refused it */
   refused: { host: string; filter: string; reason: string }[];
-  /** published loads from which hosts were ranked */
-  loads: { host: string; load: Load | null; ageMs: number | null; tasks: number }[];
+  /** the loads by which hosts were ranked, and their age at that time; null: unknown, or placed before 0.6 */
+  loads: { host: string; load: Load | null; ageMs: number | null; tasks: number; strain?: Strain[] }[];
 }

@@ -6,6 +6,8 @@ import type { Dark, WhatIf, WhatIfCase, WhatIfTask } from '../../base/contract/w
 import { failure } from '../../base/failures/errors.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
+import { strainText } from '../../base/words/strain.ts';
+import { conditionOf } from '../../membership/verdict/condition.ts';
 import {
   hostName,
   hostState,
@@ -173,12 +175,14 @@ const shown = (fates: readonly Fate[]): WhatIfTask[] =>
     .map(({ task, service, outcome, from, to, why }) => ({ task, service, outcome, from, to, why }))
     .sort((a, b) => byName(a.task, b.task));
 
-/** Names the hosts that take no tasks now, but may soon. */
+/** Names the hosts that take no tasks now or are avoided, which may change soon. */
 const doubtsIn = (state: State): string[] =>
   knownHosts(state).flatMap((host) => {
     const [name, seen] = [hostName(state, host), hostState(state, host)];
     if (seen === 'unknown') return `${name} has not been reached yet, and counts as lost`;
     if (seen === 'suspect') return `${name} may be down, and still counts as alive`;
+    const { condition, strain } = conditionOf(state, host);
+    if (condition === 'strained') return `${name} is ${strainText(strain)}, so new tasks prefer other hosts`;
     return seen === 'stalled' || seen === 'agent-down' ? `${name} is ${seen}, and accepts no tasks` : [];
   });
 

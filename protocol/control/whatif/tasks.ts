@@ -114,7 +114,12 @@ function awaitedData(trial: State, service: Service, slot: Slot): string | null 
   );
 }
 
-function moveOf(trial: State, { service, view }: Vacancy, claim: ClaimEntry | undefined, to: HostId): Ending {
+function moveOf(
+  trial: State,
+  { service, view, nomination }: Vacancy,
+  claim: ClaimEntry | undefined,
+  to: HostId,
+): Ending {
   const failed = claim?.body.run === RUN.healthy ? undefined : lastFailure(trial, service, view.slot);
   const isOld = claim !== undefined && !isWantedIn(trial, service, view.slot, claim.row.group);
   const updateFault = isOld ? updateFailures(trial, service).why : null;
@@ -125,6 +130,7 @@ function moveOf(trial: State, { service, view }: Vacancy, claim: ClaimEntry | un
     left.length > 0 &&
       `starts with an empty ${left.map(({ path }) => path).join(' and ')}: an anonymous volume stays on its host`,
     claim && isJob(service.spec) && 'the job starts over',
+    nomination?.lacksMemory && `${hostName(trial, to)} may run out of memory`,
   ].filter(Boolean);
   const why = warnings.length > 0 ? warnings.join('; ') : null;
   return {

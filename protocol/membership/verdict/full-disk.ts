@@ -1,14 +1,25 @@
 /** Heartbeats carry the state of a disk only to nearby hosts. So a host records a disk that is nearly full (rule R11). */
+
+import type { HostId } from '../../base/identity.ts';
 import { type Disk, diskLoad, type Load } from '../../base/load.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { type HostBody, MAX_DATA_DISKS, MAX_DISK_NAMES } from '../../rows/records/host.ts';
+import { isHeard } from './verdict.ts';
+import { hostBody, loadOf } from './view.ts';
 
 const NEARLY_FULL_MILLE = 900;
 
-export const fullDiskIn = (load: Load | undefined): Disk | undefined =>
+const fullDiskIn = (load: Load | undefined): Disk | undefined =>
   load?.disk && (load.disk.isFull || load.disk.usedMille >= NEARLY_FULL_MILLE) ? load.disk : undefined;
+
+/** A host's own heartbeat comes first, since a full disk may take no record, and hosts of 0.5 write none in a small mesh. */
+export function fullDiskOf(state: State, host: HostId): Disk | undefined {
+  const isNear = host === state.self || isHeard(state, state.membership.peers.get(host));
+  const load = isNear ? loadOf(state, host) : undefined;
+  return load ? fullDiskIn(load) : hostBody(state, host)?.fullDisk;
+}
 
 export const diskToRecord = (state: State): Disk | undefined => fullDiskIn(state.membership.load);
 

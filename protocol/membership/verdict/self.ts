@@ -9,6 +9,7 @@ import type { Bodies } from '../../rows/records/index.ts';
 import type { Entry } from '../../rows/records/kind.ts';
 import { claimsOfOrigin, entriesOf, ownerBody } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
+import { strainToRecord } from './condition.ts';
 import { dataDisksToRecord, diskToRecord } from './full-disk.ts';
 import { setBackToRecord } from './set-back.ts';
 import { endedShutdown } from './shutdown.ts';
@@ -98,6 +99,7 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     pathReports: state.local.requests.pathReports.length > 0 ? state.local.requests.pathReports : undefined,
     missingVolumes: missingOf(state),
     images: state.local.imageReports?.length === 0 ? undefined : (state.local.imageReports ?? held?.images),
+    strain: strainToRecord(state),
     ipv6: state.network.up ? state.network.up.hasIpv6 : held?.ipv6,
     setBack: setBackToRecord(state, held?.setBack),
   };

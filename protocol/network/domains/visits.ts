@@ -1,7 +1,11 @@
 /** What the mesh remembers of trying its domains and sign-in services as a visitor would (rule E24). */
 
+import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { flag, list, object, optional, text } from '../../base/wire/shape.ts';
+import { type Check, flag, list, object, optional, text } from '../../base/wire/shape.ts';
+import { strainText } from '../../base/words/strain.ts';
+import { overloadOf } from '../../membership/verdict/condition.ts';
+import { hostName } from '../../membership/verdict/view.ts';
 import type { Rule } from '../../model/objects/types/access.ts';
 import { type Remembered, readDuty } from '../../rows/records/duty.ts';
 
@@ -9,7 +13,22 @@ export type Ask = NonNullable<Rule['ask']>;
 
 export const MAX_VISIT_FAULTS = 50;
 
-const faultShape = object({ name: text(300), fault: text(800), isForAnyName: optional(flag) });
+export const MAX_LATE_HOSTS = 10;
+
+interface Fault {
+  name: string;
+  fault: string;
+  isForAnyName: boolean | undefined;
+  /** the hosts whose proxies did not answer in time, if nothing else went wrong */
+  lateHosts?: HostId[] | undefined;
+}
+
+const faultShape: Check<Fault> = object({
+  name: text(300),
+  fault: text(800),
+  isForAnyName: optional(flag),
+  lateHosts: optional(list(text(40), MAX_LATE_HOSTS)),
+});
 const shape = object({ faults: list(faultShape, MAX_VISIT_FAULTS) });
 export type VisitMemory = ReturnType<typeof shape>;
 
@@ -29,9 +48,21 @@ function faultsOf(state: State, subject: Visited, name: string, duty = VISIT) {
 export const visitFault = (state: State, subject: Visited, name: string): string | null =>
   faultsOf(state, subject, name)[0]?.fault ?? null;
 
+/** Returns the hosts at which requests for a domain time out, if the strain of each one explains that. */
+export function overloadedFor(state: State, name: string): HostId[] {
+  const hosts = faultsOf(state, 'domains', name)[0]?.lateHosts ?? [];
+  return hosts.every((host) => overloadOf(state, host).length > 0) ? hosts : [];
+}
+
+export const overloadText = (state: State, host: HostId): string =>
+  `${hostName(state, host)} is ${strainText(overloadOf(state, host))}`;
+
 /** Says why visitors do not reach a domain, or why its application turns them away. */
-export const domainVisitFault = (state: State, name: string): string | null =>
-  visitFault(state, 'domains', name) ?? faultsOf(state, 'domains', name, FRONT_PAGE)[0]?.fault ?? null;
+export function domainVisitFault(state: State, name: string): string | null {
+  const [overloaded] = overloadedFor(state, name);
+  if (overloaded) return `requests time out, and ${overloadText(state, overloaded)}`;
+  return visitFault(state, 'domains', name) ?? faultsOf(state, 'domains', name, FRONT_PAGE)[0]?.fault ?? null;
+}
 
 export const serverErrorOf = (state: State, serviceId: string): string | null =>
   faultsOf(state, PAGES.name, serviceId, SERVER_ERRORS)[0]?.fault ?? null;

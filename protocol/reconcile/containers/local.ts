@@ -8,6 +8,7 @@ import type { DataDisk, DiskSpace } from '../../base/load.ts';
 import type { Failure } from '../../base/reasons/reason.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { Millis } from '../../base/time.ts';
+import { createStrainWatch, type StrainWatch } from '../../membership/verdict/condition.ts';
 import type { SeenShutdown } from '../../membership/verdict/shutdown.ts';
 import type { PathCount } from '../../network/domains/paths.ts';
 import type { RequestCount, Trial } from '../../network/domains/requests.ts';
@@ -126,6 +127,9 @@ export interface LocalState {
   /** host requirements of services: which are met here, which checks are pending, and when to check again */
   requirements: { known: Map<Requirement, boolean>; asked: Set<Requirement>; lookAt: Millis };
   usage: { cpuMille: number; memoryMille: number; disks: DiskSpace[]; dataDisks?: DataDisk[] | undefined };
+  strain: StrainWatch;
+  /** when the memory of each running container was first measured, by its id */
+  measuredSince: Map<string, Millis>;
   /**
    * epoch to begin once the inventory is known, because other hosts have rows of this host that its store has
    * lost (rule R5)
@@ -173,6 +177,8 @@ export const createLocal = (): LocalState => ({
   failures: new Map(),
   requirements: { known: new Map(), asked: new Set(), lookAt: 0 },
   usage: { cpuMille: 0, memoryMille: 0, disks: [] },
+  strain: createStrainWatch(),
+  measuredSince: new Map(),
   nextEpoch: null,
   isReady: false,
   resumedAt: null,

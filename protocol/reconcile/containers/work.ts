@@ -130,7 +130,7 @@ function endBidDelay(state: State, service: Service, work: Work, entry: ClaimEnt
     const given = new Map(view.current.map(({ row, body }) => [row.origin, body]));
     work.reasons.bids = work.reasons.bids.map((bid) => {
       const { score, term } = given.get(bid.host) ?? bid;
-      return score === bid.score ? { ...bid, term } : { host: bid.host, score, term };
+      return score === bid.score ? { ...bid, term } : { ...bid, score, term, parts: undefined };
     });
   }
   // Nobody bids against a claim that has started (rule C2). Otherwise a host whose grace ends a little later would start a

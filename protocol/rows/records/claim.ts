@@ -50,12 +50,16 @@ const port: Check<ClaimPort> = object({
 export const takenPort = ({ published, bound }: ClaimPort): number =>
   published || Number(bound?.slice(bound.lastIndexOf(':') + 1) ?? 0);
 
-interface Bid {
+export interface Bid {
   host: string;
   score: number;
   term: number;
   /** the terms of the score by name, in thousandths, before the factors that lower it */
   parts?: Record<string, number> | undefined;
+  /** the host's memory in use at the auction, and the age of its load then; absent: its load was unknown */
+  memory?: [mille: number, ageMs: number] | undefined;
+  diskMille?: number | undefined;
+  strain?: string[] | undefined;
 }
 
 const bid: Check<Bid> = object({
@@ -63,6 +67,9 @@ const bid: Check<Bid> = object({
   score: integer(),
   term: integer(),
   parts: optional(dictionary(integer(0, 1000), 20)),
+  memory: optional(pair(integer(), integer())),
+  diskMille: optional(integer()),
+  strain: optional(list(text(40), 20)),
 });
 
 const why = object({
@@ -122,6 +129,9 @@ const shape = object({
   /** reserved resources, so that all hosts compute the same free capacity */
   memoryBytes: integer(),
   nanoCpus: integer(),
+  /** the most memory that a container was measured to use, rounded up, and the hash of that container's id (rule C66) */
+  usedBytes: optional(integer()),
+  usedBy: optional(integer()),
   image: text(),
   /** the image's id on this host, and its digests in registries if the name has none */
   imageId: optional(text(100)),
@@ -193,6 +203,8 @@ type Facts =
   | 'startLimitMs'
   | 'placed'
   | 'lastExit'
+  | 'usedBytes'
+  | 'usedBy'
   | 'oomAt';
 export type ClaimBody = Omit<Shape, keyof Reasons | keyof Lines | Facts> &
   Partial<Reasons & Pick<Shape, Facts>> &

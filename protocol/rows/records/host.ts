@@ -140,6 +140,8 @@ const parse = object({
   fullDisk: optional(object({ usedMille: integer(0, 1000), isFull: flag })),
   /** the further disks with data that are nearly full, the fullest first (rule R11) */
   fullDataDisks: optional(list(dataDisk, MAX_DATA_DISKS)),
+  /** the names of what strains this host (rule V37) */
+  strain: optional(list(text(40), 20)),
   /** true while the proxy of this host does not run as planned */
   proxyFails: optional(flag),
   /** the first reason for that, since it may change with each try */

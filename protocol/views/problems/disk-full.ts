@@ -1,18 +1,8 @@
 /** A disk that a host's agent or engine needs, or one with the data of its tasks, is nearly full. */
 import type { HostId } from '../../base/identity.ts';
-import type { Disk } from '../../base/load.ts';
-import type { State } from '../../base/state.ts';
-import { fullDiskIn } from '../../membership/verdict/full-disk.ts';
-import { isHeard } from '../../membership/verdict/verdict.ts';
-import { hostBody, hostName, hostState, loadOf } from '../../membership/verdict/view.ts';
+import { fullDiskOf } from '../../membership/verdict/full-disk.ts';
+import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts';
 import { type Check, shoal } from './finding.ts';
-
-/** A host's own heartbeat comes first, since a full disk may take no record, and hosts of 0.5 write none in a small mesh. */
-function fullDiskOf(state: State, host: HostId): Disk | undefined {
-  const isNear = host === state.self || isHeard(state, state.membership.peers.get(host));
-  const load = isNear ? loadOf(state, host) : undefined;
-  return load ? fullDiskIn(load) : hostBody(state, host)?.fullDisk;
-}
 
 export const diskFull: Check<HostId> = (state, host) => {
   const disk = fullDiskOf(state, host);

@@ -4,7 +4,7 @@ import type { State } from '../../base/state.ts';
 import { isAtStop, type Service } from '../../model/services/read.ts';
 import { entranceFault } from '../../network/domains/entrances.ts';
 import type { Domain } from '../../network/domains/routes.ts';
-import { domainVisitFault } from '../../network/domains/visits.ts';
+import { domainVisitFault, overloadedFor } from '../../network/domains/visits.ts';
 import { lostRouteFaults, routeFaults } from '../queries/domains.ts';
 import { serviceReport } from '../queries/services.ts';
 import { type Check, shoal } from './finding.ts';
@@ -32,7 +32,8 @@ export const domainFault: Check<Domain> = (state, domain) => {
 
 export const domainUnreachable: Check<Domain> = (state, { name }) => {
   const cause = entranceFault(state) ?? domainVisitFault(state, name);
-  if (cause === null) return null;
+  // `proxyOverloaded` names all domains of such a host at once.
+  if (cause === null || overloadedFor(state, name).length > 0) return null;
   return {
     kind: 'domain-fault',
     severity: 'critical',

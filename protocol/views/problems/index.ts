@@ -39,12 +39,13 @@ import { imageCheck } from './image-check.ts';
 import { jobFailed } from './job-failed.ts';
 import { jobUndone } from './job-undone.ts';
 import { longPause } from './long-pause.ts';
+import { noMemory } from './no-memory.ts';
 import { noRoom } from './no-room.ts';
 import { notListening } from './not-listening.ts';
 import { outOfMemory } from './out-of-memory.ts';
 import { overlayFault } from './overlay-fault.ts';
 import { pathFails } from './path-fails.ts';
-import { proxyFault } from './proxy-fault.ts';
+import { proxyFault, proxyOverloaded } from './proxy-fault.ts';
 import { publicDnsFault } from './public-dns.ts';
 import { hostRebooting, rebootExcuses } from './rebooting.ts';
 import { requestsFail } from './requests-fail.ts';
@@ -73,10 +74,11 @@ const OF_HOSTS = {
   engine: [engineDown],
   disk: [diskFull],
   data: [dataDiskFull],
+  memory: [noMemory],
   encryption: [hostUnencrypted],
   agent: [dispute, hostFault],
   version: [hostTooOld],
-  proxy: [proxyFault],
+  proxy: [proxyOverloaded, proxyFault],
   site: [noCallBack, secondSite],
 };
 const OF_SERVICES = {

@@ -8,6 +8,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { disputeTexts } from '../../gossip/removed.ts';
 import { clockOffset } from '../../membership/verdict/clocks.ts';
+import { conditionOf } from '../../membership/verdict/condition.ts';
 import { confirmedOf, unconfirmedLabels } from '../../membership/verdict/confirmed.ts';
 import { demotionText, isDemotedOperator } from '../../membership/verdict/demoted.ts';
 import { claimsOfHost, isEngineGone } from '../../membership/verdict/endpoints.ts';
@@ -51,6 +52,7 @@ export function hostInfo(state: State, host: HostId): HostInfo {
     address: at?.address ?? '',
     port: at?.port ?? 0,
     state: hostState(state, host),
+    ...conditionOf(state, host),
     availability: availabilityOf(state, host),
     ...(shutdown && { shutdown: shutdown.isPowerOff ? 'power-off' : 'reboot' }),
     self,

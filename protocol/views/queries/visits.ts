@@ -10,8 +10,9 @@ import { backendsIn } from '../../network/dns/entries.ts';
 import { guardsOf } from '../../network/domains/access/guards.ts';
 import { servedRoutes } from '../../network/domains/access/names.ts';
 import { certificateOf } from '../../network/domains/documents.ts';
+import { takesVisitors } from '../../network/domains/entrances.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
-import type { Ask } from '../../network/domains/visits.ts';
+import { type Ask, MAX_LATE_HOSTS } from '../../network/domains/visits.ts';
 import { publicAddressesOf } from '../../network/domains/zones/hosts.ts';
 import { recordsOf } from './zones.ts';
 
@@ -67,15 +68,33 @@ export const nameTargets = (state: State): NameTarget[] =>
     .filter(({ name }) => !OF_EXAMPLES.test(name) && recordsOf(state, name).records?.pointsTo.length !== 0)
     .map(({ name, isPlain }) => ({ name, hasCertificate: !isPlain && certificateOf(state, name) !== null }));
 
+const addressesOf = (state: State, host: HostId): string[] => [
+  ...publicAddressesOf(state, host),
+  listedAddress(state, host)?.address ?? '',
+];
+
+/** An address that did not answer in time. `wasReached`: it has led to this mesh before, as a router or load balancer does. */
+export interface Timeout {
+  address: string;
+  wasReached: boolean;
+}
+
+/** Returns the hosts that should have answered, or undefined if an address may lead somewhere else. */
+export function hostsBehind(state: State, timeouts: readonly Timeout[]): HostId[] | undefined {
+  const proxies = presentHosts(state).filter((host) => takesVisitors(state, host));
+  const behind = timeouts.map(({ address, wasReached }) => {
+    const owners = proxies.filter((host) => addressesOf(state, host).includes(address));
+    return owners.length === 0 && wasReached ? proxies : owners;
+  });
+  if (behind.some((hosts) => hosts.length === 0)) return undefined;
+  return [...new Set(behind.flat())].sort().slice(0, MAX_LATE_HOSTS);
+}
+
 export function vantageOf(state: State): Vantage {
-  const addressesOf = (host: HostId) => [
-    ...publicAddressesOf(state, host),
-    listedAddress(state, host)?.address ?? '',
-  ];
   const others = presentHosts(state).filter((host) => host !== state.self);
   return {
     mesh: state.identity.mesh,
     own: publicAddressesOf(state, state.self),
-    others: others.flatMap(addressesOf),
+    others: others.flatMap((host) => addressesOf(state, host)),
   };
 }

@@ -11,10 +11,12 @@ import { straysOf, takersAt } from '../../auction/placement/strays.ts';
 import { taskName } from '../../auction/placement/task-name.ts';
 import type { TaskInfo, TaskState } from '../../base/contract/api.ts';
 import type { WhyInfo } from '../../base/contract/why.ts';
+import type { Load } from '../../base/load.ts';
 import { type Slot, slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { atSite } from '../../base/words/sites.ts';
-import { hostName, loadOf } from '../../membership/verdict/view.ts';
+import { strainsAmong } from '../../base/words/strain.ts';
+import { hostName } from '../../membership/verdict/view.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import type { ClaimReasons } from '../../rows/records/claim.ts';
 import { type Forecast, forecastAll } from './open-task.ts';
@@ -144,8 +146,9 @@ function bidsOf(
   const bids: ClaimReasons['bids'] = kept.length > 0 ? kept : live;
   const divide = winner?.body.keepsSpread ? sharesWithRank : sharesOf;
   return bids.map(({ parts, ...bid }) => ({
-    ...bid,
     host: hostName(state, bid.host),
+    score: bid.score,
+    term: bid.term,
     won: bid.host === winner?.row.origin,
     ...(parts && { parts: divide(bid.score, parts) }),
   }));
@@ -168,10 +171,14 @@ function loadsOf(
   now: Nomination | undefined,
 ): WhyInfo['loads'] {
   const loads = reasons?.loads ?? now?.loads ?? {};
-  return Object.entries(loads).map(([host, [cpuMille, tasks]]) => {
-    const load = loadOf(state, host);
-    const heard = state.membership.peers.get(host)?.load;
-    const ageMs = host === state.self ? 0 : heard ? Math.round(state.now - heard.at) : null;
-    return { host: hostName(state, host), load: load ? { ...load, cpuMille } : null, ageMs, tasks };
+  const bids = new Map((reasons?.bids ?? now?.ranking ?? []).map((bid) => [bid.host, bid]));
+  return Object.entries(loads).map(([id, [cpuMille, tasks]]) => {
+    const bid = bids.get(id);
+    const about = { host: hostName(state, id), tasks, strain: strainsAmong(bid?.strain) };
+    if (!bid?.memory) return { ...about, load: null, ageMs: null };
+    const [memoryMille, ageMs] = bid.memory;
+    const load: Load = { cpuMille, memoryMille, containers: tasks };
+    if (bid.diskMille !== undefined) load.disk = { usedMille: bid.diskMille, isFull: false };
+    return { ...about, load, ageMs };
   });
 }

@@ -25,6 +25,7 @@ import { openPaths } from './open-paths.ts';
 import { scatteredData } from './scattered-data.ts';
 import { singleImage } from './single-image.ts';
 import { splitStack } from './split-stack.ts';
+import { busyHost, lowMemory, slowHost } from './strained.ts';
 import { uneven } from './uneven.ts';
 
 interface Kind {
@@ -90,6 +91,9 @@ export const RISKS: Record<string, Kind> = {
   },
   'single-image': singleImage,
   uneven,
+  'low-memory': lowMemory,
+  'slow-host': slowHost,
+  'busy-host': busyHost,
   'open-path': {
     subjects: openPaths,
     text: (paths) => `anyone can visit ${paths}, although other parts of the domain are private`,

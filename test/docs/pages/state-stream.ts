@@ -32,6 +32,7 @@ const PROBLEMS: Record<ProblemKind, string> = {
     'A host was removed, and this one is too old to obey revocations. Only agents before 0.5 report this kind.',
   'engine-down': 'The container engine of a host does not answer.',
   'disk-full': 'A disk of a host, or one with the data of its tasks, is at least 90 % full.',
+  'no-memory': 'A host has been low on memory for ten minutes, or its kernel has killed a process meanwhile.',
   'proxy-fault': 'The proxy of a host is not running as planned.',
   'overlay-fault':
     'A host has no overlay network, or another host has not reached its containers over it for 15 seconds. A host tries each path once a minute, and a tunnel to another site every 15 seconds.',

@@ -314,4 +314,33 @@ describe.skipIf(!ready.ok)('two hosts', () => {
       stderr: expect.stringMatching(/7946.*docker swarm leave/),
     });
   });
+
+  // This comes last, since h2 stays strained for five minutes.
+  it('show that one is short of memory, and give it no new task', async () => {
+    const first = bed.host(1);
+    const task = await deployCounters();
+    const inside = async (script: string) =>
+      expect(await bed.exec(2, ['sh', '-ec', script])).toMatchObject({ code: 0 });
+    // Each test host has a mount namespace, a /proc and a /run of its own.
+    await inside(`sed 's/^MemAvailable:.*/MemAvailable: 1024 kB/' /proc/meminfo > /run/meminfo
+      mount --bind /run/meminfo /proc/meminfo`);
+    onTestFinished(() => inside('umount --lazy /proc/meminfo'));
+    const hosts = () => tell(first, 'host', 'ls');
+    await expect
+      .poll(hosts, { timeout: 60_000 + scene.HEAL_MS, interval: 2_000 })
+      .toMatch(/h2 +alive, low on memory/);
+    expect(await tell(first, 'status')).toContain('risk low-memory: memory has run low on h2');
+    const scrape = "fetch('http://127.0.0.1:7080/metrics').then((one) => one.text()).then(console.log)";
+    const metrics = await bed.exec(1, [process.execPath, '-e', scrape]);
+    expect(metrics.stdout).toContain('shoal_host_strain{host="h2",strain="memory"} 1');
+
+    await scene.deploy(bed, 2, 'fresh', COUNT);
+    expect((await running(bed, 'fresh_count')).map(({ host }) => host)).toEqual([1, 1]);
+    expect(await tell(first, 'why', 'fresh_count.2')).toContain('because it had enough available memory');
+
+    await inside(`echo 'oom_kill 999999' > /run/vmstat; mount --bind /run/vmstat /proc/vmstat`);
+    onTestFinished(() => inside('umount --lazy /proc/vmstat'));
+    await poll(async () => (await scene.cli(first, 'status')).out).toContain(`${task} (up to 32 MiB)`);
+    expect(await problemsAt(first)).toEqual(['no-memory h2']);
+  });
 });

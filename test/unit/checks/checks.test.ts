@@ -14,6 +14,7 @@ import { killAgent } from '../../../sim/machine/host.ts';
 import { runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { DECISIONS, HOLDINGS } from './decisions.ts';
 import { claimOf, containerOf, dropRow, endTooOften, hostOf, peerOf, rowsOf, taskOn } from './edit.ts';
+import { LOADS } from './loads.ts';
 import { type Proof, prove } from './proof.ts';
 import { SCHEDULES } from './schedules.ts';
 import { SPREAD } from './spread.ts';
@@ -369,6 +370,7 @@ const PROOFS = {
   ...AT_THE_END,
   ...DECISIONS,
   ...HOLDINGS,
+  ...LOADS,
   ...SCHEDULES,
   ...SPREAD,
   ...STANDBYS,

@@ -161,6 +161,7 @@ function host(): Bodies['host'] {
     noOverlay: undefined,
     fullDisk: undefined,
     fullDataDisks: undefined,
+    strain: undefined,
     proxyFails: undefined,
     proxyFault: undefined,
     shutdown: undefined,

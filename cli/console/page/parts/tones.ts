@@ -36,11 +36,13 @@ const HOSTS: Record<HostState, [Tone, string]> = {
   left: ['idle', 'left'],
 };
 
-export function hostTone({ state, shutdown, availability, engine }: HostInfo): [Tone, string] {
+export function hostTone({ state, condition, shutdown, availability, engine }: HostInfo): [Tone, string] {
   if (shutdown) return ['warn', SHUTDOWN_WORDS[shutdown]];
   if (state !== 'alive') return HOSTS[state];
   if (engine === 'gone') return ['bad', 'engine down'];
-  return availability === 'active' ? HOSTS.alive : ['idle', availability === 'drain' ? 'drained' : 'paused'];
+  if (condition === 'stalled') return HOSTS.stalled;
+  if (availability !== 'active') return ['idle', availability === 'drain' ? 'drained' : 'paused'];
+  return condition === 'strained' ? ['warn', 'alive, strained'] : HOSTS.alive;
 }
 
 /** `running` of a job counts its finished tasks too, so only the tasks tell whether it has ended. */

@@ -1,7 +1,9 @@
 /** The input of placement filters. A filter returns null if the host may take the task, else the reason in one line. */
+
+import type { Strain } from '../../../base/contract/hosts.ts';
 import type { Requirement } from '../../../base/engine.ts';
 import type { HostId } from '../../../base/identity.ts';
-import type { Disk } from '../../../base/load.ts';
+import type { Disk, Load } from '../../../base/load.ts';
 import type { Slot } from '../../../base/slot.ts';
 import type { Described } from '../../../model/services/constraints/parse.ts';
 
@@ -42,8 +44,16 @@ export interface Candidate extends Described {
   tasks: number;
   /** by service, the slots that count here for the spread: each one counts only at the host of its newest claim */
   replicas: Map<string, Set<Slot>>;
+  /** undefined: its load is unknown */
+  heard: { load: Load; ageMs: number } | undefined;
+  strain: Strain[];
+  /** the load that counts for the score */
   cpuMille: number;
   memoryMille: number;
+  /** available memory above the host's spare, less the needs of tasks that its load does not show yet */
+  headroomBytes: number;
+  /** the memory that a task is expected to use */
+  needOf(item: Pick<Item, 'slot' | 'memoryBytes'>): number;
   disk: Disk | undefined;
   /** 0 if the disk has plenty of space, 1 if it has none */
   diskPressure: number;

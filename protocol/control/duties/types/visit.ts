@@ -7,10 +7,12 @@ import { consoleOf, givenRoutes } from '../../../network/domains/routes.ts';
 import { MAX_VISIT_FAULTS, VISIT, type VisitMemory } from '../../../network/domains/visits.ts';
 import type { Subject } from '../../../rows/records/duty.ts';
 import {
+  hostsBehind,
   type NameTarget,
   nameTargets,
   type SignInTarget,
   signInTargets,
+  type Timeout,
   type Vantage,
   vantageOf,
 } from '../../../views/queries/visits.ts';
@@ -26,7 +28,13 @@ const MIN_FAILURES = 4;
 export type VisitAction = { signIns: SignInTarget[] } | { names: NameTarget[]; vantage: Vantage };
 
 /** `fault` is null if all is well, and undefined if this host cannot tell. `isForAnyName`: a sign-in service admits strangers at a made-up name too. */
-export type VisitResult = { name: string; fault: string | null | undefined; isForAnyName?: boolean }[];
+export type VisitResult = {
+  name: string;
+  fault: string | null | undefined;
+  isForAnyName?: boolean;
+  /** only if nothing but timeouts went wrong */
+  timeouts?: Timeout[] | undefined;
+}[];
 
 interface Notes {
   dueAt: Millis | null;
@@ -64,10 +72,10 @@ export const visit: Duty<Subject, VisitMemory, VisitAction, VisitResult, Notes> 
     notes.dueAt = state.now + (isSignIn || failed.length > 0 ? AGAIN_MS : REST_MS);
     if (isSignIn && result.some(({ fault }) => fault === undefined)) notes.dueAt = state.now + UNANSWERED_MS;
     if (isSignIn) notes.tried = JSON.stringify(action);
-    const faults = result.flatMap(({ name, fault, isForAnyName }) => {
+    const faults = result.flatMap(({ name, fault, isForAnyName, timeouts }) => {
       if (fault === null) return [];
       if (fault && (isSignIn || (notes.failures.get(name) ?? 0) >= MIN_FAILURES))
-        return { name, fault, isForAnyName };
+        return { name, fault, isForAnyName, lateHosts: timeouts && hostsBehind(state, timeouts) };
       return memory?.faults.find((one) => one.name === name) ?? [];
     });
     return memory || faults.length > 0 ? { faults: faults.slice(0, MAX_VISIT_FAULTS) } : null;

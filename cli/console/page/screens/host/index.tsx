@@ -5,6 +5,7 @@ import type { HostInfo, TaskInfo } from '../../../../../protocol/base/contract/a
 import type { Keyed, MeshState } from '../../../../../protocol/base/contract/state.ts';
 import { bytes } from '../../../../../protocol/base/text/bytes.ts';
 import { reachedText } from '../../../../../protocol/base/words/sites.ts';
+import { strainText } from '../../../../../protocol/base/words/strain.ts';
 import { UsageCharts } from '../../charts/index.tsx';
 import { mesh } from '../../connection/index.ts';
 import {
@@ -133,6 +134,7 @@ const HostFacts = ({ host }: { host: HostInfo }) => (
   <Facts
     facts={[
       ['Address', host.address && `${host.address}:${host.port}`],
+      ['Strain', strainText(host.strain)],
       ['Site', host.site],
       ['Reached', reachedText({ ...host, rttMs: null })],
       ['Engine', host.engine],

@@ -2,6 +2,7 @@
 
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { WhyInfo } from '../../../../../protocol/base/contract/why.ts';
+import { strainText } from '../../../../../protocol/base/words/strain.ts';
 import { mesh } from '../../connection/index.ts';
 import {
   Bar,
@@ -42,8 +43,8 @@ export function Placement({ service, task }: { service: ServiceInfo; task: strin
     <>
       <div class="placement-head">
         <p class="muted">
-          Hosts are ranked by how well they keep replicas apart, and then by their load. The highest score
-          wins. The scores are from the time of placement.
+          Hosts are ranked by whether they have memory for the task, by how well they keep replicas apart, and
+          then by their strain and load. The highest score wins. The scores are from the time of placement.
         </p>
         <select
           aria-label="Task"
@@ -122,6 +123,7 @@ function Bid({ bid, load }: { bid: WhyInfo['bids'][number]; load: WhyInfo['loads
   const { host, score, won, parts = [] } = bid;
   const had =
     load?.load && `had ${count(load.tasks, 'task')} and ${Math.round(load.load.cpuMille / 10)} % CPU`;
+  const strain = strainText(load?.strain);
   const terms = parts.map((part) => `${part.name}\u00a0${share(part.score)}`).join(' + ');
   return (
     <div class={won ? 'plain-bars bid' : 'plain-bars bid is-lost'}>
@@ -131,6 +133,11 @@ function Bid({ bid, load }: { bid: WhyInfo['bids'][number]; load: WhyInfo['loads
         text={share(score)}
       />
       <p class="muted bid-detail">{terms || had}</p>
+      {strain && (
+        <p class="muted bid-detail">
+          {host} was {strain}.
+        </p>
+      )}
     </div>
   );
 }

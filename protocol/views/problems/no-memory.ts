@@ -1,0 +1,42 @@
+/** A host has been short of memory for long, or its kernel has begun to kill processes (rule V37). */
+
+import { takesRoom } from '../../auction/placement/candidates.ts';
+import { taskName } from '../../auction/placement/task-name.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { bytes } from '../../base/text/bytes.ts';
+import { isOutOfMemory } from '../../membership/verdict/condition.ts';
+import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
+import { hostName, presentHosts } from '../../membership/verdict/view.ts';
+import { type Check, shoal } from './finding.ts';
+
+const MAX_NAMED = 3;
+
+function largestTasks(state: State, host: HostId): string | null {
+  const largest = claimsOfHost(state, host)
+    .filter((claim) => takesRoom(state, claim))
+    .flatMap(({ row, body }) =>
+      body.usedBytes ? { name: taskName(state, row.id), used: body.usedBytes } : [],
+    )
+    .sort((a, b) => b.used - a.used || (a.name < b.name ? -1 : 1))
+    .slice(0, MAX_NAMED)
+    .map(({ name, used }) => `${name} (up to ${bytes(used)})`);
+  if (largest.length === 0) return null;
+  return `its largest ${largest.length === 1 ? 'task is' : 'tasks are'} ${largest.join(', ')}`;
+}
+
+export const noMemory: Check<HostId> = (state, host) => {
+  if (!isOutOfMemory(state, host)) return null;
+  const advice =
+    presentHosts(state).length > 1
+      ? 'shoal prefers other hosts for new tasks, and moves none: use `shoal update --force SERVICE`, or `shoal volume move` for a task with data'
+      : 'shoal stops nothing: stop a service, or add memory or a host';
+  return {
+    kind: 'no-memory',
+    severity: 'warning',
+    text: `${hostName(state, host)} is running out of memory`,
+    cause: largestTasks(state, host),
+    done: `${advice}; this clears five minutes after memory is available again`,
+    command: shoal('top'),
+  };
+};

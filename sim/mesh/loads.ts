@@ -1,0 +1,55 @@
+/** Gives tasks memory, and lets each agent measure its host as the real one does. */
+
+import type { ObservedContainer } from '../../protocol/base/engine.ts';
+import type { Reading } from '../../protocol/base/load.ts';
+import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
+import { hostBody, knownHosts } from '../../protocol/membership/verdict/view.ts';
+import { running } from '../engine/engine.ts';
+import type { Host } from '../machine/host.ts';
+import { enter } from '../machine/process.ts';
+import { after } from '../world/world.ts';
+import { type Mesh, stateOf } from './mesh.ts';
+
+export interface Loads {
+  /** what a host would measure without its tasks */
+  ofHost(host: Host): Partial<Reading>;
+  bytesOf(container: ObservedContainer): number;
+}
+
+const EVERY_MS = 5_000;
+
+export function memoryMilleOf(host: Host, loads: Loads): number {
+  const bytes = running(host.engine).reduce((sum, container) => sum + loads.bytesOf(container), 0);
+  const ofTasks = Math.round((1000 * bytes) / host.engine.info.memoryBytes);
+  return Math.min(1000, ofTasks + (loads.ofHost(host).memoryMille ?? 0));
+}
+
+function report(host: Host, loads: Loads): void {
+  if (!host.agent) return;
+  const { loop, process } = host.agent;
+  // Neither a frozen agent nor one that has not begun measures anything.
+  if (process.frozen || stateOf(host).membership.startedAt === 0) return;
+  const memoryMille = memoryMilleOf(host, loads);
+  const bytes = Object.fromEntries(running(host.engine).map((one) => [one.id, loads.bytesOf(one)]));
+  enter(process, () => {
+    loop.post({ kind: 'load', cpuMille: 0, ...loop.delays(), ...loads.ofHost(host), memoryMille });
+    if (!host.isOlder) loop.post({ kind: 'used', bytes });
+  });
+}
+
+export function measureLoads(mesh: Mesh, loads: Loads): void {
+  for (const host of mesh.hosts) report(host, loads);
+  after(mesh.world, EVERY_MS, () => measureLoads(mesh, loads));
+}
+
+/** Returns a text that changes whenever a host learns of a strain, or of a task's memory. */
+export function measuredRows({ hosts }: Mesh): string {
+  const states = hosts.filter(({ agent }) => agent).map(stateOf);
+  const figures = states.flatMap((state) =>
+    knownHosts(state).map((host) => [
+      hostBody(state, host)?.strain,
+      claimsOfHost(state, host).flatMap(({ body }) => (body.usedBytes ? [body.usedBytes, body.usedBy] : [])),
+    ]),
+  );
+  return figures.join();
+}
