@@ -143,11 +143,10 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
 
     it('lets the host run again what it ran, but no finished job', async () => {
       const own = tasksOf(answers['ps']!).filter(({ host }) => host === 'ant');
-      const wanted = own.map(({ name, state }) => [name, state]);
-      expect(wanted).toContainEqual(['shop_job.1', 'finished']);
+      expect(own.map(({ name, state }) => [name, state])).toContainEqual(['shop_job.1', 'finished']);
       await until('the same runs', async () => {
         const now = tasksOf(await json(ant, 'ps')).filter(({ host }) => host === 'ant');
-        return JSON.stringify(now.map(({ name, state }) => [name, state])) === JSON.stringify(wanted);
+        return own.every((task) => now.some(({ name, state }) => name === task.name && state === task.state));
       });
       const job = ({ name }: TaskInfo): boolean => name === 'shop_job.1';
       expect(tasksOf(await json(ant, 'ps')).find(job)?.containerId).toBe(own.find(job)?.containerId);

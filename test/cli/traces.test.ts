@@ -41,7 +41,8 @@ it.skipIf(!canBeAlone)(
     try {
       await until('it answers', async () => !!(await createClient(host.socket).call('GET /ping', {})));
       const joining = on(host, 'join', inviteToNobody(join(host.dir, 'other')));
-      await expect.poll(traces).toHaveLength(3);
+      // These are the address, two rules in INPUT and four in OUTPUT.
+      await expect.poll(traces).toHaveLength(7);
       expect(await joining).toMatchObject({ code: 1, err: expect.stringContaining('not joined') });
       expect(traces()).toEqual([]);
       inside('ip', 'address', 'add', '169.254.20.10/32', 'dev', 'lo');
