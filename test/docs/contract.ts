@@ -26,12 +26,16 @@ const ROUTE = new RegExp(
   'gm',
 );
 
-const DECLARATIONS = new Map(
-  globSync(FILES, { cwd: ROOT })
-    .sort()
-    .flatMap((path) => [...readFileSync(join(ROOT, path), 'utf8').matchAll(DECLARATION)])
-    .map(([, comment = '', text = '', name, alias]) => [name ?? alias ?? '', `${comment}${text}`]),
-);
+const DECLARATIONS = new Map<string, string>();
+for (const path of globSync(FILES, { cwd: ROOT }).sort()) {
+  const source = readFileSync(join(ROOT, path), 'utf8');
+  for (const [, comment = '', text = '', ofInterface, ofAlias] of source.matchAll(DECLARATION)) {
+    const name = ofInterface ?? ofAlias ?? '';
+    if (DECLARATIONS.has(name))
+      throw new Error(`the API has two types called ${name}: rename the one in ${path}`);
+    DECLARATIONS.set(name, `${comment}${text}`);
+  }
+}
 
 /** The source of a type, with its comments. */
 export function declarationOf(name: string): string {

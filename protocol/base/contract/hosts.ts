@@ -9,7 +9,7 @@ export type HostState = 'alive' | 'unknown' | 'suspect' | 'stalled' | 'agent-dow
 /** What a host is short of, by its own measurements. `slow`: its disk or its agent responds slowly. */
 export type Strain = 'memory' | 'disk' | 'slow' | 'processor';
 
-export type Condition = 'well' | 'strained' | 'stalled';
+export type HostCondition = 'well' | 'strained' | 'stalled';
 
 export interface Reserved {
   nanoCpus: number;
@@ -23,7 +23,7 @@ export interface HostInfo {
   port: number;
   state: HostState;
   /** null while its agent is not heard; absent in answers before 0.6, like `strain` */
-  condition?: Condition | null;
+  condition?: HostCondition | null;
   strain?: Strain[];
   availability: 'active' | 'pause' | 'drain';
   /** only during an orderly shutdown, and for as long as the host is expected back */

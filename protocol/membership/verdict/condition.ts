@@ -1,6 +1,6 @@
 /** Each host is well, strained or stalled. It judges its own strain, and records only the names (rule V37). */
 
-import type { Condition, Strain } from '../../base/contract/hosts.ts';
+import type { HostCondition, Strain } from '../../base/contract/hosts.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Reading } from '../../base/load.ts';
 import type { State } from '../../base/state.ts';
@@ -109,7 +109,10 @@ export function strainToRecord(state: State): string[] | undefined {
   return names?.length ? names : undefined;
 }
 
-export function conditionOf(state: State, host: HostId): { condition: Condition | null; strain: Strain[] } {
+export function conditionOf(
+  state: State,
+  host: HostId,
+): { condition: HostCondition | null; strain: Strain[] } {
   const isReadOnly = host === state.self && state.commands.readOnly !== null;
   const seen = isReadOnly ? 'stalled' : hostState(state, host);
   if (seen !== 'alive' && seen !== 'suspect' && seen !== 'stalled') return { condition: null, strain: [] };
