@@ -47,7 +47,7 @@ import { mergeRow } from './rows/records/merge.ts';
 import type { Row } from './rows/records/row.ts';
 import { createTable, idsOf, ownerBody } from './rows/records/table.ts';
 import type { HostCrypto } from './rows/trust/sealing.ts';
-import { settle, tick } from './settle.ts';
+import { noteOwnLoad, settle, tick } from './settle.ts';
 import { tellRows } from './views/events/rows.ts';
 import { type AgentStart, tellStart } from './views/events/start.ts';
 import { tellWritten } from './views/events/tell.ts';
@@ -73,6 +73,8 @@ export interface Restored {
   alive?: readonly HostId[];
   /** those of the previous core, since a full disk must neither renew nor forget a lease */
   leases?: Leases;
+  /** the latest reading; without it the host would look idle until the next one */
+  usage?: State['local']['usage'];
 }
 
 /** Returns the state of a new core, without any effect. Its first input must be `start`. */
@@ -123,6 +125,8 @@ export function createAgent(
   };
   for (const row of restored.rows) mergeRow(state.table, row);
   for (const host of restored.alive ?? []) if (host !== state.self) peerOf(state, host).state = 'alive';
+  if (restored.usage) state.local.usage = restored.usage;
+  noteOwnLoad(state);
   return state;
 }
 

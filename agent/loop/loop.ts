@@ -5,6 +5,7 @@
  */
 
 import { createAgent, type Restored, step } from '../../protocol/agent.ts';
+import { freezeWhileWaiting, repeatFences } from '../../protocol/auction/standby/fence.ts';
 import type { Config } from '../../protocol/base/config.ts';
 import type { Failure } from '../../protocol/base/contract/errors.ts';
 import type { CommandResult, Effect, LinkTarget, Meta } from '../../protocol/base/effect.ts';
@@ -127,7 +128,7 @@ export function createLoop(
     restored,
     crypto,
     drivers,
-    store: watchStore(drivers),
+    store: watchStore(drivers, () => whileWaiting(runner)),
     state: createAgent(config, restored, crypto, calendar),
     queue: [],
     busy: false,
@@ -232,8 +233,16 @@ function commit(runner: Runner, events: Event[], effects: Effect[], batch: Batch
     answerFailed(runner, events, writeFailed(error));
     runner.refusal = error.reason;
     runner.drivers.after(RETRY_MS, () => retryStore(runner));
+    repeatFences(runner.state, effects);
     reload(runner, error.isHung ? batch : undefined);
   });
+}
+
+/** A lease ends on time, however long the store takes (rule F8). */
+function whileWaiting(runner: Runner): void {
+  const { state, drivers, stopped } = runner;
+  if (stopped) return;
+  for (const effect of freezeWhileWaiting(state, drivers.now(), drivers.wall())) run(runner, effect);
 }
 
 function finish(runner: Runner, effects: Effect[]): void {
@@ -321,9 +330,14 @@ function reload(runner: Runner, hung?: Batch): void {
     if (runner.stopped) return;
     if (hung) undoLater(runner.backlog, hung, held.rows);
     const { config, crypto, restored, named } = runner;
-    const { facts, nextToken, calendar, standbys } = runner.state;
+    const { facts, nextToken, calendar, standbys, local } = runner.state;
     const kept = { leases: standbys.leases, named, facts, nextToken, alive: liveHosts(runner.state) };
-    runner.state = createAgent(config, { ...restored, ...held, ...kept }, crypto, calendar);
+    runner.state = createAgent(
+      config,
+      { ...restored, ...held, ...kept, usage: local.usage },
+      crypto,
+      calendar,
+    );
     answerUnconfirmed(runner);
     runner.queue = [...toldAgain(runner), ...runner.queue.filter(({ kind }) => !OF_OLD_CORE.has(kind))];
     if (runner.engine?.event === 'up') drivers.engine({ op: 'inventory' });

@@ -28,7 +28,8 @@ export interface WatchedStore {
   waitedMs(): Millis;
 }
 
-export function watchStore(drivers: Drivers): WatchedStore {
+/** Calls `onWait` after each second that the loop waits for a write or a read. */
+export function watchStore(drivers: Drivers, onWait: () => void): WatchedStore {
   let isWriting = false;
   let wroteAt = drivers.now();
   let unwrittenSince: Millis | null = null;
@@ -39,6 +40,7 @@ export function watchStore(drivers: Drivers): WatchedStore {
     // Count single seconds, so that a pause of the whole machine is not taken for a hung disk.
     const countDown = (seconds: number): void => {
       if (isAnswered) return;
+      if (seconds < MAX_WRITE_SECONDS) onWait();
       if (seconds > 0) return drivers.after(1_000, () => countDown(seconds - 1));
       isAnswered = true;
       done(HUNG);
@@ -60,7 +62,14 @@ export function watchStore(drivers: Drivers): WatchedStore {
   return {
     write,
     reload(done) {
-      readingSince = drivers.now();
+      const since = drivers.now();
+      const wait = (): void => {
+        if (readingSince !== since) return;
+        onWait();
+        drivers.after(1_000, wait);
+      };
+      readingSince = since;
+      drivers.after(1_000, wait);
       drivers.reload((held) => {
         readingSince = null;
         done(held);

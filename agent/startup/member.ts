@@ -142,7 +142,7 @@ async function assemble(parts: Parts): Promise<Member> {
   const restored = restoredOf(settings, identity, crypto, held);
   const loop = createLoop(
     { ...configOf(settings, dns), network: config },
-    restored,
+    { ...restored, usage: { ...(await engine.usage()), disks: [] } },
     crypto,
     settings.logLevel === 'debug' ? traced(drivers, log) : drivers,
   );

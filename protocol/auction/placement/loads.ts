@@ -28,7 +28,7 @@ export function usageOf(state: State, host: HostId): Usage {
   const heard = heardLoadOf(state, host);
   const { strain } = conditionOf(state, host);
   const cpuMille = heard?.load.cpuMille ?? UNKNOWN_MILLE;
-  // An agent that has just started sends zeros until it has measured, so its record knows better.
+  // Without a measured figure, the host's record knows best.
   const isFullByRecord = strain.includes('memory') && !heard?.load.memoryMille;
   const memoryMille = isFullByRecord ? 1000 : (heard?.load.memoryMille ?? UNKNOWN_MILLE);
   const memoryBytes = hostBody(state, host)?.memoryBytes ?? 0;

@@ -3,10 +3,12 @@
  * This needs no write, so it also works on a read-only host, which freezes the tasks of any volume that has failed over.
  */
 
+import type { Effect } from '../../base/effect.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import type { HostId } from '../../base/identity.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import { emit, type State } from '../../base/state.ts';
+import type { Millis } from '../../base/time.ts';
 import { happened } from '../../membership/verdict/happened.ts';
 import { hasTooOldHost } from '../../membership/verdict/level.ts';
 import { hostName, hostState, presentHosts } from '../../membership/verdict/view.ts';
@@ -230,4 +232,33 @@ export function keepFences(state: State): ObservedContainer[] {
     changed.push(container);
   }
   return changed;
+}
+
+/**
+ * Freezes the containers whose lease has ended while the loop waits for its store, and so takes no step. The
+ * returned effects need no write. An earlier freeze is repeated, since it may be waiting for the store too.
+ */
+export function freezeWhileWaiting(waiting: State, now: Millis, wall: Millis): Effect[] {
+  if (!waiting.table.kinds.get('standby')?.size) return [];
+  // The core's own clock stays, so that its next step still notices how long it has waited.
+  const state: State = { ...waiting, now, wall, out: { ...waiting.out, effects: [] } };
+  for (const container of state.local.containers.values()) {
+    if (container.state !== 'running') continue;
+    const decision = decide(state, container);
+    if (decision.mayRun) continue;
+    noteLastRun(state, decision);
+    pauseOrResume(state, container.name, decision);
+    writeEvent(state, decision);
+  }
+  waiting.lastEvent = state.lastEvent;
+  repeatFences(waiting, state.out.effects);
+  return state.out.effects;
+}
+
+/** Makes the next look freeze or thaw these containers again, because their orders were dropped or may be overtaken. */
+export function repeatFences({ standbys }: State, effects: readonly Effect[]): void {
+  for (const effect of effects) {
+    if (effect.kind === 'engine' && effect.op.op === 'fence')
+      standbys.leases.frozen.set(effect.op.name, Number.NEGATIVE_INFINITY);
+  }
 }

@@ -1,10 +1,10 @@
 /** Alive means making progress (rules V19, R8). */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import type { CommandResult } from '../../../../protocol/base/effect.ts';
 import { createRandom, nextBelow } from '../../../../protocol/base/random.ts';
 import { hostOfDuty } from '../../../../protocol/control/duties/host.ts';
 import { alerts } from '../../../../protocol/control/duties/types/alerts.ts';
-import { hostState } from '../../../../protocol/membership/verdict/view.ts';
+import { hostState, loadOf } from '../../../../protocol/membership/verdict/view.ts';
 import { MESH } from '../../../../protocol/views/problems/targets.ts';
 import { watch } from '../../../../sim/checks/index.ts';
 import { running } from '../../../../sim/engine/engine.ts';
@@ -14,16 +14,19 @@ import {
   command,
   commandOk,
   deploy,
+  heal,
   type Mesh,
   runFor,
   runUntilTrue,
   serviceSpec,
+  split,
   stateOf,
 } from '../../../../sim/mesh/mesh.ts';
-import { AUTO, story, watch as watchWriters, writerNames } from '../../standby/story.ts';
+import { AUTO, FENCED, story, watch as watchWriters, writerNames } from '../../standby/story.ts';
 import { atRest, hostOf, readyMesh } from '../scenario.ts';
 
 const SCALE = { command: 'scale', service: 'web', replicas: 9 } as const;
+const WEBHOOK = { kind: 'webhook', url: 'https://ops.test/x' };
 
 const isSeenAs = (mesh: Mesh, host: Host, verdict: string): boolean =>
   mesh.hosts.every(
@@ -44,8 +47,7 @@ it.each([1, 2, 3, 4, 5, 6])(
     const watcher = watch(mesh);
     const first = hostOf(mesh, 1);
     deploy(mesh, first, serviceSpec('web', mesh.hosts.length));
-    const value = { kind: 'webhook', url: 'https://ops.test/x' };
-    commandOk(mesh, first, { command: 'putObject', type: 'target', name: 'ops', value });
+    commandOk(mesh, first, { command: 'putObject', type: 'target', name: 'ops', value: WEBHOOK });
     runFor(mesh, 10_000 + nextBelow(random, 20_000));
     const hung = mesh.hosts.find(({ id }) => id === hostOfDuty(stateOf(first), alerts, MESH))!;
     const [witness, victim] = mesh.hosts.filter((host) => host !== hung) as [Host, Host];
@@ -135,3 +137,46 @@ it.each(['full', 'hung'])(
     expect(running(primary.engine)).toEqual([]);
   },
 );
+
+it.each([9, 10, 11, 12, 13, 14])(
+  'a fenced primary pauses on time if its write hangs %i s after it was cut off',
+  (seconds) => {
+    const { mesh, primary, standbyHost, other } = story(3, FENCED);
+    split(mesh, [primary], [standbyHost, other]);
+    runFor(mesh, seconds * 1_000);
+    hang(primary.disk);
+    command(mesh, primary, { command: 'putObject', type: 'target', name: 'ops', value: WEBHOOK });
+    runFor(mesh, 16_500 - seconds * 1_000);
+    expect(primary.disk.underWay.size).toBe(1);
+    expect(watchWriters(mesh, 40_000)).toEqual(['nobody', standbyHost.name]);
+  },
+);
+
+it('a fenced primary resumes although the write of that turn fails', () => {
+  const { mesh, primary, standbyHost, other } = story(3, { ...FENCED, afterMs: 600_000 });
+  split(mesh, [primary], [standbyHost, other]);
+  runFor(mesh, 20_000);
+  expect(writerNames(mesh)).toEqual([]);
+  const state = stateOf(primary);
+  const { frozen } = state.standbys.leases;
+  vi.spyOn(frozen, 'delete').mockImplementationOnce((name) => {
+    state.out.mustPersist = true;
+    primary.disk.isFull = true;
+    return frozen.delete(name);
+  });
+  heal(mesh);
+  runFor(mesh, 30_000);
+  expect(stateOf(primary).commands.readOnly).not.toBeNull();
+  expect(writerNames(mesh)).toEqual([primary.name]);
+});
+
+it('a new core reports the latest load before its first reading', () => {
+  const mesh = readyMesh(2);
+  const host = hostOf(mesh, 1);
+  host.agent!.loop.post({ kind: 'load', cpuMille: 700, memoryMille: 990 });
+  hang(host.disk);
+  runUntilTrue(mesh, 45_000, () => stateOf(host).commands.readOnly !== null);
+  endHang(host.disk);
+  runFor(mesh, 4_000);
+  expect(loadOf(stateOf(hostOf(mesh, 2)), host.id)).toMatchObject({ cpuMille: 700, memoryMille: 990 });
+});
