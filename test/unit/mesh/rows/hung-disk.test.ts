@@ -14,7 +14,6 @@ import {
   command,
   commandOk,
   deploy,
-  heal,
   type Mesh,
   runFor,
   runUntilTrue,
@@ -152,22 +151,19 @@ it.each([9, 10, 11, 12, 13, 14])(
   },
 );
 
-it('a fenced primary resumes although the write of that turn fails', () => {
-  const { mesh, primary, standbyHost, other } = story(3, { ...FENCED, afterMs: 600_000 });
-  split(mesh, [primary], [standbyHost, other]);
-  runFor(mesh, 20_000);
-  expect(writerNames(mesh)).toEqual([]);
+it('a fenced primary pauses on time although the write of that turn fails', () => {
+  const { mesh, primary, standbyHost, other } = story(3, FENCED);
   const state = stateOf(primary);
   const { frozen } = state.standbys.leases;
-  vi.spyOn(frozen, 'delete').mockImplementationOnce((name) => {
+  vi.spyOn(frozen, 'set').mockImplementationOnce((name, at) => {
     state.out.mustPersist = true;
     primary.disk.isFull = true;
-    return frozen.delete(name);
+    return frozen.set(name, at);
   });
-  heal(mesh);
-  runFor(mesh, 30_000);
-  expect(stateOf(primary).commands.readOnly).not.toBeNull();
-  expect(writerNames(mesh)).toEqual([primary.name]);
+  split(mesh, [primary], [standbyHost, other]);
+  runUntilTrue(mesh, 17_000, () => stateOf(primary).commands.readOnly !== null);
+  runFor(mesh, 1_500);
+  expect(writerNames(mesh)).toEqual([]);
 });
 
 it('a new core reports the latest load before its first reading', () => {
