@@ -8,8 +8,7 @@ export const ROOT = join(import.meta.dirname, '../..');
 const PARTS = [
   'protocol',
   'sim',
-  'agent/loop/loop.ts',
-  'agent/loop/batch.ts',
+  'agent/loop',
   'agent/base/system/calendar.ts',
   'test/script',
   'test/unit/mesh',
