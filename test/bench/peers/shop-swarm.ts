@@ -20,60 +20,77 @@ const NGINX = `server {
   }
 }`;
 
-const STACK = `version: "3.8"
-services:
-  web:
-    image: nginx
-    ports: [{target: 80, published: 8080, mode: host}]
-    configs: [{source: nginx, target: /etc/nginx/conf.d/default.conf}]
-    deploy: {mode: global, endpoint_mode: dnsrr}
-  app:
-    image: ${IMAGE}
-    secrets: [db_password]
-    healthcheck:
-      test: [CMD, python, -c, "import urllib.request; urllib.request.urlopen('http://localhost:8000/health')"]
-      interval: 3s
-      timeout: 10s
-      start_period: 30s
-    deploy: {replicas: 3, endpoint_mode: dnsrr}
-  migrate:
-    image: ${IMAGE}
-    command: python migrate.py
-    secrets: [db_password]
-    deploy: {endpoint_mode: dnsrr, restart_policy: {condition: on-failure, delay: 1s}}
-  db:
-    image: postgres:15
-    environment: {POSTGRES_USER: shop, POSTGRES_PASSWORD_FILE: /run/secrets/db_password}
-    secrets: [db_password]
-    deploy: &first {endpoint_mode: dnsrr, placement: {constraints: [node.hostname == h1]}}
-  cache:
-    image: redis:7
-    command: redis-server --appendonly yes
-    deploy: *first
-configs:
-  nginx: {file: ./swarm-nginx.conf}
-secrets:
-  db_password: {file: ./db_password.txt}
-`;
+const ON_FIRST_HOST = { endpoint_mode: 'dnsrr', placement: { constraints: ['node.hostname == h1'] } };
+const APP_CHECK = "import urllib.request; urllib.request.urlopen('http://localhost:8000/health')";
 
-/** `folder`: a copy of the example. Swarm builds no images, so each host builds its own. */
-export async function deployShopOnSwarm(bed: Bed, folder: string): Promise<void> {
+/** The shop without its migration. */
+export const SERVICES = {
+  web: {
+    image: 'nginx',
+    ports: [{ target: 80, published: 8080, mode: 'host' }],
+    configs: [{ source: 'nginx', target: '/etc/nginx/conf.d/default.conf' }],
+    deploy: { mode: 'global', endpoint_mode: 'dnsrr' },
+  },
+  app: {
+    image: IMAGE,
+    secrets: ['db_password'],
+    healthcheck: {
+      test: ['CMD', 'python', '-c', APP_CHECK],
+      interval: '3s',
+      timeout: '10s',
+      start_period: '30s',
+    },
+    deploy: { replicas: 3, endpoint_mode: 'dnsrr' },
+  },
+  db: {
+    image: 'postgres:15',
+    environment: { POSTGRES_USER: 'shop', POSTGRES_PASSWORD_FILE: '/run/secrets/db_password' },
+    secrets: ['db_password'],
+    volumes: ['db:/var/lib/postgresql/data'],
+    deploy: ON_FIRST_HOST,
+  },
+  cache: {
+    image: 'redis:7',
+    command: 'redis-server --appendonly yes',
+    volumes: ['cache:/data'],
+    deploy: ON_FIRST_HOST,
+  },
+};
+
+const MIGRATION = {
+  image: IMAGE,
+  command: 'python migrate.py',
+  secrets: ['db_password'],
+  deploy: { endpoint_mode: 'dnsrr', restart_policy: { condition: 'on-failure', delay: '1s' } },
+};
+
+export const STACK_FILE = 'swarm.yml';
+export const STACK_DEPLOY = ['docker', 'stack', 'deploy', '--resolve-image', 'never', '-c', STACK_FILE];
+
+/** `folder`: a copy of the example. */
+export function writeStack(folder: string, services: object): void {
+  const stack = {
+    version: '3.8',
+    services,
+    volumes: { db: {}, cache: {} },
+    configs: { nginx: { file: './swarm-nginx.conf' } },
+    secrets: { db_password: { file: './db_password.txt' } },
+  };
   writeFileSync(join(folder, 'swarm-nginx.conf'), NGINX);
-  writeFileSync(join(folder, 'swarm.yml'), STACK);
+  writeFileSync(join(folder, STACK_FILE), JSON.stringify(stack));
+}
+
+/** Swarm builds no images, so each host builds its own. */
+export async function buildApp(bed: Bed, folder: string, image: string): Promise<void> {
   const options = { cwd: folder, env: { DOCKER_BUILDKIT: '0' } };
-  const build = ['docker', 'build', '--network', 'none', '--tag', IMAGE, 'app'];
+  const build = ['docker', 'build', '--network', 'none', '--tag', image, 'app'];
   await Promise.all(bed.hosts().map(async ({ index }) => ok(await bed.exec(index, build, options))));
-  const deploy = [
-    'docker',
-    'stack',
-    'deploy',
-    '--resolve-image',
-    'never',
-    '--compose-file',
-    'swarm.yml',
-    'peer',
-  ];
-  ok(await bed.exec(1, deploy, options));
+}
+
+export async function deployShopOnSwarm(bed: Bed, folder: string): Promise<void> {
+  writeStack(folder, { ...SERVICES, migrate: MIGRATION });
+  await buildApp(bed, folder, IMAGE);
+  ok(await bed.exec(1, [...STACK_DEPLOY, 'peer'], { cwd: folder }));
 }
 
 /** Waits until all replicas are healthy, and gives the host `index` one of them if it has none. */
