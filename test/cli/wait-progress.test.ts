@@ -1,7 +1,9 @@
 /** The progress lines of a deploy in a log, and its timeout while an image is pulled. */
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { plainLines, reminders } from '../../cli/follow/wait/wait-display.ts';
 import type { WaitRow } from '../../protocol/base/contract/operations.ts';
+import type { DeployResult } from '../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { createWait, type WaitLimits } from '../../protocol/base/wait/waiting.ts';
 import { service, task } from './fake-agent.ts';
@@ -82,4 +84,43 @@ it.each<[string, (second: number) => string, number]>([
   let second = 0;
   while (second < 1000 && !judgeNow(second * 1000, lookAt(second)).isOver) second++;
   expect(second).toBe(expected);
+});
+
+it('a wait ends as soon as the task was monitored in full, and the service has been complete for half a second', () => {
+  const time = fc.nat(60).map((tenths) => tenths * 100);
+  const isOrNot = fc.boolean();
+  fc.assert(
+    fc.property(
+      time,
+      time,
+      fc.option(time, { freq: 2 }),
+      isOrNot,
+      (runsAt, monitorMs, updateMs, hasHealthCheck) => {
+        const isUpdate = updateMs !== null;
+        const completeAt = runsAt + (updateMs ?? 0);
+        const result: DeployResult = {
+          id: 's1',
+          service: 'shop_web',
+          result: isUpdate ? 'updated' : 'created',
+          changed: ['TaskTemplate'],
+        };
+        const judgeNow = createWait([{ result, spec }], { monitorMs });
+        const lookAt = (now: number) => {
+          const runs = now >= runsAt;
+          const update = isUpdate && now < completeAt ? 'updating' : null;
+          return {
+            ageOf: () => 0,
+            services: [
+              service({ running: Number(runs), desired: 1, update, isWatched: runs && update !== null }),
+            ],
+            tasks: [task({ state: runs ? 'running' : 'starting', hasHealthCheck })],
+          };
+        };
+        let now = 0;
+        while (!judgeNow(now, lookAt(now)).isOver) now += 100;
+        const monitoredAt = runsAt + (isUpdate || !hasHealthCheck ? monitorMs : 0);
+        expect(now).toBe(Math.max(monitoredAt, completeAt + 500));
+      },
+    ),
+  );
 });

@@ -9,7 +9,7 @@ import { judge, makesVersion, type Standing } from './standing.ts';
 
 export const DEFAULT_TIMEOUT_MS = 60_000;
 
-/** A changed service must stay complete for this long. */
+/** A changed service must stay complete for this long, so that other hosts learn of it. The command's own watch counts. */
 const SETTLE_MS = 500;
 
 export interface WaitLimits {
@@ -64,7 +64,7 @@ export function createWait(
   };
   let standings = wanted.map((one) => judge(one, undefined, []));
   let lastAt: number | undefined;
-  let doneAt: number | undefined;
+  let completeAt: number | undefined;
   let spentMs = 0;
   return (now, look) => {
     standings = look
@@ -78,12 +78,13 @@ export function createWait(
     if (isMoving && limits.timeoutMs === undefined) spentMs = 0;
     else if (!standings.some((one) => isFreeWatch(wanted, one))) spentMs += now - (lastAt ?? now);
     lastAt = now;
-    doneAt = standings.every(({ isDone }) => isDone) ? (doneAt ?? now) : undefined;
-    const isStable = doneAt !== undefined && (!isChanged || now - doneAt >= SETTLE_MS);
+    const isDone = standings.every((one) => one.isDone);
+    const isComplete = standings.every((one) => one.isDone || (one.isWatched && one.update === null));
+    completeAt = isComplete ? (completeAt ?? now) : undefined;
+    const isStable = isDone && (!isChanged || now - (completeAt ?? now) >= SETTLE_MS);
     const isSpent = spentMs >= (limits.timeoutMs ?? DEFAULT_TIMEOUT_MS);
     // A watch that is under way may still end well, unless another service is missing too.
-    const mayEndWell =
-      spentMs > 0 && doneAt === undefined && standings.every((one) => one.isDone || one.isWatched);
+    const mayEndWell = spentMs > 0 && !isDone && standings.every((one) => one.isDone || one.isWatched);
     const isHopeless = limits.timeoutMs === undefined && crashesAlone(wanted, standings);
     const isLate = (isSpent && !mayEndWell) || isHopeless;
     return { standings, isOver: isStable || isLate || standings.some(({ isLost }) => isLost) };
