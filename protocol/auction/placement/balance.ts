@@ -61,6 +61,9 @@ export function gainOf(
     const [high, low] = [replicas(from), replicas(to)];
     return isFinalMove(high, low, others().map(replicas)) ? 2 - low / high : 0;
   }
+  // A host with more replicas gives first. Otherwise it would have to refill this host afterwards.
+  const besideTarget = hosts.filter((host) => zoneOf(host, item.spreadOver) === zoneOf(to, item.spreadOver));
+  if (besideTarget.some((host) => replicas(host) > replicas(from))) return 0;
   if (tasksAmong(to, item.kin?.alike) > tasksAmong(from, item.kin?.alike)) return 0;
   return hasReservations(item)
     ? gainBy((host) => reservedShare(host), reservedShare(to, item), from, to, others)
