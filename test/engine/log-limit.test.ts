@@ -9,34 +9,32 @@ const config = (Type: string, Config: Record<string, string> = {}) => ({ Type, C
 type LogConfig = ReturnType<typeof config>;
 const LIMIT = config('json-file', { 'max-size': '10m', 'max-file': '3' });
 
-function engineWith(first: LogConfig, Status = 'created') {
-  const engine = { defaults: first, creates: 0, held: null as LogConfig | null };
+function engineWith(defaults: LogConfig) {
+  const engine = { defaults, images: ['', 'web'], probes: 0, probe: null as LogConfig | null };
+  function merged(body: unknown): LogConfig {
+    const asked: LogConfig = Object(body).HostConfig.LogConfig ?? config('');
+    const Type = asked.Type || engine.defaults.Type;
+    return config(Type, { ...(Type === engine.defaults.Type && engine.defaults.Config), ...asked.Config });
+  }
   const connection: Connection = {
-    call: answering(({ method }) => {
-      if (method === 'DELETE') engine.held = null;
-      return JSON.parse(JSON.stringify({ State: { Status }, HostConfig: { LogConfig: engine.held } }));
+    call: answering(({ method, body }) => {
+      if (method === 'DELETE') engine.probe = null;
+      if (method === 'POST') {
+        if (engine.probe) throw new Error('the name is taken');
+        if (!engine.images.includes(Object(body).Image)) throw new Error('no such image');
+        engine.probe = merged(body);
+        engine.probes += 1;
+      }
+      return { HostConfig: { LogConfig: engine.probe } };
     }),
     open: () => expect.unreachable(),
     hijack: () => expect.unreachable(),
     close: () => undefined,
   };
-  const limiter = logLimiter(connection, 1_000);
-  async function create(LogConfig?: LogConfig): Promise<LogConfig | null> {
-    engine.held = null;
-    await limiter.create('web', { HostConfig: { LogConfig } }, async (body) => {
-      expect(engine.held, 'the name is taken').toBeNull();
-      const asked: LogConfig = Object(body['HostConfig']).LogConfig ?? config('');
-      const Type = asked.Type || engine.defaults.Type;
-      engine.held = config(Type, {
-        ...(Type === engine.defaults.Type && engine.defaults.Config),
-        ...asked.Config,
-      });
-      engine.creates += 1;
-      return 'id';
-    });
-    return engine.held;
-  }
-  return { engine, create, forget: limiter.forget };
+  const { limit, learn } = logLimiter(connection, 'probe', 1_000);
+  const create = async (LogConfig?: LogConfig) =>
+    merged(await limit({ Image: 'web', HostConfig: { LogConfig } }));
+  return { engine, create, learn };
 }
 
 const JSON_FILE = config('json-file');
@@ -60,15 +58,28 @@ test.each([
   expect([await create(asked), await create(asked)]).toEqual([expected, expected]);
 });
 
-test('only the first container is created twice, and new settings of a restarted engine apply', async () => {
-  const { engine, create, forget } = engineWith(JSON_FILE);
-  for (let count = 0; count < 3; count += 1) await create();
-  expect(engine.creates).toBe(4);
+test('the settings are read once for each start of the engine, and no probe is left', async () => {
+  const { engine, create, learn } = engineWith(JSON_FILE);
+  await Promise.all([learn(), create(), create(SMALL), create(JSON_FILE)]);
+  expect(engine).toMatchObject({ probes: 1, probe: null });
   engine.defaults = SMALL;
-  forget();
+  void learn();
   expect(await create()).toEqual(SMALL);
+  expect(engine).toMatchObject({ probes: 2, probe: null });
 });
 
-test('a container that already runs is not replaced', async () => {
-  expect(await engineWith(JSON_FILE, 'running').create()).toEqual(JSON_FILE);
+test('the probe of a killed agent does not count', async () => {
+  const { engine, create } = engineWith(JSON_FILE);
+  engine.probe = SMALL;
+  expect(await create()).toEqual(LIMIT);
+});
+
+test("an engine that needs an image is asked with the task's, and again after a failure", async () => {
+  const { engine, create, learn } = engineWith(JSON_FILE);
+  engine.images = [];
+  await learn();
+  await expect(create()).rejects.toThrow('no such image');
+  engine.images = ['web'];
+  expect(await Promise.all([create(), create()])).toEqual([LIMIT, LIMIT]);
+  expect(engine.probes).toBe(1);
 });

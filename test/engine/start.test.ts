@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { openCallers } from '../../agent/drivers/engine/callers.ts';
 import { CallFailed, type Connection } from '../../agent/drivers/engine/docker/connection.ts';
 import { volumeFreezes } from '../../agent/drivers/engine/docker/freezes.ts';
-import { logLimiter } from '../../agent/drivers/engine/docker/log-limit.ts';
+import type { LogLimiter } from '../../agent/drivers/engine/docker/log-limit.ts';
 import type { Holder, Observer } from '../../agent/drivers/engine/docker/observe.ts';
 import { pauseBook } from '../../agent/drivers/engine/docker/pauses.ts';
 import { startContainer } from '../../agent/drivers/engine/docker/start.ts';
@@ -47,7 +47,7 @@ function startAmong(...holders: Holder[]): Promise<ObservedContainer> {
     file: undefined,
     closing: new AbortController().signal,
   });
-  const logLimit = logLimiter(connection, TIMING.createMs);
+  const logLimit: LogLimiter = { limit: async (body) => body, learn: never };
   const starter = {
     ...parts,
     logLimit,

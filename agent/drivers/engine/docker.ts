@@ -46,7 +46,8 @@ const DYING_MS = 3_000;
 function connect(target: DockerTarget, { owner, timing }: EngineSetup) {
   const connection = connectDocker(target);
   const observer = dockerObserver(connection, owner, timing.callMs, timing.busyMs);
-  return { connection, observer, owner, timing, target };
+  const logLimit = logLimiter(connection, `shoal-log-probe-${owner.host}`, timing.createMs);
+  return { connection, observer, logLimit, owner, timing, target };
 }
 
 /** Opens a Docker engine that listens on a socket. */
@@ -60,20 +61,21 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   let down: string | null = 'it is not connected yet';
   let startId = '';
   let confined: Confinement = {};
+  let learning: Promise<unknown> | undefined;
   const events = reporter((event) => {
     if (!closing.signal.aborted) listener(event);
   });
 
   const staying = () => expectStaying(connection, startId, timing);
   async function list(): Promise<ObservedContainer[]> {
-    const containers = await observer.list();
+    const [containers] = await Promise.all([observer.list(), learning]);
     await staying();
     return containers.map(freezes.mark);
   }
 
-  const [logLimit, leaveToMesh] = [logLimiter(connection, timing.createMs), hostNames(connection)];
+  const leaveToMesh = hostNames(connection);
   const [book, confinement] = [new FolderBook(setup.foldersFile), () => confined];
-  const starter = { ...base, freezes, leaveToMesh, logLimit, confinement, book, callers: openCallers() };
+  const starter = { ...base, freezes, leaveToMesh, confinement, book, callers: openCallers() };
   const withSocket = meshSocket(connection, target.socketPath, setup, closing.signal);
   const guard = guardStarts(connection, timing.callMs);
   const driver: Driver = {
@@ -99,7 +101,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
       down = null;
       startId = info.startId;
       confined = info;
-      logLimit.forget();
+      learning = settledWithin(base.logLimit.learn(), timing.logProbeMs);
       void freezes.resume();
       events.tell({ event: 'up', info });
     },

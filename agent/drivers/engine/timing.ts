@@ -15,6 +15,8 @@ export const TIMING = {
   /** for creating and starting: both copy files and set up networks, which is slow on busy disks */
   createMs: 60_000,
   startMs: 60_000,
+  /** the first inventory waits this long for the engine's log settings, so that the host knows them before it takes tasks */
+  logProbeMs: 2_000,
   /** for a forced removal; also added to the grace of a stop */
   removeMs: 30_000,
   /** a pull may make no progress for this long if its registry does not answer either */

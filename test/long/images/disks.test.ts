@@ -89,7 +89,7 @@ describe.skipIf(!ready.ok)('the disks of hosts', () => {
     expect(await logConfigOf('logs_other')).toEqual(LIMIT);
     expect(await logConfigOf('logs_own')).toEqual({ Type: 'json-file', Config: { 'max-size': '1m' } });
     expect(await logConfigOf('logs_local')).toEqual({ Type: 'local', Config: {} });
-    // The first container of a new agent is created twice, and must keep the volume that it takes over.
+    // The first container of a new agent must keep the volume that it takes over.
     for (const service of ['logs_plain', 'logs_other']) {
       const [task] = await running(bed, service);
       ok(await bed.docker(task!.host, 'exec', task!.id, 'sh', '-c', 'echo kept >/data/file'));

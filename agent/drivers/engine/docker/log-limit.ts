@@ -1,78 +1,81 @@
 /** Limits the logs of containers if neither their service nor the engine does (rule N21). */
 import { withBody } from './client.ts';
-import { type Connection, field, text } from './connection.ts';
+import { type Connection, field } from './connection.ts';
 import { removeContainer } from './stop.ts';
 
 interface LogConfig {
-  Type: string;
-  Config: Record<string, string>;
+  Type?: string;
+  Config?: Record<string, string> | null;
 }
 
-/** Creates a container from the body of Docker's create call, and returns its id. */
-type Create = (body: Record<string, unknown>) => Promise<string>;
+/** The body of Docker's create call. */
+type Body = Record<string, unknown>;
 
 export interface LogLimiter {
-  /** Like `create`, but the container's log has a limit. */
-  create(name: string, body: Record<string, unknown>, create: Create): Promise<string>;
-  /** Forgets what the engine's settings were, since a restart may have changed them. */
-  forget(): void;
+  /** Returns the body with a limit for the container's log, if it needs one. */
+  limit(body: Body): Promise<Body>;
+  /** Reads the engine's settings ahead of their use. Each restart of the engine may change them. Never rejects. */
+  learn(): Promise<unknown>;
 }
 
-/** Returns the settings with shoal's limit, or null if they need none. Other drivers rotate by themselves or keep no files. */
-function limited(merged: unknown): LogConfig | null {
-  const Config = Object(field(merged, 'Config'));
-  if (text(merged, 'Type') !== 'json-file' || 'max-size' in Config) return null;
-  return { Type: 'json-file', Config: { 'max-file': '3', ...Config, 'max-size': '10m' } };
+/** Merges the settings as Docker does. Other drivers than `json-file` rotate by themselves or keep no files. */
+function limited(body: Body, defaults: LogConfig): Body {
+  const HostConfig = Object(body['HostConfig']);
+  const asked: LogConfig = HostConfig.LogConfig ?? {};
+  const Type = asked.Type || defaults.Type;
+  const merged = { ...(Type === defaults.Type && defaults.Config), ...asked.Config };
+  if (Type !== 'json-file' || 'max-size' in merged) return body;
+  const Config = { 'max-file': '3', ...merged, 'max-size': '10m' };
+  return { ...body, HostConfig: { ...HostConfig, LogConfig: { Type, Config } } };
 }
 
-/**
- * The engine shows its default log options only in a container that it has created. So a container that turns out to
- * have no limit is created again before its start, and later ones get the limit at once.
- */
-export function logLimiter(connection: Connection, ms: number): LogLimiter {
-  /** the settings to send, by the settings that a service asks for */
-  let known = new Map<string, LogConfig>();
-  return {
-    async create(name, body, create) {
-      const learned = known;
-      const HostConfig = Object(body['HostConfig']);
-      const asked = JSON.stringify(HostConfig.LogConfig ?? null);
-      const createWith = (LogConfig: LogConfig) =>
-        create({ ...body, HostConfig: { ...HostConfig, LogConfig } });
-      const remembered = learned.get(asked);
-      if (remembered) return createWith(remembered);
-      const id = await create(body);
-      const remove = () => removeContainer(connection, { id, name }, ms);
-      const shown = await connection
-        .call(`show container ${name}`, ms, (docker) => docker.getContainer(id).inspect())
-        .catch(async (error) => {
-          await remove().catch(() => undefined);
-          throw error;
-        });
-      const wanted = limited(field(field(shown, 'HostConfig'), 'LogConfig'));
-      // `create` may have found a container that an earlier agent has started.
-      if (wanted === null || text(field(shown, 'State'), 'Status') !== 'created') return id;
-      learned.set(asked, wanted);
+const create = (connection: Connection, name: string, body: Body, ms: number): Promise<{ id: string }> =>
+  connection.call(`create ${name}`, ms, (docker) => docker.createContainer(withBody(body, { name })));
+
+/** The engine shows its default log options only in a container. So one with this `name` is created, and never started. */
+export function logLimiter(connection: Connection, name: string, ms: number): LogLimiter {
+  let defaults: Promise<LogConfig> | undefined;
+  const remove = () => removeContainer(connection, { id: name, name }, ms).catch(() => undefined);
+
+  async function probe(Image: unknown): Promise<LogConfig> {
+    // A killed agent may have left its probe.
+    await remove();
+    try {
+      await create(
+        connection,
+        name,
+        { Image, Entrypoint: ['none'], HostConfig: { NetworkMode: 'none' } },
+        ms,
+      );
+      const shown = await connection.call(`show ${name}`, ms, (docker) =>
+        docker.getContainer(name).inspect(),
+      );
+      return Object(field(field(shown, 'HostConfig'), 'LogConfig'));
+    } finally {
       await remove();
-      return createWith(wanted);
+    }
+  }
+
+  return {
+    async limit(body) {
+      // Docker creates a container without an image, but other engines may need one.
+      defaults = (defaults ?? probe('')).catch(() => probe(body['Image']));
+      return limited(body, await defaults);
     },
-    forget() {
-      known = new Map();
+    learn() {
+      defaults = Promise.allSettled([defaults]).then(() => probe(''));
+      return defaults.catch(() => undefined);
     },
   };
 }
 
-/** Creates one of shoal's own containers, which is no task. */
-export const createOwn = (
+/** Creates one of shoal's own containers, which is no task, and returns its id. */
+export async function createOwn(
   connection: Connection,
   name: string,
-  body: Record<string, unknown>,
+  body: Body,
   ms: number,
-): Promise<string> =>
-  logLimiter(connection, ms).create(name, body, async (whole) => {
-    return (
-      await connection.call<{ id: string }>(`create ${name}`, ms, (docker) =>
-        docker.createContainer(withBody(whole, { name })),
-      )
-    ).id;
-  });
+): Promise<string> {
+  const whole = await logLimiter(connection, `${name}-log-probe`, ms).limit(body);
+  return (await create(connection, name, whole, ms)).id;
+}

@@ -89,7 +89,7 @@ async function startNew(
     ...noted,
   });
   const asked = caller ? forCaller(options, caller) : options;
-  const id = await starter.logLimit.create(plan.name, asked, (body) => create(starter, whole, body));
+  const id = await create(starter, whole, await starter.logLimit.limit(asked));
   try {
     refuse(unwanted);
     await starter.leaveToMesh(plan);
