@@ -50,6 +50,23 @@ it('reads the table again only if the number of sockets has changed, or after so
   expect(await readWith(2, 'second')).toBe('second');
   clock.mockReturnValue(6_000);
   expect(await readWith(2, 'third')).toBe('third');
+  expect(await readWith(0, 'never read')).toBe('');
+});
+
+it.each([
+  ['', '0.0.0.0'],
+  ['6', '::'],
+] as const)("finds each port in the kernel's tcp%s, wherever its pages end", async (suffix, address) => {
+  const ports: number[] = [];
+  while (ports.length < 60) {
+    const server = createServer().listen(0, address);
+    onTestFinished(() => void server.close());
+    await once(server, 'listening');
+    ports.push((server.address() as AddressInfo).port);
+    // Other tests may close sockets between two pages.
+    const read = async () => listeningIn(await tableReader('/proc/self', suffix)());
+    await expect.poll(read, WAIT).toEqual(expect.arrayContaining(ports));
+  }
 });
 
 function watching(open: Parameters<typeof watchPorts>[1], namedPorts: number[] = []): Ports[] {

@@ -1,18 +1,18 @@
 /** Reads from /proc which TCP ports a container listens on. */
-import { createReadStream } from 'node:fs';
-import { text } from 'node:stream/consumers';
+import { open } from 'node:fs/promises';
 import type { Engine } from '../contract.ts';
 import { readKernelFile } from '../counters.ts';
 import { groupsOf } from './cgroup.ts';
 import type { Connection } from './connection.ts';
 
 const CALL_MS = 10_000;
-/** The kernel lists listening sockets first, so the connections of a busy server need not be read. */
-const MAX_TABLE_BYTES = 256 * 1024;
+/** The kernel fills a page with whole lines for each read, so a shorter piece is the last one. */
+const MIN_FULL_BYTES = 4_096 - 256;
 /** A program may close one socket and open another, which leaves their number the same. */
 const MAX_TABLE_AGE_MS = 5_000;
 
 const LISTENER = /^ *\d+: ([\dA-F]+):([\dA-F]{4}) \S+ 0A /gm;
+const CONNECTION = /^ *\d+: \S+ \S+ (?!0A)\w\w /m;
 /** 127.0.0.0/8, also mapped into IPv6, and ::1, in the byte order of x64 and arm64. */
 const LOOPBACK = /^((0{16}FFFF0000)?.{6}7F|0{24}01000000)$/;
 
@@ -30,9 +30,24 @@ export function listeningIn(tables: string): number[] {
 }
 
 /**
- * Returns a reader of a process's TCP sockets. Each reading takes milliseconds, since the kernel walks the hash table
- * of the whole machine. So the last one is used again while the number of sockets is unchanged.
+ * Reads the listening sockets of a table, which come first. Each read beyond them takes milliseconds, even one that only
+ * finds the end, since the kernel walks the hash table of the whole machine.
  */
+async function readListeners(path: string): Promise<string> {
+  const file = await open(path);
+  try {
+    for (let table = ''; ; ) {
+      const { buffer, bytesRead } = await file.read();
+      const piece = buffer.toString('latin1', 0, bytesRead);
+      table += piece;
+      if (bytesRead < MIN_FULL_BYTES || CONNECTION.test(piece)) return table;
+    }
+  } finally {
+    await file.close();
+  }
+}
+
+/** Returns a reader of a process's TCP sockets. It uses the last table again while the number of sockets is unchanged. */
 export function tableReader(folder: string, suffix: '' | '6'): () => Promise<string> {
   let last = { count: 0, table: '', at: performance.now() };
   return async () => {
@@ -40,7 +55,7 @@ export function tableReader(folder: string, suffix: '' | '6'): () => Promise<str
     const count = Number(/^TCP6?: inuse (\d+)/m.exec(counters)?.[1]);
     const at = performance.now();
     if (count === last.count && at - last.at < MAX_TABLE_AGE_MS) return last.table;
-    const table = await text(createReadStream(`${folder}/net/tcp${suffix}`, { end: MAX_TABLE_BYTES }));
+    const table = count === 0 ? '' : await readListeners(`${folder}/net/tcp${suffix}`);
     last = { count, table, at };
     return table;
   };
