@@ -39,6 +39,7 @@ function startAmong(...holders: Holder[]): Promise<ObservedContainer> {
     sawOom: never,
     forget: never,
     pauses: pauseBook(),
+    mains: new Map(),
   };
   const owner = { mesh: () => MESH, host: HOST };
   const parts = { connection, observer, owner, timing: TIMING, target: { url: 'unused' } };

@@ -167,7 +167,7 @@ export interface Engine {
    */
   freezeWriters?(volumes: readonly string[], limitMs: number): Promise<BriefFreeze | null>;
   /** Returns a function that reads the TCP ports on which this container listens, except on loopback. Null: its sockets cannot be read. */
-  listening?(id: string): Promise<(() => Promise<number[]>) | null>;
+  listening?(id: string, isRetry: boolean): Promise<(() => Promise<number[]>) | null>;
   /** True while this agent keeps the container with this id paused. */
   isFrozen?(id: string): boolean;
   /** Lists the running containers that write these volumes, of any owner. Absent: the engine cannot tell. */

@@ -141,7 +141,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     ...imageData(connection, timing),
     usage: usageReader(),
     containerUsage: () => dockerUsage(connection, observer),
-    listening: dockerListening(connection),
+    listening: dockerListening(connection, observer),
     counters: dockerCounters(connection, log),
     volumes: (names, isMeasured, keys) => listVolumes(starter, names, isMeasured, keys),
     unnamedPaths: (image, options) =>

@@ -27,10 +27,10 @@ export async function watchPorts(
   const begunAt = performance.now();
   let last = known;
   let read: (() => Promise<Ports>) | undefined;
-  while (!signal.aborted) {
+  for (let isRetry = false; !signal.aborted; isRetry = true) {
     let ports = last;
     try {
-      read ??= (await open(container.id)) ?? (() => probeNamed(subject, last));
+      read ??= (await open(container.id, isRetry)) ?? (() => probeNamed(subject, last));
       ports = await read();
     } catch {
       // The engine is busy, or the container has ended or has another process by now.

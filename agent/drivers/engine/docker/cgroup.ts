@@ -1,13 +1,6 @@
 /** Reads the counters of a container from its cgroup and /proc, with cgroup v1 or v2 and either cgroup driver. */
 import { type Counters, readKernelFile, readTraffic, totalOf } from '../counters.ts';
-
-/** The main process of a running container, as the engine describes it. */
-export interface MainProcess {
-  pid: number;
-  startedMs: number;
-  /** false on the network of the host or of another container, whose traffic is not this container's alone */
-  hasOwnNetwork: boolean;
-}
+import type { MainProcess } from './main-process.ts';
 
 const numberIn = (text: string, pattern = /^(\d+)/): number | null => {
   const digits = pattern.exec(text)?.[1];

@@ -1,17 +1,13 @@
 /** Reads the counters of running containers from their cgroups. Docker's stats cost far more CPU time, and are only the fallback. */
 import type { Engine } from '../contract.ts';
 import type { Counters } from '../counters.ts';
-import { type MainProcess, readCgroup } from './cgroup.ts';
+import { readCgroup } from './cgroup.ts';
 import type { Connection } from './connection.ts';
+import { inspectMain, type MainProcess } from './main-process.ts';
 import { countersIn } from './usage.ts';
 
 /** Timeout for each call. A container without an answer is left out. */
 const CALL_MS = 3_000;
-
-interface Inspected {
-  State: { Pid: number; StartedAt: string };
-  HostConfig: { NetworkMode?: string };
-}
 
 export function dockerCounters(
   connection: Connection,
@@ -20,16 +16,6 @@ export function dockerCounters(
   /** by container id; `byStats`: the cgroup could not be read although the container ran */
   let known = new Map<string, MainProcess & { byStats?: true }>();
   let hasTold = false;
-
-  async function inspect(id: string): Promise<MainProcess> {
-    const { State, HostConfig } = await connection.call<Inspected>(
-      `show container ${id}`,
-      CALL_MS,
-      (docker) => docker.getContainer(id).inspect(),
-    );
-    const hasOwnNetwork = !/^(host$|container:)/.test(HostConfig.NetworkMode ?? '');
-    return { pid: State.Pid, startedMs: Date.parse(State.StartedAt) || 0, hasOwnNetwork };
-  }
 
   async function byStats(id: string, main: MainProcess): Promise<Counters | null> {
     const stats = await connection.call(`measure container ${id}`, CALL_MS, (docker) =>
@@ -48,7 +34,7 @@ export function dockerCounters(
     const counters = last && (readCgroup(id, last) ?? (last.byStats && (await byStats(id, last))));
     if (counters) return counters;
     // The container is new, or has another main process since `docker restart`.
-    const main = await inspect(id);
+    const main = await inspectMain(connection, id, CALL_MS);
     known.set(id, main);
     return main.pid === 0 ? null : (readCgroup(id, main) ?? byStats(id, main));
   }

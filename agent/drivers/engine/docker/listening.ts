@@ -4,6 +4,8 @@ import type { Engine } from '../contract.ts';
 import { readKernelFile } from '../counters.ts';
 import { groupsOf } from './cgroup.ts';
 import type { Connection } from './connection.ts';
+import { inspectMain } from './main-process.ts';
+import type { Observer } from './observe.ts';
 
 const CALL_MS = 10_000;
 /** The kernel fills a page with whole lines for each read, so a shorter piece is the last one. */
@@ -15,11 +17,6 @@ const LISTENER = /^ *\d+: ([\dA-F]+):([\dA-F]{4}) \S+ 0A /gm;
 const CONNECTION = /^ *\d+: \S+ \S+ (?!0A)\w\w /m;
 /** 127.0.0.0/8, also mapped into IPv6, and ::1, in the byte order of x64 and arm64. */
 const LOOPBACK = /^((0{16}FFFF0000)?.{6}7F|0{24}01000000)$/;
-
-interface Inspected {
-  State: { Pid: number };
-  HostConfig: { NetworkMode?: string; Runtime?: string };
-}
 
 /** Returns the ports in tables like /proc/net/tcp that other machines can connect to, in rising order. */
 export function listeningIn(tables: string): number[] {
@@ -62,19 +59,13 @@ export function tableReader(folder: string, suffix: '' | '6'): () => Promise<str
 }
 
 export const dockerListening =
-  (connection: Connection): NonNullable<Engine['listening']> =>
-  async (id) => {
-    const { State, HostConfig } = await connection.call<Inspected>(
-      `show container ${id}`,
-      CALL_MS,
-      (docker) => docker.getContainer(id).inspect(),
-    );
-    if (State.Pid === 0) throw new Error(`container ${id} is not running`);
-    const folder = `/proc/${State.Pid}`;
-    const isShared = /^(host$|container:)/.test(HostConfig.NetworkMode ?? '');
-    const hasOwnKernel = /runsc|gvisor|kata/.test(HostConfig.Runtime ?? '');
+  (connection: Connection, { mains }: Observer): NonNullable<Engine['listening']> =>
+  async (id, isRetry) => {
+    const main = (!isRetry && mains.get(id)) || (await inspectMain(connection, id, CALL_MS));
+    if (main.pid === 0) throw new Error(`container ${id} is not running`);
+    const folder = `/proc/${main.pid}`;
     const isVisible = groupsOf(id, readKernelFile(`${folder}/cgroup`)).size > 0;
-    if (isShared || hasOwnKernel || !isVisible) return null;
+    if (!main.hasOwnNetwork || main.hasOwnKernel || !isVisible) return null;
     const readIpv4 = tableReader(folder, '');
     const readIpv6 = tableReader(folder, '6');
     return async () => {

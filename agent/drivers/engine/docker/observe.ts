@@ -7,6 +7,7 @@ import { areInherited, claimOf, factsOf, isOurs, type Labels, type Owner } from 
 import { anonymousIn, borrowsData, type WithMounts } from './anonymous.ts';
 import { CallFailed, type Connection, isStatus, nullIfMissing } from './connection.ts';
 import { lastLineReader } from './last-line.ts';
+import { type MainProcess, mainOf, type WithProcess } from './main-process.ts';
 import { type Pauses, pauseBook } from './pauses.ts';
 
 type Networks = Record<string, { IPAddress: string }>;
@@ -69,6 +70,8 @@ export interface Observer {
   forget(id: string): void;
   /** containers that shoal itself has paused */
   pauses: Pauses;
+  /** the main processes by container id, as they were last seen */
+  mains: ReadonlyMap<string, MainProcess>;
 }
 
 const LOOKS_AT_ONCE = 16;
@@ -82,6 +85,7 @@ export function dockerObserver(
   listMs = callMs,
 ): Observer {
   const oomKilled = new Set<string>();
+  const mains = new Map<string, MainProcess>();
   const lastLines = lastLineReader(connection);
   const pauses = pauseBook();
   const looks = semaphore(LOOKS_AT_ONCE, callMs);
@@ -90,8 +94,10 @@ export function dockerObserver(
 
   async function find(name: string): Promise<Holder> {
     try {
-      const found = await connection.call<Inspected>(`show container ${name}`, callMs, (docker) =>
-        docker.getContainer(name).inspect(),
+      const found = await connection.call<Inspected & WithProcess>(
+        `show container ${name}`,
+        callMs,
+        (docker) => docker.getContainer(name).inspect(),
       );
       // The engine also accepts an id prefix as a name.
       if (found.Name !== `/${name}`) return { kind: 'absent' };
@@ -99,6 +105,7 @@ export function dockerObserver(
       if (!isOurs(owner, labels)) return { kind: 'foreign' };
       if (labels[CONTAINER_LABEL] !== name && areInherited(labels, await labelsOf(found.Image)))
         return { kind: 'foreign' };
+      mains.set(found.Id, mainOf(found));
       const container = await lastLines.add(fromInspected(found, oomKilled.has(found.Id)));
       const checkedAt = Date.parse(found.State.Health?.Log?.at(-1)?.Start ?? '') || 0;
       container.health = pauses.healthOf(found.Id, container.health, checkedAt);
@@ -175,10 +182,12 @@ export function dockerObserver(
     sawOom: (id) => void oomKilled.add(id),
     forget(id) {
       oomKilled.delete(id);
+      mains.delete(id);
       lastLines.forget(id);
       pauses.forget(id);
     },
     pauses,
+    mains,
   };
 }
 

@@ -1,8 +1,8 @@
 /** Measures the load of our running containers over about one second. */
 import type { ContainerUsage } from '../contract.ts';
 import { type Counters, totalOf } from '../counters.ts';
-import type { MainProcess } from './cgroup.ts';
 import { type Connection, field } from './connection.ts';
+import type { MainProcess } from './main-process.ts';
 import type { Observer } from './observe.ts';
 
 /** Timeout for one container's stats. A container that is exiting has no stats, and is left out. */

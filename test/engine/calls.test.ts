@@ -1,0 +1,47 @@
+/** Counts the calls to a real dockerd, so that no safeguard adds one to every start unnoticed. */
+import { expect, onTestFinished, test } from 'vitest';
+import { openEngine } from '../../agent/drivers/engine/engine.ts';
+import { withChecks } from '../../agent/features/checks/with-checks.ts';
+import { HOST, MESH, plan } from './beds.ts';
+import { raiseDockerd, TEST_IMAGE, whyNoDockerd } from './dockerd.ts';
+import { faultyProxy } from './proxy.ts';
+import { changed, isInventory, record, started } from './record.ts';
+
+const NEVER_MS = 3_600_000;
+
+test.skipIf(whyNoDockerd())('a start takes five calls, and no container is created twice', async () => {
+  const daemon = await raiseDockerd();
+  onTestFinished(daemon.close);
+  const proxy = await faultyProxy(daemon.socket, `${daemon.socket}.proxy`);
+  onTestFinished(proxy.close);
+  const timing = { pingEveryMs: NEVER_MS, auditMs: NEVER_MS, logProbeMs: NEVER_MS };
+  const plain = openEngine(proxy.url, { mesh: () => MESH, host: HOST }, { timing });
+  const engine = withChecks(plain, { read: null });
+  onTestFinished(engine.close);
+  const seen = record(engine);
+  await seen.until('inventory', isInventory);
+  const calls: string[] = [];
+  proxy.rule((method, path) => {
+    calls.push(`${method} ${path.replace(/^\/v[\d.]+|\?.*/g, '').replace(/[\da-f]{64}/, 'ID')}`);
+    return 'pass';
+  });
+
+  for (const name of ['web.1', 'web.2']) {
+    const unnamed = { inherited: [], mayKeep: true };
+    engine.perform({ op: 'start', container: plan(name, 'sleep 1000', { unnamed }) });
+    await seen.until('the start', started(name));
+    await seen.until('the search for its ports', changed(name, {}));
+    // All containers of an image share one look at its digests for a while.
+    const own = calls.splice(0).filter((call) => call !== 'GET /images/sha256:ID/json');
+    expect(own).toEqual([
+      `GET /containers/${name}/json`,
+      `GET /images/${TEST_IMAGE}/json`,
+      'POST /containers/create',
+      'POST /containers/ID/start',
+      `GET /containers/${name}/json`,
+    ]);
+    const { HostConfig } = await daemon.docker.getContainer(name).inspect();
+    expect(HostConfig.LogConfig?.Config).toEqual({ 'max-file': '3', 'max-size': '10m' });
+  }
+  expect(await daemon.docker.listContainers({ all: true })).toHaveLength(2);
+});
