@@ -48,8 +48,9 @@ const LEFT_OUT = [
 ];
 
 /** Writes the bundle into `out`, and returns the paths of all modules in it. Throws if a source has a fault. */
-export async function bundle(out: string): Promise<string[]> {
-  const modules = await Promise.all([bundlePage(out), ...PROGRAMS.map((program) => bundleOne(program, out))]);
+export async function bundle(out: string, sourcemap = false): Promise<string[]> {
+  const programs = PROGRAMS.map((program) => bundleOne(program, out, sourcemap));
+  const modules = await Promise.all([bundlePage(out), ...programs]);
   for (const file of COPIED) cpSync(join(ROOT, file), join(out, file));
   const { name, version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
   const manifest = JSON.stringify({ name, version, build: buildOf(ROOT), type: 'commonjs' }, null, 2);
@@ -65,7 +66,7 @@ async function bundlePage(out: string): Promise<string[]> {
 }
 
 /** Code behind `import()` gets a file of its own, so that it takes no memory until it is needed. */
-async function bundleOne(program: string, out: string): Promise<string[]> {
+async function bundleOne(program: string, out: string, sourcemap: boolean): Promise<string[]> {
   const { output } = await build({
     cwd: ROOT,
     input: `${program}.ts`,
@@ -74,7 +75,7 @@ async function bundleOne(program: string, out: string): Promise<string[]> {
     external: NATIVE,
     logLevel: 'silent',
     transform: { define: { 'import.meta.main': 'true' } },
-    plugins: [movedPaths(dirname(program)), lateRequires, leaveOut, asciiOnly],
+    plugins: [movedPaths(dirname(program)), lateRequires, leaveOut],
     output: {
       dir: out,
       format: 'cjs',
@@ -87,6 +88,10 @@ async function bundleOne(program: string, out: string): Promise<string[]> {
       // Names stay, so that stack traces can be read.
       minify: { compress: true, mangle: false },
       comments: false,
+      // V8 keeps the text of a program in memory, with two bytes a character if a single one is beyond Latin-1.
+      charset: 'ascii',
+      sourcemap,
+      sourcemapExcludeSources: true,
     },
   });
   return output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []));
@@ -126,15 +131,5 @@ const leaveOut: Plugin = {
   load: {
     filter: { id: [PAGE_BUILDER, ...LEFT_OUT.map((name) => new RegExp(`/node_modules/${name}`))] },
     handler: (id) => (PAGE_BUILDER.test(id) ? 'export const buildPage = null;' : 'module.exports = null;'),
-  },
-};
-
-/** V8 keeps the text of a program in memory, with two bytes a character if a single one is beyond Latin-1. */
-const asciiOnly: Plugin = {
-  name: 'ascii-only',
-  generateBundle(_, files) {
-    const escaped = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
-    for (const file of Object.values(files))
-      if (file.type === 'chunk') file.code = file.code.replace(/[\x80-\uffff]/g, escaped);
   },
 };

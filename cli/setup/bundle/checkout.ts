@@ -31,7 +31,7 @@ try {
   if (reflog !== undefined) symlinkSync(reflog, join(out, 'reflog'));
   // Written before the sources are read, so that a source which changes meanwhile is newer.
   writeFileSync(join(out, 'begun'), '');
-  await bundle(out);
+  await bundle(out, true);
   chmodSync(out, 0o755);
   symlinkSync(basename(out), join(out, 'link'));
   renameSync(join(out, 'link'), join(BUILDS, 'current'));
