@@ -124,8 +124,6 @@ export function dockerOver(answer: (dialled: Dialled) => Promise<unknown>): Dock
 function modemOf({ socketPath, host, port, certificates }: Endpoint, agent: PlainAgent): Modem {
   const protocol = certificates === undefined ? 'http' : 'https';
   const { ca, cert, key } = certificates === undefined ? {} : readCertificates(certificates);
-  // The modem prints each request for its debug log, also when that is off, and an agent's sockets are large.
-  Object.assign(agent, { [inspect.custom]: () => 'Agent' });
   const at = host && `${protocol}://${isIPv6(host) ? `[${host}]` : host}`;
   const settings = {
     socketPath,
@@ -140,10 +138,12 @@ function modemOf({ socketPath, host, port, certificates }: Endpoint, agent: Plai
   } as const;
   const { modem } = new Docker(settings);
   // The modem would follow a redirect to another address than the engine's.
+  // It also formats each request for its debug log, even when that is off.
+  const added = { maxRedirects: 0, [inspect.custom]: () => 'a request' };
   const { buildRequest } = Object(modem);
   return Object.assign(modem, {
     buildRequest: (options: object, ...rest: unknown[]) =>
-      buildRequest.call(modem, { ...options, maxRedirects: 0 }, ...rest),
+      buildRequest.call(modem, { ...options, ...added }, ...rest),
   });
 }
 
