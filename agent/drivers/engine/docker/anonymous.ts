@@ -15,7 +15,7 @@ import { StartBlocked } from '../contract.ts';
 import { emptiness } from '../folders.ts';
 import type { Labels, Owner } from '../owner.ts';
 import { type Connection, nullIfMissing } from './connection.ts';
-import { isImageReference } from './image.ts';
+import { isImageReference, showImage } from './image.ts';
 import { isKeptPath } from './image-files.ts';
 
 /** The fields that are read from Docker's description of a container. */
@@ -153,11 +153,9 @@ async function anonymousPaths(
   lookup: Lookup,
   image: string,
   options: MountOptions,
+  maxAgeMs = 0,
 ): Promise<Map<string, boolean> | null> {
-  const found = await show<{ Id: string; Config?: { Volumes?: object | null } }>(
-    lookup,
-    `/images/${image}/json`,
-  );
+  const found = await showImage(lookup.connection, image, lookup.callMs, maxAgeMs);
   if (!found) return null;
   const anonymous = (options.Mounts ?? []).filter(isAnonymous).map(({ Target }) => Target);
   const paths = [...Object.keys(found.Config?.Volumes ?? {}), ...anonymous].map(clean);
@@ -179,12 +177,19 @@ export async function pathsOfImage(
   return paths ?? new Map();
 }
 
+/** Containers that start together share what the pull has found out about their image. */
+const PULLED_MS = 5_000;
+
 /** Returns the plan with mounts of the volumes that the container takes over. Docker creates the others. */
 export async function withAnonymous(lookup: Lookup, plan: ContainerPlan): Promise<ContainerPlan> {
   const { unnamed, options } = plan;
   const given: MountOptions = options.HostConfig ?? {};
-  const paths = unnamed && (await anonymousPaths(lookup, plan.image, given));
-  if (!unnamed || !paths || (paths.size === 0 && !given.VolumesFrom)) return plan;
+  if (!unnamed) return plan;
+  // A tag may have moved since the pull, so the image is asked again whenever volumes are involved.
+  const mayHaveNone = unnamed.inherited.length === 0 && !given.VolumesFrom;
+  if (mayHaveNone && (await anonymousPaths(lookup, plan.image, given, PULLED_MS))?.size === 0) return plan;
+  const paths = await anonymousPaths(lookup, plan.image, given);
+  if (!paths || (paths.size === 0 && !given.VolumesFrom)) return plan;
   const sources = new Map<string, string>();
   for (const { path, volume, isKept } of [
     ...(await ofCompose(lookup, unnamed, paths)),

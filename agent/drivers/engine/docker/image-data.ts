@@ -6,8 +6,8 @@ import { oneLine } from '../../../base/system/error-text.ts';
 import { MAX_TIMER_MS } from '../../../base/waiting.ts';
 import type { Engine } from '../contract.ts';
 import type { Timing } from '../timing.ts';
-import { CallFailed, type Connection, field, nullIfMissing, text } from './connection.ts';
-import { isImageReference } from './image.ts';
+import { CallFailed, type Connection, field, text } from './connection.ts';
+import { isImageReference, showImage } from './image.ts';
 
 export const imageData = (
   connection: Connection,
@@ -22,8 +22,7 @@ export const imageData = (
 
 export async function hasImage(connection: Connection, image: string, ms: number): Promise<boolean> {
   if (!isImageReference(image)) throw new CallFailed(`"${image}" is not a valid image reference`);
-  const found = connection.call(`look for image ${image}`, ms, (docker) => docker.getImage(image).inspect());
-  return (await found.then(() => true, nullIfMissing)) ?? false;
+  return (await showImage(connection, image, ms)) !== null;
 }
 
 async function imageLayers(connection: Connection, image: string, ms: number): Promise<string[]> {

@@ -7,6 +7,45 @@ import { CallFailed, type Connection, nullIfMissing, text } from './connection.t
 export const isImageReference = (image: string): boolean =>
   /^[a-zA-Z0-9][\w.:/@-]{0,400}$/.test(image) && !image.includes('..') && !image.includes('//');
 
+/** The fields that are read from Docker's description of an image. */
+interface Image {
+  Id: string;
+  /** `NAME@sha256:...`, as in registries */
+  RepoDigests?: string[] | null;
+  Config?: { Labels?: Record<string, string> | null; Volumes?: object | null } | null;
+}
+
+export const MAX_IMAGE_AGE_MS = 30_000;
+/** The latest answers of each engine, by the reference and the id of the image. */
+const answers = new WeakMap<Connection, Map<string, { at: number; image: Promise<Image | null> }>>();
+
+/**
+ * Describes an image, or returns null if it is missing. The containerd image store needs twenty times as long for that as for
+ * a container, so a caller may accept an answer that is up to `maxAgeMs` old.
+ */
+export function showImage(
+  connection: Connection,
+  name: string,
+  ms: number,
+  maxAgeMs = 0,
+): Promise<Image | null> {
+  const known = answers.get(connection) ?? new Map();
+  answers.set(connection, known);
+  const at = performance.now();
+  for (const [key, answer] of known) if (at - answer.at > MAX_IMAGE_AGE_MS) known.delete(key);
+  const last = known.get(name);
+  if (last && at - last.at < maxAgeMs) return last.image;
+  const image = connection
+    .call<Image>(`look for image ${name}`, ms, (docker) => docker.getImage(name).inspect())
+    .catch(nullIfMissing);
+  known.set(name, { at, image });
+  image.then(
+    (found) => found && known.set(found.Id, { at, image }),
+    () => known.delete(name),
+  );
+  return image;
+}
+
 /**
  * Makes an image present. It pulls only if the image is missing, unless the policy says otherwise. Throws the engine's reason in
  * one line.
@@ -44,9 +83,7 @@ async function isPresent(
   callMs: number,
   platform?: string,
 ): Promise<boolean> {
-  const found = await connection
-    .call(`look for image ${image}`, callMs, (docker) => docker.getImage(image).inspect())
-    .catch(nullIfMissing);
+  const found = await showImage(connection, image, callMs);
   if (!found) return false;
   const traits = { os: text(found, 'Os') ?? '', arch: text(found, 'Architecture') ?? '' };
   return platform === undefined || isFor(platform, traits);

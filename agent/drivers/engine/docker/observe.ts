@@ -5,7 +5,8 @@ import { semaphore } from '../../../base/semaphore.ts';
 import { probeText } from '../last-words.ts';
 import { areInherited, claimOf, factsOf, isOurs, type Labels, type Owner } from '../owner.ts';
 import { anonymousIn, borrowsData, type WithMounts } from './anonymous.ts';
-import { CallFailed, type Connection, isStatus, nullIfMissing } from './connection.ts';
+import { CallFailed, type Connection, isStatus } from './connection.ts';
+import { MAX_IMAGE_AGE_MS, showImage } from './image.ts';
 import { lastLineReader } from './last-line.ts';
 import { type MainProcess, mainOf, type WithProcess } from './main-process.ts';
 import { type Pauses, pauseBook } from './pauses.ts';
@@ -35,12 +36,6 @@ interface Health {
   Status: string;
   /** results of the last health checks, oldest first */
   Log?: { Start: string; ExitCode: number; Output: string }[] | null;
-}
-
-interface Image {
-  /** `NAME@sha256:...`, as in registries */
-  RepoDigests?: string[] | null;
-  Config?: { Labels?: Labels | null } | null;
 }
 
 /** The fields that are read from Docker's list of containers. */
@@ -75,8 +70,6 @@ export interface Observer {
 }
 
 const LOOKS_AT_ONCE = 16;
-/** Digests are kept this long, because containers of one image often start together. */
-const DIGESTS_MS = 30_000;
 
 export function dockerObserver(
   connection: Connection,
@@ -89,8 +82,6 @@ export function dockerObserver(
   const lastLines = lastLineReader(connection);
   const pauses = pauseBook();
   const looks = semaphore(LOOKS_AT_ONCE, callMs);
-  /** digests by image, with the time of the lookup: a push or a pull may add digests */
-  const digests = new Map<string, { at: number; told: Promise<string[]> }>();
 
   async function find(name: string): Promise<Holder> {
     try {
@@ -122,27 +113,14 @@ export function dockerObserver(
     }
   }
 
-  /** Returns an empty object if the image is gone. Containers of a removed image may still exist. */
-  async function show(image: string): Promise<Image> {
-    const found = connection
-      .call<Image>(`show image ${image}`, callMs, (docker) => docker.getImage(image).inspect())
-      .catch(nullIfMissing);
-    return (await found) ?? {};
-  }
+  /** Containers of a removed image may still exist. */
+  const labelsOf = async (image: string): Promise<Labels> =>
+    (await showImage(connection, image, callMs))?.Config?.Labels ?? {};
 
-  const labelsOf = async (image: string): Promise<Labels> => (await show(image)).Config?.Labels ?? {};
-
-  function digestsOf(image: string): Promise<string[]> {
-    const now = performance.now();
-    for (const [id, { at }] of digests) if (now - at > DIGESTS_MS) digests.delete(id);
-    const known = digests.get(image);
-    if (known) return known.told;
-    const told = show(image).then(({ RepoDigests }) => [
-      ...new Set((RepoDigests ?? []).map((name) => name.split('@')[1] ?? '')),
-    ]);
-    digests.set(image, { at: now, told });
-    told.catch(() => digests.delete(image));
-    return told;
+  /** A push or a pull may add digests. */
+  async function digestsOf(image: string): Promise<string[]> {
+    const found = await showImage(connection, image, callMs, MAX_IMAGE_AGE_MS);
+    return [...new Set(found?.RepoDigests?.map((name) => name.split('@')[1] ?? ''))];
   }
 
   async function ours(name: string): Promise<ObservedContainer> {
