@@ -68,7 +68,7 @@ async function routeOf([name, bed, network]: Side): Promise<Route> {
 }
 
 const flat = shoalWith('--network', 'vxlan');
-const onOverlay: Peer = {
+export const onOverlay: Peer = {
   ...swarm,
   up: async (bed) => {
     await swarm.up(bed);

@@ -7,13 +7,14 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { RUN } from '../../protocol/rows/records/claim.ts';
 import { type Bed, type Host, until } from '../hosts/bed.ts';
 import { api, HEAL_MS, tasksAt } from '../hosts/scenario.ts';
-import { cpuMs } from './cost.ts';
+import { cpuMs, untilMachineIsCalm } from './cost.ts';
 import { CALM_MS, measure } from './deploy.ts';
 import { countRunning, type EngineEvent, eventsSince, watchStarts } from './engines.ts';
 import type { Figures } from './figures.ts';
+import { floor } from './peers/floor.ts';
 import { shoalWith } from './peers/shoal.ts';
 
-const SIZES = [10, 30];
+const SIZES = [10, 1];
 const shoal = shoalWith('--network', 'none', '--log-level', 'debug');
 
 interface Line {
@@ -51,17 +52,21 @@ const STAGES: Record<string, (story: Story, isAsked: boolean) => { at: number } 
 };
 
 export async function stages(bed: Bed, runs: number, figures: Figures): Promise<void> {
-  await shoal.up(bed);
-  await pause(CALM_MS);
-  // Not counted: the first deploy loads and compiles code.
-  await measure(bed, shoal, 5, 0);
-  for (let round = 1; round <= runs; round++)
-    for (const size of SIZES) report(figures, size, await record(bed, `stages${round}x${size}`, size));
+  for (let round = 1; round <= runs; round++) {
+    await shoal.up(bed);
+    await pause(CALM_MS);
+    figures.add('stages_1_floor', 'ms', 1000 * (await measure(bed, floor, 1, round)));
+    // An agent's first deploy loads and compiles code.
+    report(figures, 'first_1', await record(bed, `first${round}`, 1));
+    for (const size of SIZES) report(figures, `${size}`, await record(bed, `stages${round}x${size}`, size));
+    await shoal.down(bed);
+  }
 }
 
 async function record(bed: Bed, service: string, size: number): Promise<Story[]> {
   const hosts = bed.hosts();
   const ids = await Promise.all(hosts.map(async (host) => (await api(host).call('GET /ping', {})).data.id));
+  await untilMachineIsCalm();
   const starts = await watchStarts(hosts);
   const before = bed.status().map(({ agentPid = 0 }) => cpuMs(agentPid));
   const at = Date.now();
@@ -91,7 +96,7 @@ const linesSince = (host: Host, since: number): Line[] =>
     .map((line) => ({ ...line, at: Date.parse(line.time) }))
     .filter(({ at }) => at >= since);
 
-function report(figures: Figures, size: number, stories: Story[]): void {
+function report(figures: Figures, size: string, stories: Story[]): void {
   const ordered = stories[0]!.lines[0]!.at;
   let from = ordered;
   let engines = 0;
