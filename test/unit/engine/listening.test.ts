@@ -1,6 +1,6 @@
 /** The agent finds out which ports a container listens on (rule C57). */
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -51,6 +51,39 @@ it('reads the table again only if the number of sockets has changed, or after so
   clock.mockReturnValue(6_000);
   expect(await readWith(2, 'third')).toBe('third');
   expect(await readWith(0, 'never read')).toBe('');
+});
+
+it('misses no port when sockets come and go, and reads nothing while the main process keeps its own', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'shoal-sockets-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  for (const part of ['net', 'fd']) mkdirSync(join(folder, part));
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
+  onTestFinished(() => clock.mockRestore());
+  const random = createRandom(2);
+  const read = tableReader(folder, '');
+  const lineOf = (address: string, port: number, state: string) =>
+    `   0: ${address}:${port.toString(16).toUpperCase()} 00000000:0000 ${state} 00000000:00000000 00:00000000 00000000     0        0 ${port} 1`;
+  const sockets = new Map<number, { line: string; isOfMain: boolean }>();
+  for (let port = 5_000; port < 5_300; port++) {
+    const file = nextBelow(random, 3);
+    sockets.delete(file);
+    rmSync(join(folder, `fd/${file}`), { force: true });
+    if (nextBelow(random, 4) > 0) {
+      const isOfMain = nextBelow(random, 4) > 0;
+      sockets.set(file, { line: lineOf('00000000', port, nextBelow(random, 2) ? '0A' : '01'), isOfMain });
+      if (isOfMain) symlinkSync(`socket:[${port}]`, join(folder, `fd/${file}`));
+    }
+    const lines = [lineOf('0B00007F', 40_000, '0A'), ...[...sockets.values()].map(({ line }) => line)];
+    const table = lines.join('\n');
+    writeFileSync(join(folder, 'net/sockstat'), `TCP: inuse ${lines.length} orphan 0\n`);
+    writeFileSync(join(folder, 'net/tcp'), table);
+    clock.mockReturnValue(port * 60_000);
+    expect(await read()).toBe(table);
+    if (![...sockets.values()].every(({ isOfMain }) => isOfMain)) continue;
+    rmSync(join(folder, 'net/tcp'));
+    clock.mockReturnValue(port * 60_000 + 30_000);
+    expect(await read()).toBe(table);
+  }
 });
 
 it.each([

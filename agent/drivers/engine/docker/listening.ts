@@ -1,5 +1,7 @@
 /** Reads from /proc which TCP ports a container listens on. */
+import { readdirSync, readlinkSync } from 'node:fs';
 import { open } from 'node:fs/promises';
+import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import type { Engine } from '../contract.ts';
 import { readKernelFile } from '../counters.ts';
 import { groupsOf } from './cgroup.ts';
@@ -15,6 +17,12 @@ const MAX_TABLE_AGE_MS = 5_000;
 
 const LISTENER = /^ *\d+: ([\dA-F]+):([\dA-F]{4}) \S+ 0A /gm;
 const CONNECTION = /^ *\d+: \S+ \S+ (?!0A)\w\w /m;
+/** The address and inode of a socket. One that no process has open has inode 0. */
+const SOCKET = /^ *\d+: (\w+):\w+(?: +\S+){7} +([1-9]\d*)/gm;
+/** 127.0.0.11, where dockerd holds a socket for as long as the container runs. */
+const DOCKER_RESOLVER = '0B00007F';
+/** Looking at more open files would cost as much as reading the table. */
+const MAX_FILES = 100;
 /** 127.0.0.0/8, also mapped into IPv6, and ::1, in the byte order of x64 and arm64. */
 const LOOPBACK = /^((0{16}FFFF0000)?.{6}7F|0{24}01000000)$/;
 
@@ -44,7 +52,18 @@ async function readListeners(path: string): Promise<string> {
   }
 }
 
-/** Returns a reader of a process's TCP sockets. It uses the last table again while the number of sockets is unchanged. */
+/** True if the table has all `count` sockets and the process still holds them, so that there can be no new one. */
+function holdsAll(folder: string, table: string, count: number): boolean {
+  const sockets = [...table.matchAll(SOCKET)];
+  if (sockets.length !== count) return false;
+  const files = tryOr([], () => readdirSync(`${folder}/fd`)).slice(0, MAX_FILES);
+  const held = files.map((file) => tryOr('', () => readlinkSync(`${folder}/fd/${file}`)));
+  return sockets.every(
+    ([, address, inode]) => address === DOCKER_RESOLVER || held.includes(`socket:[${inode}]`),
+  );
+}
+
+/** Returns a reader of a process's TCP sockets. It uses the last table again while they are unchanged. */
 export function tableReader(folder: string, suffix: '' | '6'): () => Promise<string> {
   let last = { count: 0, table: '', at: performance.now() };
   return async () => {
@@ -52,6 +71,7 @@ export function tableReader(folder: string, suffix: '' | '6'): () => Promise<str
     const count = Number(/^TCP6?: inuse (\d+)/m.exec(counters)?.[1]);
     const at = performance.now();
     if (count === last.count && at - last.at < MAX_TABLE_AGE_MS) return last.table;
+    if (count === last.count && (count === 0 || holdsAll(folder, last.table, count))) return last.table;
     const table = count === 0 ? '' : await readListeners(`${folder}/net/tcp${suffix}`);
     last = { count, table, at };
     return table;
