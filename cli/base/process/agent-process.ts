@@ -7,8 +7,7 @@ export const NODE_FLAGS = [
   '--max-semi-space-size=1',
   // Otherwise each thread maps its own copy of V8's built-in functions, 2 MB.
   '--no-short-builtin-calls',
-  // Compile only code that runs very often, such as the DNS server. Compiling the rest takes 15 MB and saves no time.
-  '--no-sparkplug',
+  // Optimize only code that runs very often, such as the DNS server. For the rest, the baseline compiler needs far less memory.
   '--no-maglev',
   '--invocation-count-for-turbofan=40000',
   // One V8 worker thread for compiling and garbage collection is enough. Each further thread costs memory.
