@@ -98,6 +98,7 @@ async function playRound(
       throw new Error(`${what} ended with ${after.length} healthy replicas`);
     if (before.some((id) => !after.includes(id))) throw new Error(`${what} replaced an unchanged container`);
     figures.add(`command_${step}_${side.name}`, 's', seconds);
+    process.stderr.write(`commands: ${what} took ${seconds.toFixed(2)} s\n`);
   }
   ok(await shop.run(...side.remove(stack)), `the removal of ${stack}`);
   await until(`${stack} is gone`, HEAL_MS, async () => (await countRunning(bed.hosts())) === 0);
