@@ -70,10 +70,11 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   'dns-alone': { run: dnsAlone, hosts: 1, isExtra: true, tools: DNS_TOOLS },
 };
 
-/** Benchmarks in the simulator. They need no real hosts, read their own flags and run only when they are named. */
-const SIMULATED: Readonly<Record<string, () => Promise<{ main(args: string[]): Promise<number> }>>> = {
+/** Benchmarks that need no Docker hosts. They read their own flags and run only when they are named. */
+const STANDALONE: Readonly<Record<string, () => Promise<{ main(args: string[]): Promise<number> }>>> = {
   scale: () => import('./scale/main.ts'),
   placement: () => import('./placement/main.ts'),
+  crowd: () => import('./crowd/main.ts'),
 };
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
@@ -81,7 +82,7 @@ const say = (line: string): void => void process.stderr.write(`${line}\n`);
 /** Prints progress on standard error, and only figures on standard output. */
 async function main(args: string[]): Promise<number> {
   const [first = '', ...flags] = args;
-  if (Object.hasOwn(SIMULATED, first)) return (await SIMULATED[first]!()).main(flags);
+  if (Object.hasOwn(STANDALONE, first)) return (await STANDALONE[first]!()).main(flags);
   const { values, positionals } = parseArgs({
     args,
     options: { runs: { type: 'string' }, large: { type: 'boolean' } },
@@ -91,8 +92,8 @@ async function main(args: string[]): Promise<number> {
   const names = positionals.length === 0 ? whole : positionals;
   const unknown = names.find((name) => !(name in BENCHES));
   if (unknown !== undefined) {
-    const [real, simulated] = [BENCHES, SIMULATED].map((table) => Object.keys(table).join(', '));
-    say(`bench: there is no '${unknown}' on real hosts: choose among ${real}, or one of ${simulated} alone`);
+    const [real, standalone] = [BENCHES, STANDALONE].map((table) => Object.keys(table).join(', '));
+    say(`bench: there is no '${unknown}' on real hosts: choose among ${real}, or one of ${standalone} alone`);
     return 2;
   }
   const runs = values.runs === undefined ? undefined : Number(values.runs);

@@ -1,0 +1,202 @@
+/** The phases of the benchmark. Each has a time limit, and prints its figures when it ends. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { messageOf, must, until } from '../../hosts/run.ts';
+import { cpuMs, cpuSeconds, kilobytes } from '../cost.ts';
+import { secondsSince } from '../figures.ts';
+import { specOf } from '../peers/shoal.ts';
+import { bytesSent, countProcesses, type Host, type Lan, startOn } from './lan.ts';
+import { api, type Program } from './programs.ts';
+
+type Sample = number | 'never';
+
+export interface Crowd {
+  program: Program;
+  lan: Lan;
+  limitMs: number;
+  pids: Map<Host, number>;
+  /** hosts whose agent has ended while they had power */
+  exited: Host[];
+  print(name: string, unit: string, ...samples: Sample[]): void;
+  complain(line: string): void;
+}
+
+const CHANGES = 7;
+const CHANGE_PAUSE_MS = 700;
+const CALM_MS = 10_000;
+const REST_MS = 10_000;
+/** Pauses between two looks at an agent's file, and between two looks that cost more. */
+const READ_MS = 10;
+const ASK_MS = 250;
+
+const sum = (values: number[]): number => values.reduce((total, value) => total + value, 0);
+
+/** Returns the seconds that `work` takes, or `never` if it fails or runs out of time. */
+async function timed(
+  crowd: Crowd,
+  what: string,
+  work: (over: AbortSignal) => Promise<unknown>,
+): Promise<Sample> {
+  const over = new AbortController();
+  const from = performance.now();
+  const late = pause(crowd.limitMs, undefined, { signal: over.signal }).then(() => {
+    throw new Error(`not within ${crowd.limitMs / 1000} s`);
+  });
+  try {
+    await Promise.race([work(over.signal), late]);
+    return secondsSince(from);
+  } catch (error) {
+    crowd.complain(`${what}: ${messageOf(error)}`);
+    return 'never';
+  } finally {
+    over.abort();
+  }
+}
+
+/** Waits for one host after the other, so that only one is polled at a time. A host that does not answer is asked again. */
+async function untilAll(
+  hosts: Host[],
+  everyMs: number,
+  signal: AbortSignal,
+  isSo: (host: Host) => Promise<boolean>,
+): Promise<void> {
+  for (const host of hosts)
+    while (!(await isSo(host).catch(() => false))) await pause(everyMs, undefined, { signal });
+}
+
+/** Returns a function that prints the processor time that each agent has used since now. */
+function meterCpu({ pids, print }: Crowd, name: string): () => void {
+  const before = new Map([...pids.values()].map((pid) => [pid, cpuSeconds(pid)]));
+  return () => print(`${name}_cpu`, 's', ...[...before].map(([pid, used]) => cpuSeconds(pid) - used));
+}
+
+export async function start(crowd: Crowd): Promise<void> {
+  const { program, lan } = crowd;
+  const startOne = async (host: Host): Promise<void> => {
+    const parent = startOn(host, program.command(host));
+    parent.once('exit', (code, signal) => {
+      if (!lan.hosts.includes(host)) return;
+      crowd.exited.push(host);
+      crowd.complain(`the agent of ${host.name} ended with ${signal ?? code}`);
+    });
+    await until(`${host.name} answers`, crowd.limitMs, () => program.ping(host).catch(() => false));
+    crowd.pids.set(host, Number(await must(['pgrep', '--parent', `${parent.pid}`])));
+  };
+  await Promise.all(lan.hosts.map(startOne));
+}
+
+/** Joins all hosts through the first one, `batch` at a time. True if they all see each other in the end. */
+export async function joinAll(crowd: Crowd, batch: number): Promise<boolean> {
+  const { program, lan, print } = crowd;
+  const [first, ...waiting] = lan.hosts;
+  const joinMesh = await program.init(first!);
+  const commands = new Map<Host, Sample>(waiting.map((host) => [host, 'never']));
+  const joinOne = async (host: Host): Promise<void> => {
+    const from = performance.now();
+    await joinMesh(host);
+    commands.set(host, secondsSince(from));
+  };
+  const printCpu = meterCpu(crowd, 'join');
+  const took = await timed(crowd, 'joining', async (over) => {
+    while (waiting.length > 0 && !over.aborted) await Promise.all(waiting.splice(0, batch).map(joinOne));
+    await untilAll(
+      lan.hosts,
+      ASK_MS,
+      over,
+      async (host) => (await program.countAlive(host)) === lan.hosts.length,
+    );
+  });
+  print('join', 's', took);
+  print('join_command', 's', ...commands.values());
+  printCpu();
+  return took !== 'never';
+}
+
+/** Several hosts in turn make a change. The first host is not among them, since it has made one for the joins. */
+export async function change(crowd: Crowd): Promise<void> {
+  const { program, lan } = crowd;
+  const samples: Sample[] = [];
+  for (const origin of lan.hosts.slice(-CHANGES)) {
+    await pause(CHANGE_PAUSE_MS);
+    const knows = async (host: Host): Promise<boolean> =>
+      program.noticed(host, 'changed').includes(origin.name);
+    const took = await timed(crowd, 'a change', (over) => {
+      // The command may return after all hosts have the change.
+      program.change(origin).catch((error) => crowd.complain(messageOf(error)));
+      return untilAll(lan.hosts, READ_MS, over, knows);
+    });
+    samples.push(took);
+    if (took === 'never') break;
+  }
+  crowd.print('change', 's', ...samples);
+}
+
+/** Each host is one sample. */
+export async function rest({ pids, print }: Crowd, name: string): Promise<void> {
+  await pause(CALM_MS);
+  const before = [...pids].map(([host, pid]) => ({ host, pid, ms: cpuMs(pid), bytes: bytesSent(host) }));
+  const from = performance.now();
+  await pause(REST_MS);
+  const seconds = secondsSince(from);
+  print(`${name}_cpu`, 's/min', ...before.map(({ pid, ms }) => ((cpuMs(pid) - ms) / 1000 / seconds) * 60));
+  print(`${name}_sent`, 'B/s', ...before.map(({ host, bytes }) => (bytesSent(host) - bytes) / seconds));
+  print(`${name}_rss`, 'MB', ...before.map(({ pid }) => kilobytes(pid, 'Rss') / 1024));
+}
+
+const tasksOf = ({ hosts }: Lan): number[] => hosts.map((host) => countProcesses(host, 'sleep'));
+
+/** Waits until exactly so many tasks run, and every host says so. */
+async function untilRunning(lan: Lan, tasks: number, signal: AbortSignal): Promise<void> {
+  while (sum(tasksOf(lan)) !== tasks) await pause(ASK_MS, undefined, { signal });
+  await untilAll(lan.hosts, ASK_MS, signal, async (host) => {
+    const { data } = await api(host).call('GET /services', {});
+    return data[0]?.running === tasks;
+  });
+}
+
+/** Scales one service up to `tasks`, by `step` at a time. */
+export async function place(crowd: Crowd, tasks: number, step: number): Promise<void> {
+  const { lan, print } = crowd;
+  const spec = specOf('sleepers', 0);
+  spec.TaskTemplate.ContainerSpec.Command = ['sleep', 'infinity'];
+  const printCpu = meterCpu(crowd, 'place');
+  const took = await timed(crowd, 'placing', async (over) => {
+    const client = api(lan.hosts[0]!);
+    await client.call('POST /deploy', { body: { services: [spec] } });
+    for (let placed = 0; placed < tasks; placed += step) {
+      const replicas = Math.min(tasks, placed + step);
+      await client.call('POST /services/:service/scale', {
+        params: { service: spec.Name },
+        body: { replicas },
+      });
+      await untilRunning(lan, replicas, over);
+    }
+  });
+  print('place', 's', took);
+  print('place_share', 'tasks', ...tasksOf(lan));
+  printCpu();
+}
+
+/** Cuts the power of `count` hosts at once. */
+export async function lose(crowd: Crowd, count: number, tasks: number): Promise<void> {
+  const { program, lan, print } = crowd;
+  const lost = lan.hosts.slice(-count);
+  const earlier = new Map(lan.hosts.map((host) => [host, program.noticed(host, 'failed').length]));
+  const knows = async (host: Host): Promise<boolean> => {
+    const failed = program.noticed(host, 'failed').slice(earlier.get(host));
+    return lost.every(({ name }) => failed.includes(name));
+  };
+  const found = await timed(crowd, 'finding lost hosts', async (over) => {
+    await lan.powerOff(lost);
+    await untilAll(lan.hosts, READ_MS, over, knows);
+  });
+  print(`lose_${count}_found`, 's', found);
+  if (tasks === 0 || found === 'never') return;
+  const replaced = await timed(crowd, 'replacing tasks', (over) => untilRunning(lan, tasks, over));
+  print(`lose_${count}_replaced`, 's', replaced === 'never' ? replaced : found + replaced);
+}
+
+/** Counts the hosts with power that another such host has ever taken for failed. */
+export function countWronglyFailed({ program, lan }: Crowd): number {
+  const failed = new Set(lan.hosts.flatMap((host) => program.noticed(host, 'failed')));
+  return lan.hosts.filter(({ name }) => failed.has(name)).length;
+}

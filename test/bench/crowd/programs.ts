@@ -1,0 +1,119 @@
+/** shoal and Serf, each with its default timers. What a host has learnt is read from its files, since asking would slow it down. */
+import { randomBytes } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { eventFiles, readEvent } from '../../../agent/loop/events.ts';
+import { type Client, createClient } from '../../../cli/connection/client/client.ts';
+import { on } from '../../cli/run.ts';
+import { REPO } from '../../hosts/agent.ts';
+import { must, ok } from '../../hosts/run.ts';
+import { BEDS_DIR } from '../../hosts/state.ts';
+import { type Host, runOn } from './lan.ts';
+
+export interface Program {
+  name: string;
+  prepare(): Promise<unknown>;
+  command(host: Host): string[];
+  /** rejects until the agent has started */
+  ping(host: Host): Promise<unknown>;
+  /** makes a mesh of one host, and returns the function that joins another one to it */
+  init(first: Host): Promise<(host: Host) => Promise<unknown>>;
+  countAlive(host: Host): Promise<number>;
+  /** makes a small change that every host records */
+  change(host: Host): Promise<unknown>;
+  /** lists a host's name for each time that `witness` has learnt this of it */
+  noticed(witness: Host, what: 'changed' | 'failed'): string[];
+}
+
+/** Returns a reader of the complete lines of growing files, which parses each line once. */
+function lineReader<T>(parse: (line: string) => T): (file: string) => T[] {
+  const files = new Map<string, { bytes: number; parsed: T[] }>();
+  return (file) => {
+    const known = files.get(file) ?? { bytes: 0, parsed: [] };
+    files.set(file, known);
+    if (!existsSync(file) || statSync(file).size === known.bytes) return known.parsed;
+    const content = readFileSync(file);
+    const end = content.lastIndexOf('\n') + 1;
+    const lines = content.toString('utf8', known.bytes, end).split('\n');
+    known.parsed.push(...lines.filter(Boolean).map(parse));
+    known.bytes = end;
+    return known.parsed;
+  };
+}
+
+const SHOAL = join(REPO, 'cli/shoal');
+const SHOAL_EVENTS = { changed: 'invite.made', failed: 'host.failed' };
+const socketOf = ({ dir }: Host): string => join(dir, 'shoal.sock');
+const dataOf = ({ dir }: Host): string => join(dir, 'data');
+const eventsIn = lineReader((line) => readEvent(JSON.parse(line)));
+
+export const api = (host: Host): Client => createClient(socketOf(host));
+
+async function tell(host: Host, ...args: string[]): Promise<string> {
+  const { code, out, err } = await on({ socket: socketOf(host) }, ...args);
+  return ok({ code, stdout: out, stderr: err }, `${host.name}: shoal ${args[0]}`);
+}
+
+export const shoal: Program = {
+  name: 'shoal',
+  // The first command of a checkout makes its bundle.
+  prepare: () => must([SHOAL, '--version']),
+  command: (host) => [
+    SHOAL,
+    'agent',
+    `--name=${host.name}`,
+    `--advertise=${host.address}`,
+    `--data-dir=${dataOf(host)}`,
+    `--run-dir=${join(host.dir, 'run')}`,
+    `--socket=${socketOf(host)}`,
+    '--engine=process:',
+    '--network=none',
+  ],
+  ping: (host) => api(host).call('GET /ping', {}),
+  async init(first) {
+    await tell(first, 'init');
+    const invite = await tell(first, 'invite');
+    return (host) => tell(host, 'join', invite);
+  },
+  async countAlive(host) {
+    const { data } = await api(host).call('GET /hosts', {});
+    return data.filter(({ state }) => state === 'alive').length;
+  },
+  change: (host) => api(host).call('POST /invite', { body: {} }),
+  noticed: (witness, what) =>
+    eventsIn(join(eventFiles(dataOf(witness)), 'events.jsonl'))
+      .filter(({ kind }) => kind === SHOAL_EVENTS[what])
+      .flatMap(({ host, by }) => host ?? by ?? []),
+};
+
+const SERF_DIR = join(BEDS_DIR, '.serf');
+const SERF = join(SERF_DIR, 'usr/bin/serf');
+const SERF_KEY = randomBytes(32).toString('base64');
+const SERF_EVENTS = { changed: 'Update', failed: 'Failed' };
+const serfEventsIn = lineReader((line) => /serf: EventMember(?<kind>\w+): (?<host>\S+)/.exec(line)?.groups);
+
+export const serf: Program = {
+  name: 'serf',
+  // The package is only unpacked, since installing it would start a service on the machine.
+  async prepare() {
+    if (existsSync(SERF)) return;
+    mkdirSync(SERF_DIR, { recursive: true });
+    await must(['sh', '-ec', 'cd "$0"; apt-get download serf; dpkg-deb --extract serf_*.deb .', SERF_DIR]);
+  },
+  command: ({ name, address, dir }) => [
+    SERF,
+    'agent',
+    `-node=${name}`,
+    `-bind=${address}`,
+    `-encrypt=${SERF_KEY}`,
+    `-snapshot=${join(dir, 'snapshot')}`,
+  ],
+  ping: (host) => runOn(host, [SERF, 'info']),
+  init: async (first) => (host) => runOn(host, [SERF, 'join', first.address]),
+  countAlive: async (host) => (await runOn(host, [SERF, 'members', '-status=alive'])).split('\n').length,
+  change: (host) => runOn(host, [SERF, 'tags', '-set', 'changed=yes']),
+  noticed: (witness, what) =>
+    serfEventsIn(witness.logFile)
+      .filter((event) => event?.kind === SERF_EVENTS[what])
+      .flatMap((event) => event?.host ?? []),
+};
