@@ -102,7 +102,7 @@ export function startOn(host: Host, argv: string[]): ChildProcess {
 }
 
 export function countProcesses({ holder }: Host, program: string): number {
-  const proc = `/proc/${holder.pid}/root/proc`;
+  const proc = join('/proc', `${holder.pid}`, 'root', 'proc');
   const pids = readdirSync(proc).filter((name) => /^\d+$/.test(name));
   // A process that has ended keeps its name until it is reaped, but not its command line.
   const commands = pids.map((pid) => tryOr('', () => readFileSync(`${proc}/${pid}/cmdline`, 'utf8')));
