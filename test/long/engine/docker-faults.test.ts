@@ -211,7 +211,7 @@ describe.skipIf(without)(`docker engine in trouble${without ? ` (skipped: ${with
 
   test('adopts a container whose creation was not answered in time', async () => {
     await connect({ createMs: 5_000 });
-    // The first container is created twice, since it shows the engine's limit for logs.
+    // After a first start, the probe for the engine's log settings has ended.
     await start(plan('first.1', 'sleep 1000'));
     await stop('first.1');
     const hits = proxy.hits();

@@ -53,6 +53,22 @@ it('reads the table again only if the number of sockets has changed, or after so
   expect(await readWith(0, 'never read')).toBe('');
 });
 
+it('finds a new port although the process still holds a connection that was reset', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'shoal-sockets-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  for (const part of ['net', 'fd']) mkdirSync(join(folder, part));
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
+  onTestFinished(() => clock.mockRestore());
+  const read = tableReader(folder, '');
+  writeFileSync(join(folder, 'net/sockstat'), 'TCP: inuse 1 orphan 0\n');
+  symlinkSync('socket:[7]', join(folder, 'fd/3'));
+  writeFileSync(join(folder, 'net/tcp'), '0: 00000000:9000 00000000:0000 01 0:0 0:0 0 0 0 7 1');
+  expect(listeningIn(await read())).toEqual([]);
+  writeFileSync(join(folder, 'net/tcp'), '0: 00000000:0050 00000000:0000 0A 0:0 0:0 0 0 0 8 1');
+  clock.mockReturnValue(180_000);
+  expect(listeningIn(await read())).toEqual([80]);
+});
+
 it('misses no port when sockets come and go, and reads nothing while the main process keeps its own', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'shoal-sockets-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));

@@ -14,6 +14,8 @@ const CALL_MS = 10_000;
 const MIN_FULL_BYTES = 4_096 - 256;
 /** A program may close one socket and open another, which leaves their number the same. */
 const MAX_TABLE_AGE_MS = 5_000;
+/** A process also holds sockets that the kernel no longer counts, such as a connection that was reset. */
+const MAX_HELD_AGE_MS = 120_000;
 
 const LISTENER = /^ *\d+: ([\dA-F]+):([\dA-F]{4}) \S+ 0A /gm;
 const CONNECTION = /^ *\d+: \S+ \S+ (?!0A)\w\w /m;
@@ -71,7 +73,8 @@ export function tableReader(folder: string, suffix: '' | '6'): () => Promise<str
     const count = Number(/^TCP6?: inuse (\d+)/m.exec(counters)?.[1]);
     const at = performance.now();
     if (count === last.count && at - last.at < MAX_TABLE_AGE_MS) return last.table;
-    if (count === last.count && (count === 0 || holdsAll(folder, last.table, count))) return last.table;
+    const mayBeSame = count === last.count && at - last.at < MAX_HELD_AGE_MS;
+    if (mayBeSame && (count === 0 || holdsAll(folder, last.table, count))) return last.table;
     const table = count === 0 ? '' : await readListeners(`${folder}/net/tcp${suffix}`);
     last = { count, table, at };
     return table;

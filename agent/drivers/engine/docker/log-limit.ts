@@ -1,6 +1,6 @@
 /** Limits the logs of containers if neither their service nor the engine does (rule N21). */
 import { withBody } from './client.ts';
-import { type Connection, field } from './connection.ts';
+import { type Connection, field, isStatus } from './connection.ts';
 import { removeContainer } from './stop.ts';
 
 interface LogConfig {
@@ -41,12 +41,11 @@ export function logLimiter(connection: Connection, name: string, ms: number): Lo
     // A killed agent may have left its probe.
     await remove();
     try {
-      await create(
-        connection,
-        name,
-        { Image, Entrypoint: ['none'], HostConfig: { NetworkMode: 'none' } },
-        ms,
-      );
+      const body = { Image, Entrypoint: ['none'], HostConfig: { NetworkMode: 'none' } };
+      await create(connection, name, body, ms).catch((error) => {
+        // After a conflict, or without an answer, the probe may exist all the same.
+        if (!isStatus(error, 409) && !isStatus(error, 0)) throw error;
+      });
       const shown = await connection.call(`show ${name}`, ms, (docker) =>
         docker.getContainer(name).inspect(),
       );
