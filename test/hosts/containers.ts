@@ -36,7 +36,9 @@ export async function containersOf(bed: Hosts): Promise<Container[]> {
 
 async function containersOn(host: Host): Promise<Container[]> {
   const found = listed.parse(JSON.parse(await ask(host, '/containers/json?all=1')));
-  return found.map(({ Id, Names, ImageID, State, Labels }) => ({
+  // The agent's probe for the log settings has no image, and exists only for a moment.
+  const lasting = found.filter(({ ImageID }) => ImageID !== '');
+  return lasting.map(({ Id, Names, ImageID, State, Labels }) => ({
     host: host.index,
     id: Id,
     name: (Names[0] ?? '').slice(1),

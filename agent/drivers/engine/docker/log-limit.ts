@@ -41,7 +41,8 @@ export function logLimiter(connection: Connection, name: string, ms: number): Lo
     // A killed agent may have left its probe.
     await remove();
     try {
-      const body = { Image, Entrypoint: ['none'], HostConfig: { NetworkMode: 'none' } };
+      // Without an image or `Labels`, Docker lists the labels as null, which its clients do not expect.
+      const body = { Image, Labels: {}, Entrypoint: ['none'], HostConfig: { NetworkMode: 'none' } };
       await create(connection, name, body, ms).catch((error) => {
         // After a conflict, or without an answer, the probe may exist all the same.
         if (!isStatus(error, 409) && !isStatus(error, 0)) throw error;
