@@ -1,4 +1,5 @@
 /** Answers of the API about changes and versions of services. */
+import type { Finding } from './findings.ts';
 import type { ServiceSpec } from './spec.ts';
 
 export interface Monitor {
@@ -16,6 +17,8 @@ export interface DeployResult {
   notes?: string[];
   /** those of `notes` that are only information and need no action; absent if there are none, and from agents before 0.5 */
   infoNotes?: string[];
+  /** the same as `notes`, each with its kind; absent if there are none, and from agents before 0.6 */
+  findings?: Finding[];
   /** changes in words: `image web:1 -> web:2`; absent from agents of 0.1.0 */
   changes?: string[];
   /** the release that the command has asked for, as in `ServiceInfo`; absent from older agents */
