@@ -1,6 +1,6 @@
 /** Reads and writes this host's own claims. */
 
-import type { Lines } from '../../base/reasons/older.ts';
+import type { Lines } from '../../base/words/older.ts';
 import { type Failed, MAX_TEXT } from '../../base/reasons/reason.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';

@@ -4,7 +4,7 @@
  */
 
 import type { PortPlan } from '../../base/engine.ts';
-import { type Lines, type Reasons, reasonsOf } from '../../base/reasons/older.ts';
+import { type Lines, type Reasons, reasonsOf } from '../../base/words/older.ts';
 import { failedCheck, portList, reasonCheck } from '../../base/reasons/reason.ts';
 import { slotService } from '../../base/slot.ts';
 import { LAST_DATE_MS } from '../../base/time.ts';
@@ -183,7 +183,7 @@ const shape = object({
   lastFailure: optional(failedCheck),
   /** set if the service is in a crash loop on this host (see placement/quarantine.ts) */
   crashLoop: optional(failedCheck),
-  /** `reason`, `lastFailure` and `crashLoop` as text, as releases up to 0.4 have stored them. Only reasons/older.ts reads these. */
+  /** `reason`, `lastFailure` and `crashLoop` as text, as releases up to 0.4 have stored them. Only words/older.ts reads these. */
   note: text(MAX_LINE),
   failure: optional(text(MAX_LINE)),
   quarantine: optional(text(MAX_LINE)),

@@ -1,5 +1,8 @@
-/** Reads the lines that release 0.1 has stored in place of typed reasons. */
-import type { Failed, Failure, Reason } from './reason.ts';
+/**
+ * Reads the sentences that older rows and agents have in place of kinds. No other file may decide by shoal's own words.
+ * The words here are frozen copies: they stay as they are when a message is reworded.
+ */
+import type { Failed, Failure, Reason } from '../reasons/reason.ts';
 
 /** Texts of a claim, as release 0.1 has stored them. */
 export interface Lines {
