@@ -1,14 +1,14 @@
 /** The error that a client of the API gets as it is. */
-import type { ErrorCode, Failure } from '../../protocol/base/contract/errors.ts';
+import type { ErrorCode, Failure, FailureKind } from '../../protocol/base/contract/errors.ts';
 import { failure } from '../../protocol/base/failures/errors.ts';
 
 /** An error that a handler throws. The answer is `{ error }` with the error's HTTP status. */
 export class ApiError extends Error {
   readonly failure: Failure;
 
-  constructor(code: ErrorCode, message: string) {
+  constructor(code: ErrorCode, message: string, kind?: FailureKind) {
     super(message);
-    this.failure = failure(code, message);
+    this.failure = failure(code, message, kind);
   }
 }
 

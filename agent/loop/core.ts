@@ -21,7 +21,7 @@ export function commandAt<T>({ loop }: Core, wanted: Command): Promise<Answer<T>
   return new Promise((resolve, reject) => {
     loop.command(wanted, (result) => {
       if (result.ok) resolve({ data: result.data as T, kept: result.kept });
-      else reject(new ApiError(result.failure.code, result.failure.message));
+      else reject(new ApiError(result.failure.code, result.failure.message, result.failure.kind));
     });
   });
 }

@@ -1,13 +1,17 @@
 /** Errors that end a command. Each has one line for the user and decides the exit code. */
-import type { ErrorCode, Failure } from '../../protocol/base/contract/errors.ts';
+
+import type { ErrorCode, Failure, FailureKind } from '../../protocol/base/contract/errors.ts';
+import { olderFailureKind } from '../../protocol/base/words/older.ts';
 
 /** The command could not do its work: exit code 1. */
 export class CommandError extends Error {
   readonly code: ErrorCode;
+  readonly kind: FailureKind | undefined;
 
-  constructor({ code, message }: Failure) {
+  constructor({ code, message, kind }: Failure) {
     super(message);
     this.code = code;
+    this.kind = kind;
   }
 }
 
@@ -21,9 +25,11 @@ export const messageOf = (error: unknown): string => (error instanceof Error ? e
 /** The agent did not answer, or the connection to it broke. */
 export class ConnectionFault extends CommandError {}
 
+export const isOfKind = (error: unknown, kind: FailureKind): error is CommandError =>
+  error instanceof CommandError && (error.kind ?? olderFailureKind(error.message)) === kind;
+
 /** True if the agent is older than the route that was asked for. */
-export const isUnknownRoute = (error: unknown): boolean =>
-  error instanceof CommandError && error.message.endsWith('there is no such endpoint');
+export const isUnknownRoute = (error: unknown): boolean => isOfKind(error, 'unknown-route');
 
 export const agentTooOld = (): CommandError =>
   new CommandError({

@@ -1,7 +1,6 @@
-import { stoppedText } from '../../protocol/base/words/stopped.ts';
 import { copy, inTask } from '../actions/copy/files.ts';
 import { stoppedError } from '../actions/copy/stopped.ts';
-import { messageOf } from '../base/failure.ts';
+import { isOfKind } from '../base/failure.ts';
 import type { Context } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
 
@@ -10,8 +9,8 @@ const copyFiles = async (context: Context, from: string, to: string): Promise<vo
   try {
     await copy(context, from, to);
   } catch (error) {
-    const [name = ''] = messageOf(error).split(' ');
-    if (messageOf(error) !== stoppedText(name)) throw error;
+    if (!isOfKind(error, 'service-stopped')) throw error;
+    const name = (inTask(to) ?? inTask(from))?.target.replace(/\.\d+$/, '') ?? '';
     const isWritten = inTask(to) !== null;
     const run = isWritten ? 'shoal run -i' : 'shoal run';
     throw stoppedError(name, `${run} --entrypoint sh ${name} --`, isWritten);

@@ -297,6 +297,7 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
           takenAt: few,
           lostMs: fc.option(few),
           waits: fc.option(word),
+          isDue: fc.boolean(),
           finalMark: fc.constantFrom(undefined, 1),
           fault: word,
         }),

@@ -1,8 +1,11 @@
 /** Opens a call between hosts: the request, then one answer that accepts it or gives the reason in one line. */
-import type { ErrorCode } from '../../../protocol/base/contract/errors.ts';
-import { isErrorCode } from '../../../protocol/base/failures/errors.ts';
+
+import { type ErrorCode, FAILURE_KINDS, type FailureKind } from '../../../protocol/base/contract/errors.ts';
+import { failure, isErrorCode } from '../../../protocol/base/failures/errors.ts';
 import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 import { flag, object, optional, text } from '../../../protocol/base/wire/shape.ts';
+import { olderFailureKind } from '../../../protocol/base/words/older.ts';
+import { ApiError } from '../../base/api-error.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 
 /** The called host's name and version, for error messages. */
@@ -14,18 +17,25 @@ export interface Peer {
 /** The other host refused a call. The message is one line. */
 export class CallRefused extends Error {
   readonly code: ErrorCode;
+  readonly kind: FailureKind | undefined;
 
-  constructor(code: ErrorCode, message: string) {
+  constructor(code: ErrorCode, message: string, kind?: FailureKind) {
     super(message);
     this.code = code;
+    this.kind = kind;
   }
+}
+
+export function kindOfError(error: unknown): FailureKind | undefined {
+  if (error instanceof ApiError) return error.failure.kind;
+  return error instanceof CallRefused ? error.kind : undefined;
 }
 
 const answer = object({
   accepted: optional(flag),
   /** the payload is to take a connection of its own; a second answer follows */
   bulk: optional(flag),
-  refused: optional(object({ code: text(40), message: text(2_000) })),
+  refused: optional(object({ code: text(40), message: text(2_000), kind: optional(text(40)) })),
 });
 
 type Accepted = { bulk?: boolean | undefined };
@@ -33,8 +43,13 @@ type Accepted = { bulk?: boolean | undefined };
 export const accept = (stream: CallStream, more: Accepted = {}): Promise<void> =>
   stream.write(encode({ accepted: true, ...more }));
 
-export async function refuse(stream: CallStream, code: ErrorCode, message: string): Promise<void> {
-  await stream.write(encode({ refused: { code, message: message.slice(0, 2_000) } }));
+export async function refuse(
+  stream: CallStream,
+  code: ErrorCode,
+  message: string,
+  kind?: FailureKind,
+): Promise<void> {
+  await stream.write(encode({ refused: failure(code, message.slice(0, 2_000), kind) }));
   await stream.end();
 }
 
@@ -66,7 +81,10 @@ export async function begin(
 export async function awaitAnswer(stream: CallStream, call: string, peer: Peer): Promise<Accepted> {
   const first = await firstOf(stream, call, peer);
   const { accepted, refused, bulk } = answer(decode(first), 'answer');
-  if (refused) throw new CallRefused(isErrorCode(refused.code) ? refused.code : 'INTERNAL', refused.message);
+  if (refused) {
+    const kind = FAILURE_KINDS.find((one) => one === refused.kind) ?? olderFailureKind(refused.message);
+    throw new CallRefused(isErrorCode(refused.code) ? refused.code : 'INTERNAL', refused.message, kind);
+  }
   if (!accepted) throw new CallRefused('UNREACHABLE', `${peer.name} sent an invalid answer to ${call}`);
   return { bulk };
 }

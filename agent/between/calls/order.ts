@@ -5,7 +5,7 @@ import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { Asking } from './ask-hosts.ts';
-import { accept, begin, CallRefused, refuse } from './opening.ts';
+import { accept, begin, CallRefused, kindOfError, refuse } from './opening.ts';
 import { peerOf, reach } from './reach.ts';
 
 const ANSWER_MS = 30_000;
@@ -21,7 +21,7 @@ export const order = <Parts, Wanted extends object>(
   serve: (parts: Parts, request: unknown, stream: CallStream): Promise<void> =>
     here(parts, check(request, call)).then(
       () => accept(stream).then(() => stream.end()),
-      (error) => refuse(stream, codeOf(error), firstLineOf(error)),
+      (error) => refuse(stream, codeOf(error), firstLineOf(error), kindOfError(error)),
     ),
   /** Throws ApiError: "SUBJECT on HOST: why". */
   async give(member: Asking & Parts, host: HostId, wanted: Wanted, subject: string): Promise<void> {
@@ -32,7 +32,11 @@ export const order = <Parts, Wanted extends object>(
       await begin(stream, call, wanted, peer);
       await stream.end();
     } catch (error) {
-      throw new ApiError(codeOf(error), `${subject} on ${peer.name}: ${firstLineOf(error)}`);
+      throw new ApiError(
+        codeOf(error),
+        `${subject} on ${peer.name}: ${firstLineOf(error)}`,
+        kindOfError(error),
+      );
     }
   },
 });

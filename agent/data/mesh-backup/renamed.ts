@@ -53,7 +53,7 @@ const hostsIn = (stored: StoredBackup): string[] => [
 ];
 
 function readPair(all: readonly StoredBackup[], pair: string, present: readonly Present[]): [string, string] {
-  const wrong = (why: string) => new ApiError('BAD_REQUEST', `--host ${pair}: ${why}`);
+  const wrong = (why: string) => new ApiError('BAD_REQUEST', `--host ${pair}: ${why}`, 'wrong-host');
   const [, old, fresh] = /^([^=]+)=([^=]*)$/.exec(pair) ?? [];
   if (old === undefined || fresh === undefined)
     throw wrong('use OLD=NEW, the name of a lost host and that of its replacement');

@@ -158,7 +158,7 @@ async function connect(context: Mirroring, options: MirrorOptions): Promise<Chan
   } catch (error) {
     stream.abort('the copy was refused');
     if (!(error instanceof CallRefused)) throw error;
-    if (error.message.includes(UNABLE)) throw new NoMirror(error.message);
+    if (error.kind === 'no-mirror') throw new NoMirror(error.message);
     throw new CallRefused(error.code, `${peer.name}: ${error.message}`);
   }
   return openChannel<Program>(stream, PROGRAM, agent);

@@ -1,4 +1,5 @@
 /** The receiving host's side of a mirror, and the call `mirror`. */
+
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { list, object, oneOf, optional, text } from '../../../protocol/base/wire/shape.ts';
@@ -6,7 +7,7 @@ import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { settledWithin } from '../../base/waiting.ts';
 import { type Channel, openChannel } from '../../between/bulk/channel.ts';
-import { accept, refuse } from '../../between/calls/opening.ts';
+import { accept, CallRefused, kindOfError, refuse } from '../../between/calls/opening.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { Loop } from '../../loop/loop.ts';
@@ -87,7 +88,7 @@ export async function serveMirror(
     await session.ended;
   } catch (error) {
     if (isAccepted) throw error;
-    await refuse(stream, 'BUSY', firstLineOf(error));
+    await refuse(stream, 'BUSY', firstLineOf(error), kindOfError(error));
   }
 }
 
@@ -100,7 +101,7 @@ export async function receiveMirror(
 ): Promise<Session> {
   const { volumes, purpose } = request;
   const host = loop.read((state) => hostName(state, state.self));
-  if (!(await isAble())) throw new Error(`${host} ${UNABLE}`);
+  if (!(await isAble())) throw new CallRefused('BUSY', `${host} ${UNABLE}`, 'no-mirror');
   if (volumes.length === 0 || new Set(volumes).size < volumes.length)
     throw new Error('name each volume once');
   const store = await openStore(engine);

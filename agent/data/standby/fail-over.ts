@@ -1,6 +1,7 @@
 /** Carries out a failover by hand. That of a fenced volume goes to its standby host, which alone knows when no lease can run any more (rule D29). */
+
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isForStandbyHost, STILL_LEASED } from '../../../protocol/auction/standby/fail-over.ts';
+import { isForStandbyHost } from '../../../protocol/auction/standby/fail-over.ts';
 import { GRANT_MS } from '../../../protocol/auction/standby/lease.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Command } from '../../../protocol/base/input.ts';
@@ -8,6 +9,7 @@ import { nullable, object, text } from '../../../protocol/base/wire/shape.ts';
 import { homeOf } from '../../../protocol/model/volumes/home.ts';
 import { lossText, standbysOf } from '../../../protocol/model/volumes/standbys.ts';
 import { ApiError } from '../../base/api-error.ts';
+import { kindOfError } from '../../between/calls/opening.ts';
 import { order } from '../../between/calls/order.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import { type Answer, commandAt } from '../../loop/core.ts';
@@ -43,7 +45,7 @@ async function askStandbyHost(member: Keeping, { volume, host, caller, user }: F
         );
       isGiven = true;
     } catch (error) {
-      const isEarly = error instanceof ApiError && error.failure.message.includes(STILL_LEASED);
+      const isEarly = kindOfError(error) === 'still-leased';
       if (!isEarly && !isTaken()) throw error;
     }
     if (!isTaken()) await sleep(RETRY_MS);

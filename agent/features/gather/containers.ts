@@ -99,7 +99,8 @@ function bestOf(state: State, { service, slot }: Target, target: string): TaskCo
   const why = service.schedule
     ? `it is a scheduled job; use \`shoal run ${service.name} -- COMMAND\` to run a command with its settings`
     : 'it is scaled to 0';
-  if (meant.length === 0 && isAtStop(service)) return failure('NOT_RUNNING', stoppedText(service.name));
+  if (meant.length === 0 && isAtStop(service))
+    return failure('NOT_RUNNING', stoppedText(service.name), 'service-stopped');
   if (meant.length === 0) return failure('NOT_RUNNING', `${service.name} has no tasks: ${why}`);
   const running = containersOf(state, service).filter((one) => isMeant(one.task) && RUNS.has(one.state));
   const rank = (one: TaskContainer): number =>

@@ -12,6 +12,7 @@ export function readBody<T>(shape: z.ZodType<T>, body: unknown): T {
   throw new ApiError(
     'BAD_REQUEST',
     escapeBreaks(`request body: ${issue?.path.join('.') || 'value'}: ${issue?.message ?? 'not valid'}`),
+    issue?.code === 'unrecognized_keys' ? 'unknown-key' : undefined,
   );
 }
 

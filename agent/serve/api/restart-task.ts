@@ -2,12 +2,11 @@
 
 import { slotOf } from '../../../protocol/base/slot.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { STILL_STARTING } from '../../../protocol/control/commands/services/restart.ts';
 import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { textOf } from '../../base/system/error-text.ts';
 import { retry } from '../../base/waiting.ts';
 import type { Asking } from '../../between/calls/ask-hosts.ts';
+import { kindOfError } from '../../between/calls/opening.ts';
 import { restartCall } from '../../between/calls/restart.ts';
 import { findTarget } from '../../features/gather/containers.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
@@ -29,7 +28,7 @@ export async function restartTask(request: Request<Asking>): Promise<{ restartin
   refuseWorker(member);
   const place = read(request, (state) => findPlace(state, request.params['task'] ?? ''));
   const restart = () => restartCall.give(member, place.hostId, { slot: place.slot }, place.task);
-  const isStarting = (error: unknown): boolean => textOf(error).endsWith(`: ${STILL_STARTING.message}`);
+  const isStarting = (error: unknown): boolean => kindOfError(error) === 'still-starting';
   await retry(restart, { everyMs: RETRY_MS, forMs: STARTING_MS, when: isStarting });
   return { restarting: place.task };
 }

@@ -323,7 +323,7 @@ function findRoute(method: string, path: string): Match<keyof Routes> {
   const found = matchRoute(ROUTES, method, inside);
   if (!Array.isArray(found)) return found;
   if (found.length > 0) throw new ApiError('BAD_REQUEST', `${method} ${path}: use ${found.join(' or ')}`);
-  throw new ApiError('NOT_FOUND', `${method} ${path}: there is no such endpoint`);
+  throw new ApiError('NOT_FOUND', `${method} ${path}: there is no such endpoint`, 'unknown-route');
 }
 
 function reply(response: ServerResponse, status: number, json: string): void {

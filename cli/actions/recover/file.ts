@@ -1,9 +1,10 @@
 /** `shoal restore FILE`: gives a backup to the agent, and shows what is back and what is still missing. */
+
 import { resolve } from 'node:path';
 import type { Envelope } from '../../../protocol/base/contract/api.ts';
 import type { Restored, RestoreRequest } from '../../../protocol/base/contract/restore.ts';
 import { isMissing } from '../../../protocol/base/words/restore.ts';
-import { CommandError, EXIT, UsageError } from '../../base/failure.ts';
+import { EXIT, isOfKind, UsageError } from '../../base/failure.ts';
 import { table } from '../../base/output/table.ts';
 import { savedLine } from '../../base/words/saved-line.ts';
 import { type Context, sayJson, tellFreshness } from '../../connection/context.ts';
@@ -54,9 +55,7 @@ const ask = async (context: Context, body: RestoreRequest): Promise<Envelope<Res
     return await showOperation(context, lines, { cancels: () => true });
   } catch (error) {
     // Only the agent can tell that a flag names a wrong host, but that is still wrong usage.
-    throw error instanceof CommandError && error.message.startsWith('--host ')
-      ? new UsageError(error.message)
-      : error;
+    throw isOfKind(error, 'wrong-host') ? new UsageError(error.message) : error;
   }
 };
 

@@ -1,9 +1,10 @@
 /** Shows a one-off command that the agent runs: its output, and its exit code even if the connection breaks in between. */
+
 import { addAbortSignal } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Routes } from '../../../protocol/base/contract/api.ts';
 import type { RunRequest } from '../../../protocol/base/contract/run.ts';
-import { agentTooOld, CommandError, ConnectionFault, EXIT } from '../../base/failure.ts';
+import { agentTooOld, CommandError, ConnectionFault, EXIT, isOfKind } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { withUndo } from '../../base/process/ending.ts';
 import { type ExecMode, joinExec } from '../../base/process/exec-session.ts';
@@ -135,9 +136,6 @@ async function cancel(context: Context, seen: Seen): Promise<void> {
   }
 }
 
-const isUnknownKey = (error: unknown): boolean =>
-  error instanceof CommandError && error.message.startsWith('request body: value: Unrecognized key');
-
 /** Returns the command's exit code, or 1 if a part of its input or output was lost. */
 export function showRun(context: Context, body: RunRequest): Promise<number> {
   const seen: Seen = {
@@ -151,7 +149,7 @@ export function showRun(context: Context, body: RunRequest): Promise<number> {
   async function show(): Promise<number> {
     const lines = context.operation('POST /run', { body });
     const code = await print(context, lines, seen).catch((error: unknown) => {
-      if (isUnknownKey(error)) throw agentTooOld();
+      if (isOfKind(error, 'unknown-key')) throw agentTooOld();
       if (!isLost(error) || seen.service === undefined) throw error;
       return resume(context, seen.service, seen, error);
     });

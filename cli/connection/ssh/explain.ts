@@ -1,4 +1,5 @@
 /** Explains in one line why ssh has ended. */
+import { lacksConnect } from '../../../protocol/base/words/older.ts';
 import { type CommandError, unreachable } from '../../base/failure.ts';
 import type { SshAddress } from './address.ts';
 
@@ -41,7 +42,7 @@ export const explainEnd = (
     return unreachable(`ssh cannot connect to ${name}: ${last}`);
   }
   const said = lines.findLast((line) => line.startsWith('shoal: '))?.replace(/^shoal: /, '');
-  if (said?.startsWith('no such command'))
+  if (said !== undefined && lacksConnect(said))
     return unreachable(`shoal on ${host} is too old for -H: upgrade it`);
   if (said !== undefined) return unreachable(`${host}: ${said}`);
   if (cause === NO_SUCH_COMMAND)

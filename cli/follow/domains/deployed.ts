@@ -1,19 +1,19 @@
 /** Checks after a deploy that visitors reach its services by their domains (rule E24). */
+
 import type { DomainInfo } from '../../../protocol/base/contract/domains.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import { faultLines } from '../../../protocol/base/formats/domains.ts';
 import { fewOf } from '../../../protocol/base/text/few-of.ts';
+import { hasChange } from '../../../protocol/base/words/older.ts';
 import { oneLine } from '../../base/output/output.ts';
 import type { Context } from '../../connection/context.ts';
 import { orLast } from '../wait/look.ts';
 import { areAccepted, visitDomains } from './rejected.ts';
 import { watchWithHttps } from './wait.ts';
 
-/** How a deploy words a change of `shoal.host`, under `labels` and under `deploy.labels`. */
-const OF_DOMAINS = /^host$|shoal\.host/;
 const CERTIFICATE_MS = 120_000;
 
-export type Deployed = Pick<DeployResult, 'service' | 'result' | 'changes'>;
+export type Deployed = Pick<DeployResult, 'service' | 'result' | 'changes' | 'changeList'>;
 
 const namesOf = (all: readonly { name: string }[]): string[] => all.map(({ name }) => name);
 
@@ -53,9 +53,7 @@ export async function domainsAnswer(
   const visits = visitsOf(results);
   if (visits.length === 0) return true;
   if (!areAccepted(context, visits)) return false;
-  const withNewNames = results.filter(
-    ({ result, changes = [] }) => result === 'created' || changes.some((one) => OF_DOMAINS.test(one)),
-  );
+  const withNewNames = results.filter((one) => one.result === 'created' || hasChange(one, 'domains'));
   const awaited = await namesToAwait(context, namesOf(visits), namesOf(visitsOf(withNewNames)));
   if (awaited.length === 0) return true;
   const dark = (await watchWithHttps(context, awaited, timeoutMs)).filter(isDark);

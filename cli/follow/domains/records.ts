@@ -1,9 +1,11 @@
 /** What `shoal deploy` and `shoal host drain` tell of public DNS. Without a zone they tell nothing. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { ZoneInfo } from '../../../protocol/base/contract/zones.ts';
 import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { readRoutes } from '../../../protocol/base/formats/route.ts';
+import { takeNote } from '../../../protocol/base/words/zones.ts';
 import { CommandError } from '../../base/failure.ts';
 import { oneLine, span } from '../../base/output/output.ts';
 import type { Context } from '../../connection/context.ts';
@@ -25,8 +27,9 @@ export async function recordNotes(context: Context, services: readonly ServiceSp
   const zones = await lookUntil(look, (all) => all.every(isRead), { timeoutMs: 6_000, everyMs: 250 }).catch(
     (error) => (error instanceof CommandError ? [] : Promise.reject(error)),
   );
-  const isOwn = (note: string): boolean => given.some((name) => note.startsWith(`${name} `));
-  return zones.flatMap((zone) => (own(zone).length > 0 ? [...zone.faults, ...zone.notes.filter(isOwn)] : []));
+  const foreign = (zone: ZoneInfo): string[] =>
+    own(zone).flatMap(({ name, state }) => (state === 'foreign' ? takeNote(name) : []));
+  return zones.flatMap((zone) => (own(zone).length > 0 ? [...zone.faults, ...foreign(zone)] : []));
 }
 
 /** Waits until DNS and resolvers no longer name a drained host. Returns false, and says why, if DNS still does. */

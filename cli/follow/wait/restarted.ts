@@ -1,5 +1,7 @@
 /** Watches restarted tasks, since a program with a broken configuration runs for a moment before it exits. */
+
 import type { Envelope, TaskInfo } from '../../../protocol/base/contract/api.ts';
+import { isCleanExit } from '../../../protocol/base/words/older.ts';
 import { EXIT } from '../../base/failure.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
 import { detachable } from './detachable.ts';
@@ -14,7 +16,7 @@ function hasCrashed(before: TaskInfo, { hostId, exitCode, lastExit }: TaskInfo):
   if (before.hostId !== null && hostId !== before.hostId) return true;
   if (typeof exitCode === 'number') return exitCode !== 0;
   if (!lastExit || lastExit.at === before.lastExit?.at) return false;
-  return !lastExit.text.startsWith('exited with code 0');
+  return !(lastExit.isClean ?? isCleanExit(lastExit));
 }
 
 const crashedSince = (before: TaskInfo[], now: TaskInfo[]): TaskInfo[] =>

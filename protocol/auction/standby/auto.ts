@@ -15,6 +15,7 @@ import { MAX_WHY } from '../../rows/records/standby.ts';
 import { seesImages } from './images.ts';
 import { isClear } from './lease.ts';
 import { setsOf } from './sets.ts';
+import type { Refusal } from './state.ts';
 import { setsInSamePause } from './together.ts';
 
 /** After a longer gap between two looks, this host's verdicts may be old. */
@@ -53,40 +54,48 @@ export function failOverIfDue(state: State, carryOut: CarryOut): void {
       (set) => set.volumes.find((one) => orphans.includes(one)) ?? [],
     );
     const [early = null] = along.flatMap((one) => whyNotYet(state, one, settings) ?? []);
-    const result = early ?? carryOut(state, { command: 'takeOver', volume, host: state.self, isAuto: true });
-    const why = early ?? (isFailure(result) ? result.message : null);
-    if (why !== null) for (const one of volumes) refusals.set(one, shorten(why, MAX_WHY));
+    const result = early
+      ? null
+      : carryOut(state, { command: 'takeOver', volume, host: state.self, isAuto: true });
+    const refusal = early ?? (isFailure(result) ? barred(result.message) : null);
+    if (refusal) for (const one of volumes) refusals.set(one, refusal);
   }
 }
+
+const barred = (why: string): Refusal => ({ waits: shorten(why, MAX_WHY), isDue: false });
+const due = (why: string): Refusal => ({ ...barred(why), isDue: true });
 
 function whyNotYet(
   state: State,
   volume: string,
   { afterMs, maxAgeMs, isFenced }: StandbySettings,
-): string | null {
+): Refusal | null {
   const { now, self, membership, standbys } = state;
   const primary = homeOf(state, volume) ?? self;
   const here = hostName(state, self);
-  if (state.identity.role !== 'operator') return `${here} is a worker`;
+  if (state.identity.role !== 'operator') return barred(`${here} is a worker`);
   const suspension = refuseWhileTooOld(state, 'automatic failover is suspended');
-  if (suspension) return suspension.message;
+  if (suspension) return barred(suspension.message);
   const alive = liveHosts(state).filter((host) => hostState(state, host) === 'alive');
   const { since } = standbys.majority;
-  if (since === null || !isMajority(state, alive)) return `${here} cannot reach a majority of the hosts`;
+  if (since === null || !isMajority(state, alive))
+    return barred(`${here} cannot reach a majority of the hosts`);
   const ranked = standbysOf(state, volume).filter(({ host }) => liveHosts(state).includes(host));
   const turn = ranked.findIndex(({ host }) => host === self);
   if ((ranked[turn]?.lostMs ?? Number.POSITIVE_INFINITY) > maxAgeMs)
-    return `the copy is older than max_age (${timeWord(maxAgeMs)})`;
+    return barred(`the copy is older than max_age (${timeWord(maxAgeMs)})`);
   const fault = ranked[turn]?.fault;
-  if (fault !== undefined) return fault;
+  if (fault !== undefined) return barred(fault);
   const failedMs = now - Math.max(since, membership.peers.get(primary)?.stateSince ?? now);
   if (failedMs < afterMs + turn * TURN_MS)
-    return `${hostName(state, primary)} has not been down for ${timeWord(afterMs)} yet`;
+    return due(`${hostName(state, primary)} has not been down for ${timeWord(afterMs)} yet`);
   const { fence } = planOf(state, volume) ?? {};
   if (isFenced && !fence?.heirs.includes(self))
-    return `${hostName(state, primary)} has not confirmed that it will pause its tasks, and may still be writing`;
+    return barred(
+      `${hostName(state, primary)} has not confirmed that it will pause its tasks, and may still be writing`,
+    );
   // A primary that has not heard of a change of `failover` still counts on its lease.
   if (fence?.heirs.includes(self) && !isClear(state, volume))
-    return `${hostName(state, primary)} may not have paused its tasks yet`;
-  return seesImages(state, volume) ? null : `${here} is checking the images`;
+    return due(`${hostName(state, primary)} may not have paused its tasks yet`);
+  return seesImages(state, volume) ? null : due(`${here} is checking the images`);
 }

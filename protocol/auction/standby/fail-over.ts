@@ -140,8 +140,6 @@ const fateOfFormer = (state: State, primary: HostId): string =>
     ? `${hostName(state, primary)} stops its tasks, and sets its data aside`
     : `if tasks are still running on ${hostName(state, primary)}, they keep writing until it learns of the failover; it then stops them, and sets its data aside`;
 
-export const STILL_LEASED = 'may not have paused its tasks yet';
-
 export const doesFenceHold = (state: State, volume: string, host: HostId): boolean =>
   isFencedAgainst(state, volume, host) && whyFenceFails(state, volume, host) === null;
 
@@ -187,7 +185,11 @@ function refuseUnsafe(state: State, set: VolumeSet, volume: string, host: HostId
   );
   if (fenced.every((one) => host === state.self && isClear(state, one))) return null;
   const primary = hostName(state, homeOf(state, volume) ?? host);
-  return failure('BUSY', `${primary} ${STILL_LEASED}: try again in a moment`);
+  return failure(
+    'BUSY',
+    `${primary} may not have paused its tasks yet: try again in a moment`,
+    'still-leased',
+  );
 }
 
 /** True if the primary is alive and all tasks of the set are healthy there. For a stopped service it is enough that the data is there. */

@@ -98,13 +98,22 @@ function lossOf(state: State, copy: HeldCopy, primary: HostId, before: Standby |
 /** Describes a standby so that its row stays the same while syncs come in time (rule F3). */
 function describe(state: State, copy: HeldCopy, before: Standby | null): Omit<Standby, 'fault'> {
   const { volume, from, line, takenAt, finalMark } = copy;
-  const exact = { from, line, takenAt, finalMark, isCurrent: false, lostMs: null, waits: null };
+  const exact = {
+    from,
+    line,
+    takenAt,
+    finalMark,
+    isCurrent: false,
+    lostMs: null,
+    waits: null,
+    isDue: undefined,
+  };
   const home = homeOf(state, volume);
   if (home !== null && isLostHost(state, home))
     return {
       ...exact,
       lostMs: lossOf(state, copy, home, before),
-      waits: state.standbys.refusals.get(volume) ?? null,
+      ...state.standbys.refusals.get(volume),
     };
   const plan = planOf(state, volume);
   const isFollowed = plan?.keepers.includes(state.self) && from === home && isCovered(state, copy);

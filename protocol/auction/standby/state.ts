@@ -18,7 +18,7 @@ export interface StandbysState {
   /** what to do about pauses that are near their limit, by volume */
   warnings: Map<string, string | undefined>;
   /** why the last automatic failover was refused, by volume */
-  refusals: Map<string, string>;
+  refusals: Map<string, Refusal>;
   /** the last pull of each image of the kept volumes' tasks: its start, and why it has failed; `refusal`: the registry's, while other hosts are asked */
   pulls: Map<string, { at: Millis; error: string | null; refusal?: string }>;
   /** when the joint pause of each volume was last too long */
@@ -67,3 +67,6 @@ export const createStandbys = (leases = createLeases()): StandbysState => ({
   pulls: new Map(),
   majority: { since: null, lookedAt: Number.NEGATIVE_INFINITY },
 });
+
+/** Why a volume has not failed over to this host, as the host's row has it. */
+export type Refusal = { waits: string; isDue: boolean };

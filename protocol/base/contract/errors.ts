@@ -25,4 +25,17 @@ export type ErrorCode = keyof typeof ERROR_STATUS;
 export interface Failure {
   code: ErrorCode;
   message: string;
+  /** only where a caller has to tell errors of one code apart; absent from agents before 0.6 */
+  kind?: FailureKind;
 }
+
+export const FAILURE_KINDS = [
+  'unknown-route',
+  'unknown-key',
+  'wrong-host',
+  'service-stopped',
+  'still-starting',
+  'still-leased',
+  'no-mirror',
+] as const;
+export type FailureKind = (typeof FAILURE_KINDS)[number];

@@ -21,9 +21,34 @@ export interface DeployResult {
   findings?: Finding[];
   /** changes in words: `image web:1 -> web:2`; absent from agents of 0.1.0 */
   changes?: string[];
+  /** `changes` with their kinds; absent if there are none, and from agents before 0.6 */
+  changeList?: ListedChange[];
   /** the release that the command has asked for, as in `ServiceInfo`; absent from older agents */
   release?: string;
 }
+
+export interface ListedChange {
+  kind: ChangeKind;
+  text: string;
+  /** the configs or secrets that have new content */
+  names?: string[];
+}
+
+/** `dropped`: a release that waited. `resumed`: a paused update. `setting`: anything else. Later releases may add kinds. */
+export type ChangeKind =
+  | 'image'
+  | 'environment'
+  | 'config'
+  | 'secret'
+  | 'replicas'
+  | 'ports'
+  | 'domains'
+  | 'stopped'
+  | 'started'
+  | 'restart'
+  | 'dropped'
+  | 'resumed'
+  | 'setting';
 
 /** The changes that a deploy would make to one service. */
 export interface DeployPlan extends DeployResult {
@@ -37,6 +62,8 @@ export interface Difference {
   key: string;
   before: string | null;
   after: string | null;
+  /** a printed plan leaves out these values: variables, commands, labels and drivers' options; absent from agents before 0.6 */
+  isPrivate?: boolean;
 }
 
 export interface PlannedTask {

@@ -121,8 +121,10 @@ export interface TaskInfo {
   reserved?: Reserved;
   /** restarts since the task got its version, as its restart policy counts them */
   restarts?: number;
-  /** only after a restart: when and how its last container has ended */
-  lastExit?: { at: string; text: string };
+  /** only after a restart: when and how its last container has ended; `isClean`: with code 0, absent before 0.6 */
+  lastExit?: { at: string; text: string; isClean?: boolean };
+  /** only during the short pause after the loss of its host: what else keeps it from starting, or an empty text */
+  obstacle?: string;
   /** only if the kernel has killed one of its processes for memory: the last time, to a minute */
   outOfMemoryAt?: string;
   /** only if it is unhealthy and is never stopped for that, since it writes to a volume or has `unhealthy: keep` */

@@ -3,6 +3,7 @@
 import type { ServiceInfo, TaskInfo } from '../contract/api.ts';
 import type { Wanted } from '../contract/results.ts';
 import { fromNanos } from '../time.ts';
+import { hasChange } from '../words/older.ts';
 import { crashesAlone, isFreeWatch } from './crashes.ts';
 import { withReleaseFaults } from './release-faults.ts';
 import { judge, makesVersion, type Standing } from './standing.ts';
@@ -56,8 +57,7 @@ export function createWait(
     if (!service) return known.has(one.result.id) ? { ...standing, ...REMOVED } : standing;
     known.add(service.id);
     if (!service.stopped) started.add(service.id);
-    else if (started.has(service.id) && !one.result.changes?.includes('stopped'))
-      return { ...standing, ...STOPPED };
+    else if (started.has(service.id) && !hasChange(one.result, 'stopped')) return { ...standing, ...STOPPED };
     // A repeated command changes nothing, and yet waits for the update that the first one has begun.
     if (service.wentBack === false && service.release === one.result.release) forward.add(service.id);
     return watch(now, look, one, service, standing);

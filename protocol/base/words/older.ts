@@ -2,6 +2,8 @@
  * Reads the sentences that older rows and agents have in place of kinds. No other file may decide by shoal's own words.
  * The words here are frozen copies: they stay as they are when a message is reworded.
  */
+import type { FailureKind } from '../contract/errors.ts';
+import type { ChangeKind, DeployResult, Difference, ListedChange } from '../contract/results.ts';
 import type { Failed, Failure, Reason } from '../reasons/reason.ts';
 
 /** Texts of a claim, as release 0.1 has stored them. */
@@ -48,3 +50,80 @@ function failedBy(read: Read | undefined, line: string | undefined): Failed | un
  */
 const isOfFailure = ({ note, failure }: Lines): boolean =>
   failure !== undefined && note.startsWith(failure.slice(failure.indexOf(': ') + 2));
+
+const kindBy = <Kind>(words: [Kind, RegExp][], text: string): Kind | undefined =>
+  words.find(([, form]) => form.test(text))?.[0];
+
+/** The changes of 0.5 that anything decides by. */
+const CHANGES: [ChangeKind, RegExp][] = [
+  ['replicas', /^replicas /],
+  ['started', /^started$/],
+  ['stopped', /^stopped$/],
+  ['domains', /^(label shoal\.)?host$/],
+  ['config', /^config /],
+  ['secret', /^secret /],
+];
+
+function olderChange(text: string): ListedChange {
+  const kind = kindBy(CHANGES, text) ?? 'setting';
+  return kind === 'config' || kind === 'secret'
+    ? { kind, text, names: text.split(/,? /).slice(1) }
+    : { kind, text };
+}
+
+type Changes = Pick<DeployResult, 'changes' | 'changeList'>;
+
+export const changeListOf = ({ changeList, changes = [] }: Changes): ListedChange[] =>
+  changeList ?? changes.map(olderChange);
+
+export const hasChange = (result: Changes, kind: ChangeKind): boolean =>
+  changeListOf(result).some((one) => one.kind === kind);
+
+/** Reads what a stored deploy has changed besides the containers. */
+export const restOf = ({ rest, restKinds }: { rest: string[]; restKinds: string[] | undefined }) =>
+  rest.map((text, at) => ({ kind: restKinds?.[at] ?? olderChange(text).kind, text }));
+
+/** An agent of 0.5 does not say which mounts and networks have options, so all of them count. */
+const PRIVATE_KEYS =
+  /^(environment|(container )?label|command|entrypoint|healthcheck test|log driver options|mounts|networks|resources reservations devices)\b/;
+
+export const isPrivateDifference = ({ key, isPrivate }: Difference): boolean =>
+  isPrivate ?? PRIVATE_KEYS.test(key);
+
+const FAILURES: [FailureKind, RegExp][] = [
+  ['unknown-route', /there is no such endpoint$/],
+  ['unknown-key', /^request body: value: Unrecognized key/],
+  ['wrong-host', /^--host /],
+  ['service-stopped', /^\S+ is stopped: `shoal start \S+` starts it$/],
+  ['still-starting', /its agent is still starting: try again in a few seconds$/],
+  ['still-leased', /may not have paused its tasks yet/],
+  ['no-mirror', /cannot copy by blocks: that needs Linux/],
+];
+
+export const olderFailureKind = (message: string): FailureKind | undefined => kindBy(FAILURES, message);
+
+/** True for the answer of a release that has no `shoal connect`. */
+export const lacksConnect = (said: string): boolean => said.startsWith('no such command');
+
+export const causeOfReturn = ({ why, isOfRequests }: { why: string; isOfRequests: boolean | undefined }) => ({
+  why,
+  isOfRequests: isOfRequests ?? why.includes('failed with the new release'),
+});
+
+export const isCleanExit = ({
+  text,
+  cleanEnds,
+}: {
+  text: string;
+  cleanEnds?: number | undefined;
+}): boolean => (cleanEnds === undefined ? text.startsWith('exited with code 0') : cleanEnds > 0);
+
+/** Takes the short pause after the loss of a host out of a task's message. */
+export const olderObstacle = (message: string): string =>
+  message
+    .split('; ')
+    .filter((part) => !part.includes('lost a moment ago'))
+    .join('; ');
+
+/** True if the reason of a standby host says that it only has to wait. */
+export const onlyWaits = (reason: string): boolean => / yet$|is checking the images$/.test(reason);

@@ -1,8 +1,11 @@
 /** Gives services their virtual IPs. The row gets the stamp of the service's other rows, so that all make one event (rules L3, L4). */
+
 import { chooseBlock } from '../../base/addresses/service-block.ts';
 import type { DeployResult } from '../../base/contract/results.ts';
 import type { State } from '../../base/state.ts';
+import { sameValue } from '../../base/wire/same.ts';
 import { ADDRESSES_GROUP, saysVip, storedBlock } from '../../model/services/addresses.ts';
+import { listing } from '../../model/services/changes.ts';
 import { liveServices } from '../../model/services/read.ts';
 import { writeGroup } from '../../model/services/write.ts';
 import type { Origin, Step } from '../guards/change.ts';
@@ -32,6 +35,8 @@ export function withAddresses(
   if (held && !isAsked) return result;
   giveAddresses(state, result.id, spec.Name, taken);
   if (!held) return result;
-  const changes = [...new Set([...(result.changes ?? []), 'endpoint mode'])];
-  return { ...result, result: 'updated', changed: [...result.changed, ADDRESSES_GROUP], changes };
+  const { changeList = [] } = result;
+  const mode = { kind: 'setting', text: 'endpoint mode' } as const;
+  const changes = changeList.some((one) => sameValue(one, mode)) ? changeList : [...changeList, mode];
+  return { ...result, result: 'updated', changed: [...result.changed, ADDRESSES_GROUP], ...listing(changes) };
 }

@@ -5,6 +5,7 @@ import type { Failure } from '../../base/contract/errors.ts';
 import type { State } from '../../base/state.ts';
 import { updateSets } from '../../model/autoupdate/sets.ts';
 import { ENDED_GROUP } from '../../model/services/auto-release.ts';
+import { listing } from '../../model/services/changes.ts';
 import { isFailure } from '../../model/services/find.ts';
 import { removeService, writeGroup } from '../../model/services/write.ts';
 import { currentGeneration, returnedGeneration } from '../../rows/records/generation.ts';
@@ -52,8 +53,8 @@ export function withRestarted({ results, restarted }: Applied): DeployResult[] {
     const restart = restarted.find(({ id }) => id === result.id);
     if (!restart) return result;
     const changed = [...result.changed, ...restart.changed];
-    const changes = [...(result.changes ?? []), ...(restart.changes ?? [])];
-    return { ...result, result: 'updated', changed, changes };
+    const changes = [...(result.changeList ?? []), ...(restart.changeList ?? [])];
+    return { ...result, result: 'updated', changed, ...listing(changes) };
   });
   return [...own, ...restarted.filter(({ id }) => !results.some((one) => one.id === id))];
 }

@@ -7,6 +7,7 @@ import type { DeployResult } from '../../base/contract/api.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { makesVersion } from '../../base/wait/standing.ts';
+import { listing } from '../../model/services/changes.ts';
 import { nextReleaseOf } from '../../model/services/next-release.ts';
 import { idOfName, readService, type Service } from '../../model/services/read.ts';
 import { awaitedBy, isWaitingFor, writeRelease } from './release.ts';
@@ -56,5 +57,6 @@ function restart(state: State, follower: Service, after: string): DeployResult {
     ? awaitedBy(state, follower, spec, { names: new Set([after]), since: next.stamp })
     : [];
   const changed = writeRelease(state, follower, spec, awaits);
-  return { service: name, id, result: 'updated', changed, changes: [`restart after ${after}`] };
+  const listed = listing([{ kind: 'restart', text: `restart after ${after}` }]);
+  return { service: name, id, result: 'updated', changed, ...listed };
 }

@@ -7,7 +7,7 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { ACCESS_RULE_LABEL, STOPPED_LABEL, WATCH_REQUESTS_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { makesVersion } from '../../base/wait/standing.ts';
-import { changesOf } from '../../model/services/changes.ts';
+import { listChanges, listing } from '../../model/services/changes.ts';
 import { NEXT_GROUP } from '../../model/services/next-release.ts';
 import { ACCESS_GROUP } from '../../model/services/private.ts';
 import { GROUPS, type Service, STOPPED_GROUP } from '../../model/services/read.ts';
@@ -20,7 +20,9 @@ import type { Renewal } from './release.ts';
 import { amendRelease, awaitedBy, DROPPED, dropRelease, writeRelease } from './release.ts';
 import { createService, resumeUpdate, writeLabels, writeMode, writePin } from './spec-rows.ts';
 
-type Written = Pick<DeployResult, 'changed' | 'changes'>;
+type Written = Pick<DeployResult, 'changed' | 'changes' | 'changeList'>;
+
+const DROP = { kind: 'dropped', text: DROPPED } as const;
 
 /** True for the origins that give whole specifications, as a deploy does. */
 export const isWhole = ({ origin }: Change): boolean => ['file', 'docker', 'restore'].includes(origin);
@@ -35,18 +37,18 @@ export function writeStep(state: State, change: Change, step: Step, renewal: Ren
   }
   const write = (): Written =>
     step.part ? writePart(state, held, spec, step.part) : writeAll(state, change, held, { ...step, awaits });
-  const { changed, changes } = stamp === undefined ? write() : writingAsOf(state, stamp, write);
+  const { changed, ...listed } = stamp === undefined ? write() : writingAsOf(state, stamp, write);
   const result = changed.length > 0 ? 'updated' : 'unchanged';
-  return { service: held.name, id: held.id, result, changed, changes, notes: [] };
+  return { service: held.name, id: held.id, result, changed, ...listed, notes: [] };
 }
 
 function writeAll(state: State, change: Change, held: Service, { spec, pin, awaits = [] }: Step): Written {
-  const changes = changesOf(held.spec, spec);
+  const changes = listChanges(held.spec, spec);
   const changed = writeRelease(state, held, spec, awaits, change.findings?.volumes?.found);
   if (pin) writePin(state, held.id, pin);
   // A file that asks for the present containers takes back the release that waits.
   if (change.origin === 'file' && !makesVersion(changed) && dropRelease(state, held))
-    return { changed: [...changed, NEXT_GROUP], changes: [...changes, DROPPED] };
+    return { changed: [...changed, NEXT_GROUP], ...listing([...changes, DROP]) };
   const listed = changed.length > 0 ? changes : [];
   // Other ports or `watch_requests` may be the fix for a task that was not accepted, and they make no new version (rule C57).
   const mayFix =
@@ -56,9 +58,9 @@ function writeAll(state: State, change: Change, held: Service, { spec, pin, awai
   if (mayResume && isWhole(change) && isPaused(state, held))
     return {
       changed: [...changed, resumeUpdate(state, { ...held, spec })],
-      changes: [...listed, 'the update resumes'],
+      ...listing([...listed, { kind: 'resumed', text: 'the update resumes' }]),
     };
-  return { changed, changes: listed };
+  return { changed, ...listing(listed) };
 }
 
 function writePart(state: State, held: Service, spec: ServiceSpec, part: NonNullable<Step['part']>): Written {
@@ -79,9 +81,9 @@ function writePart(state: State, held: Service, spec: ServiceSpec, part: NonNull
       return { changed: [STOPPED_GROUP] };
     case 'waiting':
       amendRelease(state, held, spec);
-      return { changed: [GROUPS.task], changes: changesOf(held.next?.spec ?? held.spec, spec) };
+      return { changed: [GROUPS.task], ...listing(listChanges(held.next?.spec ?? held.spec, spec)) };
     case 'drop':
-      return { changed: dropRelease(state, held) ? [NEXT_GROUP] : [], changes: [DROPPED] };
+      return { changed: dropRelease(state, held) ? [NEXT_GROUP] : [], ...listing([DROP]) };
   }
 }
 

@@ -48,6 +48,16 @@ export function nestedWith(state: State, path: string): string | undefined {
   )?.folder;
 }
 
+const bindText = (path: string): string => `the bind mount ${path}`;
+
+/** Names the bind mounts that may hold ordinary files, as `hostAccess` does. */
+export function bindsOfFiles(spec: ServiceSpec): string[] {
+  const sources = allMountsIn(spec.TaskTemplate).flatMap((mount) =>
+    mount.Type === 'bind' ? mount.Source : [],
+  );
+  return [...sources, ...followedFoldersOf(spec)].filter((path) => !path.endsWith('.sock')).map(bindText);
+}
+
 function hostMount(state: State, { mounts }: User, mount: Mount): string[] {
   if (mount.Type === 'tmpfs')
     return (mount.TmpfsOptions?.Options ?? []).flatMap(([word = '']) =>
@@ -62,7 +72,7 @@ function hostMount(state: State, { mounts }: User, mount: Mount): string[] {
   const { Source, ReadOnly, BindOptions } = mount;
   const isGranted = mounts.includes(Source) && nestedWith(state, Source) === undefined;
   const isHarmless = isGranted || (ReadOnly && TIME_ZONE.includes(Source));
-  return isHarmless && !BindOptions?.Propagation?.endsWith('shared') ? [] : [`the bind mount ${Source}`];
+  return isHarmless && !BindOptions?.Propagation?.endsWith('shared') ? [] : [bindText(Source)];
 }
 
 /** A repository may hold other stacks, so its password and credentials count as root. */
@@ -72,7 +82,7 @@ export const isBackupSecret = (state: State, { kind, name }: { kind: string; nam
 /** Names what a specification has that counts as root. */
 export const hostAccess = (state: State, user: User, spec: ServiceSpec): string[] => [
   ...allMountsIn(spec.TaskTemplate).flatMap((mount) => hostMount(state, user, mount)),
-  ...followedFoldersOf(spec).flatMap((path) => (user.mounts.includes(path) ? [] : `the bind mount ${path}`)),
+  ...followedFoldersOf(spec).flatMap((path) => (user.mounts.includes(path) ? [] : bindText(path))),
   ...settingsOf(spec).flatMap(({ reach, what }) => (reach === 'host' ? what : [])),
   ...usesOf(spec).flatMap((use) => (isBackupSecret(state, use) ? `the secret ${use.name} of a backup` : [])),
   ...list(state, access).flatMap(({ name, value }) =>

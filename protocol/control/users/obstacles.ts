@@ -11,7 +11,7 @@ import type { Service } from '../../model/services/read.ts';
 import { withLabels } from '../../model/services/write.ts';
 import { foundVolumes } from '../../model/volumes/fresh.ts';
 import { barredHolder, grantsOf, isCovered } from './grants.ts';
-import { isBackupSecret, refusal, specsOf, whyBarred } from './host-access.ts';
+import { bindsOfFiles, isBackupSecret, refusal, specsOf, whyBarred } from './host-access.ts';
 import { labelSetting } from './reach.ts';
 import { type Place, sharedThings, type Thing } from './shared-things.ts';
 
@@ -20,6 +20,7 @@ export interface Obstacle {
   service: string;
   what: string;
   isRoot?: boolean;
+  isBindOfFiles?: boolean;
   /** The domain is granted, but only with its access rule. */
   lacksRule?: boolean;
   /** the grant that would allow it */
@@ -73,8 +74,14 @@ export function ungranted(place: Place, held: Service | undefined, spec: Service
   });
 }
 
-export const asRoot = (stack: string, { Name }: ServiceSpec, settings: readonly string[]): Obstacle[] =>
-  settings.map((what) => ({ stack, service: Name, what, isRoot: true }));
+export const asRoot = (stack: string, spec: ServiceSpec, settings: readonly string[]): Obstacle[] =>
+  settings.map((what) => ({
+    stack,
+    service: spec.Name,
+    what,
+    isRoot: true,
+    isBindOfFiles: bindsOfFiles(spec).includes(what),
+  }));
 
 const wordsOf = (all: readonly Obstacle[]): string[] => [...new Set(all.map(({ what }) => what))];
 
@@ -95,7 +102,7 @@ function adviceOn(all: readonly Obstacle[]): string {
     const rest = all.every(({ grant }) => grant) ? '' : '; only an admin can deploy the rest';
     return `ask an admin to run ${commands.join(' and ')}${rest}`;
   }
-  if (all.some(({ what }) => what.startsWith('the bind mount ') && !what.endsWith('.sock')))
+  if (all.some(({ isBindOfFiles }) => isBindOfFiles))
     return 'ask an admin, or use `configs:` if a copy of the files is enough';
   return all.some(({ isRoot }) => isRoot) ? 'ask an admin' : 'ask an admin to deploy that once';
 }

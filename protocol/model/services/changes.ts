@@ -1,6 +1,7 @@
-/** Describes how two specifications differ. Values of variables, commands and labels may be secret, so they are left out. */
+/** Words a comparison of two specifications in brief. Values of variables, commands and labels may be secret, so they are left out. */
 
-import type { ContainerTemplate, PortConfig, ServiceSpec, TaskTemplate } from '../../base/contract/spec.ts';
+import type { ChangeKind, ListedChange } from '../../base/contract/results.ts';
+import type { PortConfig, ServiceSpec, TaskTemplate } from '../../base/contract/spec.ts';
 import {
   ATTACHABLE_LABEL,
   BACKUP_LABEL,
@@ -10,6 +11,7 @@ import {
   CREATE_LABEL,
   DEFAULT_PORT_LABEL,
   DEPENDS_ON_LABEL,
+  DOMAINS_LABEL,
   DRILL_LABEL,
   ENCRYPTED_LABEL,
   EXTERNAL_LABEL,
@@ -33,8 +35,8 @@ import {
   UNHEALTHY_LABEL,
   UPDATE_LABEL,
 } from '../../base/formats/labels.ts';
-import { IMAGE_LABEL } from '../../base/formats/spec.ts';
 import { sameValue } from '../../base/wire/same.ts';
+import { byKey, type Changed, type Comparison, compare, differing } from './compare.ts';
 import { createParts } from './options/created.ts';
 import { isGlobal, isJob, portsOf, replicasOf } from './parts.ts';
 
@@ -46,74 +48,99 @@ export interface Made {
   shared?: PortConfig[] | undefined;
 }
 
+const change = (kind: ChangeKind, text: string): ListedChange => ({ kind, text });
+const setting = ({ key }: Changed): ListedChange => change('setting', inWords(key));
+const textsOf = (list: readonly ListedChange[]): string[] => list.map(({ text }) => text);
+
+/** The keys of a result that say what has changed. */
+export const listing = (list: ListedChange[]): { changes: string[]; changeList?: ListedChange[] } =>
+  list.length > 0 ? { changes: textsOf(list), changeList: list } : { changes: [] };
+
 /** `image web:1 -> web:2`, `environment LOG_LEVEL`, `replicas 2 -> 3`; one entry for each difference. */
-export const changesOf = (before: ServiceSpec, after: ServiceSpec): string[] => [
-  ...changesOfTask(before.TaskTemplate, after.TaskTemplate),
-  ...modeChanges(before, after),
-  ...portChanges(portsOf(before), portsOf(after)),
-  ...(sameValue(before.Networks ?? [], after.Networks ?? []) ? [] : ['networks']),
-  ...labelChanges(before, after),
-  ...differing(rest(before), rest(after)).map(inWords),
-];
+export function listChanges(before: ServiceSpec, after: ServiceSpec): ListedChange[] {
+  const found = compare(before, after);
+  const { Name, Mode, EndpointSpec, Networks, ...others } = keyed(found.service);
+  const {
+    Ports,
+    Mode: endpointMode,
+    ...endpoint
+  } = keyed(differing(Object(EndpointSpec?.before), Object(EndpointSpec?.after)));
+  const rest = Object.values({ ...others, ...endpoint });
+  if (endpointMode) rest.push({ ...endpointMode, key: 'EndpointMode' });
+  return [
+    ...changesOfTask(found),
+    ...(Mode ? modeChanges(before, after) : []),
+    ...(Ports ? [portChange(portsOf(before), portsOf(after))] : []),
+    ...(Networks ? [setting(Networks)] : []),
+    ...found.labels.map(labelChange),
+    ...rest.sort(byKey).map(setting),
+  ];
+}
+
+export const changesOf = (before: ServiceSpec, after: ServiceSpec): string[] =>
+  textsOf(listChanges(before, after));
 
 /** Like `changesOf`, for the parts that containers are made of. */
-export const changesOfMade = (before: Made, after: Made): string[] => [
-  ...changesOfTask(before.task, after.task),
-  ...portChanges(allPorts(before), allPorts(after)),
-];
+export const changesOfMade = (before: Made, after: Made): string[] =>
+  changesOf(specOf(before), specOf(after));
 
-const allPorts = ({ shared = [], hostPorts }: Made): PortConfig[] => [...shared, ...hostPorts];
+const specOf = ({ task, shared = [], hostPorts }: Made): ServiceSpec => ({
+  Name: '',
+  TaskTemplate: task,
+  EndpointSpec: { Ports: [...shared, ...hostPorts] },
+});
 
-function changesOfTask(before: TaskTemplate, after: TaskTemplate): string[] {
-  const { ContainerSpec: old, ForceUpdate: _old, ...oldTask } = before;
-  const { ContainerSpec: now, ForceUpdate: _now, ...nowTask } = after;
-  const { Image: oldImage, Env: oldEnv, Configs: oldConfigs, Secrets: oldSecrets, ...oldContainer } = old;
-  const { Image: image, Env: env, Configs, Secrets, ...container } = now;
+const keyed = (list: Changed[]): Record<string, Changed> =>
+  Object.fromEntries(list.map((one) => [one.key, one]));
+
+function changesOfTask(found: Comparison): ListedChange[] {
+  const { Image, Configs, Secrets, ...container } = keyed(found.container);
+  const others = Object.values(container);
   const changes = [
-    ...(oldImage === image ? [] : [imageChange(oldImage, image)]),
-    ...variableChanges(oldEnv ?? [], env ?? []),
-    ...fileChanges('Config', oldConfigs, Configs),
-    ...fileChanges('Secret', oldSecrets, Secrets),
-    ...differing(oldContainer, container).flatMap((key) =>
-      key === 'Labels' ? changesOfLabels(old.Labels, now.Labels, oldImage !== image) : inWords(key),
-    ),
-    ...differing(oldTask, nowTask).map(inWords),
+    ...(Image ? [change('image', imageChange(String(Image.before), String(Image.after)))] : []),
+    ...variableChanges(found.variables),
+    ...(Configs ? [fileChange('Config', Configs)] : []),
+    ...(Secrets ? [fileChange('Secret', Secrets)] : []),
+    ...others.filter(({ key }) => key < 'Labels').map(setting),
+    ...containerLabelChanges(found),
+    ...others.filter(({ key }) => key > 'Labels').map(setting),
+    ...found.task.map(setting),
   ];
   // Every other change replaces the containers as well, so the restart needs no mention.
-  const isForced = changes.length === 0 && (before.ForceUpdate ?? 0) !== (after.ForceUpdate ?? 0);
-  return isForced ? ['restart'] : changes;
+  return changes.length === 0 && found.isForced ? [change('restart', 'restart')] : changes;
 }
 
 /** `config nginx.conf, tls.pem`, or `configs` if one has another place in the containers or none. */
-function fileChanges(kind: 'Config' | 'Secret', before: unknown, after: unknown): string[] {
-  const [old, now] = [before, after].map((uses) => (Array.isArray(uses) ? uses.map(Object) : []));
-  if (!old || !now || sameValue(old, now)) return [];
-  const noun = kind.toLowerCase();
-  const placesOf = (uses: object[]): unknown => uses.map((use) => ({ ...use, [`${kind}ID`]: '' }));
-  if (!sameValue(placesOf(old), placesOf(now))) return [`${noun}s`];
-  const changed = now.filter((use, at) => use[`${kind}ID`] !== old[at][`${kind}ID`]);
-  return [`${noun} ${changed.map((use) => use[`${kind}Name`]).join(', ')}`];
+function fileChange(type: 'Config' | 'Secret', changed: Changed): ListedChange {
+  const [old = [], now = []] = [changed.before, changed.after].map((uses) =>
+    Array.isArray(uses) ? uses.map(Object) : [],
+  );
+  const placesOf = (uses: object[]): unknown => uses.map((use) => ({ ...use, [`${type}ID`]: '' }));
+  if (!sameValue(placesOf(old), placesOf(now))) return setting(changed);
+  const kind = type === 'Config' ? 'config' : 'secret';
+  const names = now
+    .filter((use, at) => use[`${type}ID`] !== old[at][`${type}ID`])
+    .map((use) => use[`${type}Name`]);
+  return { kind, text: `${kind} ${names.join(', ')}`, names };
 }
 
 /** Some labels are options of containers, which have names of their own. */
-function changesOfLabels(
-  before: ContainerTemplate['Labels'],
-  after: ContainerTemplate['Labels'],
-  hasNewImage: boolean,
-): string[] {
-  const names = differing(before, after).flatMap((label) => {
+function containerLabelChanges({ containerLabels, hasNewImage }: Comparison): ListedChange[] {
+  const all = containerLabels.flatMap(({ key, before, after }) => {
     // This label also changes when a built image gives way to one that was not built.
-    if (label === BUILT_ID_LABEL && hasNewImage) return [];
-    if (label === CREATE_LABEL)
-      return differing(partsIn(before?.[label]), partsIn(after?.[label])).map(inWords);
-    if (label === MESH_SOCKET_LABEL && before?.[SOCKET_LABEL] !== after?.[SOCKET_LABEL]) return [];
-    return label.startsWith(LABEL_PREFIX) ? label.slice(LABEL_PREFIX.length).replaceAll('-', ' ') : 'labels';
+    if (key === BUILT_ID_LABEL && hasNewImage) return [];
+    if (key === CREATE_LABEL) return differing(partsIn(before), partsIn(after)).map(setting);
+    if (key === MESH_SOCKET_LABEL && containerLabels.some((one) => one.key === SOCKET_LABEL)) return [];
+    const text = key.startsWith(LABEL_PREFIX)
+      ? key.slice(LABEL_PREFIX.length).replaceAll('-', ' ')
+      : 'labels';
+    return change(key === DOMAINS_LABEL ? 'domains' : 'setting', text);
   });
-  return [...new Set(names)];
+  return all.filter((one, at) => all.findIndex((other) => sameValue(one, other)) === at);
 }
 
 /** The keys of both levels of the label: `Domainname`, `CpuShares`. */
-function partsIn(text: string | undefined): object {
+function partsIn(text: string | undefined): Record<string, unknown> {
   const { HostConfig, ...others } = createParts(text) ?? {};
   return { ...others, ...Object(HostConfig) };
 }
@@ -128,25 +155,21 @@ function imageChange(before: string, after: string): string {
   return `image ${now} (${from} -> ${to})`;
 }
 
-function variableChanges(before: string[], after: string[]): string[] {
-  const [old, now] = [before, after].map(variables);
-  const set = [...now!].filter(([name, value]) => old!.get(name) !== value).map(([name]) => name);
-  const gone = [...old!.keys()].filter((name) => !now!.has(name));
+function variableChanges(variables: Changed<string>[]): ListedChange[] {
+  const set = variables.flatMap(({ key, after }) => (after === undefined ? [] : key));
+  const gone = variables.flatMap(({ key, after }) => (after === undefined ? key : []));
   return [
-    ...(set.length > 0 ? [`environment ${set.join(', ')}`] : []),
-    ...(gone.length > 0 ? [`environment without ${gone.join(', ')}`] : []),
+    ...(set.length > 0 ? [change('environment', `environment ${set.join(', ')}`)] : []),
+    ...(gone.length > 0 ? [change('environment', `environment without ${gone.join(', ')}`)] : []),
   ];
 }
 
-const variables = (env: string[]): Map<string, string> =>
-  new Map(env.map((variable) => [variable.split('=', 1)[0] ?? '', variable]));
-
-function modeChanges(before: ServiceSpec, after: ServiceSpec): string[] {
+function modeChanges(before: ServiceSpec, after: ServiceSpec): ListedChange[] {
   const [old, now] = [before, after].map((spec) => (isGlobal(spec) ? 'one on every host' : replicasOf(spec)));
   const [wasJob, isNowJob] = [isJob(before), isJob(after)];
   return [
-    ...(old === now ? [] : [`replicas ${old} -> ${now}`]),
-    ...(wasJob === isNowJob ? [] : [isNowJob ? 'a job' : 'no longer a job']),
+    ...(old === now ? [] : [change('replicas', `replicas ${old} -> ${now}`)]),
+    ...(wasJob === isNowJob ? [] : [change('setting', isNowJob ? 'a job' : 'no longer a job')]),
   ];
 }
 
@@ -178,43 +201,20 @@ const LABELS: Record<string, string> = {
   [METRICS_LABEL]: 'access to metrics',
 };
 
-const stopWord = (label: unknown): string => (typeof label === 'string' ? 'stopped' : 'started');
+export const stopChange = (isStop: boolean): ListedChange =>
+  isStop ? change('stopped', 'stopped') : change('started', 'started');
 
-/** Leaves out the label with the image name if the image has changed: that change is listed already. */
-function labelChanges(before: ServiceSpec, after: ServiceSpec): string[] {
-  const isSame = before.TaskTemplate.ContainerSpec.Image === after.TaskTemplate.ContainerSpec.Image;
-  return differing(before.Labels, after.Labels)
-    .filter((key) => isSame || key !== IMAGE_LABEL)
-    .map((key) => (key === STOPPED_LABEL ? stopWord(after.Labels?.[key]) : (LABELS[key] ?? `label ${key}`)));
+function labelChange({ key, after }: Changed<string>): ListedChange {
+  if (key === STOPPED_LABEL) return stopChange(after !== undefined);
+  return change(key === DOMAINS_LABEL ? 'domains' : 'setting', LABELS[key] ?? `label ${key}`);
 }
 
-function portChanges(before: PortConfig[], after: PortConfig[]): string[] {
-  if (sameValue(before, after)) return [];
+function portChange(before: PortConfig[], after: PortConfig[]): ListedChange {
   const [old, now] = [before, after].map(
     (ports) => ports.map((port) => `${port.PublishedPort || '*'}:${port.TargetPort}`).join(', ') || 'none',
   );
-  return [old === now ? 'ports' : `ports ${old} -> ${now}`];
+  return change('ports', old === now ? 'ports' : `ports ${old} -> ${now}`);
 }
-
-function rest({ Name, Labels, TaskTemplate, Mode, EndpointSpec, Networks, ...others }: ServiceSpec): object {
-  const { Ports, Mode: EndpointMode, ...endpoint } = EndpointSpec ?? {};
-  return { ...others, ...endpoint, EndpointMode };
-}
-
-/** Keys whose values differ. An empty value counts as absent. */
-function differing(old: object | undefined, now: object | undefined): string[] {
-  // Clients may have sent null, which a default value of a parameter lets pass.
-  const [before, after] = [old ?? {}, now ?? {}];
-  const read = (from: object, key: string): unknown => {
-    const value: unknown = Reflect.get(from, key);
-    return isEmpty(value) ? undefined : value;
-  };
-  const keys = new Set([...Object.keys(before), ...Object.keys(after)]);
-  return [...keys].filter((key) => !sameValue(read(before, key), read(after, key))).sort();
-}
-
-const isEmpty = (value: unknown): boolean =>
-  value === null || (typeof value === 'object' && Object.keys(value).length === 0);
 
 const WORDS: Record<string, string> = {
   Args: 'command',

@@ -1,58 +1,91 @@
-/** Lists what differs between two specifications, with old and new values. */
+/** Words a comparison of two specifications with old and new values. */
 
 import type { Difference } from '../../base/contract/results.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
+import * as labels from '../../base/formats/labels.ts';
 import { HIDDEN, looksSecret } from '../../base/formats/passwords.ts';
-import { IMAGE_LABEL } from '../../base/formats/spec.ts';
+import { IMAGE_LABEL, STACK_LABEL } from '../../base/formats/spec.ts';
 import { shorten } from '../../base/text/shorten.ts';
-import { sameValue } from '../../base/wire/same.ts';
 import { inWords } from './changes.ts';
+import { byKey, type Changed, compare, differing } from './compare.ts';
 import { isObject } from './parts.ts';
 
 const MAX_VALUE = 200;
+const OWN_LABELS = new Set<unknown>([...Object.values(labels), IMAGE_LABEL, STACK_LABEL]);
+const COMMANDS = ['Args', 'Command', 'Test'];
+const DRIVER_OPTIONS = ['Options', 'DriverOpts'];
+
+type Leaf = Changed & { isPrivate: boolean };
 
 /** Returns no differences if a specification is absent: the service is then new or removed as a whole. */
-export function differencesOf(before: ServiceSpec | undefined, after: ServiceSpec | undefined): Difference[] {
+export function differencesOf(
+  before: ServiceSpec | undefined,
+  after: ServiceSpec | undefined,
+  { hidesVariables = false } = {},
+): Difference[] {
   if (!before || !after) return [];
-  const [old, now] = [leavesOf(before), leavesOf(after)];
-  // The label only repeats the new image.
-  if (old.get('image') !== now.get('image'))
-    for (const leaves of [old, now]) leaves.delete(`label ${IMAGE_LABEL}`);
-  return [...new Set([...old.keys(), ...now.keys()])]
-    .filter((key) => !sameValue(old.get(key) ?? null, now.get(key) ?? null))
-    .sort()
-    .map((key) => ({ key, before: textOf(key, old.get(key)), after: textOf(key, now.get(key)) }));
+  const found = compare(before, after);
+  const leaves = [
+    ...[...found.service, ...found.task, ...found.container].flatMap((one) => leavesOf(one, '', false)),
+    ...found.labels.map((one) => labelLeaf('label', one)),
+    ...found.containerLabels.map((one) => labelLeaf('container label', one)),
+  ];
+  const variables = found.variables.map(variableLeaf).filter((one) => one.before !== one.after);
+  return [
+    ...leaves.map((one) => worded(one, false)),
+    ...variables.map((one) => worded(one, hidesVariables)),
+  ].sort(byKey);
 }
 
-/** All values of a specification by their paths, such as `environment LOG_LEVEL`. */
-function leavesOf(spec: ServiceSpec): Map<string, unknown> {
-  const { TaskTemplate, Labels, ...rest } = spec;
-  const { ContainerSpec, ForceUpdate, ...task } = TaskTemplate;
-  const { Env = [], Labels: ContainerLabels, ...container } = ContainerSpec;
-  const leaves = new Map<string, unknown>();
-  for (const part of [rest, task, container]) collect(leaves, part, '');
-  for (const [name, value] of Object.entries(Labels ?? {})) leaves.set(`label ${name}`, value);
-  for (const [name, value] of Object.entries(ContainerLabels ?? {}))
-    leaves.set(`container label ${name}`, value);
-  for (const variable of Env ?? []) {
-    const [name = '', ...value] = variable.split('=');
-    leaves.set(`environment ${name}`, value.join('='));
-  }
-  return leaves;
+/** Goes down to the single values, whose keys are paths such as `restart policy delay`. */
+function leavesOf({ key, before, after }: Changed, path: string, isInPrivate: boolean): Leaf[] {
+  const at = path + inWords(key);
+  const values = [before, after];
+  if (values.some((value) => value !== undefined && !isObject(value)))
+    return [
+      { key: at, before, after, isPrivate: isInPrivate || values.some((value) => holdsPrivate(key, value)) },
+    ];
+  return differing(Object(before), Object(after)).flatMap((inner) =>
+    leavesOf(inner, `${at} `, isInPrivate || DRIVER_OPTIONS.includes(key)),
+  );
 }
 
-function collect(leaves: Map<string, unknown>, part: object, path: string): void {
-  for (const [key, value] of Object.entries(part)) {
-    const at = path ? `${path} ${inWords(key)}` : inWords(key);
-    if (isObject(value)) collect(leaves, value, at);
-    else if (value !== null && value !== undefined && !(Array.isArray(value) && value.length === 0))
-      leaves.set(at, value);
-  }
+/** Looks inside a value, since a list of mounts or networks is shown as a whole. */
+function holdsPrivate(key: string, value: unknown): boolean {
+  if (COMMANDS.includes(key) || (DRIVER_OPTIONS.includes(key) && isObject(value))) return true;
+  if (typeof value !== 'object' || value === null) return false;
+  const isPrivate = key === 'Labels' ? isPrivateLabel : holdsPrivate;
+  return Object.entries(value).some(([name, inner]) => isPrivate(name, inner));
 }
 
-function textOf(key: string, value: unknown): string | null {
-  if (value === undefined) return null;
-  const text = typeof value === 'string' ? value : JSON.stringify(value);
-  if (key !== 'image' && looksSecret(key, text)) return HIDDEN;
-  return shorten(text, MAX_VALUE);
+/** Those of shoal's labels that hold JSON may have commands and options in it. */
+const isPrivateLabel = (name: string, value: unknown): boolean =>
+  !OWN_LABELS.has(name) || String(value).includes('{');
+
+function labelLeaf(noun: string, { key, before, after }: Changed): Leaf {
+  return {
+    key: `${noun} ${key}`,
+    before,
+    after,
+    isPrivate: isPrivateLabel(key, before) || isPrivateLabel(key, after),
+  };
+}
+
+function variableLeaf({ key, before, after }: Changed<string>): Leaf {
+  const start = key.length + 1;
+  return {
+    key: `environment ${key}`,
+    before: before?.slice(start),
+    after: after?.slice(start),
+    isPrivate: true,
+  };
+}
+
+function worded({ key, before, after, isPrivate }: Leaf, isHidden: boolean): Difference {
+  const textOf = (value: unknown): string | null => {
+    if (value === undefined) return null;
+    const text = typeof value === 'string' ? value : JSON.stringify(value);
+    return isHidden || (key !== 'image' && looksSecret(key, text)) ? HIDDEN : shorten(text, MAX_VALUE);
+  };
+  return { key, before: textOf(before), after: textOf(after), isPrivate };
 }

@@ -4,6 +4,7 @@ import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
+import { onlyWaits } from '../../base/words/older.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import {
   hostBody,
@@ -99,11 +100,8 @@ export function lossText(state: State, volume: string, lostMs: Millis): string {
   return `at most the last ${span} of writes${before}`;
 }
 
-/** Matches the reasons of a standby host that only has to wait. They are texts in its row, and the same in all versions. */
-const ONLY_WAITS = / yet$|is checking the images$/;
-
 /** True if the volume will fail over to this standby automatically. */
-export const isFailoverDue = ({ waits }: KnownStandby): boolean => ONLY_WAITS.test(waits ?? '');
+export const isFailoverDue = ({ waits, isDue }: KnownStandby): boolean => isDue ?? onlyWaits(waits ?? '');
 
 /** Names the command that fails over, and what it gives up, unless that would break a fence (rule D30). Null: no live host has a standby. */
 export function failoverAdvice(state: State, volume: string): string | null {

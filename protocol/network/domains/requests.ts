@@ -125,12 +125,7 @@ function logLikelihood(errors: number, answers: number): number {
   return term(errors) + term(successes);
 }
 
-const VERDICT = 'failed with the new release';
-
 export function verdictText(domain: string, baseline: Baseline, trial: Trial): string {
   const percentBefore = Math.round(baseline.errorShare * 100);
-  return `${trial.errors} of ${trial.answers} requests for ${domain} ${VERDICT}, and ${percentBefore} % before`;
+  return `${trial.errors} of ${trial.answers} requests for ${domain} failed with the new release, and ${percentBefore} % before`;
 }
-
-/** True if the reason for a rollback came from `verdictText`. The text is all that the rollback's row keeps of its cause. */
-export const isOfRequests = (why: string): boolean => why.includes(VERDICT);

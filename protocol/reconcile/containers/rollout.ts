@@ -41,6 +41,7 @@ import { type UpdatePolicy, updatePolicyOf } from '../../model/services/update-p
 import { MAX_LINE, RUN } from '../../rows/records/claim.ts';
 import { currentGeneration, type Generation } from '../../rows/records/generation.ts';
 import { isWorker } from '../../rows/records/member.ts';
+import type { ReturnCause } from '../../rows/records/rollout.ts';
 import { isComplete, nextReturn, type RolloutBody } from '../../rows/records/rollout.ts';
 import { entriesOfService, ownerBody } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
@@ -172,21 +173,21 @@ function forgetRecovered(state: State, service: Service, watch: Watch): void {
  * Rolls the whole service back to its former version, unless `obstacleToReturn` finds a reason to wait (rule
  * C24).
  */
-function goBack(state: State, service: Service, { why }: UpdateFailures): void {
+function goBack(state: State, service: Service, { why, isOfRequests }: UpdateFailures): void {
   const to = versionBefore(state, service);
   const obstacle = obstacleToReturn(state, service);
   if (obstacle) lookAgainAt(state, service.id, obstacle.until);
   if (to === null || obstacle || (state.identity.role !== 'operator' && needsOperator(state, service)))
     return;
-  writeReturn(state, service, to, why ?? '');
+  writeReturn(state, service, to, { why: why ?? '', isOfRequests });
 }
 
 /** Writes that the service returns from the version in its rows to a former one. */
-export function writeReturn(state: State, service: Service, to: Generation, why: string): void {
+export function writeReturn(state: State, service: Service, to: Generation, cause: ReturnCause): void {
   const times = nextReturn(state.table, service.id);
   // The rollback must be later than the change that it takes back, whose stamp may be ahead of the clock.
   const at = Math.max(state.wall, service.updatedAt);
-  const back = { from: currentGeneration(state.table, service.id), to, why, times, at };
+  const back = { from: currentGeneration(state.table, service.id), to, ...cause, times, at };
   writeUpdate(state, service, { back });
 }
 

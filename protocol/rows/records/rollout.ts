@@ -38,6 +38,8 @@ const parse = object({
       from: text(80),
       to: text(80),
       why: text(600),
+      /** the release has failed requests (rule C29); hosts of 0.5 do not say */
+      isOfRequests: optional(flag),
       times: integer(1, MAX_TIMES),
       at: integer(0, LAST_DATE_MS),
     }),
@@ -50,6 +52,7 @@ const parse = object({
 type Parsed = ReturnType<typeof parse>;
 export type RolloutBody = Pick<Parsed, 'generation' | 'slots' | 'floor'> & Partial<Parsed>;
 export type Return = NonNullable<Parsed['back']>;
+export type ReturnCause = { why: string; isOfRequests: boolean };
 export type FailingPath = NonNullable<Parsed['failingPath']>;
 
 export const rollout: RecordKind<RolloutBody> = {

@@ -37,6 +37,8 @@ const held = object({
   lostMs: nullable(integer()),
   /** for `failover: auto` while the primary is failed: why the volume has not failed over to this host */
   waits: nullable(text(MAX_WHY)),
+  /** with `waits`: the failover only needs time; hosts of 0.5 do not say */
+  isDue: optional(flag),
   /** why this host could not start the tasks */
   fault: optional(text(MAX_WHY)),
   /** the mark that the primary had when the sync began (rule D40) */

@@ -8,7 +8,7 @@ import { usersOf } from '../../model/volumes/of-slot.ts';
 import { routesOf } from '../../network/domains/routes.ts';
 import { backupPlans } from '../backups/plans.ts';
 import { listProblems } from '../problems/index.ts';
-import { type ServiceReport, serviceReport } from '../queries/services.ts';
+import { type ServiceReport, serviceReport, shutPortsIn } from '../queries/services.ts';
 import { listRisks } from '../risks/index.ts';
 
 export function statusOf(state: State, stack?: string): StatusInfo {
@@ -51,9 +51,8 @@ function concerns(
   reports: ServiceReport[],
 ): boolean {
   const domains = reports.flatMap(({ service }) => routesOf(service.spec).map((route) => route.name));
-  const isOnHost = ({ info, tasks }: ServiceReport): boolean =>
-    tasks.some(({ host }) => host === name) ||
-    info.shutPorts?.some((line) => line.startsWith(`on ${name},`)) === true;
+  const isOnHost = ({ service, tasks }: ServiceReport): boolean =>
+    [...tasks, ...shutPortsIn(state, service)].some(({ host }) => host === name);
   switch (type) {
     case 'host':
       return kind === 'proxy-fault' ? domains.length > 0 : reports.some(isOnHost);

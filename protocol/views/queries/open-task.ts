@@ -80,7 +80,7 @@ export function openTask(
     exitCode: null,
     reserved: reservationsOf(service.spec.TaskTemplate),
     restarts: Math.max(0, ...wantedClaims(state, service, slot).map(({ body }) => body.attempts ?? 0)),
-    message: whyOpen(state, service, view, forecast),
+    ...whyOpen(state, service, view, forecast),
   };
 }
 
@@ -92,21 +92,21 @@ function whyOpen(
   service: Service,
   { slot, blocked }: SlotView,
   forecast: Forecast,
-): string | null {
+): Pick<TaskInfo, 'message' | 'obstacle'> {
   const lost = whyLost(state, service, slot);
-  if (lost) return lost;
+  if (lost) return { message: lost };
   const awaited = awaitedInSlot(state, service, slot);
-  if (awaited) return reasonText(state, awaited);
+  if (awaited) return { message: reasonText(state, awaited) };
   if (hasQueue(service) && !state.openSlots.has(slot))
-    return `waiting for its turn: at most ${concurrencyOf(service.spec)} run at a time`;
+    return { message: `waiting for its turn: at most ${concurrencyOf(service.spec)} run at a time` };
   const failed = lastFailure(state, service, slot);
-  const reasons = failed === undefined ? [] : [lastFailureText(state, failed)];
-  if (blocked)
-    reasons.push('its host was lost a moment ago: other hosts wait briefly before they take it over');
+  const failure = failed && lastFailureText(state, failed);
   const nomination = forecast(slot);
   const refusal = nomination && whyNowhere(state, service, nomination);
-  if (refusal) reasons.push(refusal);
-  return reasons.length > 0 ? reasons.join('; ') : null;
+  const obstacle = [failure, refusal].filter(Boolean).join('; ');
+  if (!blocked) return { message: obstacle || null };
+  const pause = 'its host was lost a moment ago: other hosts wait briefly before they take it over';
+  return { message: [failure, pause, refusal].filter(Boolean).join('; '), obstacle };
 }
 
 /** Returns why no host can take the slot. Null: some host can, or all hosts only pause after a failure. */

@@ -75,15 +75,20 @@ export function serviceInfo(state: State, service: Service): ServiceInfo {
   };
 }
 
-function shutPortsOf(state: State, { spec }: Service): Pick<ServiceInfo, 'shutPorts'> {
+/** Lists the published ports of a service that a host could not open. */
+export function shutPortsIn(state: State, { spec }: Service): { host: string; line: string }[] {
   const starts = sharedPortsOf(spec).map(
     ({ PublishedPort, Protocol = 'tcp' }) => `port ${PublishedPort}/${Protocol} `,
   );
-  const shutPorts = (starts.length > 0 ? liveHosts(state) : []).flatMap((host) =>
+  return (starts.length > 0 ? liveHosts(state) : []).flatMap((host) =>
     (hostBody(state, host)?.shut ?? [])
       .filter((line) => starts.some((start) => line.startsWith(start)))
-      .map((line) => `on ${hostName(state, host)}, ${line}`),
+      .map((line) => ({ host: hostName(state, host), line })),
   );
+}
+
+function shutPortsOf(state: State, service: Service): Pick<ServiceInfo, 'shutPorts'> {
+  const shutPorts = shutPortsIn(state, service).map(({ host, line }) => `on ${host}, ${line}`);
   return shutPorts.length > 0 ? { shutPorts } : {};
 }
 

@@ -14,6 +14,7 @@ import { isFailed } from '../../base/reasons/reason.ts';
 import { claimId, type Slot, slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
+import { isCleanExit } from '../../base/words/older.ts';
 import { isUnattended } from '../../membership/verdict/endpoints.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
 import { runsOf } from '../../model/schedules/runs.ts';
@@ -136,7 +137,11 @@ function taskInfo(state: State, service: Service, entry: ClaimEntry): TaskInfo {
     reserved: { nanoCpus: body.nanoCpus, memoryBytes: body.memoryBytes },
     restarts: body.attempts ?? 0,
     ...(body.lastExit && {
-      lastExit: { at: isoText(body.lastExit.at), text: body.lastExit.text },
+      lastExit: {
+        at: isoText(body.lastExit.at),
+        text: body.lastExit.text,
+        isClean: isCleanExit(body.lastExit),
+      },
     }),
     ...(body.oomAt !== undefined && { outOfMemoryAt: isoText(body.oomAt) }),
     ...(isLeftRunning(state, service, entry) && { isLeftRunning: true }),

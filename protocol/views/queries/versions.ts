@@ -18,8 +18,9 @@ import { holdsPartOfHost, needsHostPort, replacementOf } from '../../model/volum
 
 export function detailedHistory(state: State, service: Service, right: Right): VersionInfo[] {
   const versions = versionsOf(state, service.id);
+  // Only an admin gets the values of environment variables (rule A5).
   const compare = (before: ServiceSpec | undefined, after: ServiceSpec): Difference[] =>
-    differencesOf(before, after).map((one) => (right === 'admin' ? one : withoutValues(one)));
+    differencesOf(before, after, { hidesVariables: right !== 'admin' });
   const hasAnonymous = desiredSlots(state, service).some((slot) =>
     anonymousOf(state, slot).some(({ isFormer }) => !isFormer),
   );
@@ -43,12 +44,6 @@ const specOfMade = ({ task, hostPorts, shared = [] }: Made): ServiceSpec => ({
   TaskTemplate: task,
   Ports: [...shared, ...hostPorts],
 });
-
-/** Only an admin gets the values of environment variables (rule A5). */
-const withoutValues = ({ key, before, after }: Difference): Difference =>
-  key.startsWith('environment ')
-    ? { key, before: before === null ? null : '(hidden)', after: after === null ? null : '(hidden)' }
-    : { key, before, after };
 
 function replacementInfo(state: State, service: Service, hasAnonymous: boolean): ReplacementInfo {
   const { parallelism, delayMs, onFailure } = updatePolicyOf(service);

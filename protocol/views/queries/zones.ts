@@ -5,8 +5,8 @@ import type { Pointing, ZoneInfo } from '../../base/contract/zones.ts';
 import { PUBLIC_ADDRESS_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { shellWord } from '../../base/text/shell-word.ts';
 import { isoText } from '../../base/time.ts';
+import { takeNote } from '../../base/words/zones.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { hostName, hostWord } from '../../membership/verdict/view.ts';
 import { mayName } from '../../network/domains/access/console.ts';
@@ -78,17 +78,24 @@ function pointingOf(mesh: State, memory: ZoneMemory, name: string): Pointing {
 
 function zoneFaults(state: State, zone: Zone, memory: ZoneMemory | null): string[] {
   const error = memory && (standingOfZone(state, zone)?.error ?? memory.refusal);
+  const limits = zoneLimits(state, zone, memory);
+  return error ? [`the zone ${zone.name} cannot be read or changed: ${error}`, ...limits] : limits;
+}
+
+/** Lists the faults of a zone that do not come from its provider. */
+export const limitsOfZone = (state: State, name: string): string[] =>
+  zonesOf(state).flatMap((zone) =>
+    zone.name === name ? zoneLimits(state, zone, memoryOfZone(state, zone)) : [],
+  );
+
+function zoneLimits(state: State, zone: Zone, memory: ZoneMemory | null): string[] {
   return [
-    error && `the zone ${zone.name} cannot be read or changed: ${error}`,
     memory &&
       memory.names.length >= MAX_NAMES &&
       `shoal keeps at most ${MAX_NAMES} names in the zone ${zone.name}: use a wildcard domain for further ones`,
     memory && proxyHosts(state).every((host) => publicAddressesOf(state, host).length === 0) && NO_ADDRESS,
   ].filter((line) => typeof line === 'string');
 }
-
-const takeNote = (name: string): string =>
-  `${name} has DNS records that this mesh did not create, and shoal leaves them alone: \`shoal domain zone take ${shellWord(name)}\` replaces them`;
 
 const believedNotes = ({ addresses }: ZoneMemory): string[] =>
   addresses.some(({ isBelieved, outSince }) => isBelieved && outSince === null)

@@ -1,6 +1,5 @@
 /** A failover by hand honours the fence, and a stack's failover is one incident that is kept or undone (rules D27 to D31). */
 import { describe, expect, it } from 'vitest';
-import { STILL_LEASED } from '../../../protocol/auction/standby/fail-over.ts';
 import type { GivenStandby } from '../../../protocol/base/contract/standby.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { copyText } from '../../../protocol/base/words/volume-info.ts';
@@ -66,9 +65,11 @@ describe('a failover by hand', () => {
     split(mesh, [primary], [standbyHost, other]);
     runFor(mesh, 8_000);
     expect(taskAt(other)?.message).toMatch(/will take over by itself.*wait, or run `shoal failover db`/);
-    expect(refusalOf(mesh, standbyHost, failOver(standbyHost))).toContain(STILL_LEASED);
+    expect(refusalOf(mesh, standbyHost, failOver(standbyHost))).toContain(
+      'may not have paused its tasks yet',
+    );
     runFor(mesh, 15_000);
-    expect(refusalOf(mesh, other, failOver(standbyHost))).toContain(STILL_LEASED);
+    expect(refusalOf(mesh, other, failOver(standbyHost))).toContain('may not have paused its tasks yet');
     expect(planFailover(stateOf(primary), 'db')).toMatchObject({
       steps: [{ isResume: true, danger: expect.stringContaining('both hosts accept writes') }],
     });

@@ -1,11 +1,12 @@
 /** Endpoints for DNS zones. No answer contains a key. */
+
 import { z } from 'zod';
 import { cleanName, isWildcard, nameFault } from '../../../../protocol/base/formats/route.ts';
 import { exposedObjects } from '../../../../protocol/model/objects/exposed.ts';
 import { read as readObject } from '../../../../protocol/model/objects/store.ts';
 import { dnsZone, zoneCheck } from '../../../../protocol/model/objects/types/dns-zone.ts';
 import { zoneOf } from '../../../../protocol/network/domains/zones/zone.ts';
-import { listZones } from '../../../../protocol/views/queries/zones.ts';
+import { limitsOfZone, listZones } from '../../../../protocol/views/queries/zones.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import { readBody } from '../../../features/inputs/body.ts';
@@ -49,8 +50,7 @@ export const zones = {
       );
     const answer = await command(request, { command: 'putObject', type: dnsZone.type, name, value });
     await check(request, name);
-    const faults = read(request, listZones).find((zone) => zone.name === name)?.faults ?? [];
-    const notes = faults.filter((line) => !line.includes('cannot be read'));
+    const notes = read(request, (state) => limitsOfZone(state, name));
     return { ...answer, data: { zone: name, notes } };
   },
   'DELETE /zones/:zone': async (request) => {

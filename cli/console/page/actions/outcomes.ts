@@ -16,6 +16,7 @@ import {
   type Look,
   type WaitLimits,
 } from '../../../../protocol/base/wait/waiting.ts';
+import { hasChange } from '../../../../protocol/base/words/older.ts';
 import { endedText } from '../../../../protocol/base/words/stopped.ts';
 import { endNotes } from '../../../base/words/end-notes.ts';
 import { doneText, shortfallOf } from '../../../base/words/end-words.ts';
@@ -93,7 +94,7 @@ export function followAll(
     title,
     notesOf({ ...answer, data: { notes: results.flatMap(({ notes = [] }) => notes) } }),
   );
-  void (results.some(({ changes }) => changes?.includes('stopped'))
+  void (results.some((one) => hasChange(one, 'stopped'))
     ? followStop(results, show)
     : follow(results, show, {}, 0));
 }

@@ -59,7 +59,9 @@ export function ChangeVariable({ service, variable, values, onClose }: Props) {
           variable
         </label>
       )}
-      {isReady && <Differences differences={[{ key, before, after: isRemoved ? null : value }]} />}
+      {isReady && (
+        <Differences differences={[{ key, before, after: isRemoved ? null : value, isPrivate: false }]} />
+      )}
       <Effects change={change} effects={effects} />
     </Confirm>
   );

@@ -89,7 +89,11 @@ export function completeResults(state: State, command: Command, answer: unknown)
     if (!after) continue;
     result.release = releaseOf(after);
     const isDropped = state.services.get(result.id)?.next?.spec && !after.next?.spec;
-    if (isDropped && command.command !== 'deploy' && !result.changes?.includes(DROPPED))
+    if (
+      isDropped &&
+      command.command !== 'deploy' &&
+      !result.changeList?.some(({ kind }) => kind === 'dropped')
+    )
       result.notes = [...(result.notes ?? []), `${result.service}: ${DROPPED}; deploy it again`];
   }
 }

@@ -13,17 +13,17 @@ import { pinnedText } from '../../../base/formats/image-name.ts';
 import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
 import { stampedAt } from '../../../base/time.ts';
+import { causeOfReturn } from '../../../base/words/older.ts';
 import { imageOf, runsToEnd } from '../../../model/autoupdate/sets.ts';
 import { isSameRelease, keptDespite } from '../../../model/services/auto-release.ts';
 import { keptGenerations } from '../../../model/services/history.ts';
 import { droppedImage } from '../../../model/services/next-release.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { updatePolicyOf } from '../../../model/services/update-policy.ts';
-import { isOfRequests } from '../../../network/domains/requests.ts';
 import { writeReturn } from '../../../reconcile/containers/rollout.ts';
 import { MAX_LINE } from '../../../rows/records/claim.ts';
 import { currentGeneration, type Generation } from '../../../rows/records/generation.ts';
-import { isComplete } from '../../../rows/records/rollout.ts';
+import { isComplete, type ReturnCause } from '../../../rows/records/rollout.ts';
 import { tasksOfSlot } from '../../../views/queries/tasks.ts';
 import { applyChange } from '../../change/apply.ts';
 import type { Step } from '../../guards/change.ts';
@@ -38,6 +38,8 @@ const isWaiting = ({ auto, next }: Service): boolean =>
 /** True if the last automatic update of a service waits, or has made its present version. */
 export const mayBeTakenBack = (state: State, service: Service): boolean =>
   service.auto !== undefined && (isWaiting(service) || (isInPlace(state, service) && !service.back));
+
+const because = (why: string): ReturnCause => ({ why, isOfRequests: false });
 
 /** Ends this service's part of an automatic update, if the update has failed or an operator has objected. */
 export function reviewRelease(state: State, service: Service): void {
@@ -63,39 +65,44 @@ export function reviewRelease(state: State, service: Service): void {
   const kept = keptDespite(state.table, id, auto);
   const former = keptGenerations(state.table, id).at(-1);
   if (kept !== undefined && stampedAt(kept) < auto.stamp)
-    goBack(state, service, kept, 'an operator turned off its automatic updates at the same time');
+    goBack(state, service, kept, because('an operator turned off its automatic updates at the same time'));
   else if (droppedImage(state.table, id) === auto.image)
-    goBack(state, service, former, 'this version was abandoned on the other side of a network split');
+    goBack(
+      state,
+      service,
+      former,
+      because('this version was abandoned on the other side of a network split'),
+    );
   else if (failure !== undefined && !all.some((one) => obstacleToReturn(state, one)))
     goBack(state, service, former, failure);
 }
 
 /** Returns why a service has failed with the image of its automatic update, or null. */
-function failureOf(state: State, service: Service, all: readonly Service[]): string | null {
+function failureOf(state: State, service: Service, all: readonly Service[]): ReturnCause | null {
   const { auto, back } = service;
   if (!auto || !isInPlace(state, service)) return null;
-  if (back) return back.why;
+  if (back) return causeOfReturn(back);
   if (service.schedule || imageOf(service) !== auto.image) return null;
-  const why = (runsToEnd(service, all) ? failedRun(state, service) : null) ?? failedUpdate(state, service);
-  return why && `the new image ${pinnedText(auto.image)} has failed: ${why}`;
+  const cause = (runsToEnd(service, all) ? failedRun(state, service) : null) ?? failedUpdate(state, service);
+  return cause && { ...cause, why: `the new image ${pinnedText(auto.image)} has failed: ${cause.why}` };
 }
 
 /** The update of a job is complete once its task has ended, with whatever exit code. */
-function failedRun(state: State, service: Service): string | null {
+function failedRun(state: State, service: Service): ReturnCause | null {
   const slot = desiredSlots(state, service).find((one) =>
     wantedClaims(state, service, one).some(({ body }) => hasEndedBadly(body)),
   );
   const task = slot && tasksOfSlot(state, service, slot, true).find((one) => one.state === 'failed');
-  return task ? `${task.name}: ${task.message ?? 'failed'}` : null;
+  return task ? because(`${task.name}: ${task.message ?? 'failed'}`) : null;
 }
 
-function failedUpdate(state: State, service: Service): string | null {
+function failedUpdate(state: State, service: Service): ReturnCause | null {
   if (isComplete(state.table, service.id, service.generation)) return null;
-  const { slots, why } = updateFailures(state, service);
-  if (isOfRequests(why ?? '')) return why;
+  const { slots, why, isOfRequests } = updateFailures(state, service);
+  if (isOfRequests) return { why: why ?? '', isOfRequests };
   const tolerated = updatePolicyOf(service).maxFailureRatio * desiredSlots(state, service).length;
   if (slots.size <= tolerated && !isStopped(state, service)) return null;
-  return why ?? `${service.name} did not become healthy`;
+  return because(why ?? `${service.name} did not become healthy`);
 }
 
 /** True if an operator's later command has left a service without the image that the update was to give it. */
@@ -105,10 +112,10 @@ function isWithdrawn(state: State, service: Service): boolean {
   return lastStamp(state, service) > auto.stamp && imageOf({ spec: next?.spec ?? spec }) !== auto.image;
 }
 
-function goBack(state: State, service: Service, to: Generation | undefined, why: string): void {
+function goBack(state: State, service: Service, to: Generation | undefined, cause: ReturnCause): void {
   // A service that was only restarted has no other version.
   if (imageOf(service) !== service.auto?.image) return;
-  if (isOfRequests(why) && keepsData(state, service)) return;
+  if (cause.isOfRequests && keepsData(state, service)) return;
   if (to !== undefined && keptGenerations(state.table, service.id).includes(to))
-    writeReturn(state, service, to, shorten(why, MAX_LINE));
+    writeReturn(state, service, to, { ...cause, why: shorten(cause.why, MAX_LINE) });
 }

@@ -10,7 +10,11 @@ import type { State } from '../../../base/state.ts';
 import { replaceContainer } from '../../../reconcile/containers/work.ts';
 
 /** The refusal of an agent that has not adopted its containers yet. The asking host waits for its end. */
-export const STILL_STARTING = failure('BUSY', 'its agent is still starting: try again in a few seconds');
+const STILL_STARTING = failure(
+  'BUSY',
+  'its agent is still starting: try again in a few seconds',
+  'still-starting',
+);
 
 export function restartTask(state: State, slot: Slot): { restarting: string } | Failure {
   const name = taskName(state, slot) ?? slot;

@@ -12,7 +12,7 @@ import { hostName } from '../../../membership/verdict/view.ts';
 import { put, read, remove } from '../../../model/objects/store.ts';
 import { type StoredDeploy, stackDeploys } from '../../../model/objects/types/stack-deploys.ts';
 import { stackFile } from '../../../model/objects/types/stack-file.ts';
-import { changesOf, type Made } from '../../../model/services/changes.ts';
+import { listChanges, type Made } from '../../../model/services/changes.ts';
 import { findStack, isFailure } from '../../../model/services/find.ts';
 import { isOnlyForced, versionsOf } from '../../../model/services/history.ts';
 import { isObject } from '../../../model/services/parts.ts';
@@ -22,6 +22,9 @@ import { membersOf, stackConfig } from '../../../views/queries/stacks.ts';
 const KEPT = 10;
 
 const numberOf = (state: State, id: string): number => versionsOf(state, id).at(-1)?.number ?? 0;
+
+const onlyStarts = ({ result, changeList = [] }: DeployResult): boolean =>
+  result === 'unchanged' || (changeList.length === 1 && changeList[0]?.kind === 'started');
 
 /** Call this before a command. Returns the function that records it afterwards, if it is the deploy of a stack. */
 export function deployRecorder(state: State, command: Command): (answer: unknown) => void {
@@ -33,7 +36,7 @@ export function deployRecorder(state: State, command: Command): (answer: unknown
   return (answer) => {
     const services = (answer as DeployResult[]).flatMap((one) => entryOf(state, one, former.get(one.id)));
     // A deploy that only starts the stack must not hide the one before from a rollback.
-    if (services.every(({ changes }) => changes.join() === 'started')) return;
+    if ((answer as DeployResult[]).every(onlyStarts)) return;
     const before = former.size > 0 ? (read(state, stackDeploys, stack) ?? []) : [];
     const about = { at: Math.floor(state.wall), by: hostName(state, state.self), caller };
     const sum = sumOf(state, answer as DeployResult[]);
@@ -84,7 +87,15 @@ function entryOf(
   former: { held: Service; number: number } | undefined,
 ): StoredDeploy['services'] {
   if (result === 'unchanged') return [];
-  const entry = { id, service, result, changes: inBrief(changes), rest: [], versions: undefined };
+  const entry = {
+    id,
+    service,
+    result,
+    changes: inBrief(changes),
+    rest: [],
+    restKinds: undefined,
+    versions: undefined,
+  };
   const after = readService(state.table, id);
   if (!former || !after) return [entry];
   const { held, number } = former;
@@ -92,9 +103,11 @@ function entryOf(
   const isRenewed = !isOnlyForced(madeBy(held.spec), madeBy(wanted));
   const image = held.spec.Labels?.[IMAGE_LABEL];
   const Labels = { ...wanted.Labels, ...(image !== undefined && { [IMAGE_LABEL]: image }) };
-  const rest = changesOf(held.spec, { ...wanted, Labels, TaskTemplate: held.spec.TaskTemplate });
+  const others = listChanges(held.spec, { ...wanted, Labels, TaskTemplate: held.spec.TaskTemplate });
   const versions = [number, after.next?.spec ? number + 1 : numberOf(state, id)];
-  return [{ ...entry, rest: inBrief(rest), versions: isRenewed ? versions : undefined }];
+  const rest = inBrief(others.map(({ text }) => text));
+  const restKinds = others.slice(0, rest.length).map(({ kind }) => kind);
+  return [{ ...entry, rest, restKinds, versions: isRenewed ? versions : undefined }];
 }
 
 const lastSum = (state: State, stack: string): string | undefined =>

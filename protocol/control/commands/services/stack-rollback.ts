@@ -10,6 +10,7 @@ import { checkOf } from '../../../base/formats/check.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
+import { restOf } from '../../../base/words/older.ts';
 import { runsToEnd } from '../../../model/autoupdate/sets.ts';
 import { read } from '../../../model/objects/store.ts';
 import { type StoredDeploy, stackDeploys } from '../../../model/objects/types/stack-deploys.ts';
@@ -39,19 +40,20 @@ interface Step {
 }
 
 /** The same file makes these changes after `shoal scale` or `shoal stop`. */
-const BY_COMMANDS = /^(replicas |started$)/;
+const BY_COMMANDS = ['replicas', 'started'];
 
 /** A deploy that is repeated after a failure touches only the services that have failed, so all tries of one file count as one. */
 function touchedBy(deploys: readonly StoredDeploy[]): Touched[] {
   const last = deploys.at(-1)?.services ?? [];
   // A deploy that has changed only settings, such as a domain, is of another file although its containers are the same.
-  const isEdited = last.some(({ rest }) => rest.some((change) => !BY_COMMANDS.test(change)));
+  const isEdited = last.some((one) => restOf(one).some(({ kind }) => !BY_COMMANDS.includes(kind)));
   if (isEdited && last.every(({ versions }) => !versions)) return [...last];
   const tries = deploys.slice(deploys.findLastIndex(({ sum }) => sum !== deploys.at(-1)?.sum) + 1);
   const touched = new Map<string, Touched>();
   for (const one of tries.flatMap(({ services }) => services)) {
     const before = touched.get(one.id);
-    if (!before || one.versions) touched.set(one.id, { ...one, rest: before?.rest ?? one.rest });
+    const { rest, restKinds } = before ?? one;
+    if (!before || one.versions) touched.set(one.id, { ...one, rest, restKinds });
   }
   return [...touched.values()];
 }
@@ -123,12 +125,12 @@ function planOf(state: State, stack: string): { steps: Step[]; plan: StackRollba
     if (step !== null && typeof step === 'object') steps.push(step);
     // A release that waits has changed nothing yet but the replicas.
     const isDropped = typeof step === 'object' && step?.spec === null;
-    const rest = touched.rest.filter(
-      (one) => one !== 'started' && (!isDropped || one.startsWith('replicas')),
+    const rest = restOf(touched).filter(
+      ({ kind }) => kind !== 'started' && (!isDropped || kind === 'replicas'),
     );
     const whys = [
       ...(typeof step === 'string' ? [step] : []),
-      ...rest.map((one) => `this change is not rolled back: ${one}`),
+      ...rest.map((one) => `this change is not rolled back: ${one.text}`),
     ];
     return whys.map((why) => ({ service: touched.service, why }));
   });

@@ -9,6 +9,7 @@ import { STOPPED_LABEL } from '../../../base/formats/labels.ts';
 import type { State } from '../../../base/state.ts';
 import { fewOf } from '../../../base/text/few-of.ts';
 import { hostState, presentHosts, sortedNames } from '../../../membership/verdict/view.ts';
+import { listing, stopChange } from '../../../model/services/changes.ts';
 import { findServices, isFailure } from '../../../model/services/find.ts';
 import { idOfName, isAtStop, releaseOf, type Service, STOPPED_GROUP } from '../../../model/services/read.ts';
 import { withLabels } from '../../../model/services/write.ts';
@@ -63,7 +64,7 @@ function setStopped(state: State, services: Service[], isStop: boolean, notes: s
   return services.map((service, at) => {
     const { id, name, spec } = service;
     const outcome = isChanged(service)
-      ? { result: 'updated' as const, changed: [STOPPED_GROUP], changes: [isStop ? 'stopped' : 'started'] }
+      ? { result: 'updated' as const, changed: [STOPPED_GROUP], ...listing([stopChange(isStop)]) }
       : { result: 'unchanged' as const, changed: [], changes: [] };
     return {
       spec,

@@ -10,9 +10,10 @@ import type {
   TaskTemplate,
 } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { BUILT_ID_LABEL, DOMAINS_LABEL } from '../../../base/formats/labels.ts';
+import { BUILT_ID_LABEL } from '../../../base/formats/labels.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
+import { restOf } from '../../../base/words/older.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
 import { read } from '../../../model/objects/store.ts';
 import { stackDeploys } from '../../../model/objects/types/stack-deploys.ts';
@@ -146,7 +147,7 @@ export function rollbackService(
 function domainNotes(state: State, { id, name, stack }: Service): string[] {
   const deploys = (stack === null ? null : read(state, stackDeploys, stack)) ?? [];
   const last = deploys.flatMap(({ services }) => services).findLast((one) => one.id === id);
-  if (!last?.rest.includes(`label ${DOMAINS_LABEL}`)) return [];
+  if (!last || !restOf(last).some(({ kind }) => kind === 'domains')) return [];
   return [
     `the last deploy changed the domains of ${name}, which are not rolled back: deploy the previous file for that`,
   ];

@@ -20,6 +20,8 @@ const deploy = object({
       versions: optional(list(integer(), 2)),
       /** what has changed besides the containers */
       rest: list(text(300)),
+      /** the kind of each entry of `rest`; hosts of 0.5 write none */
+      restKinds: optional(list(text(40))),
     }),
   ),
 });

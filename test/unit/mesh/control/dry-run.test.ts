@@ -68,11 +68,11 @@ it('shows old and new values, and hides those that may be secret', () => {
     web('web:2', 2, ['LEVEL=debug', 'DB_PASSWORD=b', 'DB=pg://ann:b@db']),
   ]);
   expect(changed?.differences).toEqual([
-    { key: 'environment DB', before: '(hidden)', after: '(hidden)' },
-    { key: 'environment DB_PASSWORD', before: '(hidden)', after: '(hidden)' },
-    { key: 'environment LEVEL', before: 'info', after: 'debug' },
-    { key: 'image', before: 'web:1', after: 'web:2' },
-    { key: 'mode replicated replicas', before: '1', after: '2' },
+    { key: 'environment DB', before: '(hidden)', after: '(hidden)', isPrivate: true },
+    { key: 'environment DB_PASSWORD', before: '(hidden)', after: '(hidden)', isPrivate: true },
+    { key: 'environment LEVEL', before: 'info', after: 'debug', isPrivate: true },
+    { key: 'image', before: 'web:1', after: 'web:2', isPrivate: false },
+    { key: 'mode replicated replicas', before: '1', after: '2', isPrivate: false },
   ]);
   expect(changed?.tasks.map(({ action }) => action)).toEqual(['replace', 'create']);
 });

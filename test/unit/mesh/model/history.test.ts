@@ -209,9 +209,14 @@ it('the details of versions have their differences, and how a rollback replaces 
     detailedHistory(stateOf(hostOf(mesh, 1)), serviceOn(mesh), right).map(({ details }) => details);
   const [now, former] = detailsFor('admin');
   expect(now).toMatchObject({ fromNow: [], replacement: { stopsFirst: [], parallelism: 2, volumes: [] } });
-  expect(now?.differences).toContainEqual({ key: 'environment LEVEL', before: 'info', after: 'debug' });
+  expect(now?.differences).toContainEqual({
+    key: 'environment LEVEL',
+    before: 'info',
+    after: 'debug',
+    isPrivate: true,
+  });
   expect(former?.replacement).toMatchObject({ stopsFirst: ['data'], parallelism: null, volumes: ['data'] });
-  expect(former?.fromNow).toContainEqual({ key: 'image', before: 'web:2', after: 'web:1' });
+  expect(former?.fromNow).toContainEqual({ key: 'image', before: 'web:2', after: 'web:1', isPrivate: false });
   expect(JSON.stringify([now, former])).not.toMatch(/"(one|two)"/);
   expect(JSON.stringify(detailsFor('read'))).not.toMatch(/info|debug/);
 });

@@ -5,6 +5,7 @@ import { useState } from 'preact/hooks';
 import type { TaskInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { Problem } from '../../../../../protocol/base/contract/problems.ts';
 import type { MeshState } from '../../../../../protocol/base/contract/state.ts';
+import { olderObstacle } from '../../../../../protocol/base/words/older.ts';
 import { link } from '../../connection/index.ts';
 import { isChangingHost } from '../../frame/view.ts';
 import {
@@ -39,13 +40,8 @@ interface Said {
 const Since = ({ at }: { at: number }) => <span aria-hidden="true"> · {duration(now.value - at)}</span>;
 
 /** Returns why a task does not start; empty if it is on its way. The short pause after every loss is no obstacle. */
-const obstacleOf = ({ state, message }: TaskInfo): string =>
-  TASK_TONES[state] === 'busy'
-    ? ''
-    : (message ?? '')
-        .split('; ')
-        .filter((part) => !part.includes('lost a moment ago'))
-        .join('; ');
+const obstacleOf = ({ state, message, obstacle }: TaskInfo): string =>
+  TASK_TONES[state] === 'busy' ? '' : (obstacle ?? olderObstacle(message ?? ''));
 
 function ofStory({ hosts, startAt, tasks, waiting, took }: Story, mesh: MeshState): Said {
   const away = mesh.hosts.find(({ name, state }) => name === hosts[0] && state !== 'alive');

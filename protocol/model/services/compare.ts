@@ -1,0 +1,66 @@
+/** Compares two specifications. `changes.ts` words the result in brief, and `differences.ts` with its values. */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { IMAGE_LABEL } from '../../base/formats/spec.ts';
+import { sameValue } from '../../base/wire/same.ts';
+
+/** `key` is a key of Docker's specification, or the name of a variable or label. */
+export interface Changed<Value = unknown> {
+  key: string;
+  before: Value | undefined;
+  after: Value | undefined;
+}
+
+export interface Comparison {
+  service: Changed[];
+  task: Changed[];
+  container: Changed[];
+  /** whole entries, such as `LEVEL=debug`, in the order of the specifications */
+  variables: Changed<string>[];
+  labels: Changed<string>[];
+  containerLabels: Changed<string>[];
+  hasNewImage: boolean;
+  isForced: boolean;
+}
+
+export function compare(before: ServiceSpec, after: ServiceSpec): Comparison {
+  const [old, now] = [partsOf(before), partsOf(after)];
+  const hasNewImage = old.container.Image !== now.container.Image;
+  return {
+    service: differing(old.service, now.service),
+    task: differing(old.task, now.task),
+    container: differing(old.container, now.container),
+    variables: differingEntries(old.variables, now.variables),
+    // This label only repeats the new image.
+    labels: differing(old.labels, now.labels).filter(({ key }) => !hasNewImage || key !== IMAGE_LABEL),
+    containerLabels: differing(old.containerLabels, now.containerLabels),
+    hasNewImage,
+    isForced: old.forced !== now.forced,
+  };
+}
+
+function partsOf({ TaskTemplate, Labels: labels, ...service }: ServiceSpec) {
+  const { ContainerSpec, ForceUpdate, ...task } = TaskTemplate;
+  const { Env, Labels: containerLabels, ...container } = ContainerSpec;
+  const variables = new Map((Env ?? []).map((entry) => [entry.split('=', 1)[0] ?? '', entry]));
+  return { service, task, container, variables, labels, containerLabels, forced: ForceUpdate ?? 0 };
+}
+
+export const byKey = (a: { key: string }, b: { key: string }): number => (a.key < b.key ? -1 : 1);
+
+/** Lists the keys whose values differ, by name. */
+export const differing = <Value>(
+  old?: Record<string, Value>,
+  now?: Record<string, Value>,
+): Changed<Value>[] =>
+  // Clients may have sent null, which a default value of a parameter lets pass.
+  differingEntries(new Map(Object.entries(old ?? {})), new Map(Object.entries(now ?? {}))).sort(byKey);
+
+const differingEntries = <Value>(old: Map<string, Value>, now: Map<string, Value>): Changed<Value>[] =>
+  [...new Set([...now.keys(), ...old.keys()])]
+    .map((key) => ({ key, before: unlessEmpty(old.get(key)), after: unlessEmpty(now.get(key)) }))
+    .filter(({ before, after }) => !sameValue(before, after));
+
+/** An empty value counts as absent. */
+const unlessEmpty = <Value>(value: Value): Value | undefined =>
+  value === null || (typeof value === 'object' && Object.keys(value).length === 0) ? undefined : value;
