@@ -2,28 +2,26 @@
  * Tries a deploy on a mesh of one host that exists only in memory, so that the core's own checks run without an agent. That mesh
  * gets a stand-in for everything that the file expects of a real one. The command line runs this for `shoal deploy --check`.
  */
+
 import { createAgent, step } from '../../protocol/agent.ts';
 import { freeRange } from '../../protocol/base/addresses/range.ts';
 import { defaultConfig } from '../../protocol/base/config.ts';
 import type { Failure } from '../../protocol/base/contract/errors.ts';
 import type { FileInput } from '../../protocol/base/contract/files.ts';
+import type { FindingKind } from '../../protocol/base/contract/findings.ts';
+import type { DeployResult } from '../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { accessRuleOf } from '../../protocol/base/formats/access.ts';
 import { ENCRYPTED_LABEL, STACK_SITE_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { Deploy } from '../../protocol/base/input.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { copyOf } from '../../protocol/control/commands/copy-state.ts';
-import { defaultPortNotes, withDefaultPort } from '../../protocol/control/commands/deploy/default-port.ts';
-import { socketNotes } from '../../protocol/control/commands/deploy/socket-rights.ts';
 import { carryOut } from '../../protocol/control/commands/execute.ts';
 import { keyOf } from '../../protocol/control/commands/objects/new-files.ts';
-import { accessRuleNotes } from '../../protocol/control/commands/services/access-rules.ts';
 import { nonceAt } from '../../protocol/membership/verdict/twin.ts';
 import { usesOf } from '../../protocol/model/files/uses.ts';
 import { backupSecretsOf } from '../../protocol/model/services/backups.ts';
-import { replicaNotes } from '../../protocol/model/volumes/replicas.ts';
 import { externalToFind } from '../../protocol/model/volumes/search.ts';
-import { openPortNotes } from '../../protocol/network/domains/access/notes.ts';
 import { routesOf } from '../../protocol/network/domains/routes.ts';
 import { encryptedOf } from '../../protocol/network/overlay/needs-encryption.ts';
 import { encodeChain } from '../../protocol/rows/trust/certificate.ts';
@@ -81,22 +79,23 @@ function forOneHost(spec: ServiceSpec): ServiceSpec {
   return { ...spec, Labels };
 }
 
-/** Returns those notes of a deploy that hold on every mesh. The others would speak of the stand-ins. */
-function notesOf(state: State, services: ServiceSpec[]): string[] {
-  const ofEach = services.flatMap((spec) => [
-    ...socketNotes(undefined, spec),
-    ...defaultPortNotes(withDefaultPort(undefined, spec)),
-    ...accessRuleNotes(spec),
-    ...replicaNotes(state, undefined, spec, services),
-  ]);
-  return [...ofEach, ...openPortNotes(state, services, [])];
-}
+/** The notes that hold on every mesh. The others would speak of the stand-ins. */
+const OF_EVERY_MESH: FindingKind[] = [
+  'unknown-setting',
+  'socket-access',
+  'unlikely-port',
+  'ignored-protection',
+  'replica-volumes',
+  'open-port',
+];
 
 function tryDeploy(state: State, deploy: Deploy): Checked {
   const { services } = deploy;
   const stored = storeStandIns(state, deploy);
   const tags = Object.fromEntries(tagsToRead(state, deploy).map(({ image }) => [image, IN_REGISTRY]));
-  orFail(carryOut(copyOf(state), { ...deploy, services: services.map(forOneHost), tags }));
+  const tried = carryOut(copyOf(state), { ...deploy, services: services.map(forOneHost), tags });
+  const findings = (orFail(tried) as DeployResult[]).flatMap((result) => result.findings ?? []);
+  const notes = findings.filter(({ kind }) => OF_EVERY_MESH.includes(kind)).map(({ text }) => text);
   const assumed = [
     ...services.flatMap(routesOf).map(({ name }) => `domain ${name}`),
     ...stored,
@@ -104,7 +103,7 @@ function tryDeploy(state: State, deploy: Deploy): Checked {
     ...services.flatMap(encryptedOf).map((name) => `encryption of ${name}`),
     ...services.flatMap(({ Labels }) => Labels?.[STACK_SITE_LABEL] ?? []).map((name) => `site ${name}`),
   ];
-  return { notes: notesOf(state, services), assumed: [...new Set(assumed)] };
+  return { notes, assumed: [...new Set(assumed)] };
 }
 
 export function checkOffline(stack: string, services: ServiceSpec[], files: FileInput[]): Checked | Failure {

@@ -29,9 +29,9 @@ export const deployStored = (routes: OwnRoutes, stored: StoredBackup, services: 
   return routes.call('POST /deploy', { body: { services, exact: true, ...succeeds, ...refused } });
 };
 
-/** Finds a warning of the guards among the notes, such as that a port is taken. Only those begin with the word `service`. */
+/** Finds a warning of the guards among the notes, such as that a port is taken. */
 const warningIn = (results: readonly DeployResult[]): string | undefined =>
-  results.flatMap(({ notes = [] }) => notes).find((note) => note.startsWith('service '));
+  results.flatMap(({ findings = [] }) => findings).find(({ level }) => level === 'warning')?.text;
 
 const restoreHost = async (routes: OwnRoutes, { hosts }: StoredBackup, { at, host = '' }: Change) => {
   const stored = hosts[at]!;

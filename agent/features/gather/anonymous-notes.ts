@@ -6,6 +6,7 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { slotService } from '../../../protocol/base/slot.ts';
 import { makesVersion } from '../../../protocol/base/wait/standing.ts';
 import { anonymousNote, filledNote } from '../../../protocol/base/words/anonymous-note.ts';
+import { addNotes } from '../../../protocol/control/notes/findings.ts';
 import { containerOptions } from '../../../protocol/model/services/options/index.ts';
 import { joinsOf } from '../../../protocol/model/services/options/joins.ts';
 import { isJob } from '../../../protocol/model/services/read.ts';
@@ -31,12 +32,14 @@ export async function withAnonymousNotes<R extends DeployResult>(
     const paths =
       (await engine.unnamedPaths?.(spec.TaskTemplate.ContainerSpec.Image, containerOptions(spec))) ?? [];
     const isRenewed = result.result === 'created' || makesVersion(result.changed);
-    const notes = [...paths].flatMap(([path, isKept]) => {
-      if (known.some((one) => one.path === path && slotService(one.slot) === result.id)) return [];
-      if (isKept) return noteOf(result.service, path);
-      return isRenewed && mayHoldData(path) ? filledNote(result.service, path) : [];
-    });
-    return notes.length === 0 ? result : { ...result, notes: [...(result.notes ?? []), ...notes] };
+    const copy = { ...result };
+    for (const [path, isKept] of paths) {
+      if (known.some((one) => one.path === path && slotService(one.slot) === result.id)) continue;
+      if (isKept) addNotes(copy, 'anonymous-volume', [noteOf(result.service, path)]);
+      else if (isRenewed && mayHoldData(path))
+        addNotes(copy, 'renewed-volume', [filledNote(result.service, path)]);
+    }
+    return copy;
   };
   return Promise.all(
     results.map(async (result) => {

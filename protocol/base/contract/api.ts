@@ -11,6 +11,7 @@ import type { NetworkRoutes } from './encryption.ts';
 import type { Failure } from './errors.ts';
 import type { FailoverRoutes } from './failovers.ts';
 import type { FileInput, StoredFile } from './files.ts';
+import type { Finding } from './findings.ts';
 import type { HistoryRoutes } from './history.ts';
 import type { HostInfo, HostState, NetworkInfo } from './hosts.ts';
 import type { ImageRoutes } from './images.ts';
@@ -177,7 +178,7 @@ export interface Routes
   /** Sets the number of replicas. `notes` are remarks for the operator, as after a deploy. With `version`, the change is refused if the service has changed since the client read that version. */
   'POST /services/:service/scale': {
     body: { replicas: number; version?: number };
-    out: ServiceInfo & { notes?: string[] };
+    out: ServiceInfo & { notes?: string[]; findings?: Finding[] };
   };
   /** Changes the image, environment or replicas of a service. */
   'POST /services/:service/update': { query: Monitor; body: ServiceChange; out: DeployResult };
@@ -190,9 +191,13 @@ export interface Routes
   /** Lists the versions of a service, newest first. The first one is the present version. `details` adds old and new values, and how a rollback would replace the tasks. */
   'GET /services/:service/history': { query: { details?: boolean }; out: VersionInfo[] };
   /** Removes a service. `volumes` names the volumes that no service uses any more; their data stays. */
-  'DELETE /services/:service': { out: { removed: string[]; volumes?: string[]; notes?: string[] } };
+  'DELETE /services/:service': {
+    out: { removed: string[]; volumes?: string[]; notes?: string[]; findings?: Finding[] };
+  };
   /** Ends the services of a stack in the reverse order of `depends_on`, and removes them. The data of its volumes stays. */
-  'DELETE /stacks/:stack': { out: { removed: string[]; volumes?: string[]; notes?: string[] } };
+  'DELETE /stacks/:stack': {
+    out: { removed: string[]; volumes?: string[]; notes?: string[]; findings?: Finding[] };
+  };
   /** Lists the volumes and the hosts with their data. `sizes` also measures them, which may take minutes. */
   'GET /volumes': { query: { sizes?: boolean }; out: VolumeInfo[] };
   /** Returns one volume. `sizes` also measures it. */

@@ -1,4 +1,5 @@
 /** The API of domains. */
+import type { Finding } from './findings.ts';
 import type { Pointing } from './zones.ts';
 
 export interface DomainRoutes {
@@ -7,10 +8,13 @@ export interface DomainRoutes {
   /** Gives a service domains. `routes` is written as in the label `shoal.host`, and `access` as in `shoal.access`. `options` are those of `shoal.proxy-options`. */
   'POST /services/:service/expose': {
     body: { routes: string; access?: string; options?: string[] };
-    out: { service: string; routes: string[]; notes?: string[] };
+    out: { service: string; routes: string[]; notes?: string[]; findings?: Finding[] };
   };
   /** Takes domains away. A name without a path stands for all its paths, and for the redirects to it. */
-  'POST /unexpose': { body: { routes: string }; out: { removed: string[]; notes?: string[] } };
+  'POST /unexpose': {
+    body: { routes: string };
+    out: { removed: string[]; notes?: string[]; findings?: Finding[] };
+  };
   /** Stores the operator's own certificate. Both texts are in PEM. */
   'POST /domains/:name/certificate': { body: { chain: string; key: string }; out: CertificateInfo };
   /** Orders or renews a certificate now, unless the CA has asked for a pause. `replaces` is the serial number of the present certificate. */

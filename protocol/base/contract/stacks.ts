@@ -1,4 +1,5 @@
 /** Routes that take a whole stack: stop and start, its deploys, their rollback, and its compose file. */
+import type { Finding } from './findings.ts';
 import type { DeployResult, Monitor, Wanted } from './results.ts';
 import type { ServiceInfo } from './services.ts';
 
@@ -76,6 +77,7 @@ export interface DownPlan {
   mayRunOn?: string[];
   /** only after a removal: what has become of private domains */
   notes?: string[] | undefined;
+  findings?: Finding[] | undefined;
 }
 
 export interface StackRoutes {

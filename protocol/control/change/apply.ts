@@ -1,4 +1,4 @@
-/** The one way to change services: it runs the table of guards, and then writes everything or nothing (rule C52). */
+/** The one way to change services: it runs the table of guards, writes everything or nothing, and adds the notes (rule C52). */
 
 import type { DeployResult } from '../../base/contract/api.ts';
 import type { Failure } from '../../base/contract/errors.ts';
@@ -12,43 +12,56 @@ import { currentGeneration, returnedGeneration } from '../../rows/records/genera
 import { updateSetsAfter } from '../guards/auto-updates.ts';
 import type { Change } from '../guards/change.ts';
 import { checkChange } from '../guards/index.ts';
+import { type AddNotesOf, addFindings, prepareNotes, subjectOf } from '../notes/findings.ts';
 import { takenBlocks, withAddresses } from './addresses.ts';
 import { restartFollowers } from './followers.ts';
 import { renewalOf } from './renewal.ts';
 import { isWhole, writeStep } from './step.ts';
 
 export interface Applied {
-  /** One for each service of the change, in the same order. Its notes are the warnings of the guards. */
+  /** One for each service of the change, in the same order. It has the warnings of the guards, and the notes. */
   results: DeployResult[];
   /** The dependants that were restarted as well (rule C26). */
   restarted: DeployResult[];
+  /** A deploy calls this once more, when it has chosen the homes of its volumes. */
+  addNotesOf: AddNotesOf;
 }
 
 export function applyChange(state: State, change: Change): Applied | Failure {
   const checked = checkChange(state, change);
   if (isFailure(checked)) return checked;
+  const addNotesOf = prepareNotes(state, change);
   change.files?.write();
   if (isWhole(change)) endAutoUpdates(state, change);
   for (const { id } of change.removed ?? []) removeService(state, id);
   // Docker's clients give one service at a time, and a backup has no order.
   const renewal =
-    change.origin === 'file' ? renewalOf(state, change.services, change.findings?.volumes?.found) : null;
+    change.origin === 'file' ? renewalOf(state, change.services, change.facts?.volumes?.found) : null;
   const taken = isWhole(change) ? takenBlocks(state) : null;
   const results = change.services.map((step) => {
     const result = writeStep(state, change, step, renewal);
     return taken ? withAddresses(state, result, step, change.origin, taken) : result;
   });
-  for (const { service, message } of checked.warnings) {
+  for (const { kind, service, message } of checked.warnings) {
     const at = change.services.findIndex(({ spec }) => spec.Name === service);
-    results[Math.max(0, at)]?.notes?.push(message);
+    const result = results[Math.max(0, at)];
+    if (!result) continue;
+    const subject = service === undefined ? subjectOf(result.service, change.stack) : subjectOf(service);
+    addFindings(result, [{ kind, subject, level: 'warning', text: message }]);
   }
   // An automatic update lists its dependants itself, since each needs a stamp of its own.
   const restarted = change.origin === 'automatic' ? [] : restartFollowers(state, results, change.spares);
-  return { results, restarted };
+  change.record?.(results);
+  addNotesOf('before', results);
+  addNotesOf('written', results);
+  return { results, restarted, addNotesOf };
 }
 
 /** Lists all services that a change has touched, each once. */
-export function withRestarted({ results, restarted }: Applied): DeployResult[] {
+export function withRestarted({
+  results,
+  restarted,
+}: Pick<Applied, 'results' | 'restarted'>): DeployResult[] {
   const own = results.map((result): DeployResult => {
     const restart = restarted.find(({ id }) => id === result.id);
     if (!restart) return result;

@@ -44,7 +44,7 @@ export function writeStep(state: State, change: Change, step: Step, renewal: Ren
 
 function writeAll(state: State, change: Change, held: Service, { spec, pin, awaits = [] }: Step): Written {
   const changes = listChanges(held.spec, spec);
-  const changed = writeRelease(state, held, spec, awaits, change.findings?.volumes?.found);
+  const changed = writeRelease(state, held, spec, awaits, change.facts?.volumes?.found);
   if (pin) writePin(state, held.id, pin);
   // A file that asks for the present containers takes back the release that waits.
   if (change.origin === 'file' && !makesVersion(changed) && dropRelease(state, held))

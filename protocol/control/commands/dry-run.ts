@@ -28,9 +28,10 @@ import { sourcesOf } from '../../model/volumes/of-slot.ts';
 import { specsAfter } from '../../model/volumes/search.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
-import { withRunNote } from '../../views/queries/job-room.ts';
 import { whyNowhere } from '../../views/queries/open-task.ts';
 import { putInPlace } from '../change/release.ts';
+import { addNotes } from '../notes/findings.ts';
+import { addRunNote } from '../notes/next-run.ts';
 import { copyOf } from './copy-state.ts';
 import { carryOut } from './execute.ts';
 import { readOnlyRefusal } from './state.ts';
@@ -80,17 +81,15 @@ export function planDeploy(state: State, command: Deploy, lacks: Lacks = new Map
       .sort(([a], [b]) => (rank(a) < rank(b) ? -1 : 1)),
   );
   for (const [id, planned] of tasks) planned.push(...tasksAfter(state, after, id));
-  const noted = results.map((result) => withRunNote(after, result));
-  return noted.map((result) => {
+  return results.map((result) => {
     const planned = tasks.get(result.id) ?? [];
     const service = after.services.get(result.id);
-    const notes = [
-      ...(waits.has(result.id) ? [`the new version of ${result.service} is ${waits.get(result.id)}`] : []),
-      ...(service ? uncheckedNotes(state, service, planned, lacks) : []),
-    ];
+    const wait = waits.get(result.id);
+    addRunNote(after, result);
+    if (wait) addNotes(result, 'waiting-release', [`the new version of ${result.service} is ${wait}`]);
+    if (service) addNotes(result, 'unchecked-host', uncheckedNotes(state, service, planned, lacks));
     return {
       ...result,
-      ...(notes.length > 0 && { notes: [...(result.notes ?? []), ...notes] }),
       differences: differencesOf(state.services.get(result.id)?.spec, service?.spec),
       tasks: planned,
     };

@@ -4,7 +4,6 @@ import { failOver } from '../../auction/standby/fail-over.ts';
 import { noteSent } from '../../auction/standby/sender.ts';
 import { noteHeld } from '../../auction/standby/standby-host.ts';
 import type { Failure } from '../../base/contract/errors.ts';
-import type { DeployResult } from '../../base/contract/results.ts';
 import { failure } from '../../base/failures/errors.ts';
 import { limited } from '../../base/formats/rights.ts';
 import type { Command, RequestId } from '../../base/input.ts';
@@ -18,7 +17,6 @@ import { noteArrived } from '../../model/volumes/arrived.ts';
 import { noteAside } from '../../model/volumes/aside.ts';
 import { giveUpCopy, noteGone } from '../../model/volumes/home.ts';
 import { writeHostnames } from '../../model/volumes/hostnames.ts';
-import { chooseHomes } from '../change/homes.ts';
 import { refuseAsked, withGrantedRule, withKeptDigests } from '../users/asked.ts';
 import { refuseChanges } from '../users/changes.ts';
 import { withStoredCheckout } from '../users/checkout.ts';
@@ -28,12 +26,8 @@ import { clockRefusal } from './clock-refusal.ts';
 import { copyOf } from './copy-state.ts';
 import { deploy } from './deploy/deploy.ts';
 import { editService } from './deploy/edit-service.ts';
-import { addDataNotes, formerNameNotes } from './deploy/empty-start.ts';
 import { volumeRecorder } from './deploy/expiry.ts';
-import { recordHandovers } from './deploy/handovers.ts';
-import { completeResults } from './deploy/renewal.ts';
-import { addSiteNotes } from './deploy/site-notes.ts';
-import { addStandbyNotes } from './deploy/standbys.ts';
+import { completeCommand } from './deploy/renewal.ts';
 import { editHost, labelHost, setAvailability } from './hosts/host-settings.ts';
 import { leave } from './hosts/leave.ts';
 import { removeHosts } from './hosts/remove-host.ts';
@@ -60,10 +54,10 @@ import { rollbackService, scaleService, updateService } from './services/update.
 import { keepFailover, undoFailover } from './volumes/after-failover.ts';
 import { acceptFailover, revertTo } from './volumes/aside.ts';
 import { moveVolumes } from './volumes/move.ts';
-import { loseVolume, noteRestored, restoreSuccessions, settleRestore } from './volumes/restore.ts';
+import { loseVolume, noteRestored, settleRestore } from './volumes/restore.ts';
 import { forgetVolume, useVolume } from './volumes/volumes.ts';
 
-type Decision = Exclude<Command, { command: 'standbyHeld' | 'standbySent' }>;
+export type Decision = Exclude<Command, { command: 'standbyHeld' | 'standbySent' }>;
 
 export function onCommand(state: State, request: RequestId, command: Command): void {
   // Reports of passes write no row, so they need not wait for the disk.
@@ -103,20 +97,13 @@ export function carryOut(state: State, sent: Decision): unknown | Failure {
 }
 
 function write(state: State, command: Decision): unknown | Failure {
-  const findings = 'volumes' in command ? command.volumes : undefined;
   const refusal = refuseNow(state, command) ?? refuseBesideTooOld(state, command);
   if (refusal) return refusal;
-  const former = formerNameNotes(state, command);
   const recorders = [deployRecorder, volumeRecorder, grantRecorder].map((begin) => begin(state, command));
   const result = execute(state, command);
   if (isFailure(result)) return result;
-  if (command.command === 'deploy') restoreSuccessions(state, command.succeeds);
-  if (command.command === 'deploy') recordHandovers(state, result as DeployResult[], command.handovers);
-  completeResults(state, command, result);
-  chooseHomes(state, findings?.found, 'platforms' in command ? command.platforms?.lacking : undefined);
-  addDataNotes(state, command, result, former);
-  addStandbyNotes(state, command, result);
-  addSiteNotes(state, command, result);
+  // A deploy has done this itself, since some of its notes depend on the homes.
+  if (command.command !== 'deploy') completeCommand(state, command, result);
   for (const record of recorders) record(result);
   return result;
 }

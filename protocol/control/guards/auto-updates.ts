@@ -17,7 +17,7 @@ export function autoUpdates(state: State, change: Change): Fault[] {
     const own = change.services.filter((step) => set.members.includes(step));
     if (own.length === 0) return [];
     const ofSources = own.map((step) => {
-      const why = sourceFault(step, change.findings?.tags);
+      const why = sourceFault(step, change.facts?.tags);
       return why && refusalText(step, set.members, why);
     });
     return [faultOf(set), ...ofSources].flatMap((fault) => (fault ? failure('BAD_SPEC', fault) : []));

@@ -2,6 +2,7 @@
 
 import type { Failure } from '../../base/contract/errors.ts';
 import type { FileKind } from '../../base/contract/files.ts';
+import type { DeployResult } from '../../base/contract/results.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';
@@ -56,7 +57,7 @@ export interface Step {
 }
 
 /** What the agent has found out from hosts and registries just before the command. */
-export interface Findings {
+export interface Facts {
   volumes?: VolumeFindings;
   tags?: TagFindings;
   /** The tags that the command gives to services. */
@@ -68,7 +69,7 @@ export interface Change {
   origin: Origin;
   services: readonly Step[];
   removed?: readonly Service[];
-  findings?: Findings;
+  facts?: Facts;
   /** The stack whose file is deployed. */
   stack?: string | null;
   /** The services that this file still has, although the deploy leaves them out. */
@@ -79,6 +80,8 @@ export interface Change {
   expiresMs?: Millis | null;
   /** True if the deploy takes over a Compose project. */
   replacesCompose?: boolean;
+  /** Stores what the command knows besides the specifications. It runs once these are written. */
+  record?(results: readonly DeployResult[]): void;
   /** Chooses dependants that are not restarted, although they ask for that with `restart: true`. */
   spares?(service: Service): boolean;
 }
@@ -115,4 +118,13 @@ export const faultsOfEach = (change: Change, whyOf: (step: Step) => Why | Why[])
 export function untouchedBy(state: State, { services, removed = [] }: Change): Service[] {
   const names = new Set(services.map(({ spec }) => spec.Name));
   return [...state.services.values()].filter((one) => !names.has(one.ownName) && !removed.includes(one));
+}
+
+/** Makes the change that leaves the same services as they are. Its faults are the old ones, which block nothing. */
+export function unchanged({ origin, stack, services }: Change): Change {
+  const steps = services.flatMap(({ held, part }) => {
+    const spec = part === 'waiting' ? held?.next?.spec : held?.spec;
+    return spec ? { held, spec, part } : [];
+  });
+  return { origin, stack, services: steps };
 }

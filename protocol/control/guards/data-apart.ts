@@ -26,7 +26,7 @@ interface Data {
 const tiesOf = (spec: ServiceSpec): string[] => [...sourcesOf(spec), ...followedFoldersOf(spec)];
 
 export function dataApart(state: State, change: Change): Fault[] {
-  const found = change.findings?.volumes?.found ?? {};
+  const found = change.facts?.volumes?.found ?? {};
   const services = change.services.filter(({ spec }) => !isGlobal(spec) && tiesOf(spec).length > 0);
   const ofReplicas = faultsOfEach({ ...change, services }, ({ spec }) => {
     const shared = new Set(sourcesOf(spec).filter((source) => decideSharing(state, source)));

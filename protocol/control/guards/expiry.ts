@@ -17,7 +17,7 @@ import type { Change, Fault } from './change.ts';
 
 export function expiry(
   state: State,
-  { origin, stack, services, findings, expiresMs, replacesCompose }: Change,
+  { origin, stack, services, facts, expiresMs, replacesCompose }: Change,
 ): Fault[] {
   const record = read(state, stackVolumes, stack ?? '');
   if (replacesCompose && record?.expiry)
@@ -36,10 +36,10 @@ export function expiry(
   const exists = (source: string): boolean =>
     !(record?.expiry && record.volumes.includes(source)) &&
     (recordedVolumes(state, source).length > 0 ||
-      foundVolumes(findings?.volumes).some((name) => isOfSource(source, name)));
+      foundVolumes(facts?.volumes).some((name) => isOfSource(source, name)));
   const volume = services.flatMap(({ spec }) => plainVolumes(spec)).find(exists);
   if (!isThere && volume) return [keepsData(`the volume ${volume} already exists`)];
-  return isUnanswered(state, findings?.volumes) ? [UNANSWERED] : [];
+  return isUnanswered(state, facts?.volumes) ? [UNANSWERED] : [];
 }
 
 const keepsData = (why: string): Fault =>

@@ -24,12 +24,12 @@ export const folders: Guard = (state, change) =>
   ]);
 
 /** The parts of a change that are known before its services are. */
-export type Source = Pick<Change, 'origin' | 'findings'>;
+export type Source = Pick<Change, 'origin' | 'facts'>;
 
 /** Only a file is checked. Docker's clients send a whole service to scale it, and a restore deploys what has run before. */
 export function staleOf(
   state: State,
-  { origin, findings }: Source,
+  { origin, facts }: Source,
   { held, spec }: Step,
 ): (StaleFolder & { host: HostId })[] {
   if (!held || origin !== 'file') return [];
@@ -40,7 +40,7 @@ export function staleOf(
     // A container of an older version is being replaced anyway, so only its data matters.
     return isWantedIn(state, held, slot, generation) || (isWritten && change !== 'accepted');
   };
-  return (findings?.volumes?.folders ?? []).flatMap(({ host, stale }) =>
+  return (facts?.volumes?.folders ?? []).flatMap(({ host, stale }) =>
     stale.filter(counts).map((one) => ({ ...one, host })),
   );
 }

@@ -106,7 +106,7 @@ function swapFault(
 ): string | null {
   const home = homeOf(state, old);
   if (home === null) return null;
-  const volumes = change.findings?.volumes ?? { found: {}, silent: [] };
+  const volumes = change.facts?.volumes ?? { found: {}, silent: [] };
   const host = hostName(state, home);
   const filled = filledHosts(volumes, source);
   const where = `its data is in ${old} on ${host}`;

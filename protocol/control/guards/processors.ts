@@ -21,7 +21,7 @@ import type { Guard } from './change.ts';
 import { namedFaultsOfEach } from './change.ts';
 
 export const processors: Guard = (state, change) =>
-  namedFaultsOfEach(change, (step) => processorFault(state, step, change.findings?.platforms));
+  namedFaultsOfEach(change, (step) => processorFault(state, step, change.facts?.platforms));
 
 const platformsIn = (hosts: Described[]): string => [...new Set(hosts.map(platformOf))].sort().join(', ');
 
@@ -29,17 +29,17 @@ const platformsIn = (hosts: Described[]): string => [...new Set(hosts.map(platfo
 export function processorFault(
   state: State,
   wanted: WithImage,
-  findings: PlatformFindings | undefined,
+  facts: PlatformFindings | undefined,
 ): string | null {
   const { spec, held } = wanted;
-  const platforms = learntPlatforms(state, wanted, findings) ?? [];
+  const platforms = learntPlatforms(state, wanted, facts) ?? [];
   const { platform } = containerOptions(spec);
   if (platforms.length === 0 && platform === undefined) return null;
   const hosts = hostsFor(state, spec);
   const isOnly = `${spec.Name}: image ${familiarImage(withoutDigest(pinnedImageOf(wanted)))} is for ${platforms.join(', ')}`;
   const none = `but no host has that CPU architecture (the eligible hosts are ${platformsIn(hosts)})`;
   if (platform !== undefined) {
-    if (isUnrunnable(state, spec, findings?.emulated))
+    if (isUnrunnable(state, spec, facts?.emulated))
       return `${spec.Name}: its platform is ${platform}, ${none}: remove or change \`platform\`, or install QEMU on a host`;
     return fits(platforms, machineOf(platform))
       ? null

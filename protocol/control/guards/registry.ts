@@ -8,9 +8,9 @@ import type { TagUse } from '../../views/queries/tags.ts';
 import { isSameTag, needOf } from '../../views/queries/tags.ts';
 import type { Change, Fault } from './change.ts';
 
-export function registry(state: State, { origin, findings = {}, replacesCompose }: Change): Fault[] {
-  const tags = new Map(Object.entries(findings.tags ?? {}));
-  const failed = (findings.tagUses ?? []).flatMap((use) => {
+export function registry(state: State, { origin, facts = {}, replacesCompose }: Change): Fault[] {
+  const tags = new Map(Object.entries(facts.tags ?? {}));
+  const failed = (facts.tagUses ?? []).flatMap((use) => {
     const finding = tags.get(use.image);
     if (!finding || !('why' in finding)) return [];
     const need = needOf(state, use);

@@ -9,8 +9,8 @@ import { sortedNames } from '../../membership/verdict/view.ts';
 import { filledHosts, type VolumeFindings } from '../../model/volumes/search.ts';
 import type { Change, Fault } from './change.ts';
 
-export function volumeSearch(state: State, { findings }: Change): Fault[] {
-  const volumes = findings?.volumes;
+export function volumeSearch(state: State, { facts }: Change): Fault[] {
+  const volumes = facts?.volumes;
   const fault = volumes && (absentFault(state, volumes) ?? severalFault(state, volumes));
   return fault ? [fault] : [];
 }
@@ -31,19 +31,19 @@ function absentFault(state: State, { absent = [], silent }: VolumeFindings): Fai
  * Finds a volume that several hosts have: only the operator can tell which data counts.
  * For a bind mount, the folder on the host that gets the command counts, unless it is empty and another one is not.
  */
-function severalFault(state: State, findings: VolumeFindings): Failure | null {
+function severalFault(state: State, facts: VolumeFindings): Failure | null {
   const isOwnFolder = (name: string, hosts: HostId[]): boolean => {
-    const filled = filledHosts(findings, name);
+    const filled = filledHosts(facts, name);
     return isFolder(name) && (filled.length > 0 ? filled : hosts).includes(state.self);
   };
-  const [several] = Object.entries(findings.found).filter(
+  const [several] = Object.entries(facts.found).filter(
     ([name, hosts]) => hosts.length > 1 && !isOwnFolder(name, hosts),
   );
   if (!several) return null;
   const [name, hosts] = several;
   const namesOf = (some: HostId[]): string[] => sortedNames(state, some);
-  const filled = namesOf(filledHosts(findings, name));
-  const empty = namesOf(findings.empty?.[name] ?? []);
+  const filled = namesOf(filledHosts(facts, name));
+  const empty = namesOf(facts.empty?.[name] ?? []);
   const what = `${isFolder(name) ? 'bind mount' : 'volume'} ${name} exists on ${namesOf(hosts).join(' and ')}`;
   const but = empty.length > 0 && filled.length > 0 ? `, and is empty on ${empty.join(' and ')}` : '';
   const ways = (filled.length > 0 ? filled : empty).map((host) => `\`shoal volume use ${name} ${host}\``);

@@ -13,6 +13,7 @@ import { readService } from '../../model/services/read.ts';
 import { isServiceRow } from '../../model/services/rows.ts';
 import { subjectsIn } from '../../views/queries/grants.ts';
 import { membersOf } from '../../views/queries/stacks.ts';
+import { addNotes } from '../notes/findings.ts';
 import { grantsInUse, grantsOf, ownGrants, wantedSpec, withPresentRules } from './grants.ts';
 import { ungranted } from './obstacles.ts';
 import { isGranted } from './shared-things.ts';
@@ -59,10 +60,7 @@ function noteLosses(before: State, after: State, user: User, results: DeployResu
     const lost = ungranted(place, now && { ...now, spec: wantedSpec(now) }, wantedSpec(old));
     if (lost.length === 0) continue;
     const things = lost.map(({ what }) => what).join(', ');
-    result.notes = [
-      ...(result.notes ?? []),
-      `${old.name} loses ${things}, which only an admin can bring back`,
-    ];
+    addNotes(result, 'lost-grant', [`${old.name} loses ${things}, which only an admin can bring back`]);
   }
 }
 

@@ -48,9 +48,10 @@ async function remove(request: Request, stack: string, plan: DownPlan) {
       `the containers of ${stack} have not ended in time, so its services are stopped but not removed: see \`shoal ps stack:${stack}\`, and repeat the command`,
     );
   const silent = services().flatMap((one) => read(request, (state) => silentAtWork(state, one)));
-  const answer = await command<{ notes?: string[] }>(request, {
+  const answer = await command<Pick<DownPlan, 'notes' | 'findings'>>(request, {
     command: 'removeServices',
     services: removed,
   });
-  return { ...answer, data: { ...plan, mayRunOn: [...new Set(silent)], notes: answer.data.notes } };
+  const { notes, findings } = answer.data;
+  return { ...answer, data: { ...plan, mayRunOn: [...new Set(silent)], notes, findings } };
 }

@@ -7,10 +7,11 @@ import { PULL_CHOICES } from '../../../../protocol/base/contract/spec.ts';
 import type { Command, Deploy } from '../../../../protocol/base/input.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { planDeploy, requirementsToCheck } from '../../../../protocol/control/commands/dry-run.ts';
+import { addNotes } from '../../../../protocol/control/notes/findings.ts';
+import { addRunNote } from '../../../../protocol/control/notes/next-run.ts';
 import { findStack } from '../../../../protocol/model/services/find.ts';
 import { historyOf } from '../../../../protocol/model/services/history.ts';
 import type { VolumeFindings } from '../../../../protocol/model/volumes/search.ts';
-import { withRunNote } from '../../../../protocol/views/queries/job-room.ts';
 import type { PlatformFindings } from '../../../../protocol/views/queries/platforms.ts';
 import { listServices, serviceDetail } from '../../../../protocol/views/queries/services.ts';
 import type { TagFindings } from '../../../../protocol/views/queries/tags.ts';
@@ -51,14 +52,8 @@ export const services = {
     const wanted = allowed(request, deployIn(request));
     const beside = besideCompose(memberOf(request), wanted.stack);
     const answer = await informed<DeployResult[]>(request, wanted);
-    addNotes(answer.data, await beside);
-    const notInFile = read(request, (state) => othersIn(state, wanted, answer.data));
-    const data = await withAnonymousNotes(memberOf(request), wanted.services, answer.data);
-    return {
-      ...answer,
-      data: read(request, (state) => data.map((one) => withRunNote(state, one))),
-      notInFile,
-    };
+    for (const result of answer.data) read(request, (state) => addRunNote(state, result));
+    return { ...answer, ...(await answerOf(request, wanted, answer.data, await beside)) };
   },
   'POST /deploy/plan': async (request) => {
     const wanted = allowed(request, deployIn(request));
@@ -71,9 +66,7 @@ export const services = {
     const data = orFail(
       read(request, (state) => planDeploy(state, { ...wanted, ...known, user: request.caller.user }, lacks)),
     );
-    addNotes(data, beside);
-    const notInFile = read(request, (state) => othersIn(state, wanted, data));
-    return { data: await withAnonymousNotes(memberOf(request), wanted.services, data), notInFile };
+    return answerOf(request, wanted, data, beside);
   },
   'POST /deploy/tags': async (request) => {
     const tags = await findTags(memberOf(request), allowed(request, deployIn(request)));
@@ -148,8 +141,16 @@ async function informed<T>(request: Request<Parts>, wanted: Informed): Promise<A
   );
 }
 
-function addNotes([first]: DeployResult[], notes: string[]): void {
-  if (first) first.notes = [...(first.notes ?? []), ...notes];
+/** Completes the answer of a deploy or of its plan with what only the engines know. No deploy waits for that before it is written. */
+async function answerOf<R extends DeployResult>(
+  request: Request<Parts>,
+  wanted: Deploy,
+  results: R[],
+  ofCompose: string[],
+): Promise<{ data: R[]; notInFile: string[] }> {
+  addNotes(results[0], 'beside-compose', ofCompose, { stack: wanted.stack });
+  const notInFile = read(request, (state) => othersIn(state, wanted, results));
+  return { data: await withAnonymousNotes(memberOf(request), wanted.services, results), notInFile };
 }
 
 function deployIn({ body, query }: Request): Deploy {

@@ -1,13 +1,11 @@
 /** Keeps the default port of domains off SSH, mail and databases. A route that exists keeps its port. */
+
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { DEFAULT_PORT_LABEL } from '../../../base/formats/labels.ts';
-import { type Route, routeKey, routeText } from '../../../base/formats/route.ts';
 import { mayServeHttp } from '../../../base/formats/web-port.ts';
 import { portsOf } from '../../../model/services/read.ts';
-import { defaultPort, givenRoutes } from '../../../network/domains/routes.ts';
-
-const withoutPort = (spec: ServiceSpec): Route | undefined =>
-  givenRoutes(spec).find(({ port, redirect }) => port === null && !redirect);
+import { defaultPort } from '../../../network/domains/routes.ts';
+import { withoutPort } from '../../notes/domains.ts';
 
 function withLabel(spec: ServiceSpec, port: string | undefined): ServiceSpec {
   const { [DEFAULT_PORT_LABEL]: held, ...others } = spec.Labels ?? {};
@@ -26,13 +24,4 @@ export function withDefaultPort(held: ServiceSpec | undefined, spec: ServiceSpec
     ({ Protocol, TargetPort }) => Protocol !== 'udp' && mayServeHttp(TargetPort),
   );
   return other ? withLabel(spec, String(other.TargetPort)) : spec;
-}
-
-export function defaultPortNotes(spec: ServiceSpec): string[] {
-  const [route, port] = [withoutPort(spec), defaultPort(spec)];
-  if (!route || mayServeHttp(port)) return [];
-  const example = routeText({ ...route, port: 3000 });
-  return [
-    `${routeKey(route)} is routed to port ${port}, which rarely serves HTTP: write the port after the name, as in ${example}`,
-  ];
 }

@@ -17,7 +17,6 @@ import { imageIn } from '../../../model/services/image.ts';
 import { joinsOf } from '../../../model/services/options/joins.ts';
 import { withMeshSocket } from '../../../model/services/options/mesh-socket.ts';
 import { isJob, otherKeysOf, type Service } from '../../../model/services/read.ts';
-import { replicaNotes } from '../../../model/volumes/replicas.ts';
 import { noteShares } from '../../../model/volumes/strangers.ts';
 import { tagUsesIn } from '../../../views/queries/tags.ts';
 import { volumesLeftBy } from '../../../views/queries/volumes.ts';
@@ -28,32 +27,39 @@ import { renewed } from '../../change/renewal.ts';
 import type { Change, Step } from '../../guards/change.ts';
 import type { Source } from '../../guards/folders.ts';
 import { openedPaths } from '../../guards/opened-paths.ts';
+import { addFindings, addNotes } from '../../notes/findings.ts';
 import { openedPathNotes } from '../../users/opened-path-notes.ts';
 import { chooseVersions } from '../objects/files.ts';
 import { withoutDeclared } from '../objects/networks.ts';
 import { type Prepared, prepareFiles } from '../objects/new-files.ts';
 import { withAccessRule } from '../services/access-rules.ts';
-import { addressNotes } from './addresses.ts';
+import { restoreSuccessions } from '../volumes/restore.ts';
 import { restoreRefused } from './auto-updates.ts';
 import { withDefaultPort } from './default-port.ts';
-import { notesBefore } from './deploy-notes.ts';
 import { withFolders } from './folders.ts';
-import { withOrigins } from './live-folders.ts';
+import { recordHandovers } from './handovers.ts';
+import { liveFolderNotes, withOrigins } from './live-folders.ts';
 import { keptBy, refusePartial, shareAsInFile } from './partial.ts';
 import { settleTag } from './pin.ts';
 import { storePlatforms } from './platforms.ts';
 import { settlePorts } from './ports.ts';
-import { isRenewed, noteSkippedMigrations, pruneNotes, withRerun } from './renewal.ts';
+import { completeCommand, isRenewed, noteSkippedMigrations, pruneNotes, withRerun } from './renewal.ts';
 import { withHeldForms, withHeldPlatforms, withHeldPorts } from './same-file.ts';
-import { leftOver, noteSuccession, writerNotes } from './writers.ts';
+import { setByHandNotes } from './set-by-hand.ts';
+import { leftOver, noteSuccession } from './writers.ts';
 
 interface Checked extends Step {
   /** The lines for the operator that came up while the specification was completed. */
-  notes: string[];
+  tagNotes: string[];
+  portNotes: string[];
 }
 
-/** Deploys all services or none. */
-export function deploy(state: State, command: Deploy): DeployResult[] | Failure {
+/** Deploys all services or none. `recordEdit` stores more about the change of a Docker client. */
+export function deploy(
+  state: State,
+  command: Deploy,
+  recordEdit?: Change['record'],
+): DeployResult[] | Failure {
   const { stack, prune = false } = command;
   const files = withOrigins(state, command);
   if (prune && stack === null) return failure('BAD_REQUEST', 'only a stack can be pruned: specify its name');
@@ -77,32 +83,41 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
     files: prepared,
     expiresMs: command.expiresMs,
     replacesCompose: command.handovers !== undefined,
+    record: (results) => recordDeploy(state, command, change, results),
   };
-  const notes = notesBefore(state, change, files, prepared.ids);
+  const newFiles = source.origin === 'restore' ? [] : files;
+  const byHand = setByHandNotes(state, newFiles, prepared.ids, services);
+  const ofFolders = services.map((step) => liveFolderNotes(state, newFiles, step));
   const opened = openedPathNotes(state, openedPaths(state, change), Boolean(limited(command.user)));
   const ended = removalResults(state, removed);
   const since = state.meta.hlc;
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
-  const results = applied.results.map((result, at) => {
-    const step = services[at]!;
-    const ofVolumes = result.result === 'unchanged' ? [] : (notes.ofVolumes[at] ?? []);
-    const ofService = [...(result.notes ?? []), ...step.notes, ...(notes.ofEach[at] ?? []), ...ofVolumes];
-    return { ...result, notes: ofService };
-  });
-  recordDeploy(state, command, change, results);
-  results[0]?.notes?.push(...notes.ofAll, ...opened, ...addressNotes(state, services));
-  if (source.origin === 'file') ended[0]?.notes?.push(...pruneNotes(state, results, since));
-  const all = withRestarted({ results: [...results, ...ended], restarted: applied.restarted });
+  const { results, restarted } = applied;
+  for (const [at, { tagNotes, portNotes }] of services.entries()) {
+    addNotes(results[at], 'unresolved-tag', tagNotes);
+    addNotes(results[at], 'kept-port', portNotes);
+    addNotes(results[at], 'replaced-file', byHand[at] ?? []);
+    addNotes(results[at], 'live-folder', ofFolders[at] ?? []);
+  }
+  if (results[0]) addFindings(results[0], opened);
+  if (source.origin === 'file')
+    addNotes(ended[0], 'early-prune', pruneNotes(state, results, since), { stack });
+  const all = withRestarted({ results: [...results, ...ended], restarted });
   noteSkippedMigrations(state, command, services, all);
+  recordEdit?.(all);
+  restoreSuccessions(state, command.succeeds);
+  recordHandovers(state, all, command.handovers);
+  completeCommand(state, command, all);
+  applied.addNotesOf('placed', all);
   return all;
 }
 
 function sourceOf(state: State, command: Deploy): Source {
   const { volumes, tags, platforms } = command;
-  const findings = { volumes, tags, platforms, tagUses: tagUsesIn(state, command) };
-  if (command.exact) return { origin: 'restore', findings };
-  return { origin: command.edit ? 'docker' : 'file', findings };
+  const facts = { volumes, tags, platforms, tagUses: tagUsesIn(state, command) };
+  if (command.exact) return { origin: 'restore', facts };
+  return { origin: command.edit ? 'docker' : 'file', facts };
 }
 
 function readServices(
@@ -131,10 +146,10 @@ function readServices(
   return checked;
 }
 
-/** Stores what the mesh knows about the deployed services besides their specifications, and adds the notes on that. */
-function recordDeploy(state: State, command: Deploy, change: Change, results: DeployResult[]): void {
+/** Stores what the mesh knows about the deployed services besides their specifications. */
+function recordDeploy(state: State, command: Deploy, change: Change, results: readonly DeployResult[]): void {
   // Docker's clients and `shoal restore` name no stack, since they send no whole file.
-  const { stack, prune, platforms, volumes } = command;
+  const { stack, prune, platforms } = command;
   const file = change.services.map(({ held, spec }, at) => ({ id: results[at]!.id, spec, isNew: !held }));
   const specs = file.map(({ spec }) => spec);
   const kept = (change.kept ?? []).map(({ id, spec, ownName }) => ({
@@ -144,18 +159,13 @@ function recordDeploy(state: State, command: Deploy, change: Change, results: De
   }));
   const left =
     stack === null || prune ? [] : leftOver(state, stack, [...specs, ...kept.map(({ spec }) => spec)]);
-  const removed = (change.removed ?? []).map(({ id }) => id);
   if (stack !== null) noteShares(state, [...file, ...kept]);
   shareAsInFile(state, command, specs);
   for (const [at, step] of change.services.entries()) {
-    const { id, notes } = results[at]!;
+    const { id } = results[at]!;
     restoreRefused(state, id, step.spec, command);
     if (stack !== null) noteSuccession(state, id, step.spec, step.held?.spec, left);
-    const ofPlatforms = storePlatforms(state, id, step, platforms);
-    // This needs the succession, since a renamed service shares no volume with its successor.
-    const ofReplicas =
-      change.origin === 'restore' ? [] : replicaNotes(state, step.held?.spec, step.spec, specs);
-    notes?.push(...ofReplicas, ...ofPlatforms, ...writerNotes(state, id, volumes, removed));
+    storePlatforms(state, id, step, platforms);
   }
 }
 
@@ -181,12 +191,18 @@ function asStored(state: State, given: ServiceSpec, command: Deploy, source: Sou
     held,
     spec: former ? withHeldPlatforms(former, settled.spec) : settled.spec,
   });
-  const notes = [...(settled.note === null ? [] : [settled.note]), ...(ports?.notes ?? [])];
-  if (source.origin !== 'file') return { held, spec, pin: settled.pin, notes };
+  const step = {
+    held,
+    spec,
+    pin: settled.pin,
+    tagNotes: settled.note === null ? [] : [settled.note],
+    portNotes: ports?.notes ?? [],
+  };
+  if (source.origin !== 'file') return step;
   const last =
     held && isRenewed(state, command, held, spec) ? renewed(state, held, spec) : withRerun(state, held, spec);
   // Docker's clients add the digest to each tag themselves, so only a file has a written image.
-  return { held, spec: last, pin: settled.pin, writtenImage: imageIn(given), notes };
+  return { ...step, spec: last, writtenImage: imageIn(given) };
 }
 
 /** Keeps settings that compose files cannot express. Otherwise each deploy would reset them. */
@@ -213,12 +229,16 @@ function othersIn(state: State, stack: string | null, kept: readonly Step[]): Se
 function removalResults(state: State, removed: Service[]): DeployResult[] {
   const volumes = volumesLeftBy(state, removed);
   const notes = volumes.length > 0 ? [`the data of removed services is kept in ${volumes.join(', ')}`] : [];
-  return removed.map(({ name, id }, at) => ({
-    service: name,
-    id,
-    result: 'removed',
-    changed: [],
-    changes: [],
-    notes: at === 0 ? notes : [],
-  }));
+  const results = removed.map(
+    ({ name, id }): DeployResult => ({
+      service: name,
+      id,
+      result: 'removed',
+      changed: [],
+      changes: [],
+      notes: [],
+    }),
+  );
+  addNotes(results[0], 'kept-data', notes, { stack: removed[0]?.stack });
+  return results;
 }

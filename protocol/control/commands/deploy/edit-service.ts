@@ -1,4 +1,5 @@
 /** Creates or changes one service for a Docker client, which names the version that it has read (rule R4). */
+
 import type { DeployResult } from '../../../base/contract/api.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { PortConfig, ServiceSpec } from '../../../base/contract/spec.ts';
@@ -10,6 +11,7 @@ import { lastEdit, writeEdit } from '../../../model/services/last-edit.ts';
 import { idOfName, portsOf, readService, sharedPortsOf } from '../../../model/services/read.ts';
 import { meshRange } from '../../../views/swarm/cluster.ts';
 import { nameTaken, STALE } from '../../../views/swarm/objects.ts';
+import { addNotes } from '../../notes/findings.ts';
 import { deploy } from './deploy.ts';
 import { settlePorts } from './ports.ts';
 
@@ -23,12 +25,13 @@ export function editService(state: State, command: Deploy, edit: Edit): DeployRe
   if (taken) return nameTaken('service', taken.Name);
   const earlier = held && lastEdit(state.table, held).before;
   const services = command.services.map((spec) => withPortNumbers(state, spec, held?.spec));
-  const results = deploy(state, { ...command, services });
+  const results = deploy(state, { ...command, services }, (written) => {
+    const isChanged = written.some(({ result }) => result === 'updated');
+    if (held && edit !== 'new') writeEdit(state, held.id, isChanged ? held.spec : earlier, edit.isRollback);
+  });
   if (isFailure(results)) return results;
-  const isChanged = results.some(({ result }) => result === 'updated');
-  if (held && edit !== 'new') writeEdit(state, held.id, isChanged ? held.spec : earlier, edit.isRollback);
   const notes = services.flatMap((spec) => portNotes(state, spec));
-  results[0]?.notes?.push(...notes);
+  addNotes(results[0], 'host-ports', notes);
   return results;
 }
 

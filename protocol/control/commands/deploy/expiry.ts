@@ -14,6 +14,7 @@ import { isOfSource } from '../../../model/volumes/of-slot.ts';
 import { specsAfter } from '../../../model/volumes/search.ts';
 import { minuteText } from '../../../views/queries/domains.ts';
 import { membersOf } from '../../../views/queries/stacks.ts';
+import { addNotes } from '../../notes/findings.ts';
 
 const NONE: StackVolumes = { volumes: [], expiry: null };
 
@@ -76,7 +77,7 @@ export function volumeRecorder(state: State, command: Command): (answer: unknown
       const note = value.expiry
         ? `${stack} and the volumes that it has created are deleted on ${minuteText(value.expiry.at)}, unless it is deployed again; \`--expires never\` keeps it`
         : `${stack} no longer expires`;
-      if (first) first.notes = [...(first.notes ?? []), note];
+      addNotes(first, 'expires', [note], { stack });
     }
   };
 }

@@ -23,9 +23,9 @@ import { followedFoldersOf, readOnlyBindsOf } from '../../../model/services/read
 import { filledHome, homeOf, isCreated } from '../../../model/volumes/home.ts';
 import { sourcesOf } from '../../../model/volumes/of-slot.ts';
 import { putInPlace } from '../../change/release.ts';
+import { formerCopiesOf } from '../../notes/former-copies.ts';
 import { copyOf } from '../copy-state.ts';
 import { carryOut } from '../execute.ts';
-import { formerCopiesOf } from './former-copies.ts';
 
 /** A file or folder of the client, with the answers of the hosts about its path. */
 export interface Compared extends LocalFile {

@@ -15,9 +15,12 @@ import { nextReleaseOf } from '../../../model/services/next-release.ts';
 import { GROUPS, readService, releaseOf, type Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { foldersOf } from '../../../model/volumes/folders.ts';
+import { chooseHomes } from '../../change/homes.ts';
 import { DROPPED } from '../../change/release.ts';
 import { renewed } from '../../change/renewal.ts';
 import type { Step } from '../../guards/change.ts';
+import { addNotes } from '../../notes/findings.ts';
+import type { Decision } from '../execute.ts';
 import { migrationKind } from './migrations.ts';
 
 /** Warns that a removed service is gone before its successor, or the release that does without it, has begun. */
@@ -63,12 +66,12 @@ export function noteSkippedMigrations(
 ): void {
   if (limited(command.user)) return;
   for (const [at, { held, spec }] of steps.entries()) {
-    const { service, changed, notes } = results[at]!;
+    const { service, changed } = results[at]!;
     if (!held || migrationKind(state, held, spec, command.checkout) !== 'resetting') continue;
     if (makesVersion(changed) || !hasFinished(state, held)) continue;
-    notes?.push(
+    addNotes(results[at], 'skipped-migration', [
       `${service} may seed or reset data, so it is not run again and applies no new migrations: to run it anyway, use \`shoal update --force ${service}\``,
-    );
+    ]);
   }
 }
 
@@ -79,8 +82,16 @@ function hasFinished(state: State, service: Service): boolean {
   return !service.schedule && claims.length > 0 && isOver;
 }
 
+/** Ends a command whose rows are written: completes its results, and gives new volumes their homes. */
+export function completeCommand(state: State, command: Decision, answer: unknown): void {
+  completeResults(state, command, answer);
+  const found = 'volumes' in command ? command.volumes?.found : undefined;
+  const lacking = 'platforms' in command ? command.platforms?.lacking : undefined;
+  chooseHomes(state, found, lacking);
+}
+
 /** Adds its release to each result, and stores how long the command wants new tasks watched (rule C28). */
-export function completeResults(state: State, command: Command, answer: unknown): void {
+function completeResults(state: State, command: Command, answer: unknown): void {
   const monitorMs = 'monitorMs' in command ? command.monitorMs : undefined;
   for (const result of resultsIn(command, answer)) {
     if (monitorMs !== undefined && (result.result === 'created' || result.result === 'updated'))
@@ -94,7 +105,7 @@ export function completeResults(state: State, command: Command, answer: unknown)
       command.command !== 'deploy' &&
       !result.changeList?.some(({ kind }) => kind === 'dropped')
     )
-      result.notes = [...(result.notes ?? []), `${result.service}: ${DROPPED}; deploy it again`];
+      addNotes(result, 'dropped-release', [`${result.service}: ${DROPPED}; deploy it again`]);
   }
 }
 

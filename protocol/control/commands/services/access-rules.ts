@@ -13,7 +13,7 @@ import type { State } from '../../../base/state.ts';
 import { maintainerOf } from '../../../model/objects/readers.ts';
 import { hasOpenLabels } from '../../../model/services/private.ts';
 import { beginCommand, withLabels } from '../../../model/services/write.ts';
-import { routesOf, writtenLabels } from '../../../network/domains/routes.ts';
+import { writtenLabels } from '../../../network/domains/routes.ts';
 import { applyChange } from '../../change/apply.ts';
 
 /**
@@ -47,17 +47,6 @@ export function withAccessRule(
     ContainerSpec: { ...ContainerSpec, ...(ContainerSpec.Labels && { Labels }) },
   };
   return withLabels({ ...given, TaskTemplate }, moved);
-}
-
-export function accessRuleNotes(spec: ServiceSpec): string[] {
-  const label = labelKeysOf(spec).find((key) =>
-    /^traefik\..*\.(basicauth|forwardauth|ip(allow|white)list)\./i.test(key),
-  );
-  return label && accessRuleText(spec) === undefined && routesOf(spec).length > 0
-    ? [
-        `the domains of ${spec.Name} are open to everybody, since shoal's proxy does not apply ${label}: see \`shoal access\``,
-      ]
-    : [];
 }
 
 /** Hides the routes that the other side of a partition, or a host that is too old, has written for a service with a rule. Called once a second. */

@@ -15,7 +15,7 @@ import { HOST_PORTS_GROUP, TASK_GROUP } from '../../../rows/records/generation.t
 import { writingAsOf } from '../../../rows/records/write.ts';
 import { applyChange } from '../../change/apply.ts';
 import { forced } from '../../change/followers.ts';
-import type { Findings, Step } from '../../guards/change.ts';
+import type { Facts, Step } from '../../guards/change.ts';
 import { checkChange } from '../../guards/index.ts';
 import { storePlatforms } from '../deploy/platforms.ts';
 
@@ -34,14 +34,14 @@ export const lastStamp = ({ table }: State, { id }: Service): Hlc =>
 
 const stepTo = (held: Service, image: string): Step => ({ held, spec: withImage(held.spec, image) });
 
-const findingsOf = ({ image, platforms }: NewImage): Findings => ({
+const factsOf = ({ image, platforms }: NewImage): Facts => ({
   platforms: { images: { [digestOf(image) ?? image]: platforms } },
 });
 
 /** Returns why this image would be refused, or null. */
 export function whyUnfit(state: State, service: Service, found: NewImage): string | null {
   const services = [stepTo(service, found.image)];
-  const checked = checkChange(state, { origin: 'automatic', services, findings: findingsOf(found) });
+  const checked = checkChange(state, { origin: 'automatic', services, facts: factsOf(found) });
   return isFailure(checked) ? checked.message : null;
 }
 
@@ -57,11 +57,11 @@ export function releaseImage(state: State, services: readonly Service[], found: 
     );
     return { held, spec, awaits, stamp: stampOf(held.name) };
   });
-  const findings = findingsOf(found);
+  const facts = factsOf(found);
   beginCommand(state);
   // The next check of the tag records the reason of a refusal.
-  if (isFailure(applyChange(state, { origin: 'automatic', services: steps, findings }))) return;
-  for (const held of services) storePlatforms(state, held.id, stepTo(held, image), findings.platforms);
+  if (isFailure(applyChange(state, { origin: 'automatic', services: steps, facts }))) return;
+  for (const held of services) storePlatforms(state, held.id, stepTo(held, image), facts.platforms);
   for (const held of all) {
     const own = services.includes(held) ? [digestOf(image) ?? ''] : [];
     const tried = [...own, ...(held.auto?.tried ?? [])].slice(0, MAX_TRIED);

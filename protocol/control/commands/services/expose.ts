@@ -7,7 +7,6 @@ import { PUBLIC, readOptions, unlessPublic, writtenLabel } from '../../../base/f
 import {
   ACCESS_LABEL,
   ACCESS_RULE_LABEL,
-  DEFAULT_PORT_LABEL,
   DOMAINS_LABEL,
   EXPOSED_LABEL,
   EXPOSED_OPTIONS_LABEL,
@@ -20,18 +19,12 @@ import type { Service } from '../../../model/services/read.ts';
 import { withLabels } from '../../../model/services/write.ts';
 import { exposedAsPublic, hasDomainRule } from '../../../network/domains/access/names.ts';
 import { stillPrivateNotes } from '../../../network/domains/access/notes.ts';
-import {
-  defaultPort,
-  domainsOf,
-  exposedRoutes,
-  givenRoutes,
-  routesOf,
-  writtenRoutes,
-} from '../../../network/domains/routes.ts';
+import { domainsOf, exposedRoutes, writtenRoutes } from '../../../network/domains/routes.ts';
 import { applyChange } from '../../change/apply.ts';
 import { newOpenName, newOpenPath } from '../../guards/access-rules.ts';
 import type { Change } from '../../guards/change.ts';
 import { openedPaths } from '../../guards/opened-paths.ts';
+import { findingsOf, type Noted, noted, subjectOf } from '../../notes/findings.ts';
 import { openedPathNotes } from '../../users/opened-path-notes.ts';
 import { withDefaultPort } from '../deploy/default-port.ts';
 
@@ -73,20 +66,6 @@ function withAccess(held: ServiceSpec, spec: ServiceSpec, access: string | undef
   return access === undefined ? marked : withLabels(marked, { [ACCESS_RULE_LABEL]: accessRule });
 }
 
-/** Warns when a deploy moves a domain to another port. Versions that ignored `expose` used port 80, which may have been right. */
-export function routeNotes(held: ServiceSpec, spec: ServiceSpec): string[] {
-  const [before, port] = [defaultPort(held), defaultPort(spec)];
-  const keys = new Set(routesOf(held).flatMap((route) => (route.port === before ? routeKey(route) : [])));
-  const moved = givenRoutes(spec).find(
-    (one) => one.port === null && !one.redirect && keys.has(routeKey(one)),
-  );
-  if (!moved || before === port || spec.Labels?.[DEFAULT_PORT_LABEL] === undefined) return [];
-  const kept = routeText({ ...moved, port: before });
-  return [
-    `${routeKey(moved)} is now routed to port ${port} of \`expose\`; to keep port ${before}, write ${kept}`,
-  ];
-}
-
 const inFile = (route: Route, { name }: Service): Failure =>
   failure(
     'BAD_REQUEST',
@@ -96,7 +75,7 @@ const inFile = (route: Route, { name }: Service): Failure =>
 export function expose(
   state: State,
   { service: name, routes, access, options }: Extract<Command, { command: 'expose' }>,
-): { service: string; routes: string[]; notes?: string[] } | Failure {
+): ({ service: string; routes: string[] } & Noted) | Failure {
   const service = findService(state, name);
   if (isFailure(service)) return service;
   const keys = new Set(routes.map(routeKey));
@@ -132,15 +111,19 @@ export function expose(
   const isOfFile =
     unlessPublic(access) !== undefined &&
     writtenRoutes(spec).some((route) => !hasDomainRule(state, route.name));
-  const notes = [...(isOfFile ? [note] : []), ...stillPrivateNotes(state, spec, access)];
-  return { service: service.name, routes: routes.map(routeText), ...(notes.length > 0 && { notes }) };
+  const subject = subjectOf(service.name);
+  const findings = [
+    ...findingsOf('rule-not-in-file', subject, isOfFile ? [note] : []),
+    ...findingsOf('still-private', subject, stillPrivateNotes(state, spec, access)),
+  ];
+  return { service: service.name, routes: routes.map(routeText), ...noted(findings) };
 }
 
 /** A domain without a path stands for all its paths, and for the redirects to it. */
 const covers = (named: Route, route: Route): boolean =>
   named.path === '' ? [route.name, route.redirect].includes(named.name) : routeKey(named) === routeKey(route);
 
-export function unexpose(state: State, named: Route[]): { removed: string[]; notes?: string[] } | Failure {
+export function unexpose(state: State, named: Route[]): ({ removed: string[] } & Noted) | Failure {
   const services = [...state.services.values()];
   for (const one of named) {
     const isCovered = (route: Route): boolean => covers(one, route);
@@ -156,9 +139,9 @@ export function unexpose(state: State, named: Route[]): { removed: string[]; not
     origin: 'remove',
     services: holders.map((held) => ({ held, spec: withRoutes(held.spec, isGone), part: 'labels' })),
   };
-  const notes = openedPathNotes(state, openedPaths(state, change), false);
+  const findings = openedPathNotes(state, openedPaths(state, change), false);
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
   const removed = holders.flatMap(({ spec }) => exposedRoutes(spec).filter(isGone).map(routeText));
-  return { removed, ...(notes.length > 0 && { notes }) };
+  return { removed, ...noted(findings) };
 }

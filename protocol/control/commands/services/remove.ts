@@ -11,6 +11,7 @@ import { endingAccessRules, keepAccessRules } from '../../../network/domains/acc
 import { volumesLeftBy, volumesOutside } from '../../../views/queries/volumes.ts';
 import { applyChange } from '../../change/apply.ts';
 import { openedPaths } from '../../guards/opened-paths.ts';
+import { findingsOf, type Noted, noted } from '../../notes/findings.ts';
 import { refusal } from '../../users/host-access.ts';
 import { openedPathNotes } from '../../users/opened-path-notes.ts';
 import { forgetStacks } from './stack-records.ts';
@@ -38,7 +39,7 @@ function remove(
   state: State,
   services: Service[],
   user: User | undefined,
-): { removed: string[]; volumes: string[]; outside?: string[]; notes?: string[] } | Failure {
+): ({ removed: string[]; volumes: string[]; outside?: string[] } & Noted) | Failure {
   const volumes = volumesLeftBy(state, services);
   const outside = volumesOutside(state, volumes);
   const change = { origin: 'remove', services: [], removed: services } as const;
@@ -57,11 +58,13 @@ function remove(
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
   forgetStacks(state, services);
-  const notes = [...keepAccessRules(state, ending), ...ofPaths];
+  const ofRules = [...Map.groupBy(ending, ({ route }) => route.name)].flatMap(([name, rules]) =>
+    findingsOf('ended-rule', { type: 'domain', name }, keepAccessRules(state, rules)),
+  );
   return {
     removed: services.map((service) => service.name),
     volumes,
     ...(outside.length > 0 && { outside }),
-    ...(notes.length > 0 && { notes }),
+    ...noted([...ofRules, ...ofPaths]),
   };
 }

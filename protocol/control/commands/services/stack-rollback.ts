@@ -26,7 +26,6 @@ import { deployInfo, membersOf } from '../../../views/queries/stacks.ts';
 import { applyChange, withRestarted } from '../../change/apply.ts';
 import { DROPPED } from '../../change/release.ts';
 import { refuseLostFiles } from '../../guards/lost-files.ts';
-import { swapNotes } from '../deploy/empty-start.ts';
 import { restoreFormerFile } from './stack-records.ts';
 import { tellRollback } from './update.ts';
 
@@ -195,12 +194,7 @@ export function rollbackStack(
     spares: (service) => runsOnce(state, service, members),
   });
   if (isFailure(applied)) return applied;
-  for (const [at, { service, spec }] of steps.entries()) {
-    const result = applied.results[at]!;
-    if (!spec) continue;
-    tellRollback(state, result);
-    result.notes?.push(...swapNotes(state, service.spec, spec));
-  }
+  for (const [at, { spec }] of steps.entries()) if (spec) tellRollback(state, applied.results[at]!);
   if (steps.length > 0) restoreFormerFile(state, stack);
   const services = withRestarted(applied).flatMap((result) => {
     const after = readService(state.table, result.id);

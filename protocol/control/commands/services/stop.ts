@@ -17,6 +17,7 @@ import { holdersOf } from '../../../model/volumes/home.ts';
 import { madeOf, usersOf } from '../../../model/volumes/of-slot.ts';
 import { serviceInfo } from '../../../views/queries/services.ts';
 import { applyChange } from '../../change/apply.ts';
+import { addNotes } from '../../notes/findings.ts';
 
 /** A command of `shoal run` goes on. */
 function chosen(state: State, names: readonly string[]): Service[] | Failure {
@@ -28,13 +29,15 @@ function chosen(state: State, names: readonly string[]): Service[] | Failure {
 export function stopServices(state: State, names: readonly string[]): Wanted[] | Failure {
   const services = chosen(state, names);
   if (isFailure(services)) return services;
-  const notes = [
-    ...namesakeNotes(state, names, services),
-    ...dependantNotes(state, services),
-    ...updateNotes(state, services),
-    ...pruneNotes(state, services),
-  ];
-  return setStopped(state, services, true, notes);
+  const unfinished = updateNotes(state, services);
+  const prunable = pruneNotes(state, services);
+  const stopped = setStopped(state, names, services, true);
+  if (isFailure(stopped)) return stopped;
+  const first = stopped[0]?.result;
+  addNotes(first, 'running-dependant', dependantNotes(state, services));
+  addNotes(first, 'unfinished-update', unfinished);
+  addNotes(first, 'prunable-volume', prunable);
+  return stopped;
 }
 
 /** Also starts the stopped services that these depend on, for which they would wait. */
@@ -47,11 +50,15 @@ export function startServices(state: State, names: readonly string[]): Wanted[] 
       const other = state.services.get(idOfName(state.table, name) ?? '');
       if (other && isAtStop(other)) all.add(other);
     }
-  const notes = namesakeNotes(state, names, [...all]);
-  return setStopped(state, [...all], false, notes);
+  return setStopped(state, names, [...all], false);
 }
 
-function setStopped(state: State, services: Service[], isStop: boolean, notes: string[]): Wanted[] | Failure {
+function setStopped(
+  state: State,
+  names: readonly string[],
+  services: Service[],
+  isStop: boolean,
+): Wanted[] | Failure {
   const isChanged = (service: Service): boolean => isAtStop(service) !== isStop;
   // While a host is away, the label is written even if it is so already. That host may have taken the opposite command, which would win.
   const written = isEverybodyAlive(state) ? services.filter(isChanged) : services;
@@ -61,16 +68,18 @@ function setStopped(state: State, services: Service[], isStop: boolean, notes: s
     services: written.map((held) => ({ held, spec: withLabels(held.spec, labels), part: 'stop' })),
   });
   if (isFailure(applied)) return applied;
-  return services.map((service, at) => {
+  const wanted = services.map((service): Wanted => {
     const { id, name, spec } = service;
     const outcome = isChanged(service)
       ? { result: 'updated' as const, changed: [STOPPED_GROUP], ...listing([stopChange(isStop)]) }
       : { result: 'unchanged' as const, changed: [], changes: [] };
     return {
       spec,
-      result: { service: name, id, notes: at === 0 ? notes : [], release: releaseOf(service), ...outcome },
+      result: { service: name, id, notes: [], release: releaseOf(service), ...outcome },
     };
   });
+  addNotes(wanted[0]?.result, 'ambiguous-name', namesakeNotes(state, names, services));
+  return wanted;
 }
 
 const isEverybodyAlive = (state: State): boolean =>

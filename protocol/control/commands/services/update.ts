@@ -20,14 +20,13 @@ import { stackDeploys } from '../../../model/objects/types/stack-deploys.ts';
 import { findService, isFailure } from '../../../model/services/find.ts';
 import { historyOf, previousVersion, versionNumbered, withMade } from '../../../model/services/history.ts';
 import { isGlobal, readService, type Service, scaledTo } from '../../../model/services/read.ts';
-import { replicaNotes } from '../../../model/volumes/replicas.ts';
-import { silenceNotes } from '../../../model/volumes/search.ts';
 import { writeUpdate } from '../../../reconcile/containers/rollout.ts';
 import { serviceInfo } from '../../../views/queries/services.ts';
 import { tagUsesIn } from '../../../views/queries/tags.ts';
 import type { Applied } from '../../change/apply.ts';
 import { applyChange } from '../../change/apply.ts';
-import { swapNotes } from '../deploy/empty-start.ts';
+import { addNotes, noted } from '../../notes/findings.ts';
+import { platformNotes } from '../../notes/images.ts';
 import { settleTag } from '../deploy/pin.ts';
 import { storePlatforms } from '../deploy/platforms.ts';
 
@@ -47,16 +46,17 @@ export function updateService(
     ? settleTag(state, held, given, tags)
     : { spec: given, pin: null, note: null };
   const step = { held, spec, pin };
-  const findings = { volumes, tags, platforms, tagUses: tagUsesIn(state, command) };
-  const applied = applyChange(state, { origin: 'update', services: [step], findings });
+  const facts = { volumes, tags, platforms, tagUses: tagUsesIn(state, command) };
+  const applied = applyChange(state, { origin: 'update', services: [step], facts });
   if (isFailure(applied)) return applied;
   if (change.force) endFormerRuns(state, held.id);
-  return resultOf(applied, [
-    ...(note === null ? [] : [note]),
-    ...silenceNotes(state, spec, volumes),
-    ...replicaNotes(state, held.spec, spec),
-    ...(hasImage ? storePlatforms(state, held.id, step, platforms) : []),
-  ]);
+  const result = resultOf(applied);
+  if (note !== null) addNotes(result, 'unresolved-tag', [note]);
+  if (hasImage) {
+    storePlatforms(state, held.id, step, platforms);
+    addNotes(result, 'unfit-platform', platformNotes(state, step, { facts }));
+  }
+  return result;
 }
 
 /** `ForceUpdate` cannot say this, since deploys raise it too, and must cut off no run (rule C58). */
@@ -77,25 +77,25 @@ export function scaleService(
   const applied = applyChange(state, {
     origin: 'scale',
     services: [{ held, spec, part: 'replicas' }],
-    findings: { volumes },
+    facts: { volumes },
   });
   if (isFailure(applied)) return applied;
-  const { notes } = resultOf(applied, [
-    ...silenceNotes(state, spec, volumes),
-    ...replicaNotes(state, held.spec, spec),
-  ]);
+  const { findings = [] } = resultOf(applied);
   const after = readService(state.table, held.id);
-  return after ? { ...serviceInfo(state, after), notes } : failure('NOT_FOUND', `no such service: ${name}`);
+  return after
+    ? { ...serviceInfo(state, after), notes: [], ...noted(findings) }
+    : failure('NOT_FOUND', `no such service: ${name}`);
 }
 
-/** Returns the result of a change to one service, with more notes. The last one names the restarted dependants. */
-function resultOf({ results, restarted }: Applied, more: string[] = []): DeployResult {
+/** Returns the result of a change to one service, with a note on the restarted dependants. */
+function resultOf({ results, restarted }: Applied): DeployResult {
   const result = results[0]!;
-  const notes = [...(result.notes ?? []), ...more];
   const names = restarted.map(({ service }) => service);
   if (names.length > 0)
-    notes.push(`${names.join(', ')} restart${names.length === 1 ? 's' : ''} after ${result.service}`);
-  return { ...result, notes };
+    addNotes(result, 'restarted-dependant', [
+      `${names.join(', ')} restart${names.length === 1 ? 's' : ''} after ${result.service}`,
+    ]);
+  return result;
 }
 
 /** Refuses a change by a client that has read another version than the present one (rule R4). */
@@ -138,7 +138,8 @@ export function rollbackService(
   const spec = withMade(service.spec, made);
   const applied = applyChange(state, { origin: 'rollback', services: [{ held: service, spec }] });
   if (isFailure(applied)) return applied;
-  const result = resultOf(applied, [...swapNotes(state, service.spec, spec), ...domainNotes(state, service)]);
+  const result = resultOf(applied);
+  addNotes(result, 'kept-domains', domainNotes(state, service));
   if (result.result !== 'unchanged') tellRollback(state, result);
   return result;
 }

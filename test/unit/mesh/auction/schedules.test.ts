@@ -1,4 +1,5 @@
 /** Scheduled jobs in virtual time (rules J1 to J8). Times are seconds since the simulator's start. */
+
 import { describe, expect, test } from 'vitest';
 import type { DeployResult } from '../../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
@@ -7,7 +8,7 @@ import {
   SCHEDULE_LABEL,
   TIMEZONE_LABEL,
 } from '../../../../protocol/base/formats/labels.ts';
-import { withRunNote } from '../../../../protocol/views/queries/job-room.ts';
+import { addRunNote } from '../../../../protocol/control/notes/next-run.ts';
 import { serviceInfo } from '../../../../protocol/views/queries/services.ts';
 import { boot, cutPower, freeze, type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import {
@@ -323,9 +324,8 @@ test("a deploy names the next run in the job's time zone", () => {
   spec.TaskTemplate.ContainerSpec.Labels![TIMEZONE_LABEL] = 'Europe/Berlin';
   const { result } = commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services: [spec] });
   const [deployed] = (result?.ok ? result.data : []) as DeployResult[];
-  expect(withRunNote(stateOf(hostOf(mesh, 1)), deployed!).notes).toEqual([
-    'report: next run at 2026-03-01 02:30 Europe/Berlin',
-  ]);
+  addRunNote(stateOf(hostOf(mesh, 1)), deployed!);
+  expect(deployed?.notes).toEqual(['report: next run at 2026-03-01 02:30 Europe/Berlin']);
 });
 
 test.each([
@@ -337,9 +337,9 @@ test.each([
   spec.TaskTemplate.Placement = { Constraints };
   const { result } = commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services: [spec] });
   const [deployed] = (result?.ok ? result.data : []) as DeployResult[];
-  const { notes, infoNotes = [] } = withRunNote(stateOf(hostOf(mesh, 1)), deployed!);
-  expect(notes?.at(-1)).toContain('next run at');
-  expect(infoNotes).toHaveLength(infos);
+  addRunNote(stateOf(hostOf(mesh, 1)), deployed!);
+  expect(deployed?.findings?.at(-1)?.kind).toBe(infos > 0 ? 'next-run' : 'no-run');
+  expect(deployed?.infoNotes ?? []).toHaveLength(infos);
 });
 
 test('a wrong schedule is refused in one line', () => {

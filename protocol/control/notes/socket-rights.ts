@@ -1,10 +1,12 @@
 /** Tells operators what a service may do through `docker.sock` (rule A3). */
 
-import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { cleanPath } from '../../../base/formats/folder.ts';
-import { SOCKET_LABEL } from '../../../base/formats/labels.ts';
-import { asksReadOnly, isDockerSocket, mountsOf } from '../../../model/services/options/mesh-socket.ts';
-import type { Mount } from '../../../model/services/options/mounts.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { cleanPath } from '../../base/formats/folder.ts';
+import { SOCKET_LABEL } from '../../base/formats/labels.ts';
+import type { State } from '../../base/state.ts';
+import { asksReadOnly, isDockerSocket, mountsOf } from '../../model/services/options/mesh-socket.ts';
+import type { Mount } from '../../model/services/options/mounts.ts';
+import type { Step } from '../guards/change.ts';
 
 const labelsOf = (spec: ServiceSpec) => spec.TaskTemplate.ContainerSpec.Labels;
 
@@ -13,7 +15,7 @@ const WITH_SOCKETS = /^(\/|\/var|(\/var)?\/run(\/shoal(\/shoal\.sock)?)?)$/;
 
 const REMEDY = `\`x-shoal: {socket: read-only}\`, or the container label ${SOCKET_LABEL}=read-only, makes it read-only`;
 
-export function socketNotes(held: ServiceSpec | undefined, spec: ServiceSpec): string[] {
+export function socketNotes(_state: State, { held, spec }: Step): string[] {
   const binds = mountsOf(spec).filter((mount): mount is Mount & { Type: 'bind' } => mount.Type === 'bind');
   if (asksReadOnly(labelsOf(spec)))
     return binds
@@ -23,7 +25,7 @@ export function socketNotes(held: ServiceSpec | undefined, spec: ServiceSpec): s
           `${spec.Name} has full access to the socket of Docker or shoal through its bind mount of ${Source}`,
       );
   const sockets = binds.filter(isDockerSocket);
-  if (sockets.length > 0 && held && asksReadOnly(labelsOf(held)))
+  if (sockets.length > 0 && held && asksReadOnly(labelsOf(held.spec)))
     return [`the docker.sock of ${spec.Name} is no longer read-only, so it can deploy anything; ${REMEDY}`];
   return sockets.some(({ ReadOnly }) => ReadOnly)
     ? [`:ro on docker.sock protects nothing, and ${spec.Name} can deploy anything; ${REMEDY}`]

@@ -1,22 +1,22 @@
 /** Writes the notes of a deploy about backups on a schedule. */
 
-import type { BackupSettings } from '../../../base/contract/backups.ts';
-import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { kindOfAddress } from '../../../base/formats/backups.ts';
-import { BACKUP_LABEL } from '../../../base/formats/labels.ts';
-import type { State } from '../../../base/state.ts';
-import { presentHosts } from '../../../membership/verdict/view.ts';
-import { meshBackupOf } from '../../../model/objects/mesh-backup.ts';
-import { isOperator } from '../../../model/objects/readers.ts';
-import { backupSettingsOf } from '../../../model/services/backups.ts';
-import { mountedBy, whyLeftOut } from '../../../views/backups/contents.ts';
-import { backupPlans, nameOfPlan } from '../../../views/backups/plans.ts';
-import type { Deployed } from './addresses.ts';
+import type { BackupSettings } from '../../base/contract/backups.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { kindOfAddress } from '../../base/formats/backups.ts';
+import { BACKUP_LABEL } from '../../base/formats/labels.ts';
+import type { State } from '../../base/state.ts';
+import { presentHosts } from '../../membership/verdict/view.ts';
+import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
+import { isOperator } from '../../model/objects/readers.ts';
+import { backupSettingsOf } from '../../model/services/backups.ts';
+import { mountedBy, whyLeftOut } from '../../views/backups/contents.ts';
+import { backupPlans, nameOfPlan } from '../../views/backups/plans.ts';
+import type { Change, Step } from '../guards/change.ts';
 
 /** Tells what a new or changed backup lacks. The services are not stored yet. */
-export function backupNotes(state: State, deployed: readonly Deployed[]): string[] {
+export function backupNotes(state: State, { services: deployed }: Change): string[] {
   const ending = meshBackupOf(state) ? 'no longer has a backup of its own' : 'is no longer backed up';
-  const notes = deployed.flatMap(({ spec, held }) => {
+  return deployed.flatMap(({ spec, held }) => {
     const names = (one: ServiceSpec) => backupSettingsOf(one).map((settings) => nameOfPlan(one, settings));
     const ended = (held ? names(held.spec) : [])
       .filter((name) => !deployed.some((one) => names(one.spec).includes(name)))
@@ -31,10 +31,9 @@ export function backupNotes(state: State, deployed: readonly Deployed[]): string
       ]),
     ];
   });
-  return [...new Set(notes)];
 }
 
-const isAskedOnlyBy = (state: State, name: string, deployed: readonly Deployed[]): boolean =>
+const isAskedOnlyBy = (state: State, name: string, deployed: readonly Step[]): boolean =>
   backupPlans(state)
     .find((plan) => plan.name === name)
     ?.members.every(({ service }) => deployed.some(({ held }) => held === service)) ?? true;

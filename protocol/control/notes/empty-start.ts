@@ -1,73 +1,59 @@
 /** Keeps a deploy from starting a task on an empty volume unnoticed, while its data may exist under another name or on another host (rule D20). */
 
-import { isOneOff } from '../../../auction/placement/one-off.ts';
-import type { DeployResult } from '../../../base/contract/results.ts';
-import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { cleanPath, isFolder } from '../../../base/formats/folder.ts';
-import { repositoryOf } from '../../../base/formats/image-name.ts';
-import { STACK_LABEL } from '../../../base/formats/spec.ts';
-import type { Command } from '../../../base/input.ts';
-import type { State } from '../../../base/state.ts';
-import { fewOf } from '../../../base/text/few-of.ts';
-import { isDrillStack } from '../../../base/words/clones.ts';
-import { mountTargets, unmountedNote } from '../../../base/words/unmounted-note.ts';
-import { hostName, sortedNames } from '../../../membership/verdict/view.ts';
-import { filePlans } from '../../../model/files/uses.ts';
-import { serviceNamed } from '../../../model/services/find.ts';
-import { imageIn } from '../../../model/services/image.ts';
-import { isGlobal, type Service, shortName } from '../../../model/services/read.ts';
-import { homeOf, isCreated } from '../../../model/volumes/home.ts';
-import { sourcesByTarget, sourcesOf, usersOf } from '../../../model/volumes/of-slot.ts';
-import { filledHosts, specsAfter, type VolumeFindings } from '../../../model/volumes/search.ts';
-import { listVolumes } from '../../../views/queries/volumes.ts';
-import { howToKeep } from '../../guards/other-folder.ts';
-import { keptBy } from './partial.ts';
+import { isOneOff } from '../../auction/placement/one-off.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { cleanPath, isFolder } from '../../base/formats/folder.ts';
+import { repositoryOf } from '../../base/formats/image-name.ts';
+import { STACK_LABEL } from '../../base/formats/spec.ts';
+import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { isDrillStack } from '../../base/words/clones.ts';
+import { mountTargets, unmountedNote } from '../../base/words/unmounted-note.ts';
+import { hostName, sortedNames } from '../../membership/verdict/view.ts';
+import { filePlans } from '../../model/files/uses.ts';
+import { imageIn } from '../../model/services/image.ts';
+import { isGlobal, type Service, shortName } from '../../model/services/read.ts';
+import { homeOf, isCreated } from '../../model/volumes/home.ts';
+import { sourcesByTarget, sourcesOf, usersOf } from '../../model/volumes/of-slot.ts';
+import { filledHosts, type VolumeFindings } from '../../model/volumes/search.ts';
+import { listVolumes } from '../../views/queries/volumes.ts';
+import type { Change, Step } from '../guards/change.ts';
+import { howToKeep } from '../guards/other-folder.ts';
 
-/**
- * Returns the notes on data that the deployed services leave aside, by service name. Call this before the command writes its rows.
- */
-export function formerNameNotes(state: State, command: Command): Map<string, string[]> {
-  const notes = new Map<string, string[]>();
-  if (command.command !== 'deploy' || command.exact) return notes;
-  const specs = specsAfter(state, command);
-  const inFile = [...specs, ...keptBy(state, command).map(({ spec }) => spec)];
-  for (const spec of specs) {
-    const held = serviceNamed(state, spec.Name);
-    const stack = command.stack ?? spec.Labels?.[STACK_LABEL] ?? null;
-    const { volumes } = command;
-    const fresh = [...sourcesByTarget(spec)].filter(([, source]) => isFresh(source, volumes));
-    const lines = fresh.flatMap(([target, source]) => {
-      const former = formerNames(state, { spec, stack, target, source }, inFile, volumes);
-      return former.length === 0
-        ? []
-        : `${spec.Name}: ${source} is new and starts empty, ${dataElsewhere(former)}`;
-    });
-    const swaps = held ? swapNotes(state, held.spec, spec, new Set(fresh.map(([target]) => target))) : [];
-    const dropped = held ? unmountedNotes(state, held, spec) : [];
-    notes.set(spec.Name, [...lines, ...swaps, ...dropped]);
-  }
-  return notes;
+/** Tells of each new volume whose data may exist under another name. */
+export function emptyStartNotes(
+  state: State,
+  { spec }: Step,
+  { services, kept = [], facts }: Change,
+): string[] {
+  const inFile = [...services, ...kept].map((one) => one.spec);
+  const stack = spec.Labels?.[STACK_LABEL] ?? null;
+  const fresh = [...sourcesByTarget(spec)].filter(([, source]) => isFresh(source, facts?.volumes));
+  return fresh.flatMap(([target, source]) => {
+    const former = formerNames(state, { spec, stack, target, source }, inFile, facts?.volumes);
+    return former.length === 0
+      ? []
+      : `${spec.Name}: ${source} is new and starts empty, ${dataElsewhere(former)}`;
+  });
 }
 
 /** Tells of each path at which the service loses a volume or folder, and gets nothing in its place. */
-function unmountedNotes(state: State, held: Service, spec: ServiceSpec): string[] {
+export function unmountedNotes(state: State, { held, spec }: Step): string[] {
+  if (!held) return [];
   const covered = [...mountTargets(spec), ...filePlans(spec).map(({ target }) => cleanPath(target))];
   return [...sourcesByTarget(held.spec)]
     .filter(([target, old]) => !covered.includes(cleanPath(target)) && isCreated(state, old))
     .map(([target, old]) => unmountedNote(spec.Name, old, target));
 }
 
-/** Tells of each path at which a service gets another volume in place of one with data. `told`: paths that have a note already. */
-export function swapNotes(
-  state: State,
-  held: ServiceSpec,
-  spec: ServiceSpec,
-  told: ReadonlySet<string> = new Set(),
-): string[] {
-  const before = sourcesByTarget(held);
+/** Tells of each path at which a service gets another volume in place of one with data. `emptyStartNotes` has the new volumes. */
+export function swapNotes(state: State, { held, spec }: Step, { facts }: Change): string[] {
+  if (!held) return [];
+  const before = sourcesByTarget(held.spec);
   return [...sourcesByTarget(spec)].flatMap(([target, source]) => {
     const old = before.get(target);
-    if (old === undefined || old === source || told.has(target) || !isCreated(state, old)) return [];
+    if (old === undefined || old === source || isFresh(source, facts?.volumes) || !isCreated(state, old))
+      return [];
     return `${spec.Name}: ${target} now mounts ${source}. Its previous data is kept in ${old}`;
   });
 }
@@ -156,40 +142,25 @@ function listed(former: readonly Former[]): string {
 }
 
 /** Names the hosts that have files in a folder for which the command has chosen another host. */
-function passedOverNotes(state: State, spec: ServiceSpec, findings: VolumeFindings): string[] {
+export function passedOverNotes(state: State, { spec }: Step, { facts }: Change): string[] {
+  const volumes = facts?.volumes;
+  if (!volumes) return [];
   return [...new Set(sourcesOf(spec))].filter(isFolder).flatMap((folder) => {
     const home = homeOf(state, folder);
-    const others = filledHosts(findings, folder).filter((host) => host !== home);
+    const others = filledHosts(volumes, folder).filter((host) => host !== home);
     if (home === null || others.length === 0) return [];
     const names = sortedNames(state, others);
-    const own = filledHosts(findings, folder).includes(home) ? 'uses' : 'starts empty in';
+    const own = filledHosts(volumes, folder).includes(home) ? 'uses' : 'starts empty in';
     return `${spec.Name} ${own} ${folder} on ${hostName(state, home)}, and ignores the files in that folder on ${names.join(' and ')}: \`shoal volume use ${folder} ${names.length > 1 ? 'HOST' : names[0]}\` switches to those files`;
   });
 }
 
 /** Names the hosts on which the tasks of a global service do not find its `external` volume. */
-function lackingNotes(state: State, spec: ServiceSpec, { lacking = {} }: VolumeFindings): string[] {
+export function lackingNotes(state: State, { spec }: Step, { facts }: Change): string[] {
+  const lacking = facts?.volumes?.lacking ?? {};
   return [...new Set(isGlobal(spec) ? sourcesOf(spec) : [])].flatMap((source) => {
     const names = (lacking[source] ?? []).map((host) => hostName(state, host)).sort();
     if (names.length === 0) return [];
     return `${spec.Name}: external volume ${source} does not exist on ${names.join(', ')}, so a task there starts with an empty one`;
   });
-}
-
-/** Adds the notes of this file to the results of a deploy, once its homes are chosen. `former`: see `formerNameNotes`. */
-export function addDataNotes(
-  state: State,
-  command: Command,
-  results: unknown,
-  former: ReadonlyMap<string, string[]>,
-): void {
-  if (command.command !== 'deploy') return;
-  for (const spec of specsAfter(state, command)) {
-    const result = (results as DeployResult[]).find(({ service }) => service === spec.Name);
-    const { volumes } = command;
-    const ofHosts = volumes
-      ? [...passedOverNotes(state, spec, volumes), ...lackingNotes(state, spec, volumes)]
-      : [];
-    if (result) result.notes = [...(result.notes ?? []), ...(former.get(spec.Name) ?? []), ...ofHosts];
-  }
 }

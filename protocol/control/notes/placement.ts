@@ -1,31 +1,22 @@
 /**
  * Returns warnings for a deploy: no host meets a service's constraints, a worker gets no secret, its update cannot be
- * `start-first`, engines leave out one of its options, or its ports answer no IPv6 clients.
+ * `start-first`, or its ports answer no IPv6 clients.
  */
 
-import { bareCandidate } from '../../../auction/placement/candidates.ts';
-import { unmetConstraint, unmetEverywhere } from '../../../auction/placement/constraints/expression.ts';
-import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import type { State } from '../../../base/state.ts';
-import { hostName, knownHosts, liveHosts } from '../../../membership/verdict/view.ts';
-import { usesOf } from '../../../model/files/uses.ts';
-import { hasKey } from '../../../model/objects/keys.ts';
-import { isOperator } from '../../../model/objects/readers.ts';
-import { confirmAdvice, unconfirmed } from '../../../model/services/constraints/confirmed.ts';
-import { isGlobal } from '../../../model/services/read.ts';
-import { isExclusive } from '../../../model/volumes/replacement.ts';
-import { droppedOptionNotes } from './dropped-options.ts';
-import { ipv6Notes } from './ports.ts';
+import { bareCandidate } from '../../auction/placement/candidates.ts';
+import { unmetConstraint, unmetEverywhere } from '../../auction/placement/constraints/expression.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { hostBody, hostName, knownHosts, liveHosts, sortedNames } from '../../membership/verdict/view.ts';
+import { usesOf } from '../../model/files/uses.ts';
+import { hasKey } from '../../model/objects/keys.ts';
+import { isOperator } from '../../model/objects/readers.ts';
+import { confirmAdvice, unconfirmed } from '../../model/services/constraints/confirmed.ts';
+import { isGlobal, sharedPortsOf } from '../../model/services/read.ts';
+import { isExclusive } from '../../model/volumes/replacement.ts';
 
-export const placementNotes = (state: State, spec: ServiceSpec): string[] => [
-  ...constraintNotes(state, spec),
-  ...workerNotes(state, spec),
-  ...orderNotes(spec),
-  ...droppedOptionNotes(state, spec),
-  ...ipv6Notes(state, spec),
-];
-
-function constraintNotes(state: State, { Name, TaskTemplate }: ServiceSpec): string[] {
+export function constraintNotes(state: State, { Name, TaskTemplate }: ServiceSpec): string[] {
   const constraints = TaskTemplate.Placement?.Constraints ?? [];
   const hosts = liveHosts(state).map((host) => bareCandidate(state, host));
   const [first] = hosts;
@@ -41,7 +32,7 @@ function constraintNotes(state: State, { Name, TaskTemplate }: ServiceSpec): str
 const MAX_WORKERS = 3;
 
 /** Names the workers that meet the constraints only by their own word, and so get no secret (rule S3). */
-function workerNotes(state: State, spec: ServiceSpec): string[] {
+export function workerNotes(state: State, spec: ServiceSpec): string[] {
   const constraints = spec.TaskTemplate.Placement?.Constraints ?? [];
   const secrets = usesOf(spec).filter(({ kind }) => kind === 'secret');
   if (constraints.length === 0 || secrets.length === 0) return [];
@@ -62,7 +53,25 @@ function workerNotes(state: State, spec: ServiceSpec): string[] {
     : notes;
 }
 
-const orderNotes = (spec: ServiceSpec): string[] =>
+export const orderNotes = (_state: State, spec: ServiceSpec): string[] =>
   spec.UpdateConfig?.Order === 'start-first' && isExclusive({ spec })
     ? [`${spec.Name}: old tasks stop before new ones start, since both need the same volume or host port`]
     : [];
+
+/** Says that ports on every host answer no IPv6 clients, if a host has IPv6. Docker's `-p` would answer them. */
+export function ipv6Notes(state: State, spec: ServiceSpec): string[] {
+  const ports = sharedPortsOf(spec).map(
+    ({ PublishedPort, Protocol = 'tcp' }) => `${PublishedPort}/${Protocol}`,
+  );
+  if (ports.length === 0) return [];
+  const hosts = liveHosts(state).filter((host) => hostBody(state, host)?.ipv6);
+  if (hosts.length === 0) return [];
+  const names = sortedNames(state, hosts);
+  return [
+    `${spec.Name}: IPv6 clients of ${firstOf(names)} get no answer at ${firstOf(ports)}, since ports that are published on every host are IPv4 only; for IPv6 use \`mode: host\` or a domain`,
+  ];
+}
+
+const NAMED = 3;
+
+const firstOf = (all: readonly string[]): string => fewOf(all, NAMED);

@@ -1,9 +1,11 @@
 /** Finds the mounts for which a service got a copy of the client's files so far, and now gets the folder of its host (rule D6). */
 
-import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { cleanPath } from '../../../base/formats/folder.ts';
-import { filePlans } from '../../../model/files/uses.ts';
-import { followedFoldersOf, readOnlyBindsOf } from '../../../model/services/read-folders.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { cleanPath } from '../../base/formats/folder.ts';
+import type { State } from '../../base/state.ts';
+import { filePlans } from '../../model/files/uses.ts';
+import { followedFoldersOf, readOnlyBindsOf } from '../../model/services/read-folders.ts';
+import type { Step } from '../guards/change.ts';
 
 /** Returns the sources of those mounts. */
 export function formerCopiesOf(held: ServiceSpec | undefined, spec: ServiceSpec): string[] {
@@ -12,10 +14,10 @@ export function formerCopiesOf(held: ServiceSpec | undefined, spec: ServiceSpec)
   return replacing.map(({ Source }) => Source);
 }
 
-export function formerCopyNotes(held: ServiceSpec | undefined, spec: ServiceSpec): string[] {
+export function formerCopyNotes(_state: State, { held, spec }: Step): string[] {
   const isFollower = followedFoldersOf(spec).length > 0;
   const how = isFollower ? ', and run on the host of the service that writes there' : ' from their host';
-  return formerCopiesOf(held, spec).map(
-    (path) => `its tasks no longer get a copy of ${path}: they now mount it directly${how}`,
+  return formerCopiesOf(held?.spec, spec).map(
+    (path) => `${spec.Name}: its tasks no longer get a copy of ${path}: they now mount it directly${how}`,
   );
 }

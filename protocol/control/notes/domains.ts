@@ -1,0 +1,66 @@
+/** Says where the domains of a service may not work as its author expects. */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { accessOf, accessRuleText, labelKeysOf } from '../../base/formats/access.ts';
+import { DEFAULT_PORT_LABEL } from '../../base/formats/labels.ts';
+import { type Route, routeKey, routeText } from '../../base/formats/route.ts';
+import { mayServeHttp } from '../../base/formats/web-port.ts';
+import type { State } from '../../base/state.ts';
+import { openPortNotes, stillPrivateNotes } from '../../network/domains/access/notes.ts';
+import { defaultPort, givenRoutes, routesOf } from '../../network/domains/routes.ts';
+import { deepNameNotes } from '../../network/domains/zones/deep-names.ts';
+import { type Change, type Step, untouchedBy } from '../guards/change.ts';
+
+export const withoutPort = (spec: ServiceSpec): Route | undefined =>
+  givenRoutes(spec).find(({ port, redirect }) => port === null && !redirect);
+
+export function defaultPortNotes(_state: State, spec: ServiceSpec): string[] {
+  const [route, port] = [withoutPort(spec), defaultPort(spec)];
+  if (!route || mayServeHttp(port)) return [];
+  const example = routeText({ ...route, port: 3000 });
+  return [
+    `${routeKey(route)} is routed to port ${port}, which rarely serves HTTP: write the port after the name, as in ${example}`,
+  ];
+}
+
+/** Warns when a deploy moves a domain to another port. Versions that ignored `expose` used port 80, which may have been right. */
+export function routeNotes(_state: State, { held, spec }: Step): string[] {
+  if (!held) return [];
+  const [before, port] = [defaultPort(held.spec), defaultPort(spec)];
+  const keys = new Set(
+    routesOf(held.spec).flatMap((route) => (route.port === before ? routeKey(route) : [])),
+  );
+  const moved = givenRoutes(spec).find(
+    (one) => one.port === null && !one.redirect && keys.has(routeKey(one)),
+  );
+  if (!moved || before === port || spec.Labels?.[DEFAULT_PORT_LABEL] === undefined) return [];
+  const kept = routeText({ ...moved, port: before });
+  return [
+    `${routeKey(moved)} is now routed to port ${port} of \`expose\`; to keep port ${before}, write ${kept}`,
+  ];
+}
+
+export function accessRuleNotes(_state: State, spec: ServiceSpec): string[] {
+  const label = labelKeysOf(spec).find((key) =>
+    /^traefik\..*\.(basicauth|forwardauth|ip(allow|white)list)\./i.test(key),
+  );
+  return label && accessRuleText(spec) === undefined && routesOf(spec).length > 0
+    ? [
+        `the domains of ${spec.Name} are open to everybody, since shoal's proxy does not apply ${label}: see \`shoal access\``,
+      ]
+    : [];
+}
+
+export function newDeepNameNotes(state: State, { held, spec }: Step): string[] {
+  const old = held ? routesOf(held.spec).map(({ name }) => name) : [];
+  return routesOf(spec).flatMap(({ name }) => (old.includes(name) ? [] : deepNameNotes(state, name)));
+}
+
+export const domainRuleNotes = (state: State, spec: ServiceSpec): string[] =>
+  stillPrivateNotes(state, spec, accessOf(spec));
+
+export function publishedPortNotes(state: State, change: Change): string[] {
+  const deployed = change.services.map(({ spec }) => spec);
+  const others = untouchedBy(state, change).map(({ spec }) => spec);
+  return openPortNotes(state, deployed, others);
+}

@@ -1,0 +1,91 @@
+/** Makes findings by the table of notes, and from them the lines of an answer. */
+
+import type { Finding, FindingLevel, NoteKind } from '../../base/contract/findings.ts';
+import type { DeployResult } from '../../base/contract/results.ts';
+import type { State } from '../../base/state.ts';
+import { type Change, unchanged } from '../guards/change.ts';
+import { NOTES, ONCE } from './index.ts';
+import type { Moment, NotedStep } from './note.ts';
+
+export type Noted = Pick<DeployResult, 'notes' | 'infoNotes' | 'findings'>;
+type Subject = Finding['subject'];
+
+const KINDS = Object.keys(NOTES) as NoteKind[];
+
+/** Returns the keys of an answer for these findings, and none of them if there is nothing to say. */
+export function noted(all: readonly Finding[]): Noted {
+  if (all.length === 0) return {};
+  // The kinds of guards are not in the list, so they come first.
+  const rank = ({ kind }: Finding): number => KINDS.indexOf(kind as NoteKind);
+  const findings = all.toSorted((a, b) => rank(a) - rank(b));
+  const notes = findings.map(({ text }) => text);
+  const infoNotes = findings.filter(({ level }) => level === 'info').map(({ text }) => text);
+  return infoNotes.length > 0 ? { notes, infoNotes, findings } : { notes, findings };
+}
+
+export function findingsOf(
+  kind: NoteKind,
+  subject: Subject,
+  texts: readonly string[],
+  isOld = false,
+): Finding[] {
+  const [listed] = NOTES[kind];
+  const level: FindingLevel = listed === ONCE ? 'note' : listed;
+  return texts.map((text) => ({ kind, subject, level: isOld ? 'info' : level, text }));
+}
+
+export function addFindings(result: DeployResult, findings: readonly Finding[]): void {
+  Object.assign(result, noted([...(result.findings ?? []), ...findings]));
+}
+
+/** A finding about a whole change has its stack as the subject, if there is one. */
+export const subjectOf = (service: string, stack?: string | null): Subject =>
+  stack ? { type: 'stack', name: stack } : { type: 'service', name: service };
+
+/** Adds notes to a result. `isOld`: they were true before the change. `stack`: they concern this whole stack. */
+export function addNotes(
+  result: DeployResult | undefined,
+  kind: NoteKind,
+  texts: readonly string[],
+  { stack, isOld }: { stack?: string | null | undefined; isOld?: boolean } = {},
+): void {
+  if (result) addFindings(result, findingsOf(kind, subjectOf(result.service, stack), texts, isOld));
+}
+
+/** Adds the notes of one moment to the results, which begin with those of the change's services. */
+export type AddNotesOf = (moment: Moment, results: readonly DeployResult[]) => void;
+
+/** Call this before the change is written, since it looks at the present state. */
+export function prepareNotes(state: State, change: Change): AddNotesOf {
+  const asBefore: Change = { ...change, ...unchanged(change), removed: [] };
+  const lines = KINDS.flatMap((kind) => {
+    const [level, origins, moment, find] = NOTES[kind];
+    if (!find || !origins?.includes(change.origin)) return [];
+    const early = moment === 'before' ? find(state, change) : null;
+    const old = level === ONCE && early?.length !== 0 ? find(state, asBefore).map(({ text }) => text) : [];
+    return { kind, level, moment, find, early, old };
+  });
+  return (now, results) => {
+    const services = stepsOf(state, change, results);
+    for (const { kind, level, find, early, old } of lines.filter(({ moment }) => moment === now)) {
+      const told = new Set<string>();
+      for (const { text, at } of early ?? find(state, { ...change, services })) {
+        if (told.has(text)) continue;
+        told.add(text);
+        const stack = at === undefined ? change.stack : null;
+        const isOnlyRestarted = (at ?? 0) >= change.services.length;
+        const isOld = level === ONCE && (isOnlyRestarted || old.includes(text));
+        addNotes(services[at ?? 0]?.result, kind, [text], { stack, isOld });
+      }
+    }
+  };
+}
+
+/** Gives each step its result, and adds a step for each restarted dependant. */
+function stepsOf(state: State, { services }: Change, results: readonly DeployResult[]): NotedStep[] {
+  return results.flatMap((result, at) => {
+    const held = state.services.get(result.id);
+    const step = services[at] ?? (held && { held, spec: held.spec });
+    return step && result.result !== 'removed' ? { ...step, result } : [];
+  });
+}

@@ -1,0 +1,79 @@
+/** Says which folders of bind mounts were replaced, and which of them hosts share (rules D25, D26). */
+
+import type { StaleFolder } from '../../base/engine.ts';
+import { isServerType } from '../../base/formats/folder.ts';
+import type { HostId } from '../../base/identity.ts';
+import { slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { sortedNames } from '../../membership/verdict/view.ts';
+import { deviceOf } from '../../model/services/options/mounts.ts';
+import { isGlobal, isJob, replicasOf } from '../../model/services/read.ts';
+import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
+import { foldersOf } from '../../model/volumes/folders.ts';
+import { madeOf } from '../../model/volumes/of-slot.ts';
+import { claimsOfOrigin } from '../../rows/records/table.ts';
+import type { Step } from '../guards/change.ts';
+import { HAPPENED, type Source, staleOf } from '../guards/folders.ts';
+
+export const mountsOf = ({ facts }: Source, path: string) =>
+  (facts?.volumes?.folders ?? []).flatMap(({ mounts }) => mounts.filter((mount) => mount.path === path));
+
+export const isRenewed = ({ change }: StaleFolder): boolean => change === 'replaced' || change === 'accepted';
+
+export function replacedFolderNotes(state: State, step: Step, source: Source): string[] {
+  const { spec } = step;
+  const stale = Map.groupBy(
+    isJob(spec) ? [] : staleOf(state, source, step),
+    ({ path, change }) => `${path} ${change}`,
+  );
+  return [...stale.values()].map((all) => {
+    const first = all[0]!;
+    const hosts = sortedNames(state, [...new Set(all.map(({ host }) => host))]).join(', ');
+    const then = isRenewed(first)
+      ? 'its tasks get new containers'
+      : 'its tasks keep the old files, and cannot be restarted there';
+    const isDevice = madeOf(spec).some(([, made]) => deviceOf(made) === first.path);
+    const but =
+      isDevice && isRenewed(first)
+        ? '. Docker keeps the old folder while any container uses its volume: if several do, scale them to 0 first'
+        : '';
+    return `${spec.Name}: ${first.path} on ${hosts} ${HAPPENED[first.change]}, so ${then}${but}`;
+  });
+}
+
+export function sharedFolderNotes(_state: State, { held, spec }: Step, source: Source): string[] {
+  const notes = foldersOf(spec).flatMap(({ path, isWritten, sharedAt }) => {
+    const server = mountsOf(source, path).find(({ type }) => isServerType(type));
+    if (sharedAt === undefined)
+      return server && isWritten && !isGlobal(spec)
+        ? `${path} is on ${server.type}. If all hosts share it, \`x-shoal: {shared: true}\` on its mount lets the tasks spread and move; in a network partition even a single replica may then write from two hosts at once`
+        : [];
+    const isNew =
+      !held || !sharedFoldersOf(held.spec).includes(path) || replicasOf(held.spec) !== replicasOf(spec);
+    return [
+      ...(isNew && isWritten
+        ? [
+            `several hosts may write ${path} at the same time: during an update or a network partition, even a single replica can run twice`,
+          ]
+        : []),
+      ...(sharedAt === '/'
+        ? [
+            `${path} is not on a separate mount on any host, so every host with that path accepts tasks: is it really shared?`,
+          ]
+        : []),
+    ];
+  });
+  return notes.map((text) => `${spec.Name}: ${text}`);
+}
+
+export function uncheckedFolderNotes(state: State, { held, spec }: Step, source: Source): string[] {
+  const runsOn = (host: HostId): boolean =>
+    claimsOfOrigin(state.table, host).some(
+      ({ row, body }) => slotService(row.id) === held?.id && body.container !== null,
+    );
+  const silent = foldersOf(spec).length > 0 ? (source.facts?.volumes?.unjudged?.filter(runsOn) ?? []) : [];
+  return sortedNames(state, silent).map(
+    (host) =>
+      `${spec.Name}: ${host} did not answer, so shoal could not check whether its bind mounts were replaced`,
+  );
+}

@@ -1,0 +1,114 @@
+/** Lists all kinds of notes on a change. Like a guard, a note looks at a change, but it never stops one. */
+
+import type { NoteKind } from '../../base/contract/findings.ts';
+import { userRuleNotes } from '../../network/domains/access/notes.ts';
+import type { Origin } from '../guards/change.ts';
+import { addressNotes, metricsNotes } from './addresses.ts';
+import { backupNotes } from './backups.ts';
+import {
+  accessRuleNotes,
+  defaultPortNotes,
+  domainRuleNotes,
+  newDeepNameNotes,
+  publishedPortNotes,
+  routeNotes,
+} from './domains.ts';
+import { droppedOptionNotes } from './dropped-options.ts';
+import { emptiedNotes } from './emptied-variables.ts';
+import { emptyStartNotes, lackingNotes, passedOverNotes, swapNotes, unmountedNotes } from './empty-start.ts';
+import { replacedFolderNotes, sharedFolderNotes, uncheckedFolderNotes } from './folders.ts';
+import { formerCopyNotes } from './former-copies.ts';
+import { platformNotes, refusedNotes } from './images.ts';
+import { type Find, type Moment, ofAll, ofSpec, ofStep } from './note.ts';
+import { constraintNotes, ipv6Notes, orderNotes, workerNotes } from './placement.ts';
+import { siteNotes } from './site.ts';
+import { socketNotes } from './socket-rights.ts';
+import { standbyNotes } from './standbys.ts';
+import { unknownLabelNotes } from './unknown-labels.ts';
+import { driverNotes, replicaVolumeNotes, silentHostNotes, writerNotes } from './volumes.ts';
+
+/** It needs no action, so only `--verbose` prints it. */
+const INFO = 'info';
+/** It concerns a setting that its author may have meant. If the services had this note before the change, it is only information. */
+export const ONCE = 'once';
+/** It concerns what this very change does, or something that does not work until the user acts. */
+const NOTE = 'note';
+/** A person is asked first. */
+const ASK = 'ask';
+type Level = typeof INFO | typeof ONCE | typeof NOTE | typeof ASK;
+
+const AUTHORED: Origin[] = ['file', 'docker'];
+const DEPLOYS: Origin[] = [...AUTHORED, 'restore'];
+const SCALING: Origin[] = [...AUTHORED, 'update', 'scale'];
+const SEARCHING: Origin[] = [...SCALING, 'restore'];
+const MOUNTING: Origin[] = [...AUTHORED, 'rollback'];
+
+/**
+ * Notes are printed in this order, after the warnings of the guards. `applyChange` runs the function of a line for the origins that it
+ * names. A line without one is for what only a command or the agent knows, which hands it to `addNotes`.
+ */
+// biome-ignore format: the columns stay aligned
+export const NOTES: Record<NoteKind, [Level] | [Level, Origin[], Moment, Find]> = {
+  'unresolved-tag':      [NOTE],
+  'kept-port':           [NOTE],
+  'unknown-setting':     [NOTE, AUTHORED,  'before',  ofSpec(unknownLabelNotes)],
+  'socket-access':       [NOTE, DEPLOYS,   'before',  ofStep(socketNotes)],
+  'refused-image':       [NOTE, DEPLOYS,   'before',  ofStep(refusedNotes)],
+  'silent-host':         [NOTE, SEARCHING, 'before',  ofStep(silentHostNotes)],
+  'unmet-constraint':    [NOTE, DEPLOYS,   'before',  ofSpec(constraintNotes)],
+  'unreadable-secret':   [NOTE, DEPLOYS,   'before',  ofSpec(workerNotes)],
+  'stops-first':         [NOTE, DEPLOYS,   'before',  ofSpec(orderNotes)],
+  'ignored-option':      [NOTE, DEPLOYS,   'before',  ofSpec(droppedOptionNotes)],
+  'ipv4-only':           [NOTE, DEPLOYS,   'before',  ofSpec(ipv6Notes)],
+  'moved-route':         [NOTE, DEPLOYS,   'before',  ofStep(routeNotes)],
+  'unlikely-port':       [NOTE, DEPLOYS,   'before',  ofSpec(defaultPortNotes)],
+  'ignored-protection':  [NOTE, DEPLOYS,   'before',  ofSpec(accessRuleNotes)],
+  'open-domain':         [NOTE, DEPLOYS,   'before',  ofSpec(userRuleNotes)],
+  'rule-not-in-file':    [NOTE],
+  'still-private':       [NOTE, DEPLOYS,   'before',  ofSpec(domainRuleNotes)],
+  'deep-name':           [NOTE, DEPLOYS,   'before',  ofStep(newDeepNameNotes)],
+  'replaced-file':       [NOTE],
+  'emptied-variable':    [NOTE, AUTHORED,  'before',  ofStep(emptiedNotes)],
+  'former-copy':         [NOTE, AUTHORED,  'before',  ofStep(formerCopyNotes)],
+  'replaced-folder':     [NOTE, AUTHORED,  'before',  ofStep(replacedFolderNotes)],
+  'unchecked-folder':    [NOTE, ['file'],  'before',  ofStep(uncheckedFolderNotes)],
+  'shared-folder':       [NOTE, AUTHORED,  'before',  ofStep(sharedFolderNotes)],
+  'live-folder':         [NOTE],
+  'volume-driver':       [NOTE, DEPLOYS,   'written', ofStep(driverNotes)],
+  'replica-volumes':     [NOTE, SCALING,   'written', ofStep(replicaVolumeNotes)],
+  'unfit-platform':      [NOTE, DEPLOYS,   'before',  ofStep(platformNotes)],
+  'other-writer':        [NOTE, DEPLOYS,   'written', ofStep(writerNotes)],
+  'backup':              [NOTE, AUTHORED,  'before',  ofAll(backupNotes)],
+  'open-port':           [NOTE, AUTHORED,  'before',  ofAll(publishedPortNotes)],
+  'ended-rule':          [NOTE],
+  'opened-path':         [NOTE],
+  'no-metrics':          [NOTE, DEPLOYS,   'before',  ofAll(metricsNotes)],
+  'no-virtual-ip':       [NOTE, DEPLOYS,   'written', ofAll(addressNotes)],
+  'kept-data':           [NOTE],
+  'early-prune':         [NOTE],
+  'skipped-migration':   [NOTE],
+  'host-ports':          [NOTE],
+  'empty-start':         [NOTE, AUTHORED,  'before',  ofStep(emptyStartNotes)],
+  'swapped-volume':      [NOTE, MOUNTING,  'before',  ofStep(swapNotes)],
+  'lost-mount':          [ASK,  AUTHORED,  'before',  ofStep(unmountedNotes)],
+  'ignored-files':       [NOTE, DEPLOYS,   'placed',  ofStep(passedOverNotes)],
+  'missing-volume':      [NOTE, DEPLOYS,   'before',  ofStep(lackingNotes)],
+  'weak-standby':        [NOTE, DEPLOYS,   'placed',  ofStep(standbyNotes)],
+  'other-site':          [NOTE, DEPLOYS,   'placed',  ofStep(siteNotes)],
+  'expires':             [NOTE],
+  'lost-grant':          [NOTE],
+  'kept-domains':        [NOTE],
+  'restarted-dependant': [NOTE],
+  'dropped-release':     [NOTE],
+  'ambiguous-name':      [NOTE],
+  'running-dependant':   [NOTE],
+  'unfinished-update':   [NOTE],
+  'prunable-volume':     [NOTE],
+  'beside-compose':      [NOTE],
+  'anonymous-volume':    [NOTE],
+  'renewed-volume':      [NOTE],
+  'next-run':            [INFO],
+  'no-run':              [NOTE],
+  'waiting-release':     [NOTE],
+  'unchecked-host':      [NOTE],
+};

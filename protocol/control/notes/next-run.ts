@@ -1,0 +1,21 @@
+/** Says when a scheduled job runs next. */
+
+import type { DeployResult } from '../../base/contract/api.ts';
+import type { State } from '../../base/state.ts';
+import { whyNoRun } from '../../views/queries/job-room.ts';
+import { jobInfo } from '../../views/queries/jobs.ts';
+import { addNotes } from './findings.ts';
+
+/** Adds when a deployed job runs next. A deploy waits for no run, so the note also says if no host could take one. */
+export function addRunNote(state: State, result: DeployResult): void {
+  const service = state.services.get(result.id);
+  const job = service && jobInfo(state, service);
+  if (!job) return;
+  const why = job.isRunning ? null : whyNoRun(state, service);
+  const next = job.next
+    ? `next run at ${state.calendar.localTime(job.next, job.timezone)} ${job.timezone}`
+    : 'no run is scheduled';
+  const note = `${job.name}: ${next}${why === null ? '' : `; no host could run it now: ${why}`}`;
+  const willRun = Boolean(job.next) && why === null;
+  addNotes(result, willRun ? 'next-run' : 'no-run', [note]);
+}
