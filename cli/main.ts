@@ -99,11 +99,14 @@ const createProgram = (
 /** Prints the error as one line on standard error, and with --json as `{ error }` on standard output too. */
 const explain = (io: Io, error: CommandError | UsageError, globals: GlobalOptions): number => {
   io.stderr.write(`shoal: ${escaped(error.message)}\n`);
-  if (!(error instanceof CommandError)) return EXIT.usage;
-  const { code, message } = error;
-  if (globals.json) io.stdout.write(`${escaped(JSON.stringify({ error: { code, message } }))}\n`);
-  return EXIT.failed;
+  const isFailure = error instanceof CommandError;
+  const failure = { code: isFailure ? error.code : 'BAD_REQUEST', message: error.message };
+  if (globals.json) io.stdout.write(`${escaped(JSON.stringify({ error: failure }))}\n`);
+  return isFailure ? EXIT.failed : EXIT.usage;
 };
+
+const hasJsonFlag = (args: readonly string[]): boolean =>
+  args.find((word) => word === '--json' || word === '--') === '--json';
 
 const unknownCommand = (name: string): UsageError => {
   const known = Object.keys(COMMANDS).filter((command) => !command.startsWith('_'));
@@ -141,7 +144,14 @@ export const run = async (given: readonly string[], io: Io): Promise<number> => 
     await program.parseAsync(isHelp ? [...args.slice(1), '--help'] : args, { from: 'user' });
     return code;
   } catch (error) {
-    if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.done : EXIT.usage;
+    // The parser stops at the first mistake, which may come before --json.
+    if (!context) globals.json ||= hasJsonFlag(args);
+    if (error instanceof CommanderError) {
+      if (error.exitCode === 0) return EXIT.done;
+      return globals.json
+        ? explain(io, new UsageError('specify one of the commands that --help lists'), globals)
+        : EXIT.usage;
+    }
     if (isUnknownRoute(error)) return explain(io, agentTooOld(), globals);
     if (error instanceof CommandError || error instanceof UsageError) return explain(io, error, globals);
     throw error;

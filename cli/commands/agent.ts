@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { badRequest, CommandError } from '../base/failure.ts';
 import { agentProgram, agentVariables, NODE_FLAGS } from '../base/process/agent-process.ts';
-import { DEFAULT_SOCKET } from '../connection/client/client.ts';
+import { DEFAULT_SOCKET } from '../connection/client/no-agent.ts';
 import type { CommandModule } from './command.ts';
 
 /** Every package has `native.json`, and those for hosts also have the libraries that it lists. */

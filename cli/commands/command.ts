@@ -25,7 +25,7 @@ export interface CommandEntry {
   shown?: 'everyday' | 'kind' | 'name';
   /** what the command does; `sameAs(...)` if it is another spelling, which no help lists */
   summary: string;
-  /** neither the help nor hints name the command. The reference describes it if it has a summary. */
+  /** only shoal itself runs the command, so neither the help nor hints name it */
   isHidden?: boolean;
   /** the command changes this machine: -H is refused, and SHOAL_HOST is ignored */
   isHere?: boolean;

@@ -2,6 +2,7 @@
 
 import { Option } from 'commander';
 import { stackFault } from '../../protocol/base/formats/stack-name.ts';
+import { defaultsOf } from '../actions/defaults.ts';
 import { loadFiles } from '../actions/deploy/load-files.ts';
 import { type DeployOptions, deployFiles } from '../actions/deploy/steps.ts';
 import { UsageError } from '../base/failure.ts';
@@ -145,7 +146,9 @@ export const define: CommandModule['define'] = (command, act) => {
     .action(
       (stack: string | undefined, { composeFile, ...options }: Options & { composeFile?: string[] }) => {
         const file = composeFile ? [...composeFile, ...(options.file ?? [])] : options.file;
-        return act((context) => deploy(context, { ...options, stack, file }));
+        return act((context) =>
+          deploy(context, { ...defaultsOf('shoal', 'deploy'), ...options, stack, file }),
+        );
       },
     );
 };

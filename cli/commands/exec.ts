@@ -1,3 +1,4 @@
+import { defaultsOf } from '../actions/defaults.ts';
 import { type ExecOptions, execIn } from '../actions/tasks/exec.ts';
 import { addInputOptions } from '../actions/tasks/input.ts';
 import { type CommandModule, collect } from './command.ts';
@@ -16,6 +17,6 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('-u, --user <user>', 'run as this user')
     .passThroughOptions()
     .action((target: string, words: string[], options: ExecOptions) =>
-      act((context) => execIn(context, target, words, options)),
+      act((context) => execIn(context, target, words, { ...defaultsOf('shoal', 'exec'), ...options })),
     );
 };

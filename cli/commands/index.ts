@@ -142,7 +142,6 @@ export const COMMANDS = {
   },
   backup: {
     summary: "save the mesh's configuration to a file",
-    isHidden: true,
     whenUnheard: 141,
     load: () => import('./backup.ts'),
   },

@@ -1,11 +1,14 @@
 /**
- * `shoal logs NAME...`: prints the output of tasks, ended ones too. A task's standard error goes to this command's
+ * `shoal logs [NAME...]`: prints the output of tasks, ended ones too. A task's standard error goes to this command's
  * standard error.
  */
 
 import { InvalidArgumentError } from 'commander';
+import { defaultsOf } from '../actions/defaults.ts';
 import { type LogOptions, showLogs } from '../actions/tasks/logs.ts';
 import { parseMoment } from '../base/text/moment.ts';
+import type { Context } from '../connection/context.ts';
+import { projectHere } from './arguments/service-names.ts';
 import { parseTail } from './arguments/tail.ts';
 import { type CommandModule, NAMES } from './command.ts';
 
@@ -20,7 +23,14 @@ const parsePattern = (text: string): RegExp => {
   }
 };
 
+async function print(context: Context, names: string[], options: LogOptions): Promise<void> {
+  const project = names.length === 0 && options.host === undefined ? await projectHere(context.io) : null;
+  const meant = project ? [`stack:${project.stack}`] : names;
+  await showLogs(context, meant, { ...defaultsOf('shoal', 'logs'), ...options });
+}
+
 export const examples: CommandModule['examples'] = [
+  ['shoal logs', "show this folder's project"],
   ['shoal logs -f shop_web', 'follow all tasks of a service'],
   ['shoal logs shop_web.2 shop_db', 'show one task and another service'],
   ['shoal logs shop', 'show a whole stack'],
@@ -52,5 +62,5 @@ export const define: CommandModule['define'] = (command, act) => {
     )
     .option('-t, --timestamps', 'print the time of each line')
     .option('--no-prefix', 'omit the task and host before each line')
-    .action((names: string[], options: LogOptions) => act((context) => showLogs(context, names, options)));
+    .action((names: string[], options: LogOptions) => act((context) => print(context, names, options)));
 };

@@ -3,6 +3,7 @@
  * code.
  */
 
+import { defaultsOf } from '../actions/defaults.ts';
 import { addInputOptions, type InputOptions, readMode } from '../actions/tasks/input.ts';
 import { showRun } from '../actions/tasks/run.ts';
 import { UsageError } from '../base/failure.ts';
@@ -16,7 +17,7 @@ const run = (context: Context, service: string, words: string[], options: Option
   const settings = readSettings(context, words, options);
   if (context.json && (options.interactive || options.tty))
     throw new UsageError('--json prints the output as lines, and cannot be used with -i or -t');
-  const attach = context.json ? undefined : readMode(context, options);
+  const attach = context.json ? undefined : readMode(context, { ...defaultsOf('shoal', 'exec'), ...options });
   return showRun(context, { service, ...settings, attach });
 };
 

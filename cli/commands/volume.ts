@@ -267,7 +267,11 @@ export const define: CommandModule['define'] = (command, act) => {
   );
   defineDeletion(command, act);
   defineSaving(command, act);
-  onVolume(command, 'use', 'choose which copy of a volume to use')
+  onVolume(
+    command,
+    'use',
+    'choose which copy of a volume to use; to switch a stack to its standby copies, use `shoal failover`',
+  )
     .argument('<host>', 'host that has the copy')
     .option('--force', 'choose it even if the constraints rule its host out')
     .action((volume: string, host: string, { force }: { force?: boolean }) =>
@@ -277,7 +281,6 @@ export const define: CommandModule['define'] = (command, act) => {
     command,
     'accept',
     'clear the alert about a failover or a set-aside volume, or accept the new folder of a bind mount; this deletes nothing',
-    { hidden: true },
   )
     .option('--host <host>', 'for a bind mount: only on this host')
     .action((volume: string, { host }: { host?: string }) => act((context) => accept(context, volume, host)));

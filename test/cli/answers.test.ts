@@ -103,14 +103,20 @@ describe('changes', () => {
     agent.kept = { others: 0, of: 0 };
     agent.answers['DELETE /stacks/:stack'] = () => ({ removed: ['shop_web', 'shop_db'] });
     const { out } = await ask('rm', '--stack', 'shop');
-    expect(out).toContain('removed shop_web, shop_db\nsaved on this host only: no other host is alive');
+    expect(out).toContain(
+      'removed shop_web, shop_db\ntheir history is gone too\nsaved on this host only: no other host is alive',
+    );
   });
 
   it('of several services name those that were removed before a failure', async () => {
     agent.answers['DELETE /services/:service'] = ({ path }) =>
       path.endsWith('/a') ? { removed: ['a'] } : refuse('READ_ONLY', 'the disk is full');
     const { code, out, err } = await ask('rm', 'a', 'b');
-    expect({ code, out, err }).toEqual({ code: 1, out: '', err: 'removed a\nshoal: the disk is full\n' });
+    expect({ code, out, err }).toEqual({
+      code: 1,
+      out: '',
+      err: 'removed a\nits history is gone too\nshoal: the disk is full\n',
+    });
   });
 
   it('of labels set and remove them in one command', async () => {
@@ -375,25 +381,4 @@ describe('an operation of the agent', () => {
       err: expect.stringMatching(/too old .*`shoal host upgrade`, or use another host/),
     });
   });
-});
-
-it('restart waits for the new container of each task before it restarts the next', async () => {
-  const ids = new Map([
-    ['shop_web.1', 'a1'],
-    ['shop_web.2', 'a2'],
-  ]);
-  const said: string[] = [];
-  agent.answers['POST /tasks/:task/restart'] = ({ path }) => {
-    const name = path.split('/')[2] ?? '';
-    ids.set(name, `new ${name}`);
-    said.push(name);
-    return { restarting: name };
-  };
-  agent.answers['GET /tasks'] = ({ query }) =>
-    [...ids]
-      .filter(([name]) => name.startsWith(query.service ?? ''))
-      .map(([name, containerId]) => task({ name, containerId }));
-  const { code, out } = await ask('restart', 'shop_web');
-  expect({ code, said }).toEqual({ code: 0, said: ['shop_web.1', 'shop_web.2'] });
-  expect(out).toBe('restarted shop_web.1 on alpha\nrestarted shop_web.2 on alpha\n');
 });

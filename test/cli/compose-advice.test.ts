@@ -48,6 +48,7 @@ describe('an edited file', () => {
   });
 
   it.each(['restart web', 'exec web true'])('`%s` advises deploying that service alone', async (line) => {
+    agent.answers['GET /tasks'] = () => [];
     expect((await compose(line)).err).toContain(`${ADVICE}\n`);
     agent.answers['GET /services/:service'] = deployed({ [BUILT_ID_LABEL]: 'sha256:1' });
     expect((await compose(line)).err).toContain(`${ADVICE}, which also deploys this machine's build of web`);

@@ -40,10 +40,34 @@ it('a restart fails if the task keeps crashing on another host', async () => {
   let crashes = 0;
   const moved = () => task({ hostId: 'other', lastExit: { at: `${crashes++}`, text: 'exited with code 3' } });
   const agent = await startFakeAgent({
+    'GET /services': () => [],
     'POST /tasks/:task/restart': () => ({}),
     'GET /tasks': () => [looks.shift() ?? moved()],
   });
   onTestFinished(agent.close);
   const { code, out } = await shoal(['restart', 'web', '--json'], { socket: agent.socket });
   expect([code, JSON.parse(out).converged]).toEqual([1, false]);
+});
+
+it('restart waits for the new container of each task before it restarts the next', async () => {
+  const ids = new Map([
+    ['shop_web.1', 'a1'],
+    ['shop_web.2', 'a2'],
+  ]);
+  const said: string[] = [];
+  const agent = await startFakeAgent({ 'GET /services': () => [] });
+  onTestFinished(agent.close);
+  agent.answers['POST /tasks/:task/restart'] = ({ path }) => {
+    const name = path.split('/')[2] ?? '';
+    ids.set(name, `new ${name}`);
+    said.push(name);
+    return { restarting: name };
+  };
+  agent.answers['GET /tasks'] = ({ query }) =>
+    [...ids]
+      .filter(([name]) => name.startsWith(query.service ?? ''))
+      .map(([name, containerId]) => task({ name, containerId }));
+  const { code, out } = await shoal(['restart', 'shop_web'], { socket: agent.socket });
+  expect({ code, said }).toEqual({ code: 0, said: ['shop_web.1', 'shop_web.2'] });
+  expect(out).toBe('restarted shop_web.1 on alpha\nrestarted shop_web.2 on alpha\n');
 });

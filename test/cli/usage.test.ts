@@ -6,8 +6,10 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { SUBCOMMANDS } from '../../cli/commands/compose/index.ts';
 import { COMMANDS, TAUGHT } from '../../cli/commands/index.ts';
 import { createClient } from '../../cli/connection/client/client.ts';
+import { DEFAULT_SOCKET, howToStart } from '../../cli/connection/client/no-agent.ts';
 import { type FakeAgent, SILENCE, startFakeAgent, WRITTEN } from './fake-agent.ts';
 import { shoal } from './run.ts';
 
@@ -18,6 +20,7 @@ describe('a wrong command line gives one line and exit code 2', () => {
     [['frobnicate'], 'no such command: frobnicate; `shoal --help` lists them'],
     [['kill', 'web'], 'no such command: kill; in shoal, use `shoal stop`'],
     [['export', 'shop'], 'no such command: export; in shoal, use `shoal stack config STACK`'],
+    [['upgrade'], 'no such command: upgrade; in shoal, use `shoal host upgrade`'],
     [['stat'], 'no such command: stat; `shoal --help` lists them'],
     [['host', 'drian', 'a'], 'host has no command drian; did you mean drain?'],
     [
@@ -81,10 +84,7 @@ describe('a wrong command line gives one line and exit code 2', () => {
       ['update', 'a', 'b', '--image', 'c'],
       'several services can only be updated with --force, without any other change',
     ],
-    [
-      ['deploy'],
-      'this folder has no compose.yaml, compose.yml, docker-compose.yaml, docker-compose.yml: specify a file with -f FILE',
-    ],
+    [['deploy'], 'there is no compose file in / or in its parent folders: specify one with -f FILE'],
     [['deploy', 'shop.yml'], 'shop.yml is a file, not the name of a stack: write -f shop.yml'],
     [['exec', 'web', '-it', 'sh'], '-it must come before the task: use shoal exec -it web ...'],
     [['deploy', '-f', 'x.yaml', 'tasks'], "the stack name 'tasks' is reserved in DNS; choose another"],
@@ -93,6 +93,20 @@ describe('a wrong command line gives one line and exit code 2', () => {
   it.each(cases)('%j', async (args, text) => {
     const ran = await shoal(args, { socket: '/nowhere/agent.sock' });
     expect(ran).toEqual({ code: 2, out: '', err: `shoal: ${text}\n` });
+  });
+
+  // A last --json would be the value of --socket, or belong to the command of `exec`.
+  const lines = [['stack'], ...cases.map(([args]) => args)].filter(
+    ([word]) => word !== '--socket' && word !== 'exec',
+  );
+  it.each(lines.map((args) => [args]))('%j with --json prints a document', async (args) => {
+    const { code, out } = await shoal([...args, '--json'], { socket: '/nowhere/agent.sock' });
+    expect([code, JSON.parse(out).error.code]).toEqual([2, 'BAD_REQUEST']);
+  });
+
+  it.each(Object.keys(SUBCOMMANDS))('`shoal %s` is a command, or points to `shoal compose`', async (name) => {
+    const { code, err } = await shoal(['help', name]);
+    expect(code === 0 || err.includes(`shoal compose ${name}`)).toBe(true);
   });
 
   it('an empty command line shows the help', async () => {
@@ -131,7 +145,7 @@ describe('help', () => {
   it('with --all lists every command that is no other spelling', async () => {
     const { code, out } = await shoal(['help', '--all']);
     const wanted = Object.keys(COMMANDS).filter(
-      (name) => !name.startsWith('__') && name !== 'backup' && !OTHER_SPELLINGS.includes(name),
+      (name) => !name.startsWith('__') && !OTHER_SPELLINGS.includes(name),
     );
     expect([code, namesIn(out)]).toEqual([0, wanted]);
     expect(out.split('\n').filter(({ length }) => length > 80)).toEqual([]);
@@ -180,6 +194,14 @@ describe('a command without an agent', () => {
       'shoal: no agent answers at /nowhere/agent.sock: there is no such socket; ' +
         'start the agent with `shoal agent`, or specify its socket with --socket PATH or SHOAL_SOCKET\n',
     );
+  });
+
+  it.each([
+    ['/home', 'shoal host add'],
+    ['/var/lib/shoal', 'shoal agent'],
+    ['/etc/systemd/system/shoal.service', 'systemctl status'],
+  ])('on a machine that has only %s advises `%s`', (path, advice) => {
+    expect(howToStart(DEFAULT_SOCKET, (one) => one === path)).toContain(advice);
   });
 
   it('looks for the default socket if none is given', async () => {

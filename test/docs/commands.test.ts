@@ -1,7 +1,9 @@
 /** Each `shoal` line in a code block of the manual names a real command, and only flags that this command has. */
+
 import { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { addSynonyms, subcommandNamed } from '../../cli/commands/arguments/other-words.ts';
+import { taughtIn } from '../../cli/commands/command.ts';
 import { COMMANDS } from '../../cli/commands/index.ts';
 import { addGlobals } from '../../cli/main.ts';
 import { readTree } from '../style/tree.ts';
@@ -23,6 +25,10 @@ const PASSING_ON = ['agent', 'exec'];
 const singleFlags = (word: string): string[] =>
   /^-[a-z]{2,}$/i.test(word) ? [...word.slice(1)].map((letter) => `-${letter}`) : [word];
 
+/** The help hides it, although it is no other spelling of a command. */
+const isUntaught = (parent: Command, command: Command): boolean =>
+  !parent.createHelp().visibleCommands(parent).includes(command) && !taughtIn(command.description());
+
 function faultOf(call: string): string | undefined {
   let command = program;
   const words = call.split(/ +/).flatMap(singleFlags).values();
@@ -38,6 +44,7 @@ function faultOf(call: string): string | undefined {
     const next = subcommandNamed(command, word);
     if (next === undefined && word !== '' && command.registeredArguments.length === 0)
       return `${call}: ${command.name()} takes no ${word}`;
+    if (next && isUntaught(command, next)) return `${call}: the help hides ${word}`;
     command = next ?? command;
     if (PASSING_ON.includes(command.name())) break;
   }

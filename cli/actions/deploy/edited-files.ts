@@ -1,8 +1,7 @@
 /** Finds the files that were edited since a deploy copied them to the hosts. A restart gives tasks the deployed content again. */
 
-import type { TaskInfo } from '../../../protocol/base/contract/api.ts';
 import { BUILT_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { CommandError, UsageError } from '../../base/failure.ts';
+import { UsageError } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
 import { ComposeError } from '../../compose/report.ts';
 import type { Context } from '../../connection/context.ts';
@@ -103,7 +102,7 @@ async function loadHere({ io }: Context, stack?: string): Promise<Loaded | undef
   return undefined;
 }
 
-async function editedHere(context: Context, names: readonly string[]): Promise<EditedFile[]> {
+export async function editedHere(context: Context, names: readonly string[]): Promise<EditedFile[]> {
   const own = await loadHere(context);
   if (!own || own.filePaths.size === 0) return [];
   const { data: all } = await context.call('GET /services', { query: {} });
@@ -118,22 +117,4 @@ async function editedHere(context: Context, names: readonly string[]): Promise<E
     if (loaded && isOfProject) edited.push(...(await findEditedFiles(context, loaded, names)));
   }
   return edited;
-}
-
-/** Warns that a restart of these tasks does not send the edited files of the current folder. Never fails the restart. */
-export async function tellEditedFiles(context: Context, tasks: readonly TaskInfo[]): Promise<void> {
-  const names = tasks.map(({ service }) => service);
-  try {
-    for (const file of await editedHere(context, names)) {
-      const advice = sendingAdvice([file], (words) => `shoal compose -p ${file.stack} ${words}`);
-      context.tell(
-        `note: ${file.path} differs from the copy that ${file.service} has, and a restart keeps that copy: ${advice}`,
-      );
-    }
-  } catch (error) {
-    if (!(error instanceof CommandError)) throw error;
-    context.tell(
-      `note: a restart does not send edited files, and shoal could not check for any: ${error.message}`,
-    );
-  }
 }

@@ -32,8 +32,9 @@ import { tellServerErrors } from './server-errors.ts';
 import { confirmUnmounts } from './unmounted.ts';
 
 export interface DeployOptions extends ReleaseOptions {
-  /** `orphans` spares the services of inactive profiles, as Compose does */
-  prune?: boolean | 'orphans';
+  prune?: boolean;
+  /** `prune` keeps the services of inactive profiles */
+  sparesProfiles?: boolean;
   /** the flag that a note advises for services that have left the file; null if the command has none */
   pruneFlag?: string | null;
   pull?: PullChoice;
@@ -47,8 +48,8 @@ export interface DeployOptions extends ReleaseOptions {
   verbose?: boolean;
   expires?: number | 'never';
   replaceCompose?: boolean;
-  /** the command is one of `shoal compose` */
-  isCompose?: boolean;
+  /** mounts new read-only folders of the project directly where it can */
+  mountsFolders?: boolean;
   /** false: `--no-build` */
   build?: boolean;
   /** the services differ from their files, so these are not stored */
@@ -72,10 +73,13 @@ async function withBuilt(
   return buildImages(context, services, builds, { mode, isDry: dryRun });
 }
 
-function partOf({ named, alsoInFile }: Loaded, { prune, renew, rerun }: DeployOptions): PartialDeploy {
+function partOf(
+  { named, alsoInFile }: Loaded,
+  { prune, sparesProfiles, renew, rerun }: DeployOptions,
+): PartialDeploy {
   const part: PartialDeploy = {};
   if (named.length > 0) part.named = named;
-  if (named.length > 0 || prune === 'orphans') part.alsoInFile = alsoInFile;
+  if (named.length > 0 || (prune && sparesProfiles)) part.alsoInFile = alsoInFile;
   if (renew) part.renew = true;
   if (rerun && named.length > 0) part.rerun = true;
   return part;
@@ -112,7 +116,7 @@ async function carryOut(
   loaded: Loaded,
   options: DeployOptions,
 ): Promise<number> {
-  const isLikeCompose = Boolean(options.isCompose || options.replaceCompose);
+  const isLikeCompose = Boolean(options.mountsFolders || options.replaceCompose);
   const chosen = await chooseLiveFolders(context, loaded, isLikeCompose);
   const liveFolders = chosen.map(({ folder }) => folder);
   tellFileNotes(context, details, withoutCopyNotes(loaded, liveFolders));

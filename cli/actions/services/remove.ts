@@ -1,23 +1,24 @@
 import type { Envelope } from '../../../protocol/base/contract/api.ts';
+import type { Removal } from '../../../protocol/base/contract/stacks.ts';
 import { isFolder } from '../../../protocol/base/formats/folder.ts';
 import { type Context, show } from '../../connection/context.ts';
 
-interface Removed {
-  removed: string[];
-  /** volumes that no service uses any more */
-  volumes?: string[];
-  /** those of `volumes` whose files are in a folder of a host or on a file server, where no command deletes them */
-  outside?: string[];
-  notes?: string[];
-}
+const domainLines = ({ domains = [] }: Removal): string[] =>
+  domains.map(({ domain, accessRule }) => {
+    const rule = accessRule === null ? '' : `, which had the access rule ${accessRule}`;
+    return `removed the domain ${domain}${rule}: after the next deploy, run \`shoal domain add\` again`;
+  });
 
-const text = ({ removed, volumes = [], outside = [], notes = [] }: Removed): string => {
+const text = (removal: Removal): string => {
+  const { removed, volumes = [], outside = [], notes = [] } = removal;
   if (removed.length === 0) return 'nothing to remove';
   const folders = volumes.filter((name) => isFolder(name) || outside.includes(name));
   const named = volumes.filter((name) => !folders.includes(name));
   const them = named.length === 1 ? 'it' : 'them';
   return [
     `removed ${removed.join(', ')}`,
+    `${removed.length === 1 ? 'its' : 'their'} history is gone too`,
+    ...domainLines(removal),
     ...(named.length > 0
       ? [`kept the data in ${named.join(', ')}: \`shoal volume rm ${named.join(' ')}\` deletes ${them}`]
       : []),
@@ -37,25 +38,32 @@ export const removeStack = async (context: Context, stack: string): Promise<void
   );
 };
 
+function joined(all: Removal[]): Removal {
+  const domains = all.flatMap((one) => one.domains ?? []);
+  const notes = all.flatMap((one) => one.notes ?? []);
+  const findings = all.flatMap((one) => one.findings ?? []);
+  return {
+    removed: all.flatMap((one) => one.removed),
+    volumes: all.flatMap((one) => one.volumes ?? []),
+    outside: all.flatMap((one) => one.outside ?? []),
+    ...(domains.length > 0 && { domains }),
+    ...(notes.length > 0 && { notes }),
+    ...(findings.length > 0 && { findings }),
+  };
+}
+
 export const removeServices = async (context: Context, services: readonly string[]): Promise<void> => {
-  const removed: string[] = [];
-  const volumes: string[] = [];
-  const outside: string[] = [];
-  const notes: string[] = [];
-  let last: Envelope<Removed> | undefined;
+  const removals: Removal[] = [];
+  let last: Envelope<Removal> | undefined;
   try {
     for (const service of services) {
       last = await context.call('DELETE /services/:service', { params: { service } });
-      removed.push(...last.data.removed);
-      volumes.push(...(last.data.volumes ?? []));
-      outside.push(...(last.data.outside ?? []));
-      notes.push(...(last.data.notes ?? []));
+      removals.push(last.data);
     }
   } catch (error) {
     // Name the services that were removed before the failure.
-    if (last) context.tell(text({ removed, volumes, outside, notes }));
+    if (last) context.tell(text(joined(removals)));
     throw error;
   }
-  if (last)
-    show(context, { ...last, data: { removed, volumes, outside, ...(notes.length > 0 && { notes }) } }, text);
+  if (last) show(context, { ...last, data: joined(removals) }, text);
 };

@@ -20,6 +20,9 @@ interface Stack {
   jobs?: { scheduled: number; failed: number };
 }
 
+/** `shop_web` -> `web` */
+export const shortNameOf = ({ name, stack }: ServiceInfo): string => name.replace(`${stack}_`, '');
+
 export const stacksOf = (services: readonly ServiceInfo[]): Stack[] => {
   const stacks = new Map<string, Stack>();
   for (const {

@@ -27,6 +27,7 @@ export const GUESSES: Readonly<Record<string, string>> = {
 /** Guesses that would change something, or have several meanings. An error names the command. */
 export const OTHER_WORDS: Readonly<Record<string, string>> = {
   apply: 'shoal deploy',
+  build: 'shoal compose build',
   create: 'shoal deploy',
   delete: 'shoal service rm',
   down: 'shoal compose down',
@@ -36,11 +37,12 @@ export const OTHER_WORDS: Readonly<Record<string, string>> = {
   kill: 'shoal stop',
   pause: 'shoal stop',
   port: 'shoal ps',
+  pull: 'shoal compose pull',
   remove: 'shoal service rm',
   shell: 'shoal exec -it TASK sh',
   ssh: 'shoal exec -it TASK sh',
   up: 'shoal compose up -d',
-  upgrade: 'shoal update',
+  upgrade: 'shoal host upgrade',
 };
 
 /** Names of subcommands that mean the same. The help teaches the first of each list. */

@@ -7,7 +7,7 @@ import type { ServiceInfo } from '../../../protocol/base/contract/api.ts';
 import { badRequest, CommandError } from '../../base/failure.ts';
 import type { Io } from '../../base/io.ts';
 import type { ProjectNames } from '../../compose/names.ts';
-import { mayHaveProject } from '../../compose/read/default-files.ts';
+import { isSubfolder, mayHaveProject } from '../../compose/read/default-files.ts';
 import type { Context } from '../../connection/context.ts';
 
 interface Rule {
@@ -54,7 +54,7 @@ const ruleOf = (command: Command): Rule | undefined => {
 };
 
 /** Returns the project of the current folder. Elsewhere this does not load the parser. */
-async function projectHere({ cwd, env }: Io): Promise<ProjectNames | null> {
+export async function projectHere({ cwd, env }: Io): Promise<ProjectNames | null> {
   if (!mayHaveProject(cwd, env)) return null;
   const { readNames } = await import('../../compose/names.ts');
   return readNames({ cwd, env });
@@ -119,7 +119,8 @@ export async function settleNames(command: Command, open: () => Context): Promis
     if (meaning === 'ambiguous') return isDeployed ? `${project.stack}_${word}` : word;
     if (meaning === null || meaning.stack === project.stack) return word;
     const surprise = `${short} refers to ${meaning.what}, which is not part of this folder's stack ${project.stack}`;
-    await confirmOrTell(context, surprise, isChange && !yes);
+    // A file in a parent folder may have nothing to do with this command, so it must not hold up a Makefile.
+    await confirmOrTell(context, surprise, isChange && !yes && !isSubfolder(context.io.cwd));
     return word;
   };
   for (const [at, isChange] of rule.changes.entries()) {

@@ -1,5 +1,7 @@
 /** Follows the logs after `shoal compose up` without -d. Ctrl-C only detaches, so that a cancelled CI job stops nothing. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { defaultsOf } from '../../actions/defaults.ts';
 import { showLogs } from '../../actions/tasks/logs.ts';
 import { EXIT } from '../../base/failure.ts';
 import { createStyle } from '../../base/output/output.ts';
@@ -41,7 +43,7 @@ export async function followUntilEnd(
   // The deploy has had its verdict, so the command ends with its reader, as in `up | grep -m1 ready`.
   context.io.stdout.on?.('error', () => endNow(EXIT.done));
   const style = color === false ? createStyle(context.io.stdout, { NO_COLOR: '1' }) : context.style;
-  const shown = { since, timestamps, prefix: logPrefix, isMerged: true };
+  const shown = { ...defaultsOf('compose', 'logs'), since, timestamps, prefix: logPrefix };
   if (await haveEnded(context, names)) return showLogs({ ...context, style }, names, shown);
   const over = new AbortController();
   const logs: Context['logs'] = (input) => context.logs({ ...input, abandon: over.signal });

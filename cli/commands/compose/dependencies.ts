@@ -6,6 +6,7 @@
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { dependsOnText, readDependsOn } from '../../../protocol/base/formats/depends-on.ts';
 import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { defaultsOf } from '../../actions/defaults.ts';
 import { type DeployOptions, deployFiles } from '../../actions/deploy/steps.ts';
 import { EXIT } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
@@ -43,8 +44,9 @@ export async function startIdle(
   const context = { ...given, json: false, say: given.tell, style: given.tellStyle };
   // Wait for neither group before both are on their way, since each may depend on the other.
   const started = stopped.length > 0 ? await context.call('POST /start', { body: { names: stopped } }) : null;
+  const { mountsFolders } = defaultsOf('compose', 'deploy');
   const code = missing
-    ? await deployFiles(context, missing, { ...options, isCompose: true, skipsDomains: true })
+    ? await deployFiles(context, missing, { ...options, mountsFolders, skipsDomains: true })
     : EXIT.done;
   return code === EXIT.done && started ? followAll(context, started.data, {}, started) : code;
 }

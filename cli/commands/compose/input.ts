@@ -1,8 +1,10 @@
 /** The flags of `exec` and `run` for input and a terminal. Unlike shoal's own commands, these pass input by default. */
+
 import { fstatSync, statSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { type Command, Option } from 'commander';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import { defaultsOf } from '../../actions/defaults.ts';
 import type { Io } from '../../base/io.ts';
 import type { ExecMode } from '../../base/process/exec-session.ts';
 
@@ -28,6 +30,6 @@ function isNullDevice(stdin: Io['stdin']): boolean {
 }
 
 export const modeOf = ({ stdin, stdout }: Io, options: AttachOptions): ExecMode => ({
-  input: !options['interactive=false'] && !isNullDevice(stdin),
+  input: defaultsOf('compose', 'exec').interactive && !options['interactive=false'] && !isNullDevice(stdin),
   tty: options.tty !== false && Boolean(stdin?.isTTY && stdout.isTTY),
 });

@@ -1,5 +1,6 @@
 /** `shoal compose logs [SERVICE...]`: prints the output of the project's tasks, all of it on standard output. */
 
+import { defaultsOf } from '../../actions/defaults.ts';
 import { showLogs } from '../../actions/tasks/logs.ts';
 import { UsageError } from '../../base/failure.ts';
 import { createStyle } from '../../base/output/output.ts';
@@ -31,7 +32,12 @@ async function print(context: Context, project: Project, named: string[], option
     return context.tell('note: there are no logs, since nothing of this is deployed');
   const names = services.map((service) => (index === undefined ? service.name : replicaOf(service, index)));
   const style = color === false ? createStyle(context.io.stdout, { NO_COLOR: '1' }) : context.style;
-  const chosen = { ...same, tail: tail === 'all' ? undefined : tail, prefix: logPrefix, isMerged: true };
+  const chosen = {
+    ...defaultsOf('compose', 'logs'),
+    ...same,
+    tail: tail === 'all' ? undefined : tail,
+    prefix: logPrefix,
+  };
   await showLogs({ ...context, style }, names, chosen);
 }
 

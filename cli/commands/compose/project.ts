@@ -1,13 +1,16 @@
 /** The project that the flags of `shoal compose` choose. Its names never reach another stack. */
+
 import type { ServiceInfo } from '../../../protocol/base/contract/api.ts';
 import { stackFault } from '../../../protocol/base/formats/stack-name.ts';
 import { hint } from '../../../protocol/base/text/nearest.ts';
 import { shellWord } from '../../../protocol/base/text/shell-word.ts';
 import { loadFiles, reading } from '../../actions/deploy/load-files.ts';
+import { shortNameOf } from '../../actions/services/stacks.ts';
 import { CommandError, UsageError } from '../../base/failure.ts';
 import type { Io } from '../../base/io.ts';
 import type { Loaded } from '../../compose/load.ts';
 import { type LoadOptions, type Outline, readNames, readOutline } from '../../compose/names.ts';
+import { NoComposeFile } from '../../compose/read/default-files.ts';
 import { isActive } from '../../compose/resolve/profiles.ts';
 import type { Selection } from '../../compose/resolve/selection.ts';
 import type { Context } from '../../connection/context.ts';
@@ -39,9 +42,6 @@ export interface Project {
   command(words: string): string;
 }
 
-/** `shop_web` -> `web` */
-export const shortNameOf = ({ name, stack }: ServiceInfo): string => name.replace(`${stack}_`, '');
-
 /** Reads a switch such as `COMPOSE_REMOVE_ORPHANS`. */
 export const isSwitchedOn = (value = ''): boolean => /^(1|t|true|y)$/i.test(value);
 
@@ -54,7 +54,6 @@ const optionsOf = ({ cwd, env }: Io, flags: ProjectFlags): LoadOptions => ({
   profiles: flags.profile,
   stack: flags.projectName || undefined,
   projectDirectory: flags.projectDirectory,
-  searchesParents: true,
   texts: new Map(),
   cwd,
   env,
@@ -105,11 +104,21 @@ function checkNames(stack: string, named: readonly string[], known: string[]): v
 const activeIn = ({ services, profiles }: Outline): string[] =>
   [...services].flatMap(([name, own]) => (isActive(own, profiles) ? name : []));
 
+/** As in Compose, a missing file is a failure, not a wrong command line. */
+function outlineOf(options: LoadOptions): Outline {
+  try {
+    return reading(() => readOutline(options));
+  } catch (error) {
+    if (error instanceof NoComposeFile) throw new CommandError({ code: 'NOT_FOUND', message: error.message });
+    throw error;
+  }
+}
+
 export function openProject(context: Context, flags: ProjectFlags): Project {
   const options = optionsOf(context.io, flags);
   let read: Outline | undefined;
   const outline = (): Outline => {
-    read ??= reading(() => readOutline(options));
+    read ??= outlineOf(options);
     return read;
   };
   const { stack, isByName } = chooseStack(options, outline);

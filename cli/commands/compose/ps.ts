@@ -1,9 +1,11 @@
 /** `shoal compose ps [SERVICE...]`: lists the tasks of the project. */
+
 import { InvalidArgumentError } from 'commander';
 import type { ServiceInfo, TaskInfo } from '../../../protocol/base/contract/api.ts';
+import { shortNameOf } from '../../actions/services/stacks.ts';
 import { type Context, show } from '../../connection/context.ts';
 import { taskTable } from '../../follow/task-table.ts';
-import { type Project, shortNameOf } from './project.ts';
+import type { Project } from './project.ts';
 import { SERVICES, type Subcommand, showLines } from './subcommand.ts';
 import { isUp, tasksOf } from './tasks.ts';
 

@@ -1,8 +1,9 @@
 /** `shoal compose start [SERVICE...]`: starts stopped services of the project, and waits until they run. */
 
+import { shortNameOf } from '../../actions/services/stacks.ts';
 import { startAll } from '../../actions/services/start.ts';
 import type { Context } from '../../connection/context.ts';
-import { type Project, shortNameOf } from './project.ts';
+import type { Project } from './project.ts';
 import { SERVICES, type Subcommand, waitTimeoutOption } from './subcommand.ts';
 import { notDeployed } from './tasks.ts';
 

@@ -1,6 +1,8 @@
 /** `shoal compose up [SERVICE...]`: deploys the project or some of its services, and waits until they run. */
+
 import { Option } from 'commander';
 import type { PullChoice, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { defaultsOf } from '../../actions/defaults.ts';
 import { deployFiles } from '../../actions/deploy/steps.ts';
 import { EXIT, UsageError } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
@@ -72,17 +74,15 @@ async function bringUp(
     context,
     { ...loaded, services },
     {
+      ...defaultsOf('compose', 'deploy'),
       build: options.build,
       pull: options.pull,
       renew: options.forceRecreate,
-      rerun: true,
       yes: options.yes,
-      prune: removesOrphans ? 'orphans' : undefined,
+      prune: removesOrphans,
       pruneFlag: '--remove-orphans',
       timeout: options.waitTimeout,
       isEdited: scale.length > 0,
-      awaitsOld: true,
-      isCompose: true,
     },
   );
   if (code !== EXIT.done || options.detach || options.wait) return code;

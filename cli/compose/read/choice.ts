@@ -5,7 +5,7 @@
 import { delimiter, dirname, join, relative, resolve } from 'node:path';
 import { STDIN } from '../../base/text/text-file.ts';
 import type { Report } from '../report.ts';
-import { defaultFiles, nearestFiles } from './default-files.ts';
+import { nearestFiles } from './default-files.ts';
 import { type Source, withFiles } from './files.ts';
 import type { Lookup } from './interpolate.ts';
 
@@ -17,8 +17,6 @@ export interface Given {
   profiles?: string[] | undefined;
   /** replaces the folder of the first file */
   projectDirectory?: string | undefined;
-  /** if no file is named, the parent folders are searched too */
-  searchesParents?: boolean;
   /** for a command that reads the project more than once */
   texts?: Source['texts'];
   cwd: string;
@@ -62,7 +60,7 @@ export const chooseProject = (given: Given, report: Report): Choice => {
     : withFiles(outer, [beside(start)], report, true);
   const separator = variables('COMPOSE_PATH_SEPARATOR') || delimiter;
   const named = given.files ?? listed(variables('COMPOSE_FILE'), separator);
-  const files = named ?? (given.searchesParents ? nearestFiles(start, cwd) : defaultFiles(cwd));
+  const files = named ?? nearestFiles(start, cwd);
   const folder = folderOf(files);
   return {
     files: files.map(sourceOf),

@@ -1,5 +1,5 @@
 /** Typed calls of the agent's API, over its socket or ssh. Every call ends within its deadline. */
-import { existsSync } from 'node:fs';
+
 import { type ClientRequest, IncomingMessage, type RequestOptions, request } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { text as readText } from 'node:stream/consumers';
@@ -21,10 +21,9 @@ import {
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { EXEC_PROTOCOL } from '../../../protocol/base/formats/exec-frames.ts';
 import { badRequest, CommandError, ConnectionFault, unreachable } from '../../base/failure.ts';
+import { howToStart, reasonsAt } from './no-agent.ts';
 import { bySocket, type Way } from './way.ts';
 
-export const DEFAULT_SOCKET = '/run/shoal/shoal.sock';
-const UNIT = '/etc/systemd/system/shoal.service';
 /** timeout of a read request, which the agent answers from memory */
 const DEADLINE_MS = 5_000;
 /**
@@ -91,21 +90,6 @@ export interface Client {
   /** Closes connections that were kept for further calls. */
   close(): void;
 }
-
-/** An agent that is started by hand would compete with that of systemd, and lack its flags. */
-const isOfSystemd = (name: string): boolean => name === DEFAULT_SOCKET && existsSync(UNIT);
-
-const howToStart = (name: string): string =>
-  isOfSystemd(name)
-    ? 'systemd runs the agent, and may be starting it: see `systemctl status shoal` and `journalctl -u shoal`'
-    : 'start the agent with `shoal agent`, or specify its socket with --socket PATH or SHOAL_SOCKET';
-
-const reasonsAt = (name: string): Readonly<Record<string, string>> => ({
-  ENOENT: `there is no such socket; ${howToStart(name)}`,
-  ECONNREFUSED: `no agent is listening there; ${howToStart(name)}`,
-  ENOTSOCK: `this is not a socket; ${howToStart(name)}`,
-  ECONNRESET: `it closed the connection; ${isOfSystemd(name) ? '`journalctl -u shoal`' : 'its log'} says why`,
-});
 
 const isQuestion = (route: string): boolean => route.startsWith('GET ');
 const isChange = (route: string): boolean =>

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import type { HostInfo } from '../../../protocol/base/contract/api.ts';
 import { hint } from '../../../protocol/base/text/nearest.ts';
 import { badRequest, CommandError } from '../../base/failure.ts';
-import { DEFAULT_SOCKET } from '../../connection/client/client.ts';
+import { DEFAULT_SOCKET } from '../../connection/client/no-agent.ts';
 import type { Context } from '../../connection/context.ts';
 import { readContexts } from '../../connection/contexts/store.ts';
 import type { SshAddress } from '../../connection/ssh/address.ts';

@@ -37,7 +37,7 @@ import type {
   VolumeMoveRequest,
 } from './sessions.ts';
 import type { PullChoice, ServiceChange, ServiceSpec } from './spec.ts';
-import type { StackDetail, StackRoutes } from './stacks.ts';
+import type { Removal, StackDetail, StackRoutes } from './stacks.ts';
 import type { StateRoutes } from './state.ts';
 import type { StatusRoutes } from './status.ts';
 import type { EventGap, EventInfo, LogLine } from './streams.ts';
@@ -191,13 +191,9 @@ export interface Routes
   /** Lists the versions of a service, newest first. The first one is the present version. `details` adds old and new values, and how a rollback would replace the tasks. */
   'GET /services/:service/history': { query: { details?: boolean }; out: VersionInfo[] };
   /** Removes a service. `volumes` names the volumes that no service uses any more; their data stays. */
-  'DELETE /services/:service': {
-    out: { removed: string[]; volumes?: string[]; notes?: string[]; findings?: Finding[] };
-  };
+  'DELETE /services/:service': { out: Removal };
   /** Ends the services of a stack in the reverse order of `depends_on`, and removes them. The data of its volumes stays. */
-  'DELETE /stacks/:stack': {
-    out: { removed: string[]; volumes?: string[]; notes?: string[]; findings?: Finding[] };
-  };
+  'DELETE /stacks/:stack': { out: Removal };
   /** Lists the volumes and the hosts with their data. `sizes` also measures them, which may take minutes. */
   'GET /volumes': { query: { sizes?: boolean }; out: VolumeInfo[] };
   /** Returns one volume. `sizes` also measures it. */

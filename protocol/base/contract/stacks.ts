@@ -80,6 +80,19 @@ export interface DownPlan {
   findings?: Finding[] | undefined;
 }
 
+/** The result of removing services. */
+export interface Removal {
+  removed: string[];
+  /** volumes that no service uses any more; their data stays */
+  volumes?: string[];
+  /** those of `volumes` whose files are in a folder of a host or on a file server, where no command deletes them */
+  outside?: string[];
+  /** domains from `shoal domain add`, which no deploy brings back, each with the access rule that its service had */
+  domains?: { domain: string; accessRule: string | null }[];
+  notes?: string[];
+  findings?: Finding[];
+}
+
 export interface StackRoutes {
   /** Stops services, and answers before their tasks have ended. `names`: services or stacks. */
   'POST /stop': { body: { names: string[] }; out: Wanted[] };

@@ -16,7 +16,7 @@ import type { Service } from '../../model/services/read.ts';
 import { holdersOf } from '../../model/volumes/home.ts';
 import { anonymousUseOf, isOfSource } from '../../model/volumes/of-slot.ts';
 import { endingAccessRules, protectedByHand } from '../../network/domains/access/kept.ts';
-import { givenRoutes, writtenRoutes } from '../../network/domains/routes.ts';
+import { exposedDomains } from '../../network/domains/routes.ts';
 import { membersOf } from '../../views/queries/stacks.ts';
 import { listVolumes } from '../../views/queries/volumes.ts';
 import { copyOf } from '../commands/copy-state.ts';
@@ -106,14 +106,6 @@ function refuseReopening(after: State, deployer: User, specs: ServiceSpec[]): Fa
 /** Replaces the advice of a deployer's refusal, which concerns a deploy. */
 const advised = ({ code, message }: Failure, lead: string, advice: string): Failure =>
   failure(code, `${lead}${message.replace(/: (ask an admin|write ).*$/, '')}: ${advice}`);
-
-/** No compose file has these domains, so no deploy brings them back. */
-function exposedDomains({ spec }: Service): string[] {
-  const written = writtenRoutes(spec).map(routeKey);
-  return givenRoutes(spec)
-    .map(routeKey)
-    .filter((key) => !written.includes(key));
-}
 
 const unprotectedDomains = (state: State, service: Service, removed: Service[]): string[] =>
   endingAccessRules(state, service, removed).flatMap(({ route, canStay }) =>

@@ -66,6 +66,14 @@ export function givenRoutes(spec: ServiceSpec): Route[] {
   return [...all.values()];
 }
 
+/** No compose file has these domains, so no deploy brings them back. */
+export function exposedDomains({ spec }: Service): string[] {
+  const written = writtenRoutes(spec).map(routeKey);
+  return givenRoutes(spec)
+    .map(routeKey)
+    .filter((key) => !written.includes(key));
+}
+
 export const routesOf = (spec: ServiceSpec): (Route & { port: number })[] =>
   givenRoutes(spec).map((route) => ({ ...route, port: route.port ?? defaultPort(spec) }));
 

@@ -1,5 +1,7 @@
 /** The page of commands, from the same definitions as `shoal --help`. */
+
 import { Command, Help } from 'commander';
+import { DEFAULTS, type Default } from '../../../cli/actions/defaults.ts';
 import { GUESSES, OTHER_WORDS, SYNONYMS } from '../../../cli/commands/arguments/other-words.ts';
 import { type CommandEntry, type CommandModule, taughtIn } from '../../../cli/commands/command.ts';
 import { COMMANDS, TAUGHT } from '../../../cli/commands/index.ts';
@@ -98,6 +100,18 @@ function spellingTable(head: string[], spellings: readonly Spelling[]): string {
   return table(head, rows);
 }
 
+const JOB_COMMANDS: Record<string, string> = { deploy: '`deploy`, `up`', exec: '`exec`, `run`' };
+
+const defaultRows = (): string[][] =>
+  Object.entries(DEFAULTS).flatMap(([job, rows]) =>
+    Object.values<Default>(rows).map(({ what, shoal, compose }) => [
+      JOB_COMMANDS[job] ?? code(job),
+      what,
+      shoal ? 'yes' : 'no',
+      compose ? 'yes' : 'no',
+    ]),
+  );
+
 export async function cli(): Promise<Blocks> {
   const program = new Command();
   addGlobals(program, {});
@@ -115,6 +129,10 @@ export async function cli(): Promise<Blocks> {
     'These options may stand before or after the command. `NO_COLOR=1` switches colours off. [Scripts and `--json`](json.md) has the documents and the exit codes.',
     table(['option', 'meaning'], optionRows(program)),
     ...(await Promise.all(described.map(([name, entry]) => commandBlocks(name, entry)))).flat(),
+    '## Defaults of shoal and shoal compose',
+    '`shoal X` and `shoal compose X` do the same work. They differ in how you name things, and in these defaults:',
+    table(['command', 'what it does', '`shoal`', '`shoal compose`'], defaultRows()),
+    "`-d` differs too: `deploy -d` doesn't wait, while `up -d` waits and only leaves out the logs. `compose down` asks before it drops a domain, while `stack rm` tells you afterwards.",
     '## Other spellings',
     'The help and the manual teach one spelling for each task. The spellings on the left work too, so you can keep your scripts and your habits from Docker.',
     spellingTable(['other spelling', 'the same as'], await allSpellings()),

@@ -96,6 +96,12 @@ describe('a name of the file that leads to another stack', () => {
     expect(await inFolder(shop, 'scale -d cache=0', typing(''))).toMatchObject({ code: 0, err: '' });
   });
 
+  it('gets only a note in a subfolder, even at a terminal', async () => {
+    const cwd = mkdtempSync(join(staging, 'sub-'));
+    const { code, err } = await inFolder(cwd, 'scale -d cache=0', typing(''));
+    expect([code, err]).toEqual([0, `note: ${surprise}\n`]);
+  });
+
   it('is changed at a terminal only after a yes', async () => {
     for (const line of ['service rm cache', 'exec cache true', 'run cache true', 'cp compose.yaml cache:/'])
       for (const answer of ['\n', ''])

@@ -2,16 +2,19 @@
 
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { User } from '../../../base/contract/rights.ts';
+import type { Removal } from '../../../base/contract/stacks.ts';
 import { failure } from '../../../base/failures/errors.ts';
+import { accessRuleOf } from '../../../base/formats/access.ts';
 import { limited } from '../../../base/formats/rights.ts';
 import type { State } from '../../../base/state.ts';
 import { findService, findStack, isFailure } from '../../../model/services/find.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { endingAccessRules, keepAccessRules } from '../../../network/domains/access/kept.ts';
+import { exposedDomains } from '../../../network/domains/routes.ts';
 import { volumesLeftBy, volumesOutside } from '../../../views/queries/volumes.ts';
 import { applyChange } from '../../change/apply.ts';
 import { openedPaths } from '../../guards/opened-paths.ts';
-import { findingsOf, type Noted, noted } from '../../notes/findings.ts';
+import { findingsOf, noted } from '../../notes/findings.ts';
 import { refusal } from '../../users/host-access.ts';
 import { openedPathNotes } from '../../users/opened-path-notes.ts';
 import { forgetStacks } from './stack-records.ts';
@@ -35,13 +38,15 @@ export function removeStack(state: State, stack: string, user?: User): { removed
   return isFailure(services) ? services : remove(state, services, user);
 }
 
-function remove(
-  state: State,
-  services: Service[],
-  user: User | undefined,
-): ({ removed: string[]; volumes: string[]; outside?: string[] } & Noted) | Failure {
+function lostDomains(service: Service) {
+  const accessRule = accessRuleOf(service.spec)?.rule ?? null;
+  return exposedDomains(service).map((domain) => ({ domain, accessRule }));
+}
+
+function remove(state: State, services: Service[], user: User | undefined): Removal | Failure {
   const volumes = volumesLeftBy(state, services);
   const outside = volumesOutside(state, volumes);
+  const domains = services.flatMap(lostDomains);
   const change = { origin: 'remove', services: [], removed: services } as const;
   const deployer = limited(user);
   const opened = openedPaths(state, change);
@@ -65,6 +70,7 @@ function remove(
     removed: services.map((service) => service.name),
     volumes,
     ...(outside.length > 0 && { outside }),
+    ...(domains.length > 0 && { domains }),
     ...noted([...ofRules, ...ofPaths]),
   };
 }

@@ -1,10 +1,13 @@
 /** What `compose down` would lose, and whether a deployer could undo it (rule A8). */
+
 import { expect, it } from 'vitest';
 import type { User } from '../../../../protocol/base/contract/rights.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import type { DownRequest } from '../../../../protocol/base/contract/stacks.ts';
 import { BUILT_ID_LABEL, DOMAINS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { type Route, readRoutes } from '../../../../protocol/base/formats/route.ts';
+import { copyOf } from '../../../../protocol/control/commands/copy-state.ts';
+import { carryOut } from '../../../../protocol/control/commands/execute.ts';
 import { planDown } from '../../../../protocol/control/down/plan.ts';
 import { isFailure } from '../../../../protocol/model/services/find.ts';
 import { CI, content, deploying, PRIVILEGED, secret, spec, usersMesh, volume } from '../users.ts';
@@ -82,6 +85,10 @@ it('names the domains and the access rule that no file brings back, and changes 
   expect(plan()).toMatchObject({ domains: ['added.test'], unprotected: ['file.test'] });
   expect(refusal()).toMatch(/could not undo.*the domain added.test/);
   expect([state().meta.seq, state().services.size]).toEqual([seq, 2]);
+  expect(carryOut(copyOf(state()), { command: 'removeStack', stack: 'shop' })).toMatchObject({
+    domains: [{ domain: 'added.test', accessRule: 'staff' }],
+    notes: [expect.stringContaining('file.test')],
+  });
 });
 
 it("without a file, deletes only volumes with the stack's prefix, since external ones may have no mark", () => {
