@@ -16,8 +16,6 @@ export interface Paths {
   cuts: Set<string>;
   /** pairs of hosts between whose agents TCP fails while datagrams pass, with the step at which it fails */
   blocked: Map<string, 'connects' | 'data'>;
-  /** further delay of messages on connections, as in the queues of overloaded agents */
-  backlogMs: Millis;
   /** `FROM>TO` for clogged links, with the delay that they add */
   clogs: Map<string, Millis>;
   /** `FROM>TO` for links with their own share of loss */
@@ -30,7 +28,6 @@ export interface Paths {
 
 export const createPaths = (random: Random): Paths => ({
   delayMs: 0.2,
-  backlogMs: 0,
   jitterMs: 0.3,
   loss: 0,
   duplicates: 0,
@@ -119,7 +116,7 @@ const RETRANSMIT_MS = 200;
 export function sendReliably(paths: Paths, from: HostId, to: HostId): Millis {
   const way = `${from}>${to}`;
   const loss = lossOn(paths, way);
-  let ms = delay(paths, from, to) + paths.backlogMs;
+  let ms = delay(paths, from, to);
   for (let pause = RETRANSMIT_MS; nextFraction(paths.random) < loss; pause *= 2) ms += pause;
   return ms;
 }

@@ -40,8 +40,6 @@ import { hasQueue, slotsInQueue } from './turns.ts';
 /** Each time this interval passes, twice as many hosts may bid for a slot that is still open (rule C7). */
 const WIDEN_EVERY_MS = 1_000;
 const MAX_WIDEN = 64;
-/** All hosts together have about this many undecided bids that are not expected to win (rule C14). */
-const MAX_SPARE_BIDS = 128;
 const MAX_REASONS = 100;
 /** Limits the bids and loads in a claim: they are most of its size, and every claim goes to every host. */
 const MAX_BIDS = 16;
@@ -178,36 +176,17 @@ function bidFor(state: State, service: Service, open: SlotView[]): void {
   // Such a bid may still win, so the slots that this host is to win instead wait for its outcome.
   const hasUnexpectedBid = nominations.some(({ slot, expected }) => expected !== state.self && hasBid(slot));
   for (const nomination of nominations) {
+    const view = views.get(nomination.slot);
     const slot = state.openSlots.get(nomination.slot);
     if (slot) slot.expected = nomination.expected;
-  }
-  let spareBids = spareBidsLeft(state);
-  // Otherwise all hosts would spend their spare bids on the same first slots.
-  const ownPlace = ({ ranking }: Nomination): number => ranking.findIndex(({ host }) => host === state.self);
-  if (nominations.length > spareBids) nominations.sort((a, b) => ownPlace(a) - ownPlace(b));
-  for (const nomination of nominations) {
-    const view = views.get(nomination.slot);
     const isExpected = nomination.expected === state.self;
     const mayCrowd = isExpected
       ? hasUnexpectedBid && !nomination.alone
       : getsReplica || nomination.isOutranked;
     if (!view || !nomination.bid || leavesToExpected(state, service, nomination, mayCrowd)) continue;
-    const isSpare = !isExpected || mayCrowd;
-    if (isSpare && spareBids <= 0) continue;
-    const worksBefore = state.local.work.size;
     bid(state, serviceInSlot(state, service, view.slot), view, nomination);
-    if (isSpare) spareBids -= state.local.work.size - worksBefore;
     getsReplica ||= hasBid(view.slot);
   }
-}
-
-/** Returns how many more bids this host may make beyond its share. Every host checks and stores each bid, so they slow a slow mesh further. */
-function spareBidsLeft(state: State): number {
-  const made = [...state.local.work.values()].filter(({ phase, slot }) => {
-    const expected = state.openSlots.get(slot)?.expected;
-    return phase === 'delaying' && expected && expected !== state.self;
-  });
-  return MAX_SPARE_BIDS / liveHosts(state).length - made.length;
 }
 
 /**
