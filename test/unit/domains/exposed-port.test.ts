@@ -1,4 +1,5 @@
 /** The compose key `expose` gives domains their port. */
+
 import { describe, expect, it } from 'vitest';
 import { LISTENS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { type Route, readRoutes } from '../../../protocol/base/formats/route.ts';
@@ -7,6 +8,7 @@ import { namedPorts } from '../../../protocol/reconcile/containers/listening.ts'
 import { listDomains } from '../../../protocol/views/queries/domains.ts';
 import { commandOk, deploy, stateOf } from '../../../sim/mesh/mesh.ts';
 import { load, withKeys } from '../compose/load-text.ts';
+import { finding } from '../mesh/findings.ts';
 import { atRest, hostOf, idsOf, readyMesh } from '../mesh/scenario.ts';
 
 const DOMAIN = 'labels: {shoal.host: "http://git.test"}';
@@ -50,7 +52,7 @@ describe('a domain without a port', () => {
     const mesh = readyMesh(1);
     deploy(mesh, hostOf(mesh, 1), specOf(DOMAIN, 'expose: [22]'));
     expect(deploy(mesh, hostOf(mesh, 1), specOf(DOMAIN, 'expose: [22, 3000]')).result).toMatchObject({
-      data: [{ result: 'updated', notes: [expect.stringContaining('git.test is routed to port 22')] }],
+      data: [{ result: 'updated', findings: [finding('unlikely-port', /git.test.* 22/)] }],
     });
   });
 

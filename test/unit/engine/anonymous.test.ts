@@ -11,6 +11,7 @@ import { withAnonymousNotes } from '../../../agent/features/gather/anonymous-not
 import type { Member } from '../../../agent/startup/parts.ts';
 import type { ContainerPlan } from '../../../protocol/base/engine.ts';
 import { answering } from '../../engine/requests.ts';
+import { finding } from '../mesh/findings.ts';
 
 const HostConfig = { VolumesFrom: ['lender:ro'] };
 const plan: ContainerPlan = {
@@ -48,11 +49,9 @@ it('a deploy that makes new containers names the paths that the image fills, unl
   const notesOf = async (changed: string) => {
     const spec = { Name: 'db', TaskTemplate: { ContainerSpec: { Image: 'seeded:1' } } };
     const result = { service: 'db', id: 's', result: 'updated' as const, changed: [changed], notes: [] };
-    return (await withAnonymousNotes(member as unknown as Member, [spec], [result]))[0]?.notes;
+    return (await withAnonymousNotes(member as unknown as Member, [spec], [result]))[0]?.findings ?? [];
   };
-  expect(await notesOf('TaskTemplate')).toEqual([
-    expect.stringContaining('each update deletes what tasks have written in /var/lib/mysql'),
-  ]);
+  expect(await notesOf('TaskTemplate')).toEqual([finding('renewed-volume', '/var/lib/mysql')]);
   expect(await notesOf('Mode')).toEqual([]);
 });
 

@@ -42,12 +42,12 @@ async function serviceBody(request: DockerRequest) {
 async function create(request: DockerRequest): Promise<Reply> {
   const { body: given, warnings } = await serviceBody(request);
   const body = { Name: `service-${randomBytes(4).toString('hex')}`, ...given };
-  const { id, notes = [] } = await store(
+  const { id, findings } = await store(
     request,
     look(request, (state) => givenSpec(state, body)),
     'new',
   );
-  const Warnings = [...warnings, ...notes];
+  const Warnings = [...warnings, ...warningsOf(findings)];
   return { status: 201, body: { ID: id, ...(Warnings.length > 0 && { Warnings }) } };
 }
 
@@ -66,18 +66,17 @@ async function update(request: DockerRequest): Promise<Reply> {
     throw new DockerError(400, `unrecognized rollback option ${rollback}: write previous`);
   const spec = isRollback ? previousSpec(request, held) : changedSpec(request, held, body);
   const edit = { id: held.id, version, isRollback };
-  const { changed, notes = [] } = await store(
-    request,
-    spec,
-    edit,
-    !isRollback && dropsDigest(held.spec, spec),
-  );
+  const { changed, findings } = await store(request, spec, edit, !isRollback && dropsDigest(held.spec, spec));
   // The neighbours have confirmed the change. A neighbour may have accepted a later change meanwhile, and the
   // client must be told.
   if (look(request, (state) => isServiceOverwritten(state, held.id, changed))) throw refusal(STALE);
-  const Warnings = [...warnings, ...notes];
+  const Warnings = [...warnings, ...warningsOf(findings)];
   return { body: { Warnings: Warnings.length > 0 ? Warnings : null } };
 }
+
+/** Docker's clients print every warning, so they get none that needs no action. */
+const warningsOf = (findings: DeployResult['findings'] = []): string[] =>
+  findings.filter(({ level }) => level !== 'info').map(({ text }) => text);
 
 function previousSpec(request: DockerRequest, held: Service): ServiceSpec {
   const { before } = look(request, ({ table }) => lastEdit(table, held));

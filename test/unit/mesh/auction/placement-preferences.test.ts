@@ -12,6 +12,7 @@ import {
   serviceSpec,
   stateOf,
 } from '../../../../sim/mesh/mesh.ts';
+import { finding } from '../findings.ts';
 import { atRest, hostOf, readyMesh, runningOn } from '../scenario.ts';
 
 const placed = (replicas: number, Placement: Placement, Image = 'web:1'): ServiceSpec =>
@@ -102,7 +103,7 @@ it('constraints that hosts of 0.1.0 cannot read are stored so that these never m
 it('a constraint that no host meets is said at the deploy', () => {
   const mesh = readyMesh(2);
   const answer = deploy(mesh, hostOf(mesh, 1), placed(1, { Constraints: ['node.labels.gpu==yes'] }));
-  expect(resultOf(answer)?.notes).toEqual(['web: no host has the label gpu=yes, so its tasks wait']);
+  expect(resultOf(answer)?.findings).toEqual([finding('unmet-constraint', /web.*gpu=yes/)]);
 });
 
 it('an order that cannot be had is said at the deploy', () => {
@@ -111,7 +112,5 @@ it('an order that cannot be had is said at the deploy', () => {
     EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 80, PublishMode: 'host' }] },
   });
   const mesh = readyMesh(1);
-  expect(resultOf(deploy(mesh, hostOf(mesh, 1), spec))?.notes).toEqual([
-    'web: old tasks stop before new ones start, since both need the same volume or host port',
-  ]);
+  expect(resultOf(deploy(mesh, hostOf(mesh, 1), spec))?.findings).toEqual([finding('stops-first', 'web')]);
 });

@@ -1,4 +1,5 @@
 // The platforms of an image limit the hosts that bid (rule N23). h3 is an arm64 host, the others are amd64 hosts.
+
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
@@ -13,6 +14,7 @@ import {
   serviceSpec,
   stateOf,
 } from '../../../../sim/mesh/mesh.ts';
+import { finding } from '../findings.ts';
 import { atRest, hostOf } from '../scenario.ts';
 
 const [AMD, ARM] = ['linux/amd64', 'linux/arm64'];
@@ -97,7 +99,7 @@ it('an image that no host can run is refused, and the former release stays', () 
 it('a global service names the hosts that it leaves out', () => {
   const mesh = mixedMesh();
   expect(carryOut(mesh, deployOf('web:1', [AMD], GLOBAL))).toMatchObject([
-    { notes: ['web has no task on h3, since its image is only for linux/amd64'] },
+    { findings: [finding('unfit-platform', 'web.* on h3, .*linux/amd64')] },
   ]);
   expect(hostsAtWork(mesh)).toEqual(['h1', 'h2']);
 });

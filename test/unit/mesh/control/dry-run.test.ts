@@ -10,6 +10,7 @@ import {
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import type { Host } from '../../../../sim/machine/host.ts';
 import { deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
+import { finding } from '../findings.ts';
 import { atRest, claimsOf, hostOf, readyMesh } from '../scenario.ts';
 
 const MIB = 1024 * 1024;
@@ -121,7 +122,7 @@ it('promises only hosts that have what a new service needs, and names one that h
   expect(planned(needed)?.tasks).toMatchObject([{ to: null, why: 'no host has /srv/key' }]);
   expect(planned([])?.tasks).toMatchObject([{ to: 'h2' }]);
   expect(planned([])?.notes ?? []).toEqual([]);
-  expect(planned(null)?.notes).toEqual([expect.stringContaining('h2 did not report')]);
+  expect(planned(null)?.findings).toEqual([finding('unchecked-host', 'h2')]);
 });
 
 it('asks for no path that a service of the same deploy may create', () => {

@@ -1,4 +1,5 @@
 /** Stacks are stopped, started and rolled back as a whole, and keep their ended containers (rules C19, C50, C51). */
+
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import type { StackRollback } from '../../../../protocol/base/contract/stacks.ts';
@@ -16,6 +17,7 @@ import {
   runUntilTrue,
   stateOf,
 } from '../../../../sim/mesh/mesh.ts';
+import { finding } from '../findings.ts';
 import { AFTER_MIGRATION, imagesOf, infoOf, releaseMesh, service } from '../releases.ts';
 import { hostOf, starts } from '../scenario.ts';
 
@@ -36,7 +38,7 @@ function refusal(mesh: Mesh, what: Command): string {
 const deploy = (mesh: Mesh, ...services: ServiceSpec[]) =>
   give(mesh, { command: 'deploy', stack: 'shop', services }, 60_000);
 const stop = (mesh: Mesh, thenMs = 0) =>
-  give<{ result: { notes: string[] } }[]>(mesh, { command: 'stop', names: ['shop'] }, thenMs);
+  give<{ result: { findings?: unknown[] } }[]>(mesh, { command: 'stop', names: ['shop'] }, thenMs);
 const start = (mesh: Mesh, thenMs = 0, name = 'shop') =>
   give(mesh, { command: 'start', names: [name] }, thenMs);
 const rollBack = (mesh: Mesh, thenMs = 60_000) =>
@@ -119,7 +121,7 @@ describe('a stop', () => {
     } as const;
     deploy(mesh, service('db:1'), app);
     give(mesh, { command: 'update', service: 'app', change: { image: 'app:bad' } });
-    expect(stop(mesh)[0]?.result.notes).toEqual([expect.stringContaining('update of app is not complete')]);
+    expect(stop(mesh)[0]?.result.findings).toEqual([finding('unfinished-update', 'app')]);
     expect(watch(mesh, 30_000).slice(-2)).toEqual(['db:1', '']);
     start(mesh, 120_000);
     expect(images(mesh)).toEqual(['app:1', 'app:1', 'app:1', 'db:1']);
@@ -155,9 +157,7 @@ describe('a stop', () => {
   it('warns of a prune, and lost data is a problem', () => {
     const mesh = releaseMesh();
     deploy(mesh, withVolume(on('h2', service('db:1'))));
-    expect(stop(mesh, 15_000)[0]?.result.notes).toEqual([
-      expect.stringContaining('on h2 could now delete rows'),
-    ]);
+    expect(stop(mesh, 15_000)[0]?.result.findings).toEqual([finding('prunable-volume', /h2.* rows/)]);
     const causes = () => statusOf(first(mesh), 'shop').troubles.map(({ cause }) => cause);
     expect(causes()).toEqual([]);
     hostOf(mesh, 2).agent?.loop.post({ kind: 'missing', names: ['rows'] });

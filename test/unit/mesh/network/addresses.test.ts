@@ -1,4 +1,5 @@
 /** An address that the name of a service has given goes on leading to that service, and names answer before tasks are healthy. */
+
 import { describe, expect, it } from 'vitest';
 import { blockWith, parseRange } from '../../../../protocol/base/addresses/range.ts';
 import { chooseBlock } from '../../../../protocol/base/addresses/service-block.ts';
@@ -13,6 +14,7 @@ import { editedSpec } from '../../../../protocol/views/swarm/given-spec.ts';
 import { swarmService } from '../../../../protocol/views/swarm/services.ts';
 import { cutPower, type Host, startAgent, stopAgent } from '../../../../sim/machine/host.ts';
 import { commandOk, type Mesh, runFor, runUntilTrue, stateOf } from '../../../../sim/mesh/mesh.ts';
+import { finding } from '../findings.ts';
 import { atRest, hostOf, idsOf, readyMesh } from '../scenario.ts';
 
 const range = parseRange('10.208.0.0/12')!;
@@ -239,7 +241,7 @@ describe('a service of an older version', () => {
     const mesh = older({});
     const before = idsOf(mesh);
     expect(deploy(mesh, spec('app', 1))).toMatchObject([
-      { result: 'unchanged', notes: [expect.stringContaining('endpoint_mode: vip')] },
+      { result: 'unchanged', findings: [finding('no-virtual-ip', 'endpoint_mode: vip')] },
     ]);
     expect(byFront(mesh, 'app')).toEqual(containersOf(mesh.hosts, 'app'));
     expect(deploy(mesh, spec('app', 1, 'app', VIP))).toMatchObject([

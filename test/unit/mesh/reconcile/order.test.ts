@@ -1,4 +1,5 @@
 /** Services start in the order of `depends_on`, over all hosts (rule C25). */
+
 import { expect, it } from 'vitest';
 import { refreshStanding } from '../../../../protocol/auction/placement/standings.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
@@ -17,6 +18,7 @@ import {
   serviceSpec,
   stateOf,
 } from '../../../../sim/mesh/mesh.ts';
+import { finding } from '../findings.ts';
 import { hostOf, readyMesh } from '../scenario.ts';
 
 const IMAGES: Record<string, object> = {
@@ -239,7 +241,7 @@ it('a command about one service names those that restart after it', () => {
   const [h1] = mesh.hosts as [Host];
   deploy(mesh, h1, running('db', 'db:1', 'h1'), after('web', 'db:service_healthy:restart'));
   const { result } = commandOk(mesh, h1, { command: 'update', service: 'db', change: { force: true } });
-  expect(result).toMatchObject({ data: { notes: ['web restarts after db'] } });
+  expect(result).toMatchObject({ data: { findings: [finding('restarted-dependant', /web.* db/)] } });
 });
 
 it('a service that needs another one only if that can be had starts when the other one fails', () => {

@@ -1,4 +1,5 @@
 /** A new release starts only after the new releases that it depends on, and the former one serves meanwhile (rule C27). */
+
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { planDeploy } from '../../../../protocol/control/commands/dry-run.ts';
@@ -17,6 +18,7 @@ import {
   split,
   stateOf,
 } from '../../../../sim/mesh/mesh.ts';
+import { finding } from '../findings.ts';
 import { AFTER_MIGRATION, imagesOf, infoOf, release, releaseMesh, service, shop } from '../releases.ts';
 import { hostOf } from '../scenario.ts';
 
@@ -194,7 +196,7 @@ it('a dry run shows the release that would wait', () => {
   expect(plans).toMatchObject([
     {
       tasks: [{ action: 'replace' }, { action: 'replace' }],
-      notes: [expect.stringMatching(/is waiting for migrate/)],
+      findings: [finding('waiting-release', 'migrate')],
     },
     {},
   ]);

@@ -103,7 +103,7 @@ it('a swap of two volumes that exist says so, also by a rollback', () => {
     '/data now mounts new. Its previous data is kept',
   );
   atRest(mesh, 30_000);
-  expect(said(mesh, { command: 'rollback', service: 'shop_db' })).toContain('is kept in new');
+  expect(said(mesh, { command: 'rollback', service: 'shop_db' })).toMatch(/swapped-volume.* in new/);
 });
 
 it('the advice on a lost volume names the older copy, and no command that deletes it', () => {

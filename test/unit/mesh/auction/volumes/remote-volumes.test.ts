@@ -1,4 +1,5 @@
 /** Volumes on file servers: one host at a time writes them, unless the service says that several may (rule D7). */
+
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import { tasksOf } from '../../../../../protocol/views/queries/tasks.ts';
@@ -16,6 +17,7 @@ import {
   split,
   stateOf,
 } from '../../../../../sim/mesh/mesh.ts';
+import { finding } from '../../findings.ts';
 import { atRest, hostOf, readyMesh } from '../../scenario.ts';
 
 const using = (replicas: number, Labels: Record<string, string> = {}): ServiceSpec =>
@@ -52,7 +54,7 @@ it('one replica waits for its lost host until an operator says that this host is
   const mesh = readyMesh(3);
   const { result } = deploy(mesh, hostOf(mesh, 1), using(1));
   expect(result).toMatchObject({
-    data: [{ notes: [expect.stringContaining('one host at a time writes to data')] }],
+    data: [{ findings: [finding('volume-driver', /one host.* data/)] }],
   });
   atRest(mesh, 10_000);
   const [lost] = holders(mesh);
@@ -123,7 +125,7 @@ it.each([
   const mesh = readyMesh(4);
   const { result } = deploy(mesh, hostOf(mesh, 1), spec);
   expect(result).toMatchObject({
-    data: [{ notes: ['db: several hosts may write to data at the same time'] }],
+    data: [{ findings: [finding('volume-driver', /several hosts.* data/)] }],
   });
   atRest(mesh, 10_000);
   const before = holders(mesh);
@@ -177,7 +179,7 @@ it('a deploy says that all hosts write the volume of a global service', () => {
   const mesh = readyMesh(1);
   const { result } = deploy(mesh, hostOf(mesh, 1), { ...using(1), Mode: { Global: {} } });
   expect(result).toMatchObject({
-    data: [{ notes: ['db: several hosts may write to data at the same time'] }],
+    data: [{ findings: [finding('volume-driver', /several hosts.* data/)] }],
   });
 });
 

@@ -1,4 +1,5 @@
 /** Standby copies and failovers in virtual time (rules F1 to F7). No story may lose a write. */
+
 import { afterEach, describe, expect, it } from 'vitest';
 import { standbyOf } from '../../../../../protocol/auction/standby/info.ts';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
@@ -33,6 +34,7 @@ import {
   stateOf,
 } from '../../../../../sim/mesh/mesh.ts';
 import { withStandbys } from '../../../../../sim/workload/standbys.ts';
+import { finding } from '../../findings.ts';
 import { atRest, readyMesh } from '../../scenario.ts';
 
 const MANUAL = { copies: 1, everyMs: 2_000 };
@@ -318,10 +320,10 @@ describe('a deploy', () => {
     const Placement = { Constraints: ['node.labels.disk==ssd'] };
     expect(plan({ ...db(AUTO), TaskTemplate: { ...TaskTemplate, Placement } })).toMatchObject([
       {
-        notes: [
-          expect.stringMatching(/^data, logs: no host can keep a standby: h2: without .*ssd/),
-          expect.stringContaining('needs three hosts'),
-          expect.stringContaining('`failover: fenced` pauses it'),
+        findings: [
+          finding('weak-standby', /^data, logs: .*h2: .*ssd/),
+          finding('weak-standby', 'three hosts'),
+          finding('weak-standby', '`failover: fenced` pauses it'),
         ],
       },
     ]);

@@ -1,4 +1,5 @@
 /** Volumes that exist before shoal knows them, as those of `docker compose`: a task must find their data (rule D3). */
+
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import type { Command } from '../../../../../protocol/base/input.ts';
@@ -6,6 +7,7 @@ import { volumesToFind } from '../../../../../protocol/model/volumes/search.ts';
 import { running } from '../../../../../sim/engine/engine.ts';
 import { cutPower } from '../../../../../sim/machine/host.ts';
 import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../../../sim/mesh/mesh.ts';
+import { finding } from '../../findings.ts';
 import { atRest, hostOf, readyMesh } from '../../scenario.ts';
 
 const using = (name: string, replicas = 1): ServiceSpec =>
@@ -53,7 +55,7 @@ it('a deploy names hosts that did not answer, as they may have the data', () => 
   const mesh = readyMesh(2);
   const volumes = { found: { data: [] }, silent: [hostOf(mesh, 2).id] };
   expect(answerTo(mesh, { ...deployOf(db), volumes })).toMatchObject({
-    data: [{ notes: [expect.stringMatching(/^db: h2 did not answer, and may have data in data: /)] }],
+    data: [{ findings: [finding('silent-host', /^db: h2 .* in data/)] }],
   });
 });
 
