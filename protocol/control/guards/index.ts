@@ -96,7 +96,7 @@ export const GUARDS: readonly Line[] = [
   [keptFolders,       'kept-folders',     SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   WARN,    SKIP,   SKIP,     SKIP],
 ];
 
-type Warning = Fault & { kind: GuardKind };
+type Warning = Omit<Fault, 'kind'> & { kind: GuardKind };
 
 /** Returns the first refusal of a change, or else its warnings. It writes nothing. */
 export function checkChange(state: State, change: Change): Failure | { warnings: Warning[] } {
@@ -118,4 +118,5 @@ export function checkChange(state: State, change: Change): Failure | { warnings:
   return { warnings: warnings.filter((fault, at) => warnings.findIndex((one) => isSame(one, fault)) === at) };
 }
 
-const isSame = (a: Fault, b: Fault): boolean => a.service === b.service && a.message === b.message;
+const isSame = (a: Fault | Warning, b: Fault | Warning): boolean =>
+  a.service === b.service && a.message === b.message;

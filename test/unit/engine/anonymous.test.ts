@@ -9,6 +9,7 @@ import type { Connection } from '../../../agent/drivers/engine/docker/connection
 import { removeContainer } from '../../../agent/drivers/engine/docker/stop.ts';
 import { withAnonymousNotes } from '../../../agent/features/gather/anonymous-notes.ts';
 import type { Member } from '../../../agent/startup/parts.ts';
+import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { ContainerPlan } from '../../../protocol/base/engine.ts';
 import { answering } from '../../engine/requests.ts';
 import { finding } from '../mesh/findings.ts';
@@ -48,7 +49,7 @@ it('a deploy that makes new containers names the paths that the image fills, unl
   const member = { engine: { unnamedPaths: async () => new Map(paths) }, loop: { read: () => [] } };
   const notesOf = async (changed: string) => {
     const spec = { Name: 'db', TaskTemplate: { ContainerSpec: { Image: 'seeded:1' } } };
-    const result = { service: 'db', id: 's', result: 'updated' as const, changed: [changed], notes: [] };
+    const result: DeployResult = { service: 'db', id: 's', result: 'updated', changed: [changed], notes: [] };
     return (await withAnonymousNotes(member as unknown as Member, [spec], [result]))[0]?.findings ?? [];
   };
   expect(await notesOf('TaskTemplate')).toEqual([finding('renewed-volume', '/var/lib/mysql')]);
