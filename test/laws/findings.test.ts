@@ -104,6 +104,13 @@ it('the deploys of an ordinary project print no note', () => {
   }
 });
 
+it('a refusal has the kind of its guard', () => {
+  const services = [web('web:1', {}), { ...web('web:1', {}), Name: 'shop_other' }];
+  expect(meshForChanges(1).give({ command: 'deploy', stack: 'shop', services })).toMatchObject({
+    kind: 'ports',
+  });
+});
+
 it.each([
   ['shoal.domain', 'shoal.host?'],
   ['shoal.domains', 'shoal.host?'],

@@ -1,3 +1,5 @@
+import type { GuardKind } from './findings.ts';
+
 /** Every error code of the API, with its HTTP status. */
 export const ERROR_STATUS = {
   BAD_REQUEST: 400,
@@ -25,7 +27,7 @@ export type ErrorCode = keyof typeof ERROR_STATUS;
 export interface Failure {
   code: ErrorCode;
   message: string;
-  /** only where a caller has to tell errors of one code apart; absent from agents before 0.6 */
+  /** the check that has refused a change, or what tells other errors of one code apart; absent from agents before 0.6 */
   kind?: FailureKind;
 }
 
@@ -38,4 +40,4 @@ export const FAILURE_KINDS = [
   'still-leased',
   'no-mirror',
 ] as const;
-export type FailureKind = (typeof FAILURE_KINDS)[number];
+export type FailureKind = (typeof FAILURE_KINDS)[number] | GuardKind;

@@ -96,7 +96,7 @@ export const GUARDS: readonly Line[] = [
   [keptFolders,       'kept-folders',     SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   WARN,    SKIP,   SKIP,     SKIP],
 ];
 
-type Warning = Omit<Fault, 'kind'> & { kind: GuardKind };
+type Warning = Fault & { kind: GuardKind };
 
 /** Returns the first refusal of a change, or else its warnings. It writes nothing. */
 export function checkChange(state: State, change: Change): Failure | { warnings: Warning[] } {
@@ -110,7 +110,7 @@ export function checkChange(state: State, change: Change): Failure | { warnings:
     const old = guard(state, unchanged(change));
     const added = faults.filter((fault) => !old.some((one) => isSame(one, fault)));
     const [first] = added;
-    if (first && answer === REFUSE) return failure(first.code, first.message);
+    if (first && answer === REFUSE) return failure(first.code, first.message, kind);
     // The author of a file also hears of its old faults, and can mend them there.
     const told = change.origin === 'file' ? faults : added;
     warnings.push(...told.map((fault) => ({ ...fault, kind })));
@@ -118,5 +118,4 @@ export function checkChange(state: State, change: Change): Failure | { warnings:
   return { warnings: warnings.filter((fault, at) => warnings.findIndex((one) => isSame(one, fault)) === at) };
 }
 
-const isSame = (a: Fault | Warning, b: Fault | Warning): boolean =>
-  a.service === b.service && a.message === b.message;
+const isSame = (a: Fault, b: Fault): boolean => a.service === b.service && a.message === b.message;
