@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { FileInput } from '../../protocol/base/contract/files.ts';
+import type { ProjectFacts } from '../../protocol/base/contract/partial-deploy.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { BUILT_ID_LABEL } from '../../protocol/base/formats/labels.ts';
@@ -19,7 +20,7 @@ import { type Choice, chooseProject } from './read/choice.ts';
 import { readTree } from './read/files.ts';
 import type { Position } from './read/position.ts';
 import { parseTree, type Value } from './read/tree.ts';
-import { ComposeError, createReport, joined, problem, type Remark, type Report } from './report.ts';
+import { ComposeError, createReport, type FileNote, joined, problem, type Report } from './report.ts';
 import { resolveBackups } from './resolve/backups.ts';
 import { takeFilesAlong } from './resolve/beside.ts';
 import type { ImageBuild } from './resolve/builds.ts';
@@ -69,11 +70,10 @@ export interface Loaded {
   /** images to build first */
   builds: ImageBuild[];
   binds: BindSource[];
-  /** names of the `external` networks */
-  externalNetworks: string[];
+  project: Required<ProjectFacts>;
   /** the services that were left out for their profiles, by full name, each with one of its profiles */
   inactive: Map<string, string>;
-  notes: Remark[];
+  notes: FileNote[];
   /** Writes the files as one. `deployed`: the services with their built images. Null if that file would give other services. */
   merged(deployed: readonly ServiceSpec[]): string | null;
 }
@@ -123,14 +123,13 @@ export const loadCompose = (options: Options): Loaded => {
   return loadTrees(trees, choice, options, report);
 };
 
-/** Reads a merged file again. Returns true if it gives these services. */
-const gives = (text: string, stack: string, services: readonly ServiceSpec[]): boolean => {
+/** Reads a merged file again. Null: it has a mistake. */
+export function loadMerged(text: string, stack: string): Loaded | null {
   const choice = { files: [{ path: '', name: stack }], folder: '/', lookup: () => undefined, profiles: [] };
-  const report = createReport();
+  const report = { ...createReport(), refusesPipes: true };
   const trees = () => [parseTree(stack, text, report) ?? []].flat();
-  const again = tryOr(null, () => loadTrees(trees(), choice, { stack, cwd: '/', env: {} }, report));
-  return isDeepStrictEqual(again?.services, services);
-};
+  return tryOr(null, () => loadTrees(trees(), choice, { stack, cwd: '/', env: {} }, report));
+}
 
 /** Gives the services the images that were built for them. */
 const asBuilt = (services: readonly ServiceSpec[], deployed: readonly ServiceSpec[]): ServiceSpec[] =>
@@ -142,7 +141,8 @@ const asBuilt = (services: readonly ServiceSpec[], deployed: readonly ServiceSpe
 
 const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, report: Report): Loaded => {
   // The reader of the key `name` reports a mistake in it.
-  const stack = options.stack ?? tryOr(folderStack(choice.folder), () => stackOf(trees, choice));
+  const ownStack = tryOr(folderStack(choice.folder), () => stackOf(trees, choice));
+  const stack = options.stack ?? ownStack;
   const { layers, project } = readProject(trees, choice, stack, options, report);
   const isRead = report.problems.length === 0;
   const first = startOf(choice.files[0]!.name);
@@ -182,9 +182,13 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
     ...pathsOfFiles(part, stack),
     builds: buildsFor(project, chosen, stack),
     binds: [...new Map([...leftBehind, ...mounted].map((source) => [source.path, source])).values()],
-    externalNetworks: [...(project.networks ?? [])].flatMap(([key, { external, name }]) =>
-      external ? (name ?? key) : [],
-    ),
+    project: {
+      ownStack,
+      mayBeEmpty: [...report.mayBeEmpty],
+      externalNetworks: [...(project.networks ?? [])].flatMap(([key, { external, name }]) =>
+        external ? (name ?? key) : [],
+      ),
+    },
     inactive: new Map(
       [...(project.unchosen ?? [])].map(([name, [profile = '']]) => [`${stack}_${name}`, profile]),
     ),
@@ -194,7 +198,7 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
         ({ Name, TaskTemplate }) => [Name, TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL]] as const,
       );
       const text = mergedFile(stack, layers, project, new Map(ids));
-      return gives(text, stack, asBuilt(services, deployed)) ? text : null;
+      return isDeepStrictEqual(loadMerged(text, stack)?.services, asBuilt(services, deployed)) ? text : null;
     },
   };
 };

@@ -1,4 +1,5 @@
 /** Collects all mistakes and notes about compose files, so that one run shows every mistake. */
+import type { FindingLevel } from '../../protocol/base/contract/findings.ts';
 import { escapeBreaks } from '../../protocol/base/text/line-breaks.ts';
 import { type Position, placeOf } from './read/position.ts';
 
@@ -9,16 +10,40 @@ export interface Remark {
   message: string;
   /** correct in Compose, but not supported by shoal */
   isUnsupported?: boolean;
-  /** the note needs no action, so a successful deploy prints it only with `--verbose` */
-  isInfo?: boolean;
-  /** the unset variable that the note is about */
-  variable?: string;
+}
+
+/** The level of each kind of note. Choose `note` if data could be lost, a secret exposed or the application broken. */
+const LEVELS = {
+  copied: 'info',
+  needless: 'info',
+  'same-host': 'info',
+  'bind-mount': 'note',
+  'dns-only': 'note',
+  'exposed-port': 'note',
+  'host-port': 'note',
+  'no-effect': 'note',
+  'not-copied': 'note',
+  'unchecked-drill': 'note',
+  'unknown-setting': 'note',
+  'unset-variable': 'note',
+  'written-file': 'note',
+  'yaml-type': 'note',
+} as const;
+
+/** A finding about a place in a compose file. */
+export interface FileNote extends Remark {
+  kind: keyof typeof LEVELS;
+  level: FindingLevel;
+  /** the variable that is not set, or the path that is copied */
+  subject?: string;
 }
 
 export interface Report {
   problems: Remark[];
   /** things to know about accepted files: keys without effect, empty variables */
-  notes: Remark[];
+  notes: FileNote[];
+  /** variables of containers for which the files give an empty default */
+  mayBeEmpty: Set<string>;
   /** services, networks and other definitions that the files describe, such as `services.web` */
   definitions: Set<string>;
   /** size of the project so far, for `read/limits.ts` */
@@ -33,6 +58,7 @@ const MAX_SHOWN = 20;
 export const createReport = (): Report => ({
   problems: [],
   notes: [],
+  mayBeEmpty: new Set(),
   definitions: new Set(),
   size: { values: 0, characters: 0 },
 });
@@ -46,23 +72,19 @@ export const unsupported = (report: Report, at: Position, key: string, message: 
   report.problems.push({ at, key, message, isUnsupported: true });
 };
 
-export const note = (report: Report, at: Position, key: string, message: string): void => {
-  report.notes.push({ at, key, message });
-};
+export function note(
+  report: Report,
+  kind: FileNote['kind'],
+  at: Position,
+  key: string,
+  message: string,
+  subject?: string,
+): void {
+  report.notes.push({ kind, level: LEVELS[kind], at, key, message, subject });
+}
 
-/** Adds a note that is only information. Use `note` if data could be lost, a secret exposed or the application broken. */
-export const inform = (report: Report, at: Position, key: string, message: string): void => {
-  report.notes.push({ at, key, message, isInfo: true });
-};
-
-export const noteUnset = (report: Report, at: Position, key: string, variable: string): void => {
-  report.notes.push({
-    at,
-    key,
-    message: `the variable ${variable} is not set: using an empty string`,
-    variable,
-  });
-};
+export const noteUnset = (report: Report, at: Position, key: string, name: string): void =>
+  note(report, 'unset-variable', at, key, `the variable ${name} is not set: using an empty string`, name);
 
 /**
  * Splits `services.web.ports[0].target` into the definition and the key below it, without positions in lists. Names may contain dots,
@@ -82,7 +104,7 @@ const split = (key: string, definitions: ReadonlySet<string>): { definition: str
 };
 
 /** Joins remarks that say the same about several services, networks or volumes into one that names them all. */
-export const joined = ({ definitions }: Report, remarks: readonly Remark[]): Remark[] => {
+export const joined = <One extends Remark>({ definitions }: Report, remarks: readonly One[]): One[] => {
   const groups = Map.groupBy(remarks, ({ at, key, message }) => {
     const { definition, below } = split(key, definitions);
     return JSON.stringify(

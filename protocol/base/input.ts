@@ -22,6 +22,7 @@ import type { NodeSpec } from '../views/swarm/nodes.ts';
 import type { NetworkInput } from './contract/backup.ts';
 import type { FileKind } from './contract/files.ts';
 import type { ProjectFolder } from './contract/local-files.ts';
+import type { ProjectFacts } from './contract/partial-deploy.ts';
 import type { User } from './contract/rights.ts';
 import type { PullChoice, ServiceChange, ServiceSpec } from './contract/spec.ts';
 import type { HeldCopy } from './contract/standby.ts';
@@ -57,7 +58,7 @@ type Order =
       services: ServiceSpec[];
       prune?: boolean;
       exact?: boolean;
-      /** these seven are those of `PartialDeploy` */
+      /** these eight are those of `PartialDeploy` */
       alsoInFile?: string[];
       sharedVolumes?: string[];
       named?: string[];
@@ -65,6 +66,7 @@ type Order =
       rerun?: boolean;
       checkout?: Record<string, string>;
       liveFolders?: ProjectFolder[];
+      project?: ProjectFacts;
       /** names of services that each service succeeds, for a restore */
       succeeds?: Record<string, string[]>;
       /** digests that the automatic updates of each service refuse, for a restore */

@@ -69,7 +69,7 @@ it.each([
     const folder = { key: 'config shop_backups' };
     agent.answers['POST /deploy/live-folders'] = () => [{ folder, isLive }];
     agent.answers['POST /deploy'] = agent.answers['POST /deploy/replace-compose'];
-    expect(/a copy of|is copied/.test((await run(line)).err)).toBe(!isAsked);
+    expect(/a copy of|is copied/.test((await run(`--json ${line}`)).err)).toBe(!isAsked);
     expect(Object(agent.asked.at(-1)?.body).liveFolders).toEqual(isAsked ? [folder] : undefined);
   },
 );

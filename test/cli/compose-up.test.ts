@@ -94,7 +94,7 @@ describe('a deploy of named services', () => {
     const part = sent().services;
     await run('compose up -d');
     expect(sent().services.slice(0, 2)).toEqual(part);
-    expect(Object.keys(sent())).toEqual(['stack', 'files', 'services']);
+    expect(Object.keys(sent())).toEqual(['stack', 'services', 'files']);
     expect(isStored()).toBe(true);
   });
 

@@ -1,4 +1,4 @@
-/** How much `shoal deploy` prints: little if all goes well, and everything with --verbose, with --json or after a failure. */
+/** How much `shoal deploy` prints: little if all goes well, its progress after a failure, and everything with --verbose or --json. */
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -108,23 +108,24 @@ it('prints all notes of an agent that marks none as information', async () => {
   expect((await deploy()).err).toContain(`note: ${WARNING}\nnote: ${INFO}\n`);
 });
 
-it('a deploy that times out prints everything before its verdict', async () => {
+it('a deploy that times out prints its progress before its verdict', async () => {
   answer(['pulling']);
   const { code, err } = await deploy('--timeout', '25s');
   const [before = '', verdict] = err.split('shoal: not all tasks are running');
-  expect([code, detailsIn(before), verdict]).toEqual([1, DETAILS, expect.any(String)]);
+  expect([code, detailsIn(before), verdict]).toEqual([1, [PROGRESS], expect.any(String)]);
 });
 
-it('a task that fails prints everything that led up to it, even if it recovers', async () => {
+it('a task that fails prints the progress that led up to it, even if it recovers', async () => {
   answer(['pulling', 'pulling', 'unhealthy', 'running']);
   const { err } = await deploy();
   const [before = '', after] = err.split('shop_proxy.1 on alpha: unhealthy');
-  expect([detailsIn(before), after]).toEqual([DETAILS, expect.any(String)]);
+  expect([detailsIn(before), after]).toEqual([[PROGRESS], expect.any(String)]);
 });
 
-it('a refused deploy prints all notes about its files', async () => {
+it('a refused deploy prints only the notes that need action', async () => {
   agent.answers = { 'POST /deploy': () => refuse('BAD_SPEC', 'the port is taken') };
   const { code, err } = await deploy();
-  expect([code, detailsIn(err)]).toEqual([1, FILE_INFO]);
+  expect([code, detailsIn(err)]).toEqual([1, []]);
+  expect(err).toContain('container_name');
   expect(err).toMatch(/the port is taken\n$/);
 });

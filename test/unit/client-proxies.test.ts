@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { withClientProxies } from '../../cli/actions/deploy/client-proxies.ts';
 import { createContext, type GlobalOptions } from '../../cli/connection/context.ts';
+import { tellFindings } from '../../cli/follow/findings.ts';
 import { load } from './compose/load-text.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'shoal-proxies-'));
@@ -25,7 +26,9 @@ function apply(text: string | Buffer, services: object = { app: { image: 'x' } }
     { stdout: sink, stderr: sink, cwd: '/', env: { DOCKER_CONFIG: folder } },
     flags,
   );
-  const [first] = withClientProxies(context, 'st', load(JSON.stringify({ services })).services);
+  const given = withClientProxies(context, 'st', load(JSON.stringify({ services })).services);
+  const [first] = given.services;
+  tellFindings(context, given.findings, true);
   return { env: first?.TaskTemplate.ContainerSpec.Env, told };
 }
 

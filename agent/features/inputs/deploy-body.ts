@@ -17,6 +17,12 @@ export const projectFolder = z.strictObject({
   inode: z.string().max(100),
 });
 
+const projectFacts = z.strictObject({
+  ownStack: z.string().optional(),
+  externalNetworks: z.array(z.string()).optional(),
+  mayBeEmpty: z.array(z.string()).optional(),
+});
+
 /** The core checks each specification; this schema only requires at least one. */
 export const deployBody = z.strictObject({
   stack: z
@@ -32,6 +38,7 @@ export const deployBody = z.strictObject({
   rerun: z.boolean().optional(),
   checkout: z.record(z.string(), z.string().max(4_096)).optional(),
   liveFolders: z.array(projectFolder).optional(),
+  project: projectFacts.optional(),
   exact: z.boolean().optional(),
   pull: z.enum(PULL_CHOICES).optional(),
   succeeds: z.record(z.string(), z.array(z.string()).max(100)).optional(),

@@ -203,7 +203,7 @@ const handOver = (context: Context, image: string, tag: string): Promise<unknown
   });
 
 /** Writes the exact image into all services that name it, also services without a `build` of their own. */
-export const withImage = (
+const withImage = (
   services: readonly ServiceSpec[],
   name: string,
   exact: string,
@@ -219,6 +219,10 @@ export const withImage = (
       TaskTemplate: { ...TaskTemplate, ContainerSpec: { ...ContainerSpec, Image: exact, Labels } },
     };
   });
+
+/** Marks the services of these builds, for a check before their images exist. */
+export const asIfBuilt = (services: ServiceSpec[], builds: readonly ImageBuild[]): ServiceSpec[] =>
+  builds.reduce((all, { image }) => withImage(all, image, image, 'none'), services);
 
 /** The build that a service runs now, unless the file names another image than the one that it was built as. */
 const presentImage = async (

@@ -1,7 +1,6 @@
 /** Tells after a deploy what has become of anonymous volumes. Only their hosts learn of them, once the tasks have started. */
 import type { DeployResult, VolumeInfo } from '../../../protocol/base/contract/api.ts';
 import { anonymousNote } from '../../../protocol/base/words/anonymous-note.ts';
-import { oneLine } from '../../base/output/output.ts';
 import type { Context } from '../../connection/context.ts';
 
 type Anonymous = VolumeInfo & NonNullable<VolumeInfo['unnamed']>;
@@ -14,13 +13,13 @@ export const listAnonymous = (context: Context): Promise<Anonymous[] | null> =>
   );
 
 /** Names the paths that are new, unless the agent has done so, and the volumes that tasks have left behind. */
-export async function tellAnonymous(
+export async function anonymousNotes(
   context: Context,
   before: readonly Anonymous[] | null,
   results: readonly DeployResult[],
-): Promise<void> {
+): Promise<string[]> {
   const after = before && (await listAnonymous(context));
-  if (!before || !after) return;
+  if (!before || !after) return [];
   const isDeployed = ({ services }: Anonymous): boolean =>
     results.some(({ service }) => services.includes(service));
   const added = after.filter((one) => isDeployed(one) && !before.some(({ name }) => name === one.name));
@@ -41,5 +40,5 @@ export async function tellAnonymous(
       ({ task, path, name, host }) =>
         `${task} has started with an empty ${path}: its previous files are in volume ${name} on ${host}`,
     );
-  for (const note of new Set([...named, ...left])) context.tell(`note: ${oneLine(note)}`);
+  return [...named, ...left];
 }

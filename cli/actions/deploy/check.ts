@@ -8,9 +8,8 @@ import { oneLine } from '../../base/output/output.ts';
 import type { Loaded } from '../../compose/load.ts';
 import { placeOf } from '../../compose/read/position.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
-import { createDetails } from '../../connection/details.ts';
 import { tellResults } from '../../follow/results.ts';
-import { withImage } from '../build/images.ts';
+import { asIfBuilt } from '../build/images.ts';
 import { tellFileNotes } from './file-notes.ts';
 import { withContent } from './local-files.ts';
 import type { DeployOptions } from './steps.ts';
@@ -27,36 +26,37 @@ function sourcesOf(services: readonly ServiceSpec[], type: 'bind' | 'volume'): s
 /** Returns the services as an agent would get them: with their builds marked, and as JSON. */
 function asSent({ services, builds }: Loaded, { build }: DeployOptions): ServiceSpec[] {
   const built = builds.filter(({ isNamed }) => !isNamed || build !== false);
-  const marked = built.reduce((all, { image }) => withImage(all, image, image, 'none'), services);
-  return JSON.parse(JSON.stringify(marked));
+  return JSON.parse(JSON.stringify(asIfBuilt(services, built)));
 }
 
-function uncheckedOf({ services, builds, externalNetworks }: Loaded): string[] {
+function uncheckedOf({ services, builds, project }: Loaded): string[] {
   const unchecked = [
     builds.length > 0 ? 'images and builds' : 'images',
     'placement',
     'conflicts with what is deployed',
   ];
   if (sourcesOf(services, 'bind').length > 0) unchecked.push('bind mounts');
-  return [...unchecked, ...externalNetworks.map((name) => `external network ${name}`)];
+  return [...unchecked, ...project.externalNetworks.map((name) => `external network ${name}`)];
 }
 
-/** These are no mistakes, since the image may exist already, and a host may have the files. */
-function localNotes({ services, builds, binds }: Loaded, { build }: DeployOptions): string[] {
-  const ofBuilds = builds.flatMap(({ image, context, dockerfile, inline }) => {
+/** This is no mistake, since the image may exist already. */
+function missingDockerfiles({ builds }: Loaded, { build }: DeployOptions): string[] {
+  return builds.flatMap(({ image, context, dockerfile, inline }) => {
     const needed = inline === undefined ? (dockerfile ?? join(context, 'Dockerfile')) : context;
     const isMissing = build !== false && isAbsolute(context) && !existsSync(needed);
     return isMissing ? `${image} cannot be built, since ${needed} does not exist` : [];
   });
+}
+
+function uncopiedBinds({ services, binds }: Loaded): string[] {
   const mounted = sourcesOf(services, 'bind');
   const local = binds.filter(({ path, isOfProject }) => isOfProject && mounted.includes(path));
-  const ofBinds = local
+  return local
     .flatMap(withContent)
     .map(
       ({ written, path }) =>
         `${written} is not copied to the hosts, so the deploy needs a host that has ${path}`,
     );
-  return [...ofBuilds, ...ofBinds];
 }
 
 const counted = ({ length }: readonly unknown[], noun: string): string =>
@@ -69,10 +69,11 @@ export function checkFiles(
   argumentNotes: readonly string[],
 ): number {
   const { stack, composeFiles: files } = loaded;
-  tellFileNotes(context, createDetails(context, options.verbose ?? false), loaded.notes);
+  tellFileNotes(context, loaded.notes, options.verbose);
   const checked = checkOffline(stack, asSent(loaded, options), loaded.files);
   if ('code' in checked) throw new CommandError(checked);
-  checked.notes.push(...argumentNotes, ...localNotes(loaded, options));
+  const missing = missingDockerfiles(loaded, options);
+  checked.notes.push(...argumentNotes, ...missing, ...uncopiedBinds(loaded));
   tellResults(context, [checked]);
   const services = loaded.services.map(({ Name }) => Name);
   const volumes = sourcesOf(loaded.services, 'volume');
@@ -86,7 +87,8 @@ export function checkFiles(
   }
   const counts = [counted(services, 'service')];
   if (volumes.length > 0) counts.push(counted(volumes, 'volume'));
-  context.say(`${files.join(' and ')} ${files.length === 1 ? 'is' : 'are'} fine: ${counts.join(', ')}`);
+  const verdict = missing.length > 0 ? `valid, but ${counted(missing, 'image')} cannot be built` : 'fine';
+  context.say(`${files.join(' and ')} ${files.length === 1 ? 'is' : 'are'} ${verdict}: ${counts.join(', ')}`);
   context.say(`not checked, since that needs a mesh: ${unchecked.map(oneLine).join(', ')}`);
   if (leftOut.length > 0)
     context.say(`not checked, since this deploy leaves them out: ${leftOut.join(', ')}`);

@@ -6,6 +6,7 @@ import type { Io } from '../../base/io.ts';
 import { readTextFile, TextFileError } from '../../base/text/text-file.ts';
 import { byText } from '../../compose/convert/by-text.ts';
 import type { Context } from '../../connection/context.ts';
+import { notesOf, type Told } from '../../follow/findings.ts';
 
 /** Each setting gives its variable in upper and in lower case. */
 const VARIABLES = {
@@ -30,7 +31,7 @@ const setting = (parent: object, key: string): unknown =>
   Object.entries(parent).findLast(([name]) => name.toLowerCase() === key.toLowerCase())?.[1] ?? undefined;
 
 /** Returns the value of `proxies`. A broken file that may have proxies is refused, since the deploy would take them from all containers. */
-const readProxies = (file: string, tell: Context['tell']): unknown => {
+const readProxies = (file: string, notes: string[]): unknown => {
   let text: string;
   try {
     text = readTextFile(file);
@@ -38,7 +39,7 @@ const readProxies = (file: string, tell: Context['tell']): unknown => {
     if (!(error instanceof TextFileError)) throw error;
     if (error.line > 0) throw unreadable(file, `line ${error.line}: ${error.message}`);
     if (!error.isMissing && !error.message.includes('ENOTDIR'))
-      tell(`note: containers get no proxy settings from ${file}: ${error.message}`);
+      notes.push(`containers get no proxy settings from ${file}: ${error.message}`);
     return undefined;
   }
   if (!/proxies/i.test(text)) return undefined;
@@ -113,26 +114,28 @@ const proxiedNames = (stack: string, services: readonly ServiceSpec[]): string[]
   return [...new Set(names)].sort(byText);
 };
 
-/** Returns the services with the variables, and says so. The notes show no address of a proxy, since it may contain a password. */
+/** Returns the services with the variables. The findings show no address of a proxy, since it may contain a password. */
 export const withClientProxies = (
   context: Context,
   stack: string,
   given: readonly ServiceSpec[],
-): ServiceSpec[] => {
+): { services: ServiceSpec[]; findings: Told[] } => {
   const file = fileOf(context.io);
-  const variables = file ? variablesOf(file, readProxies(file, context.tell), daemonsOf(context)) : [];
+  const notes: string[] = [];
+  const variables = file ? variablesOf(file, readProxies(file, notes), daemonsOf(context)) : [];
   const services = given.map((spec) => withVariables(spec, variables));
-  if (services.every((spec, at) => spec === given[at])) return services;
+  if (services.every((spec, at) => spec === given[at]))
+    return { services, findings: notesOf('proxy', notes) };
   const names = variables.map(([name]) => name).filter((name) => name === name.toUpperCase());
-  context.tell(`note: containers get ${names.join(', ')} from the proxy settings in ${file}`);
   const proxied = proxiedNames(stack, services);
   if (proxied.length > 0)
-    context.tell(
-      `note: HTTP calls to ${proxied.join(', ')} go to the proxy, which cannot reach them: add "${proxied.join(',')}" to noProxy in that file`,
+    notes.push(
+      `HTTP calls to ${proxied.join(', ')} go to the proxy, which cannot reach them: add "${proxied.join(',')}" to noProxy in that file`,
     );
   if (variables.some(([name, value]) => !/^no_/i.test(name) && LOOPBACK.test(value)))
-    context.tell('note: the proxy has a loopback address, which in a container means the container itself');
-  return services;
+    notes.push('the proxy has a loopback address, which in a container means the container itself');
+  const source = `containers get ${names.join(', ')} from the proxy settings in ${file}`;
+  return { services, findings: notesOf('proxy', [source, ...notes], notes.length > 0 ? 'note' : 'info') };
 };
 
 const LOOPBACK = /(^|\/\/|@)(localhost|127(\.\d+){3}|\[::1\])([:/]|$)/i;

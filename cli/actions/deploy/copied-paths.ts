@@ -1,5 +1,7 @@
 /** Says where a container sees the project's files. */
+import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { changeListOf } from '../../../protocol/base/words/older.ts';
 
 type Reference = { ConfigName?: string; SecretName?: string; File?: { Name?: string } };
 type Mount = { Type?: string; Source: string; Target: string; ReadOnly?: boolean };
@@ -15,12 +17,9 @@ export function copiesOf({
   }));
 }
 
-/** Returns `KIND NAME` of the files with new content. Such a change of a deploy reads `config shop_a, shop_b`. */
-export const changedFilesIn = (changes: readonly string[]): string[] =>
-  changes.flatMap((change) => {
-    const [kind, ...names] = change.split(/,? /);
-    return names.map((name) => `${kind} ${name}`);
-  });
+/** Returns `KIND NAME` of the files with new content. */
+export const changedFilesIn = (result: DeployResult): string[] =>
+  changeListOf(result).flatMap(({ kind, names = [] }) => names.map((name) => `${kind} ${name}`));
 
 export const readOnlyBindsOf = ({ TaskTemplate }: ServiceSpec): Mount[] =>
   ((TaskTemplate.ContainerSpec['Mounts'] ?? []) as Mount[]).filter(

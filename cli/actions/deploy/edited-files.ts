@@ -40,8 +40,9 @@ export async function findEditedFiles(
   const body = { stack, services: specs, files: fromDisk, pull: 'missing' as const };
   const { data: plans } = await context.call('POST /deploy/plan', { body, abandon });
   const seen = await seenFolders(context, folderPaths, abandon);
-  return plans.flatMap(({ service, changes = [] }) => {
-    const keys = changedFilesIn(changes).filter((key) => !seen.includes(key));
+  return plans.flatMap((plan) => {
+    const { service } = plan;
+    const keys = changedFilesIn(plan).filter((key) => !seen.includes(key));
     const paths = keys.flatMap((key) => filePaths.get(key) ?? []);
     const isBuilt = built.some(({ Name }) => Name === service);
     return paths.map((path) => ({ stack, service, isBuilt, path }));

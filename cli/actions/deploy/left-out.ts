@@ -1,6 +1,8 @@
 /** Names the services of a stack that a deploy leaves out: those that have left the file, and those of inactive profiles. */
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
+import { notesOf, type Told, tellFindings } from '../../follow/findings.ts';
+import type { Deploy } from './request.ts';
 
 type Inactive = Loaded['inactive'];
 
@@ -10,11 +12,14 @@ export function tellLeftovers(
   names: readonly string[],
   inactive: Inactive,
   flag: string | null = '--prune',
+  isVerbose = true,
 ): void {
   const kept = names.filter((name) => inactive.has(name));
   const gone = names.filter((name) => !inactive.has(name));
-  for (const name of kept)
-    context.tell(`note: ${name} stays as it is, because its profile ${inactive.get(name)} is not active`);
+  const staying = kept.map(
+    (name) => `${name} stays as it is, because its profile ${inactive.get(name)} is not active`,
+  );
+  tellFindings(context, notesOf('inactive-profile', staying, 'info'), isVerbose);
   if (gone.length === 0) return;
   const [are, run, them] = gone.length === 1 ? ['is', 'runs', 'it'] : ['are', 'run', 'them'];
   // `--prune` would remove the services of inactive profiles too.
@@ -22,17 +27,23 @@ export function tellLeftovers(
     flag !== null && (kept.length === 0 || flag !== '--prune')
       ? `repeat the command with ${flag}`
       : `run \`shoal service rm ${gone.join(' ')}\``;
-  context.tell(
-    `note: ${gone.join(', ')} ${are} no longer in the file but still ${run}: ${how} to remove ${them}`,
-  );
+  const text = `${gone.join(', ')} ${are} no longer in the file but still ${run}: ${how} to remove ${them}`;
+  tellFindings(context, notesOf('not-in-file', [text]));
 }
 
 /** Unlike Compose's `--remove-orphans`, `--prune` also removes the services of inactive profiles. */
-export async function tellPruned(context: Context, stack: string, inactive: Inactive): Promise<void> {
-  if (inactive.size === 0) return;
+export async function prunedProfiles({
+  context,
+  body,
+  loaded: { stack, inactive },
+}: Deploy): Promise<Told[]> {
+  if (!body.prune || body.alsoInFile || inactive.size === 0) return [];
   const { data } = await context.call('GET /services', {});
-  for (const { name } of data.filter((one) => one.stack === stack && inactive.has(one.name)))
-    context.tell(
-      `note: --prune removes ${name}, which is still in the file, because its profile ${inactive.get(name)} is not active`,
+  const texts = data
+    .filter((one) => one.stack === stack && inactive.has(one.name))
+    .map(
+      ({ name }) =>
+        `--prune removes ${name}, which is still in the file, because its profile ${inactive.get(name)} is not active`,
     );
+  return notesOf('inactive-profile', texts);
 }

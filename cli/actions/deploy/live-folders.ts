@@ -1,7 +1,7 @@
 /** Asks the agent which of the project's copied folders its host can mount directly, as Compose does (rule D6). */
 
 import { realpathSync, statSync } from 'node:fs';
-import type { LiveFolder, ProjectFolder } from '../../../protocol/base/contract/local-files.ts';
+import type { LiveFolder } from '../../../protocol/base/contract/local-files.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { inodeOf } from '../../../protocol/base/formats/local-files.ts';
@@ -29,35 +29,25 @@ async function askLiveFolders(
 export async function chooseLiveFolders(
   context: Context,
   { folderPaths }: Loaded,
-  isLikeCompose: boolean,
+  mountsNew: boolean,
 ): Promise<LiveFolder[]> {
   const offered = await askLiveFolders(context, folderPaths);
-  return offered.filter(({ isLive }) => isLive || isLikeCompose);
+  return offered.filter(({ isLive }) => isLive || mountsNew);
 }
 
-/** Drops the notes which say that a change to one of these folders needs a deploy. */
-export const withoutCopyNotes = (
-  { notes, filePaths }: Loaded,
-  live: readonly ProjectFolder[],
-): Loaded['notes'] =>
-  notes.filter(
-    ({ message }) => !live.some(({ key }) => message.startsWith(`${filePaths.get(key)} is copied`)),
-  );
-
 /** Says after a failed deploy that the advised rollback will not undo an edit in these folders. */
-export function tellKeptEdits(
-  context: Context,
+export function keptEditNotes(
   { filePaths }: Loaded,
   chosen: readonly LiveFolder[],
   results: readonly DeployResult[],
-): void {
-  const changed = results.flatMap(({ changes = [] }) => changedFilesIn(changes));
+): string[] {
+  const changed = results.flatMap(changedFilesIn);
   const edited = chosen.filter(({ folder, isLive }) => isLive && changed.includes(folder.key));
   const paths = edited.map(({ folder }) => filePaths.get(folder.key));
-  if (paths.length > 0)
-    context.tell(
-      `note: the previous version also sees your changes in ${paths.join(', ')}: if they are the cause, a rollback does not help, so fix the files and deploy again`,
-    );
+  if (paths.length === 0) return [];
+  return [
+    `the previous version also sees your changes in ${paths.join(', ')}: if they are the cause, a rollback does not help, so fix the files and deploy again`,
+  ];
 }
 
 /** Returns the keys of the folders whose changes all tasks already see. */

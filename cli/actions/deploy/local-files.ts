@@ -1,14 +1,12 @@
 /** Asks the agent, before a deploy, whether the tasks would get the files that bind mounts name on this machine. */
 import { opendirSync, type Stats, statSync } from 'node:fs';
-import type { LocalFile, LocalFileRoutes } from '../../../protocol/base/contract/local-files.ts';
+import type { LocalFile } from '../../../protocol/base/contract/local-files.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { isEmptyFolder } from '../../../protocol/base/formats/empty-folder.ts';
 import { inodeOf } from '../../../protocol/base/formats/local-files.ts';
-import { oneLine } from '../../base/output/output.ts';
 import type { BindSource } from '../../compose/resolve/folders.ts';
-import type { Context } from '../../connection/context.ts';
-
-type Deploy = Omit<LocalFileRoutes['POST /deploy/local-files']['body'], 'local'>;
+import { notesOf, type Told } from '../../follow/findings.ts';
+import type { Deploy } from './request.ts';
 
 const statOf = (path: string): Stats | undefined => tryOr(undefined, () => statSync(path));
 
@@ -19,14 +17,11 @@ export const withContent = (source: BindSource): LocalFile[] => {
   return found && hasContent ? [{ ...source, isFile: found.isFile(), inode: inodeOf(found) }] : [];
 };
 
-/** Prints the agent's notes. Throws CommandError if a task would get an empty folder in place of files. */
-export const checkLocalFiles = async (
-  context: Context,
-  deploy: Deploy,
-  sources: readonly BindSource[],
-): Promise<void> => {
-  const local = sources.flatMap(withContent);
-  if (local.length === 0) return;
-  const { data } = await context.call('POST /deploy/local-files', { body: { ...deploy, local } });
-  for (const note of data.notes) context.tell(`note: ${oneLine(note)}`);
-};
+/** Throws CommandError if a task would get an empty folder in place of files. */
+export async function checkLocalFiles({ context, loaded, body }: Deploy): Promise<Told[]> {
+  const local = loaded.binds.flatMap(withContent);
+  if (local.length === 0) return [];
+  const { expiresMs: _expires, liveFolders: _live, project: _project, ...rest } = body;
+  const { data } = await context.call('POST /deploy/local-files', { body: { ...rest, local } });
+  return notesOf('local-file', data.notes);
+}

@@ -1,28 +1,29 @@
 /** `shoal deploy --replace-compose`: asks the agent to replace a Compose project, and shows what it does. */
 
-import type { DeployPlan, DeployResult } from '../../../protocol/base/contract/api.ts';
-import type { ProjectFolder } from '../../../protocol/base/contract/local-files.ts';
+import type { DeployPlan } from '../../../protocol/base/contract/api.ts';
 import type { Replacement, ReplaceRequest } from '../../../protocol/base/contract/operations.ts';
-import { badRequest, EXIT } from '../../base/failure.ts';
-import type { Loaded } from '../../compose/load.ts';
-import { ask } from '../../connection/confirm.ts';
+import { EXIT } from '../../base/failure.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
+import { untilDeployProtected } from '../../follow/domains/access-rules.ts';
+import { type Deployed, domainsAnswer } from '../../follow/domains/deployed.ts';
+import { notesOf, type Told, tellFindings } from '../../follow/findings.ts';
 import { showOperation } from '../../follow/operation.ts';
+import { resultTable } from '../../follow/results.ts';
+import { monitorQuery } from '../../follow/wait/settle.ts';
+import { storeFile, watchBackups } from './apply.ts';
 import { planText } from './dry-run.ts';
+import type { Deploy, DeployBody } from './request.ts';
+import { tellServerErrors } from './server-errors.ts';
 
 /** Compose's containers see what the server writes to a read-only folder, such as dumps or certificates. A copy would hide that. */
-export async function confirmCopies(
-  context: Context,
-  { folderPaths, filePaths }: Loaded,
-  live: readonly ProjectFolder[],
-  { yes, dryRun }: { yes?: boolean; dryRun?: boolean },
-): Promise<void> {
-  const copied = [...folderPaths.keys()].filter((key) => !live.some((folder) => folder.key === key));
+export function copiedFolders({ loaded: { folderPaths, filePaths }, liveFolders, options }: Deploy): Told[] {
+  const copied = [...folderPaths.keys()].filter(
+    (key) => !liveFolders.some(({ folder }) => folder.key === key),
+  );
   const paths = copied.map((key) => filePaths.get(key));
-  if (paths.length === 0 || yes) return;
-  const what = `gives the containers a copy of ${paths.join(', ')}, which only a deploy updates (if a folder changes between deploys, write its absolute path in the compose file)`;
-  if (dryRun || context.json || !context.io.stdin?.isTTY) context.tell(`note: this ${what}`);
-  else if (!(await ask(context, what, `This ${what}. Continue?`))) throw badRequest('nothing was changed');
+  if (!options.replaceCompose || options.yes || paths.length === 0) return [];
+  const text = `this gives the containers a copy of ${paths.join(', ')}, which only a deploy updates (if a folder changes between deploys, write its absolute path in the compose file)`;
+  return notesOf('copied-folder', [text], 'ask');
 }
 
 const anonymousLines = ({ unnamed }: Replacement, verb: string): string[] =>
@@ -39,18 +40,13 @@ const dryText = (context: Context, stack: string, data: Replacement): string =>
     planText(data.services as DeployPlan[], context.style),
   ].join('\n');
 
-export const replaceCompose = async (
-  context: Context,
-  body: ReplaceRequest,
-  isDetached: boolean,
-  tableOf: (results: readonly DeployResult[]) => string,
-): Promise<number> => {
+async function showReplacement(context: Context, body: ReplaceRequest, isDetached = false): Promise<void> {
   const lines = context.operation('POST /deploy/replace-compose', { body });
   const envelope = await showOperation(context, lines, { isDetached });
   if (!envelope) {
     if (context.json) sayJson(context, { data: [], converged: false });
     else context.say(`the replacement continues: \`shoal ps ${body.stack}\` shows its progress`);
-    return EXIT.done;
+    return;
   }
   const { data } = envelope;
   const { services, ...replaced } = data;
@@ -58,7 +54,7 @@ export const replaceCompose = async (
   if (context.json) sayJson(context, { ...envelope, data: services, ...outcome, replaced });
   else if (body.dryRun) context.say(dryText(context, body.stack, data));
   else {
-    context.say([tableOf(services), ...anonymousLines(data, 'has taken over')].join('\n'));
+    context.say([resultTable(context, services), ...anonymousLines(data, 'has taken over')].join('\n'));
     context.say(
       context.style.good(`the stack ${body.stack} has replaced the Compose project on ${data.host}`),
     );
@@ -66,5 +62,20 @@ export const replaceCompose = async (
       'note: `docker compose down` removes the stopped containers; `docker compose up` would start a second set of containers that write to the same data',
     );
   }
-  return EXIT.done;
-};
+}
+
+/** The agent applies and follows a replacement itself, since it restarts Compose after a failure. So the file is stored at the end. */
+export async function replaceCompose(deploy: Deploy, body: DeployBody): Promise<number> {
+  const { context, loaded, options } = deploy;
+  const { stack, services } = body;
+  const untilTried = await watchBackups(deploy);
+  const request = { ...body, timeoutMs: options.timeout, ...monitorQuery(options), dryRun: options.dryRun };
+  await showReplacement(context, request, options.detach);
+  if (options.dryRun) return EXIT.done;
+  if (options.detach) return untilDeployProtected(context, services);
+  tellFindings(context, await storeFile(deploy, loaded.merged(services)));
+  const created = services.map(({ Name }): Deployed => ({ service: Name, result: 'created' }));
+  const isReached = await domainsAnswer(context, stack, created, options.timeout);
+  await tellServerErrors(context, stack);
+  return (await untilDeployProtected(context, services)) || (isReached ? untilTried() : EXIT.failed);
+}

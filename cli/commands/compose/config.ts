@@ -3,7 +3,6 @@
 import { tellFileNotes } from '../../actions/deploy/file-notes.ts';
 import { badRequest } from '../../base/failure.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
-import { createDetails } from '../../connection/details.ts';
 import type { Project } from './project.ts';
 import { type Subcommand, showLines } from './subcommand.ts';
 
@@ -21,7 +20,7 @@ async function print(context: Context, project: Project, options: Options): Prom
     return showLines(context, [...profiles].sort());
   }
   const { services, builds, files, notes, merged } = await project.load();
-  tellFileNotes(context, createDetails(context, false), notes);
+  tellFileNotes(context, notes);
   if (options.quiet) return;
   if (options.images)
     return showLines(

@@ -13,7 +13,6 @@ import { showRun } from '../../actions/tasks/run.ts';
 import { EXIT } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
-import { createDetails } from '../../connection/details.ts';
 import { pullOption } from '../arguments/pull-option.ts';
 import { readSettings, type SettingOptions } from '../arguments/run-settings.ts';
 import { collect } from '../command.ts';
@@ -43,7 +42,7 @@ function standingAlone({ EndpointSpec: _, ...spec }: ServiceSpec): ServiceSpec {
 
 /** Checks and builds the service as a deploy would. */
 async function prepare(context: Context, loaded: Loaded, { build, pull }: Options): Promise<ServiceOfFile> {
-  tellFileNotes(context, createDetails(context, false), loaded.notes);
+  tellFileNotes(context, loaded.notes);
   const alone = { ...loaded, named: [], services: loaded.services.map(standingAlone) };
   const { stack, services, files } = await prepareRequest(context, alone, { build });
   return { stack, spec: services[0]!, files, pull };

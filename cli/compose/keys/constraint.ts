@@ -43,6 +43,7 @@ export const readPreference = (value: Value, scope: Scope): string | undefined =
   if (attribute !== undefined && !isHonoured(attribute))
     note(
       scope.report,
+      'no-effect',
       spread.value.at,
       scope.key,
       `hosts have no attribute '${attribute}', so this preference has no effect, as in Docker`,

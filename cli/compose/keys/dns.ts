@@ -24,6 +24,7 @@ const readResolver: Read<string> = (value, scope) => {
   if (address?.startsWith('127.') || address === '::1')
     note(
       scope.report,
+      'no-effect',
       value.at,
       scope.key,
       `no effect here: ${address} is the container itself, and other names are forwarded to the host's resolvers`,

@@ -1,5 +1,7 @@
 /** Reads `environment` of a service. */
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import type { ServiceDraft } from '../draft.ts';
+import { interpolate } from '../read/interpolate.ts';
 import { refuseTemplate } from '../read/template.ts';
 import type { Value } from '../read/tree.ts';
 import { readPairs, reject, type Scope, within } from '../read/values.ts';
@@ -14,6 +16,20 @@ const refuseBlanks = (value: Value, scope: Scope): void => {
   }
 };
 
+/** Returns the text that a value with variables has if none is set, provided that each has a default. */
+function defaultOf(value: Value): string | null {
+  if (value.kind !== 'scalar' || !value.text.includes('$')) return null;
+  const filled = tryOr(null, () => interpolate(value.text, () => undefined));
+  return filled?.missing.length === 0 ? filled.text : null;
+}
+
+function namesWithEmptyDefault(value: Value): string[] {
+  if (value.kind === 'scalar') return [];
+  if (value.kind === 'list')
+    return value.items.flatMap((item) => defaultOf(item)?.match(/^[^=]+(?==$)/) ?? []);
+  return [...value.entries].flatMap(([name, entry]) => (defaultOf(entry.value) === '' ? name : []));
+}
+
 export const readEnvironment = honoured<ServiceDraft>((value, draft, scope) => {
   const pairs = readPairs(value, scope);
   refuseBlanks(value, scope);
@@ -22,5 +38,6 @@ export const readEnvironment = honoured<ServiceDraft>((value, draft, scope) => {
     refuseTemplate(text, value, { ...scope, key: `${scope.key}.${name}` });
     pairs.set(name, text ?? scope.lookup(name) ?? null);
   }
+  for (const name of namesWithEmptyDefault(value)) scope.report.mayBeEmpty.add(name);
   draft.environment = pairs;
 });

@@ -23,7 +23,13 @@ const readMode = (value: Value, scope: Scope): number | undefined =>
   readParsed(value, scope, 'permissions, such as 0440', (text) => {
     const number = value.kind === 'scalar' && !value.quoted ? Number(asNumber(value, text)) : Number.NaN;
     if (/^[0-7]{3}$/.test(text) && number === Number(text))
-      note(scope.report, value.at, scope.key, `YAML reads ${text} as 0${number.toString(8)}; write 0${text}`);
+      note(
+        scope.report,
+        'yaml-type',
+        value.at,
+        scope.key,
+        `YAML reads ${text} as 0${number.toString(8)}; write 0${text}`,
+      );
     if (number >= 0 && number <= 0o7777) return number;
     return /^0?[0-7]{3,4}$/.test(text) ? Number.parseInt(text, 8) : undefined;
   });

@@ -4,7 +4,7 @@
  */
 
 import { CREATE_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { nearest } from '../../../protocol/base/text/nearest.ts';
+import { distance, nearest } from '../../../protocol/base/text/nearest.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { isMap, type Scope, within } from '../read/values.ts';
@@ -118,6 +118,10 @@ const placeOf = (name: string, value: Value, { key, places }: Scope): string | u
 
 const isExtension = (name: string): boolean => name.startsWith('x-');
 
+/** Two edits would also catch the keys of others, such as `x-shell`. */
+const isMisspeltOwn = (name: string): boolean =>
+  isExtension(name) && name !== 'x-shoal' && distance(name.toLowerCase(), 'x-shoal') <= 1;
+
 /**
  * Reads all keys of a map into `draft`, with the table of their level. Unknown and refused keys become problems, and keys without
  * effect become notes. Nothing (`deploy:` alone) counts as an empty map.
@@ -128,7 +132,15 @@ export const readKeys = <Draft>(keys: Keys<Draft>, value: Value, draft: Draft, s
     const inner = within(scope, name);
     const key = Object.hasOwn(keys, name) ? keys[name] : undefined;
     if (!key && name === 'x-shoal')
-      note(scope.report, entry.keyAt, inner.key, 'no effect here: x-shoal has no settings at this level');
+      note(
+        scope.report,
+        'unknown-setting',
+        entry.keyAt,
+        inner.key,
+        'no effect here: x-shoal has no settings at this level',
+      );
+    if (!key && isMisspeltOwn(name))
+      note(scope.report, 'unknown-setting', entry.keyAt, inner.key, 'no effect here; did you mean x-shoal?');
     if (!key && isExtension(name)) continue;
     if (!key) {
       problem(scope.report, entry.keyAt, inner.key, unknownKey(keys, name, entry.value, scope));
@@ -136,7 +148,7 @@ export const readKeys = <Draft>(keys: Keys<Draft>, value: Value, draft: Draft, s
       unsupported(scope.report, entry.keyAt, inner.key, `not supported yet; ${key.instead}`);
     } else if (key.verdict === 'no effect here') {
       const isUsual = entry.value.kind === 'scalar' && key.isUsual(entry.value.text);
-      if (!isUsual) note(scope.report, entry.keyAt, inner.key, `no effect here: ${key.because}`);
+      if (!isUsual) note(scope.report, 'no-effect', entry.keyAt, inner.key, `no effect here: ${key.because}`);
     } else if (key.verdict === 'honoured') {
       key.read(entry.value, draft, inner);
     }

@@ -61,7 +61,7 @@ const isNo = (text: string): boolean => /^(|false)$/i.test(text);
 const readEncrypted = (value: Value, scope: Scope): boolean | undefined => {
   const options = readLabels(value, scope) ?? new Map<string, string>();
   if ([...options.keys()].some((key) => key !== 'encrypted'))
-    note(scope.report, value.at, scope.key, 'no effect here: only the option encrypted is used');
+    note(scope.report, 'no-effect', value.at, scope.key, 'no effect here: only the option encrypted is used');
   return options.has('encrypted') ? asksForEncryption(options.get('encrypted')) : undefined;
 };
 

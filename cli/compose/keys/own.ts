@@ -159,7 +159,7 @@ const NO_BACKUP =
 export const SERVICE_OWN: Key<ServiceDraft> = honoured((value, draft, scope) => {
   if (value.kind === 'scalar' && value.text === SOCKET) return setEngineSocket(draft, true);
   if (value.kind !== 'map' || value.entries.size === 0)
-    return note(scope.report, value.at, scope.key, UNKNOWN);
+    return note(scope.report, 'unknown-setting', value.at, scope.key, UNKNOWN);
   for (const [name, entry] of value.entries) {
     const inner = within(scope, name);
     const setting = Object.hasOwn(SERVICE_SETTINGS, name) ? SERVICE_SETTINGS[name] : undefined;
@@ -168,6 +168,6 @@ export const SERVICE_OWN: Key<ServiceDraft> = honoured((value, draft, scope) => 
     else if (name === 'backup') problem(scope.report, entry.keyAt, inner.key, NO_BACKUP);
     else if (name === 'site') problem(scope.report, entry.keyAt, inner.key, NO_SITE);
     else if (nearest(name, ['access'])) problem(scope.report, entry.keyAt, inner.key, NO_ACCESS);
-    else note(scope.report, entry.keyAt, inner.key, UNKNOWN);
+    else note(scope.report, 'unknown-setting', entry.keyAt, inner.key, UNKNOWN);
   }
 });

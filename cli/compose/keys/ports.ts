@@ -100,6 +100,7 @@ const readLong = (value: Value, scope: Scope): PortDraft[] | undefined => {
     if (draft.mode === 'ingress' && port.PublishMode === 'host')
       note(
         scope.report,
+        'host-port',
         value.at,
         `${scope.key}.mode`,
         'the port opens only on the hosts that run a task: to open it on every host, set a published port and no host address',
@@ -192,6 +193,12 @@ export const readExpose = (value: Value, scope: Scope): ServiceDraft['expose'] =
       /^([^/]*)(?:\/(tcp|udp|sctp))?$/.exec(text?.toLowerCase() ?? '') ?? [];
     const range = parseRange(ports);
     if (range && range.first > 0) return protocol === 'tcp' ? { at: item.at, ...range } : [];
-    note(scope.report, item.at, scope.key, 'ignored: expected a port such as 3000, 53/udp or 8000-8010');
+    note(
+      scope.report,
+      'no-effect',
+      item.at,
+      scope.key,
+      'ignored: expected a port such as 3000, 53/udp or 8000-8010',
+    );
     return [];
   });

@@ -82,6 +82,7 @@ export const TOP_KEYS: Keys<ProjectDraft> = {
     if (own.length === 0 || own.length < entries.length)
       note(
         scope.report,
+        'unknown-setting',
         value.at,
         scope.key,
         'no effect here: the only settings of a stack are backup, drill and site',

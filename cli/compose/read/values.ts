@@ -206,7 +206,13 @@ const mappedText = (value: Value, scope: Scope): string | null | undefined => {
   if (text === undefined || value.kind !== 'scalar' || value.quoted || text !== value.text) return text;
   const typed = typedText(text) ?? text;
   if (typed !== text)
-    note(scope.report, value.at, scope.key, `YAML reads ${text} as ${typed}; quote it to keep it as written`);
+    note(
+      scope.report,
+      'yaml-type',
+      value.at,
+      scope.key,
+      `YAML reads ${text} as ${typed}; quote it to keep it as written`,
+    );
   return typed;
 };
 

@@ -11,7 +11,7 @@ import { MAX_BYTES as MOST_OF_KIND } from '../../../protocol/base/formats/files.
 import { isSystemPath } from '../../../protocol/base/formats/folder.ts';
 import type { FileDraft, MountDraft, ProjectDraft } from '../draft.ts';
 import { MAX_FILES, type Packed, packPath, TooLarge } from '../read/folder.ts';
-import { inform, note, type Report } from '../report.ts';
+import { note, type Report } from '../report.ts';
 import { hasDumps } from './dumps.ts';
 import type { BindSource } from './folders.ts';
 import { type Writer, writersOf } from './writers.ts';
@@ -37,7 +37,7 @@ export const takeFilesAlong = (
     if (!canTravel(mount) || isSystemPath(path)) return false;
     const isWritten = (one: string): boolean => writersOf(one, writers).length > 0;
     const isOfDumps = hasDumps(mount, () => entriesIn(path));
-    if (isOfDumps) note(report, mount.at, 'volumes', `${mount.source} ${NOT_COPIED}`);
+    if (isOfDumps) note(report, 'not-copied', mount.at, 'volumes', `${mount.source} ${NOT_COPIED}`);
     const inside = isOfDumps || writers.length > 0 ? entriesIn(path) : [];
     // A symbolic link in the folder may lead to written files.
     if (isOfDumps || isWritten(path) || inside.some((entry) => isWritten(join(path, entry.path)))) {
@@ -58,11 +58,13 @@ export const takeFilesAlong = (
     draft?.files?.push({ at: mount.at, kind, source, target, ...packed.place });
     const key = `services.${service}.volumes`;
     const form = packed.isPrivate ? ' as a secret' : '';
-    inform(
+    note(
       report,
+      'copied',
       mount.at,
       key,
       `${mount.source} is copied to the hosts with the service${form}; deploy again after a change`,
+      mount.source,
     );
     return true;
   };
@@ -108,6 +110,7 @@ const pack = (path: string, most: number, { at, source }: MountDraft, report: Re
     const limit = `only ${MAX_FILES} files of ${MAX_BYTES / 1024} KB in total can be copied with their services, and only ${MOST_OF_KIND.secret / 1024} KB if a file is not world-readable`;
     note(
       report,
+      'not-copied',
       at,
       'volumes',
       `${source} is not copied to the hosts: ${limit}; put it into a volume or, if everybody may read it, into the image`,

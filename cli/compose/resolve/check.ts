@@ -1,4 +1,5 @@
 /** Checks what one key of a service alone cannot tell: contradictions, missing networks and volumes, long names. */
+import { MAX_REPLICAS } from '../../../protocol/base/formats/spec.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import { note, problem, type Report } from '../report.ts';
 import { builtImage } from './builds.ts';
@@ -9,6 +10,9 @@ const MAX_NAME = 63;
 
 const checkCount = ({ deploy, scale }: ServiceDraft, key: string, report: Report): void => {
   const { mode, replicas = scale } = deploy ?? {};
+  const written = `${key}.${deploy?.replicas ? 'deploy.replicas' : 'scale'}`;
+  if (replicas && replicas.count > MAX_REPLICAS)
+    problem(report, replicas.at, written, `expected at most ${MAX_REPLICAS}, found ${replicas.count}`);
   if (mode?.startsWith('global') && replicas)
     problem(
       report,
@@ -39,7 +43,13 @@ const noteHiddenTmpfs = ({ tmpfs = [], volumes = [] }: ServiceDraft, key: string
   const taken = new Set(volumes.map(({ target }) => target));
   for (const { at, target } of tmpfs)
     if (taken.has(target))
-      note(report, at, `${key}.tmpfs`, `no effect, since ${target} is also mounted under volumes`);
+      note(
+        report,
+        'no-effect',
+        at,
+        `${key}.tmpfs`,
+        `no effect, since ${target} is also mounted under volumes`,
+      );
 };
 
 /** Returns the image of the service; undefined, with a problem, if it has none. */

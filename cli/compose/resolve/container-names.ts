@@ -31,12 +31,13 @@ export const applyContainerNames = ({ services }: ProjectDraft, report: Report):
     if (owner !== undefined) problem(report, at, key, `${owner} has the name ${name} too; choose another`);
     owners.set(name, service);
     if (name === service) continue;
-    if (isReserved(name)) note(report, at, key, `no effect here: the name ${name} is reserved in DNS`);
+    if (isReserved(name))
+      note(report, 'no-effect', at, key, `no effect here: the name ${name} is reserved in DNS`);
     else if (services.has(name))
-      note(report, at, key, `no effect here: ${name} is already the name of another service`);
+      note(report, 'no-effect', at, key, `no effect here: ${name} is already the name of another service`);
     else {
       addAliases(draft, [name]);
-      note(report, at, key, ONLY_IN_DNS);
+      note(report, 'dns-only', at, key, ONLY_IN_DNS);
     }
   }
 };

@@ -36,6 +36,7 @@ export function resolveDrill(project: ProjectDraft, stack: string, report: Repor
   if (schedule && checks.length === 0)
     note(
       report,
+      'unchecked-drill',
       at,
       'x-shoal.drill',
       'without a check, a database that starts empty passes the drill: add check: {SERVICE: COMMAND}',

@@ -89,7 +89,7 @@ export const readEnvFiles = ({ services }: ProjectDraft, caller: Caller): void =
     const variables = readAll(envFiles, key, environment, caller, (name, at) => unset.set(name, at));
     if (variables.length > 0) draft.environment = new Map([...variables, ...environment]);
     for (const [name, at] of unset)
-      if (!draft.environment?.has(name)) note(caller.report, at, key, unsetText(name, at));
+      if (!draft.environment?.has(name)) note(caller.report, 'unset-variable', at, key, unsetText(name, at));
     const more = readAll(labelFiles, `services.${service}.label_file`, environment, caller);
     if (more.length > 0) draft.labels = new Map([...more, ...labels]);
   }

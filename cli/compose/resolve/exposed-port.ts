@@ -38,5 +38,5 @@ export function noteExposedPort(draft: ServiceDraft, key: string, report: Report
   if (!route) return;
   const example = routeText({ ...route, port: other.last === port ? other.first : other.last });
   const message = `${route.name} routes to the first port, ${port}; for another one write ${example} in ${DOMAINS_LABEL}`;
-  note(report, other.at, `${key}.expose`, message);
+  note(report, 'exposed-port', other.at, `${key}.expose`, message);
 }

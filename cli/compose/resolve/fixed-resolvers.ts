@@ -18,6 +18,6 @@ export const dropFixedResolvers = ({ services }: ProjectDraft, report: Report): 
     const others = wanted.filter((address) => !owners.has(address));
     draft.options = new Map([...(draft.options ?? []), [RESOLVERS, others]]);
     const message = `${owners.get(fixed)} does not keep its fixed IP address in shoal, so the host's DNS resolvers are used instead`;
-    note(report, draft.at, `services.${name}.dns`, message);
+    note(report, 'no-effect', draft.at, `services.${name}.dns`, message);
   }
 };

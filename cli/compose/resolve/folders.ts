@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import type { LocalFile } from '../../../protocol/base/contract/local-files.ts';
 import { isSystemPath } from '../../../protocol/base/formats/folder.ts';
 import type { MountDraft, ProjectDraft } from '../draft.ts';
-import { inform, note, problem, type Report } from '../report.ts';
+import { type FileNote, note, problem, type Report } from '../report.ts';
 
 interface Use {
   service: string;
@@ -81,7 +81,7 @@ const noteFolders = (uses: readonly Use[], isWritten: (path: string) => boolean,
   const add = (
     about: readonly Use[],
     message: (services: string, paths: string) => string,
-    record = note,
+    kind: FileNote['kind'] = 'bind-mount',
   ): void => {
     const [first] = about;
     if (!first) return;
@@ -89,7 +89,7 @@ const noteFolders = (uses: readonly Use[], isWritten: (path: string) => boolean,
       listed(about.map(({ service }) => service)),
       listed(about.map(({ written }) => written)),
     );
-    record(report, first.mount.at, 'volumes', text);
+    note(report, kind, first.mount.at, 'volumes', text);
   };
   const own = uses.filter(({ mount }) => !isSystemPath(mount.source) && !mount.isShared);
   const written = own.filter(({ mount }) => !mount.readOnly);
@@ -101,7 +101,7 @@ const noteFolders = (uses: readonly Use[], isWritten: (path: string) => boolean,
     written,
     (services) =>
       `writable bind mounts of ${services} stay on the first host that uses them, whereas a named volume can be moved${relative && `. Files in ${relative} must be on that host; if you add :ro, small files are copied with the service`}${sharing}`,
-    relative === '' && sharing === '' ? inform : note,
+    relative === '' && sharing === '' ? 'same-host' : 'bind-mount',
   );
   add(
     own.filter(({ mount }) => mount.readOnly && !isWritten(mount.source)),

@@ -29,7 +29,7 @@ function noteIpv6(ports: readonly PortDraft[], key: string, report: Report): voi
   const byLine = new Map(ports.filter(({ address }) => address === ANY_IPV6).map((port) => [port.at, port]));
   for (const [at, port] of byLine) {
     const clients = withIpv4.has(portId(port)) ? 'for IPv4 clients too' : 'and only for IPv6 clients';
-    note(report, at, key, `a port at [::] opens only on the hosts that run a task, ${clients}`);
+    note(report, 'host-port', at, key, `a port at [::] opens only on the hosts that run a task, ${clients}`);
   }
 }
 

@@ -9,7 +9,7 @@ import {
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import { addOption } from '../keys/key.ts';
 import type { Position } from '../read/position.ts';
-import { inform, problem, type Report } from '../report.ts';
+import { note, problem, type Report } from '../report.ts';
 import { sharesOf } from './shares.ts';
 
 const LABELS = { schedule: SCHEDULE_LABEL, timezone: TIMEZONE_LABEL, timeout: TIMEOUT_LABEL } as const;
@@ -83,8 +83,9 @@ export const resolveSchedules = (project: ProjectDraft, report: Report): void =>
     checkKeys(draft, at, refuse);
     const { Test, disable } = draft.healthcheck ?? {};
     if (Test && Test[0] !== 'NONE' && !disable)
-      inform(
+      note(
         report,
+        'needless',
         at,
         `services.${service}.healthcheck`,
         'no effect here: the exit code tells whether a run has succeeded',

@@ -5,7 +5,7 @@ import { hint } from '../../../protocol/base/text/nearest.ts';
 import { volumeName } from '../convert/mounts.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Position } from '../read/position.ts';
-import { problem, type Remark, type Report } from '../report.ts';
+import { type FileNote, problem, type Report } from '../report.ts';
 import { buildsOf, builtImage, type ImageBuild } from './builds.ts';
 import { fileName } from './files.ts';
 import { sharesOf } from './shares.ts';
@@ -80,7 +80,11 @@ export const otherNames = (
 ): string[] => [...services.keys(), ...(unchosen?.keys() ?? [])].filter((name) => !chosen.has(name));
 
 /** Leaves out the notes about services that are not chosen. */
-export function notesFor(project: ProjectDraft, chosen: ProjectDraft['services'], notes: Remark[]): Remark[] {
+export function notesFor(
+  project: ProjectDraft,
+  chosen: ProjectDraft['services'],
+  notes: FileNote[],
+): FileNote[] {
   const others = otherNames(project, chosen).filter((name) => project.services.has(name));
   return notes.filter(({ key }) => !others.some((name) => key.startsWith(`services.${name}.`)));
 }

@@ -62,7 +62,7 @@ const checkNetwork = (name: string, draft: ServiceDraft, report: Report): void =
   if (share.service === undefined) {
     if (share.mode === 'bridge' || !ports?.length) return;
     const why = share.mode === 'host' ? 'its ports are open on the host itself' : 'it has no network';
-    note(report, share.at, `${key}.ports`, `no effect with network_mode: ${share.mode}: ${why}`);
+    note(report, 'no-effect', share.at, `${key}.ports`, `no effect with network_mode: ${share.mode}: ${why}`);
     draft.ports = [];
     return;
   }

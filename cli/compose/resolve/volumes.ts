@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { isOnServer } from '../../../protocol/base/formats/folder.ts';
 import { standbyFault } from '../../../protocol/base/formats/standby.ts';
 import type { MountDraft, ProjectDraft, VolumeDraft } from '../draft.ts';
-import { inform, note, problem, type Report } from '../report.ts';
+import { note, problem, type Report } from '../report.ts';
 
 const wordsOf = ({ options }: VolumeDraft): string[] => (options?.get('o') ?? '').split(',').filter(Boolean);
 
@@ -39,7 +39,7 @@ export const resolveVolumes = (project: ProjectDraft, report: Report): void => {
   if (!first) return;
   const names = made.map(([name]) => name).join(', ');
   const message = `tasks that mount ${names} stay on the host where the data is first created`;
-  inform(report, first[1].at, 'volumes', message);
+  note(report, 'same-host', first[1].at, 'volumes', message);
 };
 
 function checkStandby(name: string, { standby, options }: VolumeDraft, report: Report): void {
@@ -56,6 +56,7 @@ function checkStandby(name: string, { standby, options }: VolumeDraft, report: R
   else if (standby.isAuto === undefined && (standby.afterMs ?? standby.maxAgeMs) !== undefined)
     note(
       report,
+      'no-effect',
       at,
       key,
       'after and max_age have no effect without automatic failover: add failover: fenced',

@@ -6,7 +6,7 @@ import { isBelow, isSystemPath } from '../../../protocol/base/formats/folder.ts'
 import { READS_FOLDERS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { hasTemplate } from '../../../protocol/base/formats/templates.ts';
 import type { MountDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
-import { inform, note, type Report } from '../report.ts';
+import { note, type Report } from '../report.ts';
 import { absolutePath } from './folders.ts';
 import { isBound } from './volumes.ts';
 
@@ -111,7 +111,7 @@ function noteWrittenFiles(
       if (!writer) continue;
       const shown = shownFrom(folder, writer.path);
       const message = `${writer.service} writes ${shown}, but ${file} is copied only when you deploy: to see its changes, mount ${shown}:/PATH:ro under volumes instead`;
-      note(report, at, `${section}.${name}.file`, message);
+      note(report, 'written-file', at, `${section}.${name}.file`, message);
     }
   }
 }
@@ -131,10 +131,16 @@ function follow(
     const shown = shownFrom(folder, path);
     if (hosts === 'one' && !isGlobal(draft)) {
       if (!isStated)
-        inform(report, at, key, `${service} writes ${shown}, so its readers run on the same host`);
+        note(report, 'same-host', at, key, `${service} writes ${shown}, so its readers run on the same host`);
       return path;
     }
-    note(report, at, key, `${name} sees what ${service} writes to ${shown} only on a host that runs both`);
+    note(
+      report,
+      'written-file',
+      at,
+      key,
+      `${name} sees what ${service} writes to ${shown} only on a host that runs both`,
+    );
     return [];
   });
 }

@@ -143,6 +143,7 @@ export interface Routes
    * backups contain some. A restore also sends `succeeds` and `refused`, as `BackupService` has them, by the services' names.
    * `expiresMs`: the stack is removed this long after its last deploy, with the volumes that it has created; null ends that.
    * `alsoInFile`, `named` and `renew` deploy a part of a file: see `PartialDeploy`.
+   * `stackFile` is stored as by `POST /stacks/:stack/config`; agents before 0.6 refuse this key.
    */
   'POST /deploy': {
     query: Monitor;
@@ -154,13 +155,15 @@ export interface Routes
       exact?: boolean;
       succeeds?: Record<string, string[]>;
       refused?: Record<string, string[]>;
+      stackFile?: string;
       files?: FileInput[];
       expiresMs?: number | null;
     } & PartialDeploy;
     out: DeployResult[];
   };
-  /** Answers what such a deploy would do, and changes nothing. */
+  /** Answers what such a deploy would do, and changes nothing. With `quick` it asks no registry, and asks the hosts only for volumes. */
   'POST /deploy/plan': {
+    query: { quick?: boolean };
     body: {
       stack?: string;
       services: ServiceSpec[];

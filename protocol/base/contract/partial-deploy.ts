@@ -18,6 +18,18 @@ export interface PartialDeploy {
   checkout?: Record<string, string>;
   /** folders that the agent's host mounts in place of their copies in `files`; ignored for a deployer */
   liveFolders?: ProjectFolder[];
+  /** agents before 0.6 refuse this key */
+  project?: ProjectFacts;
+}
+
+/** What the compose files say besides their services. The guards use it for their findings. */
+export interface ProjectFacts {
+  /** the stack that the folder or `name:` gives */
+  ownStack?: string;
+  /** names of the `external` networks */
+  externalNetworks?: string[];
+  /** variables for which the files give an empty default */
+  mayBeEmpty?: string[];
 }
 
 export interface TagRoutes {

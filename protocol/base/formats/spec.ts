@@ -12,3 +12,6 @@ export const namesIn = (path: string): string[] => path.split(/(?<!\.shoal)\./);
 
 /** Docker's names for volumes, with room for the number of a replica. */
 export const VOLUME_NAME = /^[a-zA-Z0-9][\w.-]{0,99}$/;
+
+/** An update lists its slots in one row, and a row fits this many (config.ts: maxBodyBytes). */
+export const MAX_REPLICAS = 2_000;

@@ -1,7 +1,7 @@
 /** Finds the known name that a user most likely meant. */
 
 /** Number of edits (insert, delete, replace, swap of neighbours) between two short words. */
-const distance = (a: string, b: string): number => {
+export const distance = (a: string, b: string): number => {
   let before: number[] = [];
   let row = Array.from({ length: b.length + 1 }, (_, column) => column);
   for (let i = 1; i <= a.length; i++) {

@@ -2,6 +2,7 @@
 
 import type { Failure } from '../../base/contract/errors.ts';
 import type { FileKind } from '../../base/contract/files.ts';
+import type { ProjectFacts } from '../../base/contract/partial-deploy.ts';
 import type { DeployResult } from '../../base/contract/results.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
@@ -63,6 +64,8 @@ export interface Facts {
   /** The tags that the command gives to services. */
   tagUses?: TagUse[];
   platforms?: PlatformFindings;
+  /** These come from the client. */
+  project?: ProjectFacts;
 }
 
 export interface Change {

@@ -8,7 +8,6 @@ import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { isDrillStack } from '../../base/words/clones.ts';
-import { mountTargets, unmountedNote } from '../../base/words/unmounted-note.ts';
 import { hostName, sortedNames } from '../../membership/verdict/view.ts';
 import { filePlans } from '../../model/files/uses.ts';
 import { imageIn } from '../../model/services/image.ts';
@@ -37,13 +36,21 @@ export function emptyStartNotes(
   });
 }
 
+function mountTargets({ TaskTemplate }: ServiceSpec): string[] {
+  const mounts = (TaskTemplate.ContainerSpec['Mounts'] ?? []) as { Target: string }[];
+  return mounts.map(({ Target }) => cleanPath(Target));
+}
+
 /** Tells of each path at which the service loses a volume or folder, and gets nothing in its place. */
 export function unmountedNotes(state: State, { held, spec }: Step): string[] {
   if (!held) return [];
   const covered = [...mountTargets(spec), ...filePlans(spec).map(({ target }) => cleanPath(target))];
   return [...sourcesByTarget(held.spec)]
     .filter(([target, old]) => !covered.includes(cleanPath(target)) && isCreated(state, old))
-    .map(([target, old]) => unmountedNote(spec.Name, old, target));
+    .map(
+      ([target, old]) =>
+        `${spec.Name} no longer mounts ${old} at ${target}, so it finds none of those files there. They are not deleted`,
+    );
 }
 
 /** Tells of each path at which a service gets another volume in place of one with data. `emptyStartNotes` has the new volumes. */

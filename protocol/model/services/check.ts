@@ -5,6 +5,7 @@ import { readSettings, STAYS_OUT } from '../../base/formats/auto-update.ts';
 import { imageFault } from '../../base/formats/image-name.ts';
 import { INTERNAL_OPTION, REBALANCE_LABEL, UPDATE_LABEL } from '../../base/formats/labels.ts';
 import { MAX_PORTS } from '../../base/formats/ports.ts';
+import { MAX_REPLICAS } from '../../base/formats/spec.ts';
 import { escapeBreaks } from '../../base/text/line-breaks.ts';
 import {
   type Check,
@@ -27,8 +28,6 @@ import { wrongTemplate } from './templates.ts';
 import { unappliedKey } from './unapplied.ts';
 import { rollbackConfig, updateConfig } from './update-policy.ts';
 
-/** An update lists its slots in one row, and a row fits this many (config.ts: maxBodyBytes). */
-export const MAX_REPLICAS = 2_000;
 const NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]{0,62}$/;
 /** Names that DNS uses itself (rule N1). */
 const RESERVED = new Set(['hosts', 'tasks']);

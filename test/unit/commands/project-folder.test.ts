@@ -163,7 +163,6 @@ it('a deploy tells a service of an inactive profile from one that has left the f
   await inFolder(project('mail', { ...services, old: {} }), 'deploy -d --profile mail');
   const cwd = project('mail', services);
   expect((await inFolder(cwd, 'deploy -d')).err.split('\n')).toEqual([
-    'note: mail_mailer stays as it is, because its profile mail is not active',
     'note: mail_old is no longer in the file but still runs: run `shoal service rm mail_old` to remove it',
     '',
   ]);

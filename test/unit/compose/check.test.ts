@@ -69,7 +69,8 @@ it('gives the notes of the file and of the core', async () => {
 
 it('notes a missing Dockerfile, and files that no host would get', async () => {
   const text = web('build: ., volumes: ["./data:/data"]');
-  const { err } = await check(folderWith(text, { 'data/a': 'a' }));
+  const { code, out, err } = await check(folderWith(text, { 'data/a': 'a' }));
+  expect([code, out.includes('fine')]).toEqual([0, false]);
   expect(err).toMatch(/Dockerfile does not exist.*data is not copied to the hosts/s);
   const complete = await check(folderWith(text, { Dockerfile: '' }));
   expect(complete.err).not.toMatch(/Dockerfile|not copied/);
@@ -79,6 +80,7 @@ describe('agrees with --dry-run', () => {
   const domain = 'labels: {shoal.host: shop.test}';
   const standby = 'volumes: {data: {x-shoal: {copies: 1}}}';
   it.each([
+    ['services.web.deploy.replicas', web('deploy: {replicas: 2001}')],
     ['unknown key', web('replicas: 2')],
     ['x-shoal.schedule', web('', 'jobs: {report: {image: busybox}}')],
     ['port 80/tcp belongs to', web('ports: ["80:80"]}, b: {image: nginx, ports: ["80:81"]')],

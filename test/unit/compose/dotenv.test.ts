@@ -10,7 +10,7 @@ const CALLER = new Map([['CALLER', 'c']]);
 const read = (text: string) => {
   const report = createReport();
   const values = parseDotenv('.env', text, (name) => CALLER.get(name), report);
-  const lines = (remarks: typeof report.notes) =>
+  const lines = (remarks: typeof report.problems) =>
     remarks.map(({ at, key, message }) => `${at.line}:${at.column} ${key}: ${message}`);
   return {
     values: Object.fromEntries(values),

@@ -28,7 +28,7 @@ function loaded(read: string, writer: object, reader: object = {}, top: object =
   return {
     travels: project.files.length > 0,
     follows: label?.replaceAll(cwd, '.'),
-    warnings: project.notes.filter(({ isInfo }) => !isInfo).map(({ message }) => message),
+    warnings: project.notes.filter(({ level }) => level !== 'info').map(({ message }) => message),
     compared: project.binds.map(({ written }) => written),
   };
 }

@@ -16,6 +16,7 @@ import type { PlatformFindings } from '../../../../protocol/views/queries/platfo
 import { listServices, serviceDetail } from '../../../../protocol/views/queries/services.ts';
 import type { TagFindings } from '../../../../protocol/views/queries/tags.ts';
 import { detailedHistory } from '../../../../protocol/views/queries/versions.ts';
+import { ApiError } from '../../../base/api-error.ts';
 import { besideCompose, composeHosts, type Finding } from '../../../data/replace-compose/find.ts';
 import type { Looking } from '../../../data/volumes/call-volumes.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';
@@ -44,6 +45,10 @@ const updateBody = z.strictObject({
   force: z.boolean().optional(),
   version,
 });
+const wholeDeployBody = deployBody.extend({
+  expiresMs: lifetime.nullable().optional(),
+  stackFile: z.string().optional(),
+});
 const rollbackBody = z.strictObject({ to: z.number().int().min(1).optional(), version });
 const scaleBody = z.strictObject({ replicas: z.number().int().min(0), version });
 
@@ -52,11 +57,13 @@ export const services = {
     const wanted = allowed(request, deployIn(request));
     const beside = besideCompose(memberOf(request), wanted.stack);
     const answer = await informed<DeployResult[]>(request, wanted);
+    addNotes(answer.data[0], 'unstored-file', await storeFile(request), { stack: wanted.stack });
     for (const result of answer.data) read(request, (state) => addRunNote(state, result));
     return { ...answer, ...(await answerOf(request, wanted, answer.data, await beside)) };
   },
   'POST /deploy/plan': async (request) => {
     const wanted = allowed(request, deployIn(request));
+    if (request.query.get('quick') === 'true') return quickPlan(request, wanted);
     const requirements = read(request, (state) => requirementsToCheck(state, wanted));
     const [known, beside, lacks] = await Promise.all([
       lookUp(request, wanted),
@@ -153,12 +160,26 @@ async function answerOf<R extends DeployResult>(
   return { data: await withAnonymousNotes(memberOf(request), wanted.services, results), notInFile };
 }
 
+async function quickPlan(request: Request<Parts>, wanted: Deploy) {
+  const known = { volumes: await findVolumes(memberOf(request), wanted), user: request.caller.user };
+  return { data: orFail(read(request, (state) => planDeploy(state, { ...wanted, ...known }))) };
+}
+
+/** Stores the file that came with a deploy, and returns notes. The deploy is made, so nothing here may fail it. */
+async function storeFile(request: Request): Promise<string[]> {
+  const { stack, stackFile: text } = readBody(wholeDeployBody, request.body);
+  if (stack === undefined || text === undefined) return [];
+  try {
+    const { data } = await command<{ notes: string[] }>(request, { command: 'storeStackFile', stack, text });
+    return data.notes;
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    return [`the compose file was not stored for \`shoal stack config\`: ${error.message}`];
+  }
+}
+
 function deployIn({ body, query }: Request): Deploy {
-  const {
-    stack = null,
-    files = [],
-    ...wanted
-  } = readBody(deployBody.extend({ expiresMs: lifetime.nullable().optional() }), body);
+  const { stack = null, files = [], stackFile: _file, ...wanted } = readBody(wholeDeployBody, body);
   return { command: 'deploy', stack, ...wanted, files: files.map(contentOf), ...monitorIn(query) };
 }
 

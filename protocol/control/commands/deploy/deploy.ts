@@ -114,8 +114,8 @@ export function deploy(
 }
 
 function sourceOf(state: State, command: Deploy): Source {
-  const { volumes, tags, platforms } = command;
-  const facts = { volumes, tags, platforms, tagUses: tagUsesIn(state, command) };
+  const { volumes, tags, platforms, project } = command;
+  const facts = { volumes, tags, platforms, project, tagUses: tagUsesIn(state, command) };
   if (command.exact) return { origin: 'restore', facts };
   return { origin: command.edit ? 'docker' : 'file', facts };
 }

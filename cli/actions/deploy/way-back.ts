@@ -1,4 +1,4 @@
-/** What `shoal deploy` does for the whole stack after its request: it stores the file, and names the way back after a failure. */
+/** Names the way back after a deploy has failed. */
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { StackDeploy } from '../../../protocol/base/contract/stacks.ts';
 import { fewOf } from '../../../protocol/base/text/few-of.ts';
@@ -7,20 +7,6 @@ import { CommandError } from '../../base/failure.ts';
 import { isResumable, rollbackCommands } from '../../base/words/end-words.ts';
 import type { Context } from '../../connection/context.ts';
 import type { WayBack } from '../../follow/wait/settle.ts';
-
-const UNWRITTEN =
-  '`shoal stack config` cannot show this stack, since its files cannot be merged into one compose file with the same services';
-
-/** Returns notes. The deploy is made, so nothing here may fail it. */
-export async function storeFile(context: Context, stack: string, text: string | null): Promise<string[]> {
-  try {
-    const { data } = await context.call('POST /stacks/:stack/config', { params: { stack }, body: { text } });
-    return text === null ? [UNWRITTEN] : data.notes;
-  } catch (error) {
-    if (!(error instanceof CommandError)) throw error;
-    return [`the compose file was not stored for \`shoal stack config\`: ${error.message}`];
-  }
-}
 
 /** A rollback must not undo an automatic rollback, or run the old version of a job such as a migration. */
 const mayGoBack = ({ wentBack, hasOutput, troubled }: Standing): boolean =>

@@ -1,0 +1,60 @@
+/** The step that changes the mesh: one request carries the services and the stack's file. */
+
+import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { CommandError, EXIT } from '../../base/failure.ts';
+import { show } from '../../connection/context.ts';
+import { findingsOf, notesOf, type Told, tellFindings } from '../../follow/findings.ts';
+import { resultTable } from '../../follow/results.ts';
+import { monitorQuery } from '../../follow/wait/settle.ts';
+import { watchTrials } from '../backup/trials.ts';
+import { listAnonymous } from './anonymous-notes.ts';
+import { tellLeftovers } from './left-out.ts';
+import type { Deploy, DeployBody } from './request.ts';
+
+/** A longer request goes without the file, so that the file never makes it too large for the agent. */
+const MAX_CHARACTERS = 1_000_000;
+
+const UNWRITTEN =
+  '`shoal stack config` cannot show this stack, since its files cannot be merged into one compose file with the same services';
+
+/** Stores the file by a request of its own. The deploy is made, so nothing here may fail it. */
+export async function storeFile(
+  { context, loaded: { stack } }: Deploy,
+  text: string | null,
+): Promise<Told[]> {
+  try {
+    const { data } = await context.call('POST /stacks/:stack/config', { params: { stack }, body: { text } });
+    return notesOf('unstored-file', text === null ? [UNWRITTEN] : data.notes);
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+    return notesOf('unstored-file', [
+      `the compose file was not stored for \`shoal stack config\`: ${error.message}`,
+    ]);
+  }
+}
+
+/** Call this before the request. Returns the wait for the first tries of new backups. */
+export async function watchBackups({ context, options, body }: Deploy) {
+  const hasBackup = body.services.some(({ Labels }) => Labels?.[BACKUP_LABEL]);
+  return hasBackup && !options.dryRun && !options.detach ? watchTrials(context, body.stack) : () => EXIT.done;
+}
+
+export type Applied = Awaited<ReturnType<typeof apply>>;
+
+export async function apply(deploy: Deploy, body: DeployBody) {
+  const { context, loaded, options, isVerbose } = deploy;
+  const untilTried = await watchBackups(deploy);
+  const anonymous = options.detach ? null : await listAnonymous(context);
+  const stackFile = body.named || options.isEdited ? undefined : loaded.merged(body.services);
+  const whole = { ...body, stackFile: stackFile ?? undefined };
+  const isTogether = stackFile && !deploy.isOldAgent && JSON.stringify(whole).length <= MAX_CHARACTERS;
+  const envelope = await context.call('POST /deploy', {
+    body: isTogether ? whole : body,
+    query: monitorQuery(options),
+  });
+  if (!context.json) tellFindings(context, findingsOf(envelope.data), isVerbose);
+  tellLeftovers(context, envelope.notInFile ?? [], loaded.inactive, options.pruneFlag, isVerbose);
+  if (!context.json || options.detach) show(context, envelope, (results) => resultTable(context, results));
+  if (stackFile !== undefined && !isTogether) tellFindings(context, await storeFile(deploy, stackFile));
+  return { envelope, anonymous, untilTried };
+}

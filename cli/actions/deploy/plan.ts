@@ -1,0 +1,70 @@
+/** The steps before the build: finds what would refuse a deploy or needs consent, and asks one question. */
+
+import type { DeployPlan } from '../../../protocol/base/contract/results.ts';
+import { badRequest, CommandError } from '../../base/failure.ts';
+import { ask } from '../../connection/confirm.ts';
+import type { Context } from '../../connection/context.ts';
+import { findingsOf, type Told, tellFindings } from '../../follow/findings.ts';
+import { tellNewFileNotes } from './file-notes.ts';
+import { prunedProfiles } from './left-out.ts';
+import { checkLocalFiles } from './local-files.ts';
+import { copiedFolders } from './replace-compose.ts';
+import { build, type Deploy } from './request.ts';
+
+/** A script is never asked: it goes on, and gets each question as a note. */
+function mayAsk({ context: { io, json }, options }: Deploy): boolean {
+  if (options.yes || options.dryRun || json || io.env['CI']) return false;
+  // A replacement is made by hand, so it also asks if its output goes to a log.
+  return Boolean(io.stdin?.isTTY && (io.stderr.isTTY || options.replaceCompose));
+}
+
+/** A quick plan knows neither new digests nor builds. Its refusal may be due to that, so a whole dry run has to confirm it. */
+async function agentsPlan(deploy: Deploy): Promise<DeployPlan[]> {
+  const { context, options, loaded } = deploy;
+  const { asIfBuilt } = await import('../build/images.ts');
+  const unnamed = loaded.builds.filter(({ isNamed }) => !isNamed);
+  try {
+    // An agent of 0.5 ignores `quick`, but with `missing` it looks up only new tags.
+    const body = {
+      ...deploy.body,
+      services: asIfBuilt(deploy.body.services, unnamed),
+      pull: 'missing' as const,
+    };
+    return (await context.call('POST /deploy/plan', { body, query: { quick: true } })).data;
+  } catch (error) {
+    if (!(error instanceof CommandError) || error.code === 'TIMED_OUT') throw error;
+    const quiet = { ...context, tell: () => undefined };
+    const body = await build({ ...deploy, context: quiet, options: { ...options, dryRun: true } });
+    return (await context.call('POST /deploy/plan', { body })).data;
+  }
+}
+
+/** Prints the client's findings, and returns the questions. The agent repeats its other findings when it applies the deploy. */
+export async function plan(deploy: Deploy): Promise<Told[]> {
+  const { context, loaded, options } = deploy;
+  const asks = mayAsk(deploy);
+  const isQuestion = ({ level }: Told): boolean => asks && level === 'ask';
+  await tellNewFileNotes(deploy);
+  const own = [
+    ...deploy.findings,
+    ...copiedFolders(deploy),
+    ...(await checkLocalFiles(deploy)),
+    ...(await prunedProfiles(deploy)),
+  ];
+  tellFindings(
+    context,
+    own.filter((one) => !isQuestion(one)),
+    deploy.isVerbose,
+  );
+  // Without a question or a build in between, the deploy's own guards come just as early.
+  const savesBuild = loaded.builds.length > 0 && !deploy.isOldAgent;
+  const needsPlan = (asks || savesBuild) && !options.dryRun && !options.replaceCompose;
+  const ofAgent = needsPlan ? findingsOf(await agentsPlan(deploy)) : [];
+  return [...own, ...ofAgent].filter(isQuestion);
+}
+
+export async function askOnce(context: Context, questions: readonly Told[]): Promise<void> {
+  if (questions.length === 0) return;
+  const question = `${questions.map(({ text }) => text).join('.\n')}. Continue?`;
+  if (!(await ask(context, 'needs your consent', question))) throw badRequest('nothing was changed');
+}

@@ -1,0 +1,101 @@
+/** The first step of a deploy: makes its request from the files, the options and the facts of this machine. */
+
+import type { Routes } from '../../../protocol/base/contract/api.ts';
+import type { LiveFolder } from '../../../protocol/base/contract/local-files.ts';
+import type { PullChoice } from '../../../protocol/base/contract/spec.ts';
+import type { Loaded } from '../../compose/load.ts';
+import type { Context } from '../../connection/context.ts';
+import type { Told } from '../../follow/findings.ts';
+import type { ReleaseOptions } from '../../follow/wait/settle.ts';
+import { withClientProxies } from './client-proxies.ts';
+import { chooseLiveFolders } from './live-folders.ts';
+import { checkAgent } from './old-agent.ts';
+
+export interface DeployOptions extends ReleaseOptions {
+  prune?: boolean;
+  /** `prune` keeps the services of inactive profiles */
+  sparesProfiles?: boolean;
+  /** the flag that a note advises for services that have left the file; null if the command has none */
+  pruneFlag?: string | null;
+  pull?: PullChoice;
+  /** replaces containers even if nothing has changed */
+  renew?: boolean;
+  /** runs finished jobs again if they are named or have a bind mount */
+  rerun?: boolean;
+  /** asks nothing at a terminal */
+  yes?: boolean;
+  dryRun?: boolean;
+  verbose?: boolean;
+  expires?: number | 'never';
+  replaceCompose?: boolean;
+  /** lets a host that has the project's folders mount them, in place of copies */
+  mountsFolders?: boolean;
+  /** false: `--no-build` */
+  build?: boolean;
+  /** the services differ from their files, so these are not stored */
+  isEdited?: boolean;
+  /** also waits until the containers that were replaced or removed have ended */
+  awaitsOld?: boolean;
+  /** does not check that visitors reach the services */
+  skipsDomains?: boolean;
+}
+
+export type DeployBody = Routes['POST /deploy']['body'] & { stack: string };
+
+/** What all steps of a deploy share. */
+export interface Deploy {
+  context: Context;
+  loaded: Loaded;
+  options: DeployOptions;
+  /** the request, with the images as the files name them */
+  body: DeployBody;
+  liveFolders: LiveFolder[];
+  /** findings about this machine */
+  findings: Told[];
+  /** the agent is of 0.5, and refuses keys that it does not know */
+  isOldAgent: boolean;
+  isVerbose: boolean;
+}
+
+function bodyOf(loaded: Loaded, options: DeployOptions, isOldAgent: boolean): DeployBody {
+  const { stack, services, files, named, binds, sharedVolumes } = loaded;
+  const { prune, pull, expires } = options;
+  const body: DeployBody = { stack, services, pull };
+  if (files.length > 0) body.files = files;
+  if (prune) body.prune = true;
+  // The route of --replace-compose does not take the other keys.
+  if (options.replaceCompose) return body;
+  if (named.length > 0) body.named = named;
+  if (named.length > 0 || (prune && options.sparesProfiles)) body.alsoInFile = loaded.alsoInFile;
+  if (sharedVolumes.length > 0) body.sharedVolumes = sharedVolumes;
+  if (options.renew) body.renew = true;
+  if (options.rerun && (named.length > 0 || binds.length > 0)) body.rerun = true;
+  if (expires) body.expiresMs = expires === 'never' ? null : expires;
+  if (!isOldAgent) body.project = loaded.project;
+  const local = binds.filter((one) => one.isOfProject || one.written.startsWith('~'));
+  if (local.length > 0) body.checkout = Object.fromEntries(local.map((one) => [one.path, one.written]));
+  return body;
+}
+
+export async function load(context: Context, loaded: Loaded, options: DeployOptions): Promise<Deploy> {
+  const { isOldAgent } = await checkAgent(context);
+  const mountsNew = Boolean(options.mountsFolders || options.replaceCompose);
+  const liveFolders = await chooseLiveFolders(context, loaded, mountsNew);
+  const { services, findings } = withClientProxies(context, loaded.stack, loaded.services);
+  const body = { ...bodyOf(loaded, options, isOldAgent), services };
+  if (liveFolders.length > 0) body.liveFolders = liveFolders.map(({ folder }) => folder);
+  const isVerbose = Boolean(options.verbose || options.dryRun || context.json);
+  return { context, loaded, options, body, liveFolders, findings, isOldAgent, isVerbose };
+}
+
+/** Builds and sends the images, and returns the request with them. A dry run only looks for those that exist. */
+export async function build({ context, loaded: { builds }, options, body }: Deploy): Promise<DeployBody> {
+  if (builds.length === 0) return body;
+  const { buildImages } = await import('../build/images.ts');
+  const mode = options.build === undefined ? 'missing' : options.build ? 'always' : 'never';
+  const services = await buildImages(context, body.services, builds, {
+    mode,
+    isDry: options.dryRun ?? false,
+  });
+  return { ...body, services };
+}

@@ -1,0 +1,56 @@
+/** Prints the findings of the agent and those of the client. */
+import type { Finding, FindingKind, FindingLevel } from '../../protocol/base/contract/findings.ts';
+import type { DeployResult } from '../../protocol/base/contract/results.ts';
+import { isLostMountNote } from '../../protocol/base/words/older.ts';
+import { oneLine } from '../base/output/output.ts';
+import type { Context } from '../connection/context.ts';
+
+/** `untyped` is a note of an answer that has no findings, as from an agent of 0.5. */
+type ClientKind =
+  | 'copied-folder'
+  | 'dns-record'
+  | 'foreign-backup'
+  | 'inactive-profile'
+  | 'kept-edit'
+  | 'local-file'
+  | 'not-in-file'
+  | 'old-task'
+  | 'proxy'
+  | 'untyped';
+
+/** A finding of the agent or of the client. */
+export interface Told extends Pick<Finding, 'level' | 'text'> {
+  kind: FindingKind | ClientKind;
+  subject?: { name?: string };
+}
+
+export const notesOf = (kind: Told['kind'], texts: readonly string[], level: FindingLevel = 'note'): Told[] =>
+  texts.map((text) => ({ kind, level, text }));
+
+export type Noted = Partial<Pick<DeployResult, 'service' | 'notes' | 'infoNotes' | 'findings'>>;
+
+const untypedOf = ({ service, notes = [], infoNotes = [] }: Noted): Told[] =>
+  notes.map((text) => {
+    const level = infoNotes.includes(text) ? 'info' : isLostMountNote(text) ? 'ask' : 'note';
+    return { kind: 'untyped', subject: { name: service }, level, text };
+  });
+
+export const findingsOf = (results: readonly Noted[]): Told[] =>
+  results.flatMap((result): Told[] => result.findings ?? untypedOf(result));
+
+/** Prints one line for findings that differ only in the subject at their start: `shop_a, shop_b: ...`. */
+export function tellFindings(
+  context: Pick<Context, 'tell'>,
+  findings: readonly Told[],
+  isVerbose = false,
+): void {
+  const parts = findings
+    .filter(({ level }) => isVerbose || level !== 'info')
+    .map(({ subject: { name } = {}, text }) =>
+      name && text.startsWith(`${name}: `) ? { name, rest: text.slice(`${name}: `.length) } : { rest: text },
+    );
+  for (const [rest, alike] of Map.groupBy(parts, (part) => part.rest)) {
+    const names = [...new Set(alike.flatMap(({ name }) => name ?? []))];
+    context.tell(`note: ${oneLine(names.length > 0 ? `${names.join(', ')}: ${rest}` : rest)}`);
+  }
+}
