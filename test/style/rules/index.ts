@@ -15,6 +15,7 @@ import { packages } from './packages.ts';
 import { plain } from './plain.ts';
 import { readmes } from './readmes.ts';
 import { registries } from './registries.ts';
+import { sentences } from './sentences.ts';
 import { size } from './size.ts';
 import { storedKind } from './stored-kind.ts';
 import { syntax } from './syntax.ts';
@@ -38,6 +39,7 @@ export const RULES: Rule[] = [
   plain,
   size,
   words,
+  sentences,
   labels,
   packages,
   readmes,
