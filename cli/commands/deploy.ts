@@ -3,6 +3,7 @@
 import { Option } from 'commander';
 import { stackFault } from '../../protocol/base/formats/stack-name.ts';
 import { defaultsOf } from '../actions/defaults.ts';
+import { checkMayShowValues } from '../actions/deploy/dry-run.ts';
 import { loadFiles } from '../actions/deploy/load-files.ts';
 import { type DeployOptions, deployFiles } from '../actions/deploy/steps.ts';
 import { UsageError } from '../base/failure.ts';
@@ -59,6 +60,10 @@ async function refuseServiceName(context: Context, name: string, options: Option
 }
 
 async function deploy(context: Context, options: Options): Promise<number> {
+  if (options.showValues) {
+    if (!options.dryRun) throw new UsageError('--show-values only applies to a plan: add --dry-run');
+    await checkMayShowValues(context);
+  }
   const { stack, only, file: files, envFile: envFiles, profile: profiles } = options;
   if (stack !== undefined) {
     if (/\.ya?ml$/i.test(stack))
@@ -142,6 +147,10 @@ export const define: CommandModule['define'] = (command, act) => {
     )
     .option('-y, --yes', 'do not ask before a service loses the mount of a volume or folder')
     .option('--dry-run', 'show what would happen, and change nothing')
+    .option(
+      '--show-values',
+      'with --dry-run, for admins: print the values of variables, commands and labels, unless they look like passwords',
+    )
     .option('--verbose', 'also print the notes that need no action, and every step of the progress')
     .action(
       (stack: string | undefined, { composeFile, ...options }: Options & { composeFile?: string[] }) => {

@@ -1,10 +1,27 @@
 /** `shoal deploy --dry-run`: shows what a deploy would do to services and tasks. */
+
 import type { DeployPlan, Difference, PlannedTask } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { EXIT } from '../../base/failure.ts';
+import { limited } from '../../../protocol/base/formats/rights.ts';
+import { CommandError, EXIT } from '../../base/failure.ts';
 import { oneLine, type Style } from '../../base/output/output.ts';
 import { table } from '../../base/output/table.ts';
+import { withoutPrivate } from '../../base/words/differences.ts';
 import { type Context, show } from '../../connection/context.ts';
+
+export interface PlanOptions {
+  showValues?: boolean;
+}
+
+/** A deployer's plans are usually printed by a CI job. */
+export async function checkMayShowValues(context: Context): Promise<void> {
+  const { data } = await context.call('GET /ping', {});
+  if (limited(data.user))
+    throw new CommandError({
+      code: 'NOT_ALLOWED',
+      message: 'only an admin may use --show-values: leave it out',
+    });
+}
 
 const ACTIONS: Readonly<Record<PlannedTask['action'], string>> = {
   create: 'created',
@@ -16,11 +33,11 @@ const ACTIONS: Readonly<Record<PlannedTask['action'], string>> = {
 const differenceText = ({ key, before, after }: Difference): string =>
   `  ${key}: ${before ?? '(none)'} -> ${after ?? '(none)'}`;
 
-const servicesText = (plans: readonly DeployPlan[]): string =>
+const servicesText = (plans: readonly DeployPlan[], { showValues }: PlanOptions): string =>
   plans
     .flatMap(({ service, result, differences, notes = [] }) => [
       `${service}: ${result === 'unchanged' ? 'left alone' : result}`,
-      ...differences.map(differenceText),
+      ...differences.map((one) => differenceText(showValues ? one : withoutPrivate(one))),
       ...notes.map((note) => `  note: ${note}`),
     ])
     .map((line) => `${/^ */.exec(line)?.[0] ?? ''}${oneLine(line)}`)
@@ -38,9 +55,9 @@ const tasksText = (tasks: readonly PlannedTask[], style: Style): string =>
     style,
   );
 
-export const planText = (plans: readonly DeployPlan[], style: Style): string => {
+export const planText = (plans: readonly DeployPlan[], style: Style, options: PlanOptions): string => {
   const tasks = plans.flatMap((plan) => plan.tasks);
-  const parts = [servicesText(plans), ...(tasks.length > 0 ? [tasksText(tasks, style)] : [])];
+  const parts = [servicesText(plans, options), ...(tasks.length > 0 ? [tasksText(tasks, style)] : [])];
   return [...parts, 'This is a dry run: nothing was changed.'].join('\n\n');
 };
 
@@ -48,9 +65,10 @@ export const planText = (plans: readonly DeployPlan[], style: Style): string => 
 export const showPlan = async (
   context: Context,
   body: { stack?: string; services: ServiceSpec[]; prune?: boolean },
+  options: PlanOptions,
 ): Promise<number> => {
   const envelope = await context.call('POST /deploy/plan', { body });
-  show(context, envelope, (plans) => planText(plans, context.style));
+  show(context, envelope, (plans) => planText(plans, context.style, options));
   const isPlaced = ({ action, to }: PlannedTask): boolean => action === 'end' || to !== null;
   return envelope.data.every(({ tasks }) => tasks.every(isPlaced)) ? EXIT.done : EXIT.failed;
 };

@@ -12,7 +12,7 @@ import { resultTable } from '../../follow/results.ts';
 import { monitorQuery } from '../../follow/wait/settle.ts';
 import { storeFile, watchBackups } from './apply.ts';
 import { planText } from './dry-run.ts';
-import type { Deploy, DeployBody } from './request.ts';
+import type { Deploy, DeployBody, DeployOptions } from './request.ts';
 import { tellServerErrors } from './server-errors.ts';
 
 /** Compose's containers see what the server writes to a read-only folder, such as dumps or certificates. A copy would hide that. */
@@ -31,18 +31,22 @@ const anonymousLines = ({ unnamed }: Replacement, verb: string): string[] =>
     ({ task, path, volume }) => `${task} ${verb} the anonymous volume ${volume.slice(0, 12)} at ${path}`,
   );
 
-const dryText = (context: Context, stack: string, data: Replacement): string =>
+const dryText = (context: Context, stack: string, data: Replacement, options: DeployOptions): string =>
   [
     `These containers of the Compose project ${stack} on ${data.host} would stop, in this order:`,
     ...data.stopped.map((name) => `  ${name}`),
     ...anonymousLines(data, 'would take over'),
     '',
-    planText(data.services as DeployPlan[], context.style),
+    planText(data.services as DeployPlan[], context.style, options),
   ].join('\n');
 
-async function showReplacement(context: Context, body: ReplaceRequest, isDetached = false): Promise<void> {
+async function showReplacement(
+  context: Context,
+  body: ReplaceRequest,
+  options: DeployOptions,
+): Promise<void> {
   const lines = context.operation('POST /deploy/replace-compose', { body });
-  const envelope = await showOperation(context, lines, { isDetached });
+  const envelope = await showOperation(context, lines, { isDetached: options.detach ?? false });
   if (!envelope) {
     if (context.json) sayJson(context, { data: [], converged: false });
     else context.say(`the replacement continues: \`shoal ps ${body.stack}\` shows its progress`);
@@ -52,7 +56,7 @@ async function showReplacement(context: Context, body: ReplaceRequest, isDetache
   const { services, ...replaced } = data;
   const outcome = body.dryRun ? {} : { converged: true, tasks: [] };
   if (context.json) sayJson(context, { ...envelope, data: services, ...outcome, replaced });
-  else if (body.dryRun) context.say(dryText(context, body.stack, data));
+  else if (body.dryRun) context.say(dryText(context, body.stack, data, options));
   else {
     context.say([resultTable(context, services), ...anonymousLines(data, 'has taken over')].join('\n'));
     context.say(
@@ -70,7 +74,7 @@ export async function replaceCompose(deploy: Deploy, body: DeployBody): Promise<
   const { stack, services } = body;
   const untilTried = await watchBackups(deploy);
   const request = { ...body, timeoutMs: options.timeout, ...monitorQuery(options), dryRun: options.dryRun };
-  await showReplacement(context, request, options.detach);
+  await showReplacement(context, request, options);
   if (options.dryRun) return EXIT.done;
   if (options.detach) return untilDeployProtected(context, services);
   tellFindings(context, await storeFile(deploy, loaded.merged(services)));

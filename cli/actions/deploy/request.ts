@@ -25,6 +25,7 @@ export interface DeployOptions extends ReleaseOptions {
   /** asks nothing at a terminal */
   yes?: boolean;
   dryRun?: boolean;
+  showValues?: boolean;
   verbose?: boolean;
   expires?: number | 'never';
   replaceCompose?: boolean;

@@ -20,7 +20,7 @@ export async function deployFiles(context: Context, loaded: Loaded, options: Dep
   await askOnce(context, questions);
   const body = await build(deploy);
   if (options.replaceCompose) return replaceCompose(deploy, body);
-  if (options.dryRun) return showPlan(context, body);
+  if (options.dryRun) return showPlan(context, body, options);
   const applied = await apply(deploy, body);
   return follow(deploy, body, applied);
 }

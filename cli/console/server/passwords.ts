@@ -1,4 +1,4 @@
-/** Hides values that look like passwords before they reach a browser, by the rule of `--dry-run`. */
+/** Hides values that look like passwords before they reach a browser, by the rule of `--show-values`. */
 import { HIDDEN, looksSecret } from '../../../protocol/base/formats/passwords.ts';
 import { IMAGE_LABEL } from '../../../protocol/base/formats/spec.ts';
 

@@ -42,6 +42,12 @@ export function cases(bed: () => Bed): void {
     await page.getByRole('dialog').getByRole('button', { name: 'Update' }).click();
     await page.getByText('Set LEVEL: done').waitFor();
     await variables.getByText('trace').waitFor();
+    await bed().open('#/services/depot_keycloak/versions');
+    const latest = page.locator('.versions li', { has: page.locator('.version-current') });
+    await latest.getByText('environment LEVEL').waitFor();
+    expect(await latest.textContent()).not.toContain('trace');
+    await latest.getByRole('button', { name: 'Show values' }).click();
+    await latest.getByText('trace').waitFor();
     await page.getByRole('navigation', { name: 'Screens' }).getByRole('link', { name: 'Hosts' }).click();
     await page.getByRole('table', { name: 'Hosts' }).getByText('alive').first().waitFor();
     expect(await seriousFindings(page)).toEqual([]);

@@ -1,0 +1,67 @@
+/** A printed plan has no value of a variable, command, label or driver's option, whatever it is called. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { planText } from '../../../cli/actions/deploy/dry-run.ts';
+import type { Style } from '../../../cli/base/output/output.ts';
+import type { Difference } from '../../../protocol/base/contract/api.ts';
+import { changesOf } from '../../../protocol/model/services/changes.ts';
+import { differencesOf } from '../../../protocol/model/services/differences.ts';
+import { shoal } from '../../cli/run.ts';
+import { socketOfKey } from '../../cli/user-socket.ts';
+import { madeUpKey } from '../made-up-key.ts';
+import { MARKER, specPairs } from '../services/spec-pairs.ts';
+import { endMesh, startMesh } from './mesh.ts';
+
+afterAll(endMesh);
+
+const printed = (differences: Difference[]): string =>
+  planText(
+    [{ service: 'web', id: 's', result: 'updated', changed: [], tasks: [], differences }],
+    {} as Style,
+    {},
+  );
+
+it('names each difference and leaks no value, also with an agent of 0.5', () => {
+  for (const pair of specPairs(500)) {
+    const differences = differencesOf(...pair);
+    const older = differences.map(({ key, before, after }) => ({ key, before, after }));
+    expect([printed(differences), printed(older), ...changesOf(...pair)].join()).not.toContain(MARKER);
+    for (const { key } of differences) expect(printed(differences)).toContain(key);
+  }
+});
+
+it('prints the values only for an admin who asks', async () => {
+  const host = await startMesh();
+  const run = (line: string, socket = host.socket) => shoal(line.split(' '), { socket, cwd: host.dir });
+  const write = (version: number): void => {
+    const value = MARKER + version;
+    const environment = { DB_PW: value, DB_PASSWORD: value };
+    const web = {
+      image: 'x',
+      user: `u${version}`,
+      command: value,
+      environment,
+      labels: { a: value },
+      deploy: { replicas: 0 },
+    };
+    writeFileSync(join(host.dir, 'compose.yml'), JSON.stringify({ name: 'shop', services: { web } }));
+  };
+  write(1);
+  await run('deploy -d');
+  write(2);
+  const plain = await run('deploy --dry-run');
+  expect(plain.out).toContain('user: u1 -> u2');
+  expect(plain.out + plain.err).not.toContain(MARKER);
+  expect((await run('deploy --dry-run --json')).out).toContain(MARKER);
+  const shown = await run('deploy --dry-run --show-values');
+  expect(shown.out).toContain(`DB_PW: ${MARKER}1 -> ${MARKER}2`);
+  expect(shown.out).toContain('DB_PASSWORD: (hidden)');
+  expect((await run('deploy --show-values')).code).toBe(2);
+
+  writeFileSync(join(host.dir, 'ci.pub'), madeUpKey(0));
+  await run('user add ci ci.pub --role deploy --stack shop');
+  const ci = await socketOfKey(host.dir, madeUpKey(0));
+  expect((await run('deploy --dry-run', ci)).code).toBe(0);
+  expect(await run('deploy --dry-run --show-values', ci)).toMatchObject({ code: 1, out: '' });
+}, 200_000);
