@@ -1,10 +1,10 @@
 /** Recognizes a mount of database dumps. They change between deploys, so a copy would let a restore read an old one. */
+
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
+import { DUMP_FILE, DUMP_FOLDER } from '../../../protocol/base/formats/word-lists.ts';
 import type { MountDraft } from '../draft.ts';
 
-const DUMP_FOLDER = /[/_.-](backup|dump)s?(\/|$)/i;
-const DUMP_FILE = /\.(sql|dump|pgdump|bak|backup|archive|rdb|db|sqlite3?|tar|tgz|zip|gz|bz2|xz|zst)$/i;
 /** A database reads these only to fill a new volume, on whichever host that is. */
 const FIRST_DATA = '/docker-entrypoint-initdb.d';
 

@@ -3,20 +3,7 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { writtenLabel } from '../../base/formats/access.ts';
 import { DOMAINS_LABEL, EXPOSED_LABEL } from '../../base/formats/labels.ts';
-
-/** Each entry lists words that must all occur. A cron in the background of a web server has no `-f`. */
-const SCHEDULERS = [
-  ['cron', '-f'],
-  ['crond', '-f'],
-  ['crond', '-n'],
-  ['cron.sh'],
-  ['supercronic'],
-  ['celery', 'beat'],
-  ['artisan', 'schedule:work'],
-];
-
-/** The command may be in the image or in a script, where no specification shows it. */
-const SCHEDULER_NAME = /(^|[_-])(crond?|scheduler|(celery)?beat)$/;
+import { SCHEDULER_NAME, SCHEDULERS } from '../../base/formats/word-lists.ts';
 
 const getsRequests = (spec: ServiceSpec): boolean =>
   Boolean(

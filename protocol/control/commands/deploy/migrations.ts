@@ -2,15 +2,10 @@
 
 import { isAwaitedJob } from '../../../auction/placement/former-runs.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { OF_MIGRATIONS, OF_RESETS } from '../../../base/formats/word-lists.ts';
 import type { State } from '../../../base/state.ts';
 import { type Service, shortName } from '../../../model/services/read.ts';
 import { foldersOf } from '../../../model/volumes/folders.ts';
-
-/** Migrations skip what they have done already. Any other job, such as one that seeds a database, may do harm a second time. */
-const OF_MIGRATIONS = /migrat|flyway|liquibase|alembic/i;
-/** as in `artisan migrate:fresh --seed` */
-const OF_RESETS =
-  /seed|\b((re)?fresh|reset|clean|drop(all)?|rollback|redo|down(grade)?|loaddata|fixtures?)\b/i;
 
 /** `checkout`: the bind mounts in the project's folder, each with its path as the compose file has it. */
 export function migrationKind(

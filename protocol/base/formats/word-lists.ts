@@ -1,0 +1,26 @@
+/**
+ * All lists of words by which shoal guesses from users' names. Don't add to them, since renaming must change nothing but names.
+ * Resets and dumps are brakes against data loss, and each prints a note. The other lists only tell what 0.5 did with a service.
+ */
+
+/** as in `artisan migrate:fresh --seed` */
+export const OF_RESETS =
+  /seed|\b((re)?fresh|reset|clean|drop(all)?|rollback|redo|down(grade)?|loaddata|fixtures?)\b/i;
+
+export const DUMP_FOLDER = /[/_.-](backup|dump)s?(\/|$)/i;
+export const DUMP_FILE = /\.(sql|dump|pgdump|bak|backup|archive|rdb|db|sqlite3?|tar|tgz|zip|gz|bz2|xz|zst)$/i;
+
+export const OF_MIGRATIONS = /migrat|flyway|liquibase|alembic/i;
+
+/** Each entry lists words that must all occur. A cron in the background of a web server has no `-f`. */
+export const SCHEDULERS = [
+  ['cron', '-f'],
+  ['crond', '-f'],
+  ['crond', '-n'],
+  ['cron.sh'],
+  ['supercronic'],
+  ['celery', 'beat'],
+  ['artisan', 'schedule:work'],
+];
+
+export const SCHEDULER_NAME = /(^|[_-])(crond?|scheduler|(celery)?beat)$/;
