@@ -3,6 +3,7 @@
 import type { StackItem } from '../../../protocol/base/contract/recover.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { usesOf } from '../../../protocol/model/files/uses.ts';
+import { user } from '../../../protocol/model/objects/types/user.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { Change } from '../mesh-backup/change.ts';
 import { differences, labelsToSet } from '../mesh-backup/difference.ts';
@@ -90,8 +91,8 @@ function chooseSupplies(
 }
 
 /** Users need `--users`, and an old host needs no successor unless a constraint asks for one. */
-const isSkipped = ({ type, name, action }: Change): boolean =>
-  action === 'impossible' && (type === 'host' || (type === 'object' && name.startsWith('user ')));
+const isSkipped = ({ type, at, action }: Change, { objects }: StoredBackup): boolean =>
+  action === 'impossible' && (type === 'host' || (type === 'object' && objects?.[at]?.type === user.type));
 
 export async function planMesh(
   work: Work & { hosts: string[]; users: boolean; force: boolean },
@@ -131,12 +132,12 @@ export async function planMesh(
     type === 'host' && action === 'update' && host ? { host, set: labelsToSet(rest.hosts[at]!).set } : [],
   );
   const steps = await planSteps(work, specs, supplies, labels);
-  const made = changes.filter((change) => !isSkipped(change));
+  const made = changes.filter((change) => !isSkipped(change, rest));
   const { settings = [], services = [] } = Object.groupBy(made, ({ type }) =>
     type === 'service' || type === 'volume' ? 'services' : 'settings',
   );
   const skipped = changes
-    .filter(isSkipped)
+    .filter((change) => isSkipped(change, rest))
     .map((change): StackItem => ({ ...itemOf(change), result: 'skipped' }));
   return { stacks, steps, whole, rest, settings, services, skipped };
 }

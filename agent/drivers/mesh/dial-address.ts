@@ -3,6 +3,7 @@ import type { Connection } from '@libp2p/interface';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { doubled } from '../../base/waiting.ts';
 import { toMultiaddr } from './address.ts';
+import { GreetingRefused } from './greeting.ts';
 import { FIRST_MS, MAX_MS } from './limits.ts';
 import { hostBehind, type LinkTable, waitForLink } from './links.ts';
 import { probeTcp } from './probe.ts';
@@ -25,8 +26,7 @@ export function addressDialler(table: LinkTable, connect: Connect) {
       return host;
     } catch (error) {
       // The other end may have given up first. A refusal is an answer, however late.
-      const isLate =
-        performance.now() - since >= FIRST_MS && !/the peer (?:refused|is not a)/.test(String(error));
+      const isLate = performance.now() - since >= FIRST_MS && !(error instanceof GreetingRefused);
       if (!isLate) throw new Error(`${where}: ${faultOf(error)}`);
       // The kernel of a slow host still accepts a connection at once.
       if ((await probeTcp(address, port, 500)) !== 'open')

@@ -30,6 +30,9 @@ export interface Greeting {
 /** The result of a handshake. `spare`: both are members, but another connection between them is in use. */
 export type Outcome = { host: string; use: 'use' | 'spare' };
 
+/** One side of a handshake has refused the other. */
+export class GreetingRefused extends Error {}
+
 interface Note {
   chain?: Uint8Array;
   /** the sender's admissions */
@@ -64,7 +67,7 @@ async function judged(stream: CallStream, greeting: Greeting): Promise<Admitted>
     return verdict;
   }
   await say(stream, { refused: verdict.refused });
-  throw new Error(`the peer is not a member: ${escapeBreaks(verdict.refused)}`);
+  throw new GreetingRefused(`the peer is not a member: ${escapeBreaks(verdict.refused)}`);
 }
 
 async function decide(stream: CallStream, greeting: Greeting, host: string): Promise<Outcome> {
@@ -94,6 +97,6 @@ async function hear(stream: CallStream): Promise<Note> {
   if (!message) throw new Error('the peer disconnected during the handshake');
   const note = noteCheck(decode(message), 'greeting');
   if (note.refused !== undefined)
-    throw new Error(`the peer refused this host: ${escapeBreaks(note.refused)}`);
+    throw new GreetingRefused(`the peer refused this host: ${escapeBreaks(note.refused)}`);
   return note;
 }

@@ -11,6 +11,7 @@ const FOREIGN: string[] = [
   'agent/data/backups/restic.ts',
   'agent/data/tar/unpack.ts',
   'agent/drivers/engine/docker/',
+  'agent/drivers/mesh/dial-address.ts',
   'agent/drivers/network/',
   'agent/drivers/notify/mail.ts',
   'agent/features/domains/front-page.ts',
@@ -34,7 +35,6 @@ const FOREIGN: string[] = [
 /** These get only a line from shoal itself, over a channel that carries no kind. Do not add to this list. */
 const TEXT_ONLY: string[] = [
   'agent/data/tar/former.ts',
-  'agent/drivers/mesh/dial-address.ts',
   'agent/features/joining/meet.ts',
   'cli/actions/copy/volume.ts',
   'cli/console/page/screens/shell/session.ts',
