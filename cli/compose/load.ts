@@ -71,6 +71,8 @@ export interface Loaded {
   builds: ImageBuild[];
   binds: BindSource[];
   project: Required<ProjectFacts>;
+  /** names of the `external` networks */
+  externalNetworks: string[];
   /** the services that were left out for their profiles, by full name, each with one of its profiles */
   inactive: Map<string, string>;
   notes: FileNote[];
@@ -182,13 +184,10 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
     ...pathsOfFiles(part, stack),
     builds: buildsFor(project, chosen, stack),
     binds: [...new Map([...leftBehind, ...mounted].map((source) => [source.path, source])).values()],
-    project: {
-      ownStack,
-      mayBeEmpty: [...report.mayBeEmpty],
-      externalNetworks: [...(project.networks ?? [])].flatMap(([key, { external, name }]) =>
-        external ? (name ?? key) : [],
-      ),
-    },
+    project: { ownStack, mayBeEmpty: [...report.mayBeEmpty] },
+    externalNetworks: [...(project.networks ?? [])].flatMap(([key, { external, name }]) =>
+      external ? (name ?? key) : [],
+    ),
     inactive: new Map(
       [...(project.unchosen ?? [])].map(([name, [profile = '']]) => [`${stack}_${name}`, profile]),
     ),

@@ -9,6 +9,7 @@ import type { Context } from '../connection/context.ts';
 type ClientKind =
   | 'copied-folder'
   | 'dns-record'
+  | 'external-network'
   | 'foreign-backup'
   | 'inactive-profile'
   | 'kept-edit'

@@ -19,7 +19,6 @@ export const projectFolder = z.strictObject({
 
 const projectFacts = z.strictObject({
   ownStack: z.string().optional(),
-  externalNetworks: z.array(z.string()).optional(),
   mayBeEmpty: z.array(z.string()).optional(),
 });
 

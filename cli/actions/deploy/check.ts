@@ -29,14 +29,14 @@ function asSent({ services, builds }: Loaded, { build }: DeployOptions): Service
   return JSON.parse(JSON.stringify(asIfBuilt(services, built)));
 }
 
-function uncheckedOf({ services, builds, project }: Loaded): string[] {
+function uncheckedOf({ services, builds, externalNetworks }: Loaded): string[] {
   const unchecked = [
     builds.length > 0 ? 'images and builds' : 'images',
     'placement',
     'conflicts with what is deployed',
   ];
   if (sourcesOf(services, 'bind').length > 0) unchecked.push('bind mounts');
-  return [...unchecked, ...project.externalNetworks.map((name) => `external network ${name}`)];
+  return [...unchecked, ...externalNetworks.map((name) => `external network ${name}`)];
 }
 
 /** This is no mistake, since the image may exist already. */

@@ -5,6 +5,7 @@ import { badRequest, CommandError } from '../../base/failure.ts';
 import { ask } from '../../connection/confirm.ts';
 import type { Context } from '../../connection/context.ts';
 import { findingsOf, type Told, tellFindings } from '../../follow/findings.ts';
+import { checkExternalNetworks } from './external-networks.ts';
 import { tellNewFileNotes } from './file-notes.ts';
 import { prunedProfiles } from './left-out.ts';
 import { checkLocalFiles } from './local-files.ts';
@@ -39,18 +40,24 @@ async function agentsPlan(deploy: Deploy): Promise<DeployPlan[]> {
   }
 }
 
+/** Runs the client's checks. Throws CommandError if one refuses the deploy. */
+export async function ownFindings(deploy: Deploy): Promise<Told[]> {
+  return [
+    ...deploy.findings,
+    ...copiedFolders(deploy),
+    ...(await checkExternalNetworks(deploy)),
+    ...(await checkLocalFiles(deploy)),
+    ...(await prunedProfiles(deploy)),
+  ];
+}
+
 /** Prints the client's findings, and returns the questions. The agent repeats its other findings when it applies the deploy. */
 export async function plan(deploy: Deploy): Promise<Told[]> {
   const { context, loaded, options } = deploy;
   const asks = mayAsk(deploy);
   const isQuestion = ({ level }: Told): boolean => asks && level === 'ask';
   await tellNewFileNotes(deploy);
-  const own = [
-    ...deploy.findings,
-    ...copiedFolders(deploy),
-    ...(await checkLocalFiles(deploy)),
-    ...(await prunedProfiles(deploy)),
-  ];
+  const own = await ownFindings(deploy);
   tellFindings(
     context,
     own.filter((one) => !isQuestion(one)),

@@ -6,8 +6,7 @@ import { tellFindings } from '../../follow/findings.ts';
 import { apply } from './apply.ts';
 import { showPlan } from './dry-run.ts';
 import { follow } from './follow.ts';
-import { checkLocalFiles } from './local-files.ts';
-import { askOnce, plan } from './plan.ts';
+import { askOnce, ownFindings, plan } from './plan.ts';
 import { replaceCompose } from './replace-compose.ts';
 import { build, type DeployBody, type DeployOptions, load } from './request.ts';
 
@@ -32,6 +31,6 @@ export async function prepareRequest(
   options: DeployOptions,
 ): Promise<DeployBody> {
   const deploy = await load(context, loaded, options);
-  tellFindings(context, [...deploy.findings, ...(await checkLocalFiles(deploy))], deploy.isVerbose);
+  tellFindings(context, await ownFindings(deploy), deploy.isVerbose);
   return build(deploy);
 }

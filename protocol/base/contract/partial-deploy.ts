@@ -26,8 +26,6 @@ export interface PartialDeploy {
 export interface ProjectFacts {
   /** the stack that the folder or `name:` gives */
   ownStack?: string;
-  /** names of the `external` networks */
-  externalNetworks?: string[];
   /** variables for which the files give an empty default */
   mayBeEmpty?: string[];
 }

@@ -15,7 +15,6 @@ import { domains } from './domains.ts';
 import { drills } from './drills.ts';
 import { encryptedNetworks } from './encryption.ts';
 import { expiry } from './expiry.ts';
-import { externalNetworks } from './external-networks.ts';
 import { folders } from './folders.ts';
 import { imageName } from './image-name.ts';
 import { isolation } from './isolation.ts';
@@ -93,7 +92,6 @@ export const GUARDS: readonly Line[] = [
   [accessRules,       'access-rules',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
   [bypass,            'bypass',           REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [encryptedNetworks, 'encryption',       REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [externalNetworks,  'network-name',     REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [lostFiles,         'lost-files',       SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   REFUSE,  SKIP,   SKIP,     SKIP],
   [keptFolders,       'kept-folders',     SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   WARN,    SKIP,   SKIP,     SKIP],
 ];

@@ -21,7 +21,7 @@ import { formerCopyNotes } from './former-copies.ts';
 import { platformNotes, refusedNotes } from './images.ts';
 import { type Find, type Moment, ofAll, ofSpec, ofStep } from './note.ts';
 import { constraintNotes, ipv6Notes, orderNotes, workerNotes } from './placement.ts';
-import { externalNetworkNotes, secondCopyNotes } from './project.ts';
+import { secondCopyNotes } from './project.ts';
 import { siteNotes } from './site.ts';
 import { socketNotes } from './socket-rights.ts';
 import { standbyNotes } from './standbys.ts';
@@ -51,7 +51,6 @@ const MOUNTING: Origin[] = [...AUTHORED, 'rollback'];
 // biome-ignore format: the columns stay aligned
 export const NOTES: Record<NoteKind, [Level] | [Level, Origin[], Moment, Find]> = {
   'second-copy':         [NOTE, ['file'],  'before',  ofAll(secondCopyNotes)],
-  'external-network':    [NOTE, ['file'],  'before',  ofAll(externalNetworkNotes)],
   'unresolved-tag':      [NOTE],
   'kept-port':           [INFO],
   'unknown-setting':     [NOTE, AUTHORED,  'before',  ofSpec(unknownLabelNotes)],

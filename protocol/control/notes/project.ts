@@ -3,7 +3,6 @@
 import type { State } from '../../base/state.ts';
 import { membersOf } from '../../views/queries/stacks.ts';
 import type { Change } from '../guards/change.ts';
-import { newExternalNetworks } from '../guards/external-networks.ts';
 
 /** A stray word after `shoal deploy` names a new stack. The deploy goes on, since previews are made in the same way. */
 export function secondCopyNotes(state: State, { stack, facts }: Change): string[] {
@@ -14,9 +13,3 @@ export function secondCopyNotes(state: State, { stack, facts }: Change): string[
     `this project is already deployed as ${own}, so the stack ${stack} is a second copy: if that is a mistake, run \`shoal stack rm ${stack}\``,
   ];
 }
-
-export const externalNetworkNotes = (state: State, change: Change): string[] =>
-  newExternalNetworks(state, change).map(
-    (name) =>
-      `no other stack has the external network ${name}, so only this stack's services are on that network`,
-  );

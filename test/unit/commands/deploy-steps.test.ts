@@ -97,6 +97,15 @@ it('prints a note on the file only when it is new', async () => {
   expect((await deploy('once', file, ['--verbose'])).err).toContain('web.container_name');
 });
 
+it('says why a file is no longer copied, though the compose file is the same', async () => {
+  const file = web({ volumes: ['./list:/list:ro', './data:/data', '/srv/a:/a:ro'] });
+  mkdirSync(join(host.dir, 'grown'));
+  writeFileSync(join(host.dir, 'grown', 'list'), 'small');
+  expect((await deploy('grown', file)).err).not.toContain('./list');
+  writeFileSync(join(host.dir, 'grown', 'list'), new Uint8Array(2_000_000));
+  expect((await deploy('grown', file)).err).toMatch(/volumes: \.\/list .*1000 KB/);
+});
+
 it.each([
   ['x-shaol', true],
   ['x-Shoal', true],
@@ -129,10 +138,17 @@ it.each([
 });
 
 it('notes a new external network that nothing else has, and refuses it if a name is near', async () => {
-  const joining = (folder: string, name: string) =>
-    deploy(folder, { ...web({ networks: [name] }), networks: { [name]: { external: true } } }, ['--json']);
-  expect(findingsOf(await joining('one', 'backend'))).toEqual(['external-network']);
-  expect(findingsOf(await joining('one', 'backend'))).toEqual([]);
-  expect(await joining('two', 'bakend')).toMatchObject({ code: 1, out: expect.stringContaining('backend?') });
-  expect(findingsOf(await joining('two', 'backend'))).toEqual([]);
+  const joining = (folder: string, name: string, ...flags: string[]) =>
+    deploy(folder, { ...web({ networks: [name] }), networks: { [name]: { external: true } } }, flags);
+  expect(await joining('one', 'backend')).toMatchObject({
+    code: 0,
+    err: expect.stringMatching(/^note: .*backend/),
+  });
+  expect(await joining('one', 'backend')).toMatchObject({ code: 0, err: '' });
+  const refused = { code: 1, err: expect.stringContaining('backend?') };
+  for (const flags of [[], ['--dry-run'], ['--replace-compose']])
+    expect(await joining('two', 'bakend', ...flags)).toMatchObject(refused);
+  const around = { socket: host.socket, cwd: join(host.dir, 'two') };
+  expect(await shoal(['compose', 'run', 'web'], around)).toMatchObject({ err: refused.err });
+  expect(await joining('two', 'backend')).toMatchObject({ code: 0, err: '' });
 });
