@@ -1,11 +1,11 @@
 /** Reads and writes this host's own claims. */
 
-import type { Lines } from '../../base/words/older.ts';
 import { type Failed, MAX_TEXT } from '../../base/reasons/reason.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { sameValue } from '../../base/wire/same.ts';
+import type { Lines } from '../../base/words/older.ts';
 import { type ClaimBody, MAX_DIGESTS } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entryOf } from '../../rows/records/table.ts';

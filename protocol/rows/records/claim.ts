@@ -4,7 +4,6 @@
  */
 
 import type { PortPlan } from '../../base/engine.ts';
-import { type Lines, type Reasons, reasonsOf } from '../../base/words/older.ts';
 import { failedCheck, portList, reasonCheck } from '../../base/reasons/reason.ts';
 import { slotService } from '../../base/slot.ts';
 import { LAST_DATE_MS } from '../../base/time.ts';
@@ -21,6 +20,7 @@ import {
   pair,
   text,
 } from '../../base/wire/shape.ts';
+import { type Lines, type Reasons, reasonsOf } from '../../base/words/older.ts';
 import { currentGeneration } from './generation.ts';
 import type { Entry, RecordKind } from './kind.ts';
 import { generationFloor } from './rollout.ts';
