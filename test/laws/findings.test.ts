@@ -58,7 +58,14 @@ describe.each([FIRST_SEED, FIRST_SEED + 1])('with seed %i', (seed) => {
 
   it('a repeated deploy prints only what does not work, and its new expiry', () => {
     // Until a task can be placed, its new volume does not exist, and each deploy may be the one that starts it empty.
-    const repeated: FindingKind[] = ['unmet-constraint', 'empty-start', 'expires'];
+    const repeated: FindingKind[] = [
+      'weak-standby',
+      'no-metrics',
+      'other-site',
+      'unmet-constraint',
+      'empty-start',
+      'expires',
+    ];
     const { draw, give } = meshForChanges(seed);
     for (const command of Array.from({ length: COMMANDS }, draw)) {
       const first = give(command);
@@ -72,8 +79,8 @@ describe.each([FIRST_SEED, FIRST_SEED + 1])('with seed %i', (seed) => {
 
   it('a note that a service has not had before is printed', () => {
     const { draw, give } = meshForChanges(seed);
-    // These need no action, or also follow from what other commands and services do.
-    const others: FindingKind[] = ['kept-data', 'weak-standby'];
+    // These need no action.
+    const others: FindingKind[] = ['kept-data'];
     const known = new Set<string>();
     for (const command of Array.from({ length: COMMANDS }, draw)) {
       if (command.command !== 'deploy' || command.exact) continue;

@@ -106,6 +106,7 @@ export type NoteKind =
   | 'swapped-volume'
   | 'unchecked-folder'
   | 'unchecked-host'
+  | 'unfenced-failover'
   | 'unfinished-update'
   | 'unfit-platform'
   | 'unknown-setting'

@@ -24,7 +24,7 @@ import { constraintNotes, ipv6Notes, orderNotes, workerNotes } from './placement
 import { secondCopyNotes } from './project.ts';
 import { siteNotes } from './site.ts';
 import { socketNotes } from './socket-rights.ts';
-import { standbyNotes } from './standbys.ts';
+import { standbyNotes, unfencedNotes } from './standbys.ts';
 import { unknownLabelNotes } from './unknown-labels.ts';
 import { driverNotes, replicaVolumeNotes, silentHostNotes, writerNotes } from './volumes.ts';
 
@@ -84,7 +84,7 @@ export const NOTES: Record<NoteKind, [Level] | [Level, Origin[], Moment, Find]> 
   'open-port':           [ONCE, AUTHORED,  'before',  ofAll(publishedPortNotes)],
   'ended-rule':          [NOTE],
   'opened-path':         [NOTE],
-  'no-metrics':          [ONCE, DEPLOYS,   'before',  ofAll(metricsNotes)],
+  'no-metrics':          [NOTE, DEPLOYS,   'before',  ofAll(metricsNotes)],
   'no-virtual-ip':       [INFO, DEPLOYS,   'written', ofAll(addressNotes)],
   'kept-data':           [INFO],
   'early-prune':         [NOTE],
@@ -95,8 +95,9 @@ export const NOTES: Record<NoteKind, [Level] | [Level, Origin[], Moment, Find]> 
   'lost-mount':          [ASK,  AUTHORED,  'before',  ofStep(unmountedNotes)],
   'ignored-files':       [NOTE, DEPLOYS,   'placed',  ofStep(passedOverNotes)],
   'missing-volume':      [NOTE, DEPLOYS,   'before',  ofStep(lackingNotes)],
-  'weak-standby':        [ONCE, DEPLOYS,   'placed',  ofStep(standbyNotes)],
-  'other-site':          [ONCE, DEPLOYS,   'placed',  ofStep(siteNotes)],
+  'weak-standby':        [NOTE, DEPLOYS,   'placed',  ofStep(standbyNotes)],
+  'unfenced-failover':   [ONCE, DEPLOYS,   'placed',  ofStep(unfencedNotes)],
+  'other-site':          [NOTE, DEPLOYS,   'placed',  ofStep(siteNotes)],
   'expires':             [NOTE],
   'lost-grant':          [NOTE],
   'kept-domains':        [NOTE],

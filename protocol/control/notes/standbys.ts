@@ -12,8 +12,21 @@ import { homeOf } from '../../model/volumes/home.ts';
 import { planOf } from '../../model/volumes/standbys.ts';
 import type { NotedStep } from './note.ts';
 
+const serviceOf = (state: State, { result, held }: NotedStep) =>
+  state.services.get(result?.id ?? held?.id ?? '');
+
+export function unfencedNotes(state: State, step: NotedStep): string[] {
+  const service = serviceOf(state, step);
+  const sets = service ? setsOf(state, askedVolumes(state, service)) : [];
+  return sets.flatMap(({ volumes, settings }) =>
+    settings?.isAuto && !settings.isFenced
+      ? `${volumes.join(', ')}: with \`failover: ${failoverOf(settings)}\` a disconnected primary keeps accepting writes, which a failover loses: \`failover: fenced\` pauses it`
+      : [],
+  );
+}
+
 export function standbyNotes(state: State, step: NotedStep): string[] {
-  const service = state.services.get(step.result?.id ?? step.held?.id ?? '');
+  const service = serviceOf(state, step);
   const sets = service ? setsOf(state, askedVolumes(state, service)) : [];
   if (!service || sets.length === 0) return [];
   const moments = momentNotes(state, service.stack).map(({ text }) => text);
@@ -38,8 +51,5 @@ function notesOf(state: State, set: VolumeSet): string[] {
       !isFew &&
       !hasOperator &&
       `${failover} needs a standby on an operator host, and none is suitable: ${manual}`,
-    settings.isAuto &&
-      !settings.isFenced &&
-      `with ${failover} a disconnected primary keeps accepting writes, which a failover loses: \`failover: fenced\` pauses it`,
   ].flatMap((text) => (text ? `${volumes.join(', ')}: ${text}` : []));
 }

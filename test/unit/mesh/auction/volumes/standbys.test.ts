@@ -302,18 +302,18 @@ describe('a deploy', () => {
   const nfs = { DriverConfig: { Name: 'local', Options: { type: 'nfs', o: 'addr=nas', device: ':/x' } } };
 
   it.each<[Partial<ServiceSpec>, string]>([
-    [{ Mode: { Global: {} } }, 'a global service has data on each host'],
-    [mounting({ Type: 'bind', Source: '/srv/x', Target: '/x' }), 'bind mount /srv/x is tied to its host'],
+    [{ Mode: { Global: {} } }, 'global service'],
+    [mounting({ Type: 'bind', Source: '/srv/x', Target: '/x' }), 'bind mount /srv/x'],
     [mounting({ Type: 'volume', Source: 'x', Target: '/x', VolumeOptions: nfs }), 'x has a driver'],
-    [{ Labels: { [STANDBY_LABEL]: 'other:copies=1' } }, 'lists other, which is not one of its volumes'],
-    [{ Labels: { [STANDBY_LABEL]: 'data:copies=4' } }, 'copies must be a whole number from 1 to 3'],
-    [
-      { Labels: { [STANDBY_LABEL]: 'data:copies=1,every=1h,max_age=5m' } },
-      'max_age must be longer than every',
-    ],
-    [{ Labels: { [STANDBY_LABEL]: 'data:copies=1,evry=1m' } }, "'evry=1m' is not one of"],
+    [{ Labels: { [STANDBY_LABEL]: 'other:copies=1' } }, 'lists other'],
+    [{ Labels: { [STANDBY_LABEL]: 'data:copies=4' } }, '1 to 3'],
+    [{ Labels: { [STANDBY_LABEL]: 'data:copies=1,every=1h,max_age=5m' } }, 'longer than every'],
+    [{ Labels: { [STANDBY_LABEL]: 'data:copies=1,evry=1m' } }, "'evry=1m'"],
   ])('is refused with %j', (change, why) => {
-    expect(plan({ ...db(MANUAL), ...change })).toMatchObject({ message: expect.stringContaining(why) });
+    expect(plan({ ...db(MANUAL), ...change })).toMatchObject({
+      kind: 'standby-settings',
+      message: expect.stringContaining(why),
+    });
   });
 
   it('tells what the hosts cannot give', () => {
@@ -323,7 +323,7 @@ describe('a deploy', () => {
         findings: [
           finding('weak-standby', /^data, logs: .*h2: .*ssd/),
           finding('weak-standby', 'three hosts'),
-          finding('weak-standby', '`failover: fenced` pauses it'),
+          finding('unfenced-failover', '`failover: fenced`'),
         ],
       },
     ]);
