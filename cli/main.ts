@@ -100,7 +100,10 @@ const createProgram = (
 const explain = (io: Io, error: CommandError | UsageError, globals: GlobalOptions): number => {
   io.stderr.write(`shoal: ${escaped(error.message)}\n`);
   const isFailure = error instanceof CommandError;
-  const failure = { code: isFailure ? error.code : 'BAD_REQUEST', message: error.message };
+  const { message } = error;
+  const failure = isFailure
+    ? { code: error.code, message, kind: error.kind }
+    : { code: 'BAD_REQUEST', message };
   if (globals.json) io.stdout.write(`${escaped(JSON.stringify({ error: failure }))}\n`);
   return isFailure ? EXIT.failed : EXIT.usage;
 };

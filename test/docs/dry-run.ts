@@ -13,7 +13,7 @@ import { planDeploy } from '../../protocol/control/commands/dry-run.ts';
 import { isFailure } from '../../protocol/model/services/find.ts';
 import { tagsToRead } from '../../protocol/views/queries/tags.ts';
 import { commandOk, type Mesh, stateOf } from '../../sim/mesh/mesh.ts';
-import { refuse, startFakeAgent } from '../cli/fake-agent.ts';
+import { startFakeAgent } from '../cli/fake-agent.ts';
 import { shoal } from '../cli/run.ts';
 import { hostOf, readyMesh } from '../unit/mesh/scenario.ts';
 
@@ -64,7 +64,7 @@ export function planOn(mesh: Mesh, body: unknown): unknown {
   const state = stateOf(hostOf(mesh, 1));
   const tags = Object.fromEntries(tagsToRead(state, wanted).map(({ image }) => [image, IN_REGISTRY]));
   const plan = planDeploy(state, { ...wanted, tags });
-  return isFailure(plan) ? refuse(plan.code, plan.message) : plan;
+  return isFailure(plan) ? { error: plan } : plan;
 }
 
 /** Notes that mean a mistake in the docs, such as a misspelt setting of `x-shoal`. */

@@ -98,12 +98,14 @@ export function expose(
     return failure(
       'BAD_REQUEST',
       `${open} would be open, although other paths of that domain are private: add --access with a rule, or --access public`,
+      'access-rules',
     );
   const openName = access === undefined && newOpenName(state, { held: service, spec });
   if (openName)
     return failure(
       'BAD_REQUEST',
       `${service.name} is private now, but ${openName} has no access rule: first run \`shoal access set RULE --domain '${openName}'\`, or deploy the service with the label \`${ACCESS_LABEL}: ${PUBLIC}\``,
+      'access-rules',
     );
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
