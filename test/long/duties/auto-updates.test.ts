@@ -142,7 +142,12 @@ describe('an operator', () => {
     settled('11');
     rests();
     expect(info()).toMatchObject({ state: 'refused', message: 'shop_app was switched away from this image' });
-    expect(deploy([app()], '2')[0]?.notes?.join()).toMatch(/was rolled back before: .*--pull missing/);
+    expect(deploy([app()], '2')[0]?.findings).toContainEqual(
+      expect.objectContaining({
+        kind: 'refused-image',
+        text: expect.stringMatching(/rolled back.*--pull missing/),
+      }),
+    );
     settled('22');
   });
 

@@ -1,5 +1,6 @@
 /** `shoal deploy --check` needs no agent, and refuses what `--dry-run` refuses on a mesh that has all that the file expects. */
 import { describe, expect, it } from 'vitest';
+import { ofKind } from '../mesh/findings.ts';
 import { check, folderWith, mistakeOf } from './check.ts';
 
 const web = (keys: string, rest = ''): string => `services: {web: {image: nginx, ${keys}}}\n${rest}`;
@@ -83,17 +84,17 @@ describe('agrees with --dry-run', () => {
     ['services.web.deploy.replicas', web('deploy: {replicas: 2001}')],
     ['unknown key', web('replicas: 2')],
     ['x-shoal.schedule', web('', 'jobs: {report: {image: busybox}}')],
-    ['port 80/tcp belongs to', web('ports: ["80:80"]}, b: {image: nginx, ports: ["80:81"]')],
-    ['shop.test belongs to', web(`${domain}}, b: {image: nginx, ${domain}`)],
-    ['port 443 is needed', web(`${domain}, ports: ["443:443"]`)],
+    [ofKind('ports', '80/tcp'), web('ports: ["80:80"]}, b: {image: nginx, ports: ["80:81"]')],
+    [ofKind('domains', 'shop.test'), web(`${domain}}, b: {image: nginx, ${domain}`)],
+    [ofKind('domains', '443'), web(`${domain}, ports: ["443:443"]`)],
     ['misspelled', web('labels: {shoal.host: shop.test, shoal.acess: staff}')],
-    ['only applies to a bind mount', web('labels: {shoal.socket: read-only}')],
-    ['could not fail over', web('volumes: ["data:/a", "/srv/b:/b"]', standby)],
+    [ofKind('socket', 'bind mount'), web('labels: {shoal.socket: read-only}')],
+    [ofKind('standby-settings', '/srv/b'), web('volumes: ["data:/a", "/srv/b:/b"]', standby)],
     [
       'bytes',
       web(`environment: {A: ${'a'.repeat(30_000)}, B: ${'b'.repeat(30_000)}, C: ${'c'.repeat(30_000)}}`),
     ],
   ])('on the mistake "%s"', async (words, text) => {
-    expect(await mistakeOf(folderWith(text))).toContain(words);
+    expect(await mistakeOf(folderWith(text))).toMatch(words);
   });
 });

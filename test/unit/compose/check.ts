@@ -8,6 +8,7 @@ import { commandOk } from '../../../sim/mesh/mesh.ts';
 import { startFakeAgent } from '../../cli/fake-agent.ts';
 import { shoal } from '../../cli/run.ts';
 import { planOn } from '../../docs/dry-run.ts';
+import { told } from '../mesh/findings.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';
 
 export function folderWith(text: string, beside: Record<string, string> = {}): string {
@@ -49,5 +50,5 @@ export async function mistakeOf(cwd: string, flags: string[] = [], env = {}): Pr
   if (network) expect(data.unchecked).toContain(`encryption of ${network}`);
   else expect(error).toEqual(refusal);
   expect(checked.code).toBe(error ? 1 : 0);
-  return error?.message;
+  return error && told(error);
 }

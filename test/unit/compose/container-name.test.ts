@@ -1,10 +1,11 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of compose files
 /** `container_name` is one more name of the service in DNS. */
 import { describe, expect, it } from 'vitest';
+import { fileNote } from '../mesh/findings.ts';
 import { load, mistakes, withKeys } from './load-text.ts';
 
 const networksOf = (texts: string | string[]) => load(texts, { env: { NAME: 'one' } }).services[0]!.Networks;
-const notesOf = (text: string) => load(text).notes.map(({ message }) => message);
+const notesOf = (text: string) => load(text).notes;
 
 describe('container_name', () => {
   it.each<[keys: string[], networks: object[]]>([
@@ -30,9 +31,7 @@ describe('container_name', () => {
   });
 
   it('gives a note that containers have other names', () => {
-    expect(notesOf(withKeys('container_name: site'))).toEqual([
-      'this name works only in DNS: shoal names the containers itself, so scripts need `shoal exec` instead of `docker exec`',
-    ]);
+    expect(notesOf(withKeys('container_name: site'))).toEqual([fileNote('dns-only', '`shoal exec`')]);
   });
 
   it('changes nothing if it is the name of the service', () => {
@@ -41,11 +40,11 @@ describe('container_name', () => {
   });
 
   it.each([
-    ['tasks', 'no effect here: the name tasks is reserved in DNS'],
-    ['db', 'no effect here: db is already the name of another service'],
+    ['tasks', 'tasks .*reserved'],
+    ['db', 'db .*another service'],
   ])('%s has no effect, and a note says why', (name, note) => {
     const text = `${withKeys(`container_name: ${name}`)}  db: {image: b}`;
-    expect(notesOf(text)).toEqual([note]);
+    expect(notesOf(text)).toEqual([fileNote('no-effect', note)]);
     expect(networksOf(text)).toBeUndefined();
   });
 

@@ -54,7 +54,7 @@ describe('a .env file', () => {
   it('with a variable that is not set gives a note', () => {
     expect(read('A=1\nPW=pa$word')).toMatchObject({
       values: { PW: 'pa' },
-      notes: ['2:1 PW: the variable word is not set: using an empty string'],
+      notes: [expect.stringMatching(/^2:1 PW: .* word /)],
     });
   });
 });

@@ -24,9 +24,9 @@ it('x-shoal.drill labels all services of a stack', () => {
 });
 
 it('warns of a scheduled drill without a check', () => {
-  const notes = (settings: string): string => JSON.stringify(load(file(settings)).notes);
-  expect(notes('schedule: "@daily"')).toContain('without a check');
-  expect(notes('schedule: "@daily", check: {db: ./verify}')).not.toContain('without a check');
+  const notes = (settings: string) => load(file(settings)).notes.map(({ kind }) => kind);
+  expect(notes('schedule: "@daily"')).toContain('unchecked-drill');
+  expect(notes('schedule: "@daily", check: {db: ./verify}')).not.toContain('unchecked-drill');
 });
 
 it.each([

@@ -4,6 +4,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseRaw } from '../../../cli/compose/read/dotenv.ts';
 import { createReport } from '../../../cli/compose/report.ts';
+import { fileNote } from '../mesh/findings.ts';
 import { load, mistakes, type Options, withKeys } from './load-text.ts';
 
 const beside = {
@@ -52,8 +53,8 @@ describe('the variables of files', () => {
 
   it.each(['app.env', '{path: raw.env, format: raw}'])('get a note for an unset name alone in %s', (file) => {
     const notesOf = (...keys: string[]) =>
-      load(withKeys(`env_file: [${file}]`, ...keys), { beside, env }).notes.map(({ message }) => message);
-    expect(notesOf()).toEqual([expect.stringContaining('the variable NONE is not set')]);
+      load(withKeys(`env_file: [${file}]`, ...keys), { beside, env }).notes;
+    expect(notesOf()).toEqual([fileNote('unset-variable', 'NONE')]);
     expect(notesOf('environment: {NONE: own}')).toEqual([]);
   });
 

@@ -1,5 +1,6 @@
 /** Ports at IPv4 or IPv6 addresses alone, and ranges of ports. */
 import { describe, expect, it } from 'vitest';
+import { fileNote } from '../mesh/findings.ts';
 import { load, withKeys } from './load-text.ts';
 
 const fileOf = (ports: string, ...more: string[]): string => withKeys(`ports: [${ports}]`, ...more);
@@ -44,12 +45,10 @@ describe('a port for one family of addresses', () => {
   });
 
   it.each([
-    ['"[::]:81-83:81-83"', 'and only for IPv6 clients'],
-    ['"0.0.0.0:81:80", "[::]:81:80"', 'for IPv4 clients too'],
+    ['"[::]:81-83:81-83"', 'only for IPv6'],
+    ['"0.0.0.0:81:80", "[::]:81:80"', 'IPv4'],
   ])('%s gets one note', (ports, clients) => {
-    expect(load(fileOf(ports)).notes).toMatchObject([
-      { message: `a port at [::] opens only on the hosts that run a task, ${clients}` },
-    ]);
+    expect(load(fileOf(ports)).notes).toMatchObject([fileNote('host-port', clients)]);
   });
 });
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { load, mistakes, withKeys } from './load-text.ts';
 
 const notesOf = (text: string) =>
-  load(text).notes.map(({ at, key, message }) => `${at.line}: ${key}: ${message}`);
+  load(text).notes.map(({ at, key, kind, message }) => `${at.line}: ${key}: ${kind}: ${message}`);
 
 describe('keys that make no difference with Docker either give no note', () => {
   it.each([
@@ -16,18 +16,14 @@ describe('keys that make no difference with Docker either give no note', () => {
 
 describe('a note tells what differs', () => {
   it.each([
-    ['driver: macvlan', 'driver: no effect here: every network of the mesh spans all hosts'],
-    ['enable_ipv6: true', 'enable_ipv6: no effect here: containers only have IPv4 addresses'],
-    [
-      'ipam: {config: [{subnet: 10.1.0.0/16}]}',
-      'ipam: no effect here: addresses come from the range of the mesh',
-    ],
-    [
-      'driver_opts: {encrypted: "true", parent: eth0}',
-      'driver_opts: no effect here: only the option encrypted is used',
-    ],
+    ['driver: macvlan', 'driver: no-effect: .*all hosts'],
+    ['enable_ipv6: true', 'enable_ipv6: no-effect: .*IPv4'],
+    ['ipam: {config: [{subnet: 10.1.0.0/16}]}', 'ipam: no-effect: .*range'],
+    ['driver_opts: {encrypted: "true", parent: eth0}', 'driver_opts: no-effect: .*encrypted'],
   ])('%s of a network', (key, note) => {
-    expect(notesOf(`${withKeys()}networks: {back: {${key}}}`)).toEqual([`4: networks.back.${note}`]);
+    expect(notesOf(`${withKeys()}networks: {back: {${key}}}`)).toEqual([
+      expect.stringMatching(`^4: networks.back.${note}`),
+    ]);
   });
 
   it('a resolver with a fixed address is left out, since it has another one here', () => {
@@ -35,15 +31,13 @@ describe('a note tells what differs', () => {
     const text = `${withKeys(dns)}  names: {image: b, networks: {default: {ipv4_address: 172.22.1.254}}}`;
     const [web] = load(text).services;
     expect(web?.TaskTemplate.ContainerSpec['DNSConfig']).toEqual({ Nameservers: ['9.9.9.9'] });
-    expect(notesOf(text)).toContain(
-      "2: services.web.dns: names does not keep its fixed IP address in shoal, so the host's DNS resolvers are used instead",
-    );
+    expect(notesOf(text)).toContainEqual(expect.stringMatching(/^2: services.web.dns: no-effect: names /));
   });
 
   it('a port of every host without a number opens where a task runs', () => {
     expect(notesOf(withKeys('ports: [{target: 80, published: 80, mode: ingress}]'))).toEqual([]);
     expect(notesOf(withKeys('ports: [{target: 80, mode: ingress}]'))).toEqual([
-      '4: services.web.ports[0].mode: the port opens only on the hosts that run a task: to open it on every host, set a published port and no host address',
+      expect.stringMatching(/^4: services.web.ports\[0\].mode: host-port: /),
     ]);
   });
 });
@@ -53,9 +47,7 @@ describe('one line names all that a remark is about', () => {
 
   it('services, also with dots in their names', () => {
     const text = `services:\n  a: {image: b, ${port}}\n  a.b: {image: b, ${port}}`;
-    expect(notesOf(text)).toEqual([
-      '2: ports.mode: the port opens only on the hosts that run a task: to open it on every host, set a published port and no host address (a, a.b)',
-    ]);
+    expect(notesOf(text)).toEqual([expect.stringMatching(/^2: ports.mode: host-port: .* \(a, a.b\)$/)]);
     expect(
       mistakes('services:\n  a: {image: b, credential_spec: x}\n  a.b: {image: b, credential_spec: y}'),
     ).toEqual([
@@ -65,8 +57,6 @@ describe('one line names all that a remark is about', () => {
 
   it('networks', () => {
     const text = `${withKeys()}networks: {a: {ipam: {driver: x}}, b: {ipam: {driver: x}}}`;
-    expect(notesOf(text)).toEqual([
-      '4: networks.ipam: no effect here: addresses come from the range of the mesh (a, b)',
-    ]);
+    expect(notesOf(text)).toEqual([expect.stringMatching(/^4: networks.ipam: no-effect: .* \(a, b\)$/)]);
   });
 });

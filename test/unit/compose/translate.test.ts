@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { stackFault } from '../../../protocol/base/formats/stack-name.ts';
+import { fileNote } from '../mesh/findings.ts';
 import { load, type Options, withKeys } from './load-text.ts';
 
 const only = (texts: string | string[], options: Options = {}): ServiceSpec => {
@@ -72,7 +73,7 @@ describe('variables in a compose file', () => {
   it('that are not set give a note with their place', () => {
     const { notes } = load(withKeys('environment: {X: "$NONE"}'));
     expect(notes).toMatchObject([{ at: { line: 4 }, key: 'services.web.environment.X' }]);
-    expect(notes[0]?.message).toBe('the variable NONE is not set: using an empty string');
+    expect(notes).toEqual([fileNote('unset-variable', 'NONE')]);
   });
 
   it("are taken from the caller's environment first, then from .env beside the file", () => {
@@ -114,10 +115,10 @@ describe('a value without quotes', () => {
       'F=yes',
       'G=0755',
     ]);
-    expect(load(text).notes.map(({ message }) => message)).toEqual([
-      'YAML reads 0755 as 493; quote it to keep it as written',
-      'YAML reads 2026-12-21 as 2026-12-21 00:00:00 +0000 UTC; quote it to keep it as written',
-      'YAML reads True as true; quote it to keep it as written',
+    expect(load(text).notes).toEqual([
+      fileNote('yaml-type', /0755 as 493;/),
+      fileNote('yaml-type', /2026-12-21 as 2026-12-21 00:00:00 \+0000 UTC;/),
+      fileNote('yaml-type', /True as true;/),
     ]);
   });
 

@@ -8,12 +8,12 @@ import { namedPorts } from '../../../protocol/reconcile/containers/listening.ts'
 import { listDomains } from '../../../protocol/views/queries/domains.ts';
 import { commandOk, deploy, stateOf } from '../../../sim/mesh/mesh.ts';
 import { load, withKeys } from '../compose/load-text.ts';
-import { finding } from '../mesh/findings.ts';
+import { fileNote, finding } from '../mesh/findings.ts';
 import { atRest, hostOf, idsOf, readyMesh } from '../mesh/scenario.ts';
 
 const DOMAIN = 'labels: {shoal.host: "http://git.test"}';
 const specOf = (...lines: string[]) => load(withKeys(...lines)).services[0]!;
-const notesOf = (...lines: string[]) => load(withKeys(...lines)).notes.map(({ message }) => message);
+const notesOf = (...lines: string[]) => load(withKeys(...lines)).notes;
 
 describe('a domain without a port', () => {
   it.each<[string[], number]>([
@@ -41,11 +41,11 @@ describe('a domain without a port', () => {
 
   it('gets a note if there is a choice', () => {
     expect(notesOf(DOMAIN, 'expose: [9229, 3000]')).toEqual([
-      'git.test routes to the first port, 9229; for another one write http://git.test:3000 in shoal.host',
+      fileNote('exposed-port', 'git.test .*9229.* http://git.test:3000 '),
     ]);
     expect(notesOf(DOMAIN, 'expose: [3000, 3000/udp]')).toEqual([]);
     expect(notesOf('labels: {shoal.host: "git.test:3000"}', 'expose: [22, 3000]')).toEqual([]);
-    expect(notesOf('expose: [web]')).toEqual([expect.stringContaining('ignored: expected a port')]);
+    expect(notesOf('expose: [web]')).toEqual([fileNote('no-effect', 'port')]);
   });
 
   it('keeps the port of SSH if its route exists, with a note', () => {
@@ -66,9 +66,9 @@ describe('a domain without a port', () => {
     const before = idsOf(mesh);
     expect(ports()).toEqual([80]);
     const spec = specOf(DOMAIN, 'expose: [3000]');
-    const note = 'git.test is now routed to port 3000 of `expose`; to keep port 80, write http://git.test:80';
+    const note = finding('moved-route', 'git.test .*3000.* http://git.test:80$');
     expect(deploy(mesh, first, spec).result).toMatchObject({
-      data: [{ changes: ['exposed port'], notes: [note] }],
+      data: [{ changes: ['exposed port'], findings: [note] }],
     });
     expect(deploy(mesh, first, spec).result).toMatchObject({ data: [{ result: 'unchanged', notes: [] }] });
     const routes = readRoutes('http://more.test, http://own.test:81') as Route[];

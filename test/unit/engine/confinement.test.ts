@@ -5,6 +5,7 @@ import { confinementIn, withLabels } from '../../../agent/drivers/engine/docker/
 import type { ContainerPlan } from '../../../protocol/base/engine.ts';
 import { relabelsOf } from '../../../protocol/base/formats/selinux.ts';
 import { load, withKeys } from '../compose/load-text.ts';
+import { fileNote } from '../mesh/findings.ts';
 
 it.each([
   [{ SecurityOptions: ['name=seccomp,profile=builtin'], DockerRootDir: '/mnt/1.2' }, {}],
@@ -25,7 +26,7 @@ it('z and Z leave the task template as it is, so that no container is replaced',
 
 it('a deploy says when Z would lock other containers out', () => {
   const { notes } = load(withKeys("volumes: ['/srv/a:/a:Z']", 'scale: 2'));
-  expect(notes.at(-1)?.message).toContain('with SELinux, Z gives only the newest container access to /srv/a');
+  expect(notes.at(-1)).toEqual(fileNote('bind-mount', 'SELinux.* Z .*/srv/a'));
 });
 
 it('only with SELinux do mounts move to Binds, and never a missing source, which Docker would create', () => {

@@ -8,6 +8,7 @@ import { carryOut } from '../../../protocol/control/commands/execute.ts';
 import { isFailure } from '../../../protocol/model/services/find.ts';
 import { volumesToFind } from '../../../protocol/model/volumes/search.ts';
 import { command, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
+import { told } from './findings.ts';
 import { releaseMesh } from './releases.ts';
 import { hostOf } from './scenario.ts';
 
@@ -55,7 +56,7 @@ export function usersMesh(hosts = 3) {
       const answer = command(mesh, hostOf(mesh, index), { ...searched(what, index), user });
       runUntilTrue(mesh, 5_000, () => answer.result !== null);
       runFor(mesh, 2_000);
-      return answer.result?.ok ? '' : (answer.result?.failure.message ?? 'no answer');
+      return answer.result?.ok ? '' : told(answer.result) || 'no answer';
     },
     /** The same on a copy of the state. */
     tried(what: Command, user = CI): string {

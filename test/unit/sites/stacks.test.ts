@@ -14,6 +14,7 @@ import { listRisks } from '../../../protocol/views/risks/index.ts';
 import { boot, cutPower } from '../../../sim/machine/host.ts';
 import { commandOk, heal, type Mesh, runFor, runUntilTrue, split, stateOf } from '../../../sim/mesh/mesh.ts';
 import { withStandbys } from '../../../sim/workload/standbys.ts';
+import { ofKind, told } from '../mesh/findings.ts';
 import { atRest, hostOf, runningOn, starts } from '../mesh/scenario.ts';
 import { FENCED, writerNames } from '../standby/story.ts';
 import { ask } from '../whatif/compare.ts';
@@ -94,7 +95,9 @@ describe('a stack without data', () => {
       placed(app('few', 2), { MaxReplicas: 1 }),
       placed(app('wide', 2), { Preferences }),
     ];
-    expect(deployShop(mesh, at('home', still, ...others))).toContain('does not move from h1 to site home');
+    expect(deployShop(mesh, at('home', still, ...others))).toMatch(
+      ofKind('other-site', 'from h1', 'site home'),
+    );
     expect(['edge', 'few', 'wide', 'still'].map((name) => hostsOf(mesh, name))).toEqual([
       'h1',
       'h1 h2',
@@ -118,9 +121,7 @@ describe('a stack without data', () => {
   });
 
   it('is refused with a site that no host has', () => {
-    expect(() => deployShop(twoSites(1, 1), at('hoem', app('web')))).toThrow(
-      "no host is at site 'hoem': use an existing site (home)",
-    );
+    expect(() => deployShop(twoSites(1, 1), at('hoem', app('web')))).toThrow(/'hoem'.*\(home\)/);
   });
 
   it('is placed by whatif as after the loss of a host or of the site', () => {
@@ -172,7 +173,7 @@ describe('new data', () => {
       services,
       exact: true,
     });
-    expect(JSON.stringify(result)).toContain("no host is at site 'home'");
+    expect(told(result)).toMatch(ofKind('unknown-site', 'home'));
     expect(fixes(mesh)).toEqual(['shoal host add USER@HOST --site home']);
   });
 
@@ -182,7 +183,7 @@ describe('new data', () => {
     runFor(mesh, 15_000);
     const notes = deployShop(mesh, at('home', pinned(stored('edge'), 'h1'), app('web'), stored('db')));
     runFor(mesh, 20_000);
-    expect(notes).toContain('no host at site home is available');
+    expect(notes).toMatch(ofKind('other-site', 'site home', 'wait'));
     expect([hostsOf(mesh, 'edge', 'web'), hostsOf(mesh, 'db')]).toEqual(['h1 h1', '']);
     expect(why(mesh, 'db').message).toContain('waiting for a host at site home');
     boot(hostOf(mesh, 2));
@@ -216,7 +217,7 @@ describe('new data', () => {
       services,
       volumes,
     });
-    expect(JSON.stringify(result)).toContain('tasks stay with their data, which is not at site home');
+    expect(told(result)).toMatch(ofKind('other-site', 'data', 'site home'));
     expect([homeOf(first(mesh), Source), homeOf(first(mesh), 'db')]).toEqual([id, id]);
   });
 });

@@ -6,6 +6,7 @@ import { STACK_SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { runningPlans } from '../../../sim/engine/writers.ts';
 import { type Mesh, runFor } from '../../../sim/mesh/mesh.ts';
 import { withStandbys } from '../../../sim/workload/standbys.ts';
+import { told } from '../mesh/findings.ts';
 import { release } from '../mesh/releases.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';
 
@@ -43,7 +44,7 @@ export const at = (site: string, ...specs: ServiceSpec[]): ServiceSpec[] =>
 export function deployShop(mesh: Mesh, services: ServiceSpec[]): string {
   const results = release(mesh, hostOf(mesh, 1), services, undefined, 'shop');
   runFor(mesh, 10_000);
-  return results.flatMap(({ notes = [] }) => notes).join('\n');
+  return told(results);
 }
 
 /** Names the host of each running container of these services. */

@@ -11,6 +11,7 @@ import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
 import { command, commandOk, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { withFindings } from '../../../sim/workload/search.ts';
 import { withStandbys } from '../../../sim/workload/standbys.ts';
+import { ofKind, told } from '../mesh/findings.ts';
 import { readyMesh } from '../mesh/scenario.ts';
 
 const volume = (Source?: string, Target = '/var/lib/mysql') => ({
@@ -37,14 +38,14 @@ function deployed(mesh: Mesh, services: ServiceSpec[], prune = false): string {
   );
   runFor(mesh, 15_000);
   const result = asked.result!;
-  return result.ok ? 'ok' : result.failure.message;
+  return result.ok ? 'ok' : told(result);
 }
 
 it.each([true, false])('refuses a service that is renamed together with its volume, prune: %s', (prune) => {
   const mesh = readyMesh(1);
   deployed(mesh, [WEB, db('db', [volume('data')])]);
   expect(deployed(mesh, [WEB, db('maria', [volume('new')])], prune)).toMatch(
-    /new would start empty: set `name: data`.*`shoal service rm db`/,
+    ofKind('other-folder', 'new', '`name: data`', '`shoal service rm db`'),
   );
   expect(deployed(mesh, [WEB, db('maria', [volume('data')]), db('second', [volume('new')])], prune)).toBe(
     'ok',
@@ -56,7 +57,7 @@ it('refuses a database that loses its mount, unless its data folder moves too', 
   deployed(mesh, [db('db', [volume('data'), volume('logs', '/logs')])]);
   const moved = [volume('data', '/var/lib/mariadb')];
   for (const mounts of [[], [volume()], moved])
-    expect(deployed(mesh, [db('db', mounts)])).toContain('data is no longer mounted at /var/lib/mysql');
+    expect(deployed(mesh, [db('db', mounts)])).toMatch(ofKind('other-folder', 'data', '/var/lib/mysql'));
   expect(deployed(mesh, [db('db', moved, { Args: ['--datadir=/var/lib/mariadb'] })])).toBe('ok');
 });
 

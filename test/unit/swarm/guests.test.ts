@@ -8,6 +8,7 @@ import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { load, mistakes } from '../compose/load-text.ts';
+import { ofKind, told } from '../mesh/findings.ts';
 import { atRest, hostOf, readyMesh } from '../mesh/scenario.ts';
 
 const circlesWith = (host: Host, address: string): string[][] =>
@@ -53,18 +54,18 @@ it('a read-only socket is a need, and a deploy says when a socket has all rights
       stack: 'st',
       services: load(fileOf(keys)).services,
     });
-    return Object(result).data[0].notes.join('\n');
+    return told(result);
   };
   const mount = "volumes: ['/var/run/docker.sock:/var/run/docker.sock:ro']";
-  expect(notesOf(mount)).toContain(':ro on docker.sock protects nothing');
+  expect(notesOf(mount)).toMatch(ofKind('socket-access', ':ro'));
   expect(notesOf('x-shoal: {socket: read-only}')).not.toContain('sock');
   expect([...stateOf(host).services.values()][0]?.constraints).toContain(
     'node.labels.shoal.needs==read_only_socket',
   );
   expect(
     notesOf("volumes: ['/run:/host:ro'], labels: [shoal.socket=read-only], x-shoal: {socket: read-only}"),
-  ).toContain('through its bind mount of /run');
-  expect(notesOf(mount)).toContain('no longer read-only');
+  ).toMatch(ofKind('socket-access', 'of /run'));
+  expect(notesOf(mount)).toMatch(ofKind('socket-access', 'no longer'));
   expect(() => notesOf('x-shoal: {socket: read-only, engine-socket: true}')).toThrow('cannot be read-only');
   expect(mistakes(fileOf('x-shoal: {socket: readonly}'))[0]).toContain('expected read-only');
 });

@@ -14,7 +14,7 @@ import {
   serviceSpec,
   stateOf,
 } from '../../../../sim/mesh/mesh.ts';
-import { finding } from '../findings.ts';
+import { finding, ofKind, told } from '../findings.ts';
 import { atRest, hostOf } from '../scenario.ts';
 
 const [AMD, ARM] = ['linux/amd64', 'linux/arm64'];
@@ -44,7 +44,7 @@ function refusal(mesh: Mesh, what: Command): string {
   const answer = command(mesh, hostOf(mesh, 1), what);
   runFor(mesh, 2_000);
   expect(answer.result?.ok).toBe(false);
-  return JSON.stringify(answer.result);
+  return told(answer.result);
 }
 
 const hostsAtWork = (mesh: Mesh): string[] =>
@@ -83,15 +83,14 @@ it('an image that no host can run is refused, and the former release stays', () 
   const mesh = mixedMesh();
   carryOut(mesh, deployOf('web:1', [AMD, ARM], GLOBAL));
   const before = containers(mesh);
-  const cause =
-    'is for linux/s390x, but no host has that CPU architecture (the eligible hosts are linux/amd64, linux/arm64)';
-  expect(refusal(mesh, deployOf('web:2', ['linux/s390x'], GLOBAL))).toContain(cause);
+  const cause = ofKind('processors', 'linux/s390x', 'linux/amd64, linux/arm64');
+  expect(refusal(mesh, deployOf('web:2', ['linux/s390x'], GLOBAL))).toMatch(cause);
   const platforms = { images: { 'web:2': ['linux/s390x'] } };
-  expect(
-    refusal(mesh, { command: 'update', service: 'web', change: { image: 'web:2' }, platforms }),
-  ).toContain(cause);
-  expect(refusal(mesh, deployOf('web:2', [AMD], GLOBAL))).toContain(
-    'its task on h3 (linux/arm64) would stop',
+  expect(refusal(mesh, { command: 'update', service: 'web', change: { image: 'web:2' }, platforms })).toMatch(
+    cause,
+  );
+  expect(refusal(mesh, deployOf('web:2', [AMD], GLOBAL))).toMatch(
+    ofKind('processors', 'h3 (linux/arm64)', 'stop'),
   );
   expect(containers(mesh)).toEqual(before);
 });

@@ -14,6 +14,7 @@ import {
   serviceSpec,
   stateOf,
 } from '../../../../sim/mesh/mesh.ts';
+import { ofKind, told } from '../findings.ts';
 import { atRest, hostOf, readyMesh } from '../scenario.ts';
 
 const joining = (name: string, joins: string, over: Partial<ServiceSpec> = {}, Image = name): ServiceSpec =>
@@ -169,16 +170,16 @@ it.each([
   [
     'that join each other',
     [joining('vpn', 'network=client'), joining('client', 'network=vpn')],
-    'services depend on each other in a cycle: vpn -> client -> vpn',
+    ofKind('start-order', 'vpn -> client -> vpn'),
   ],
   [
     'that join a name no service can have',
     [joining('client', `network=${'a'.repeat(64)}`)],
-    expect.stringContaining('expected words such as network=shop_vpn'),
+    /network=shop_vpn/,
   ],
 ])('a deploy of services %s is refused', (_what, services, message) => {
   const mesh = readyMesh(1);
   const answer = command(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services });
   runFor(mesh, 1_000);
-  expect(answer.result).toMatchObject({ ok: false, failure: { message } });
+  expect(told(Object(answer.result).failure)).toMatch(message);
 });

@@ -12,6 +12,7 @@ import { type ClonePlan, planClone } from '../../../../protocol/views/clone/plan
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
 import { alive, command, commandOk, runFor, runUntilTrue, stateOf } from '../../../../sim/mesh/mesh.ts';
+import { ofKind, told } from '../findings.ts';
 import { atRest, hostOf, readyMesh, runningOn } from '../scenario.ts';
 
 const service = (name: string, container: object = {}, more: Partial<ServiceSpec> = {}): ServiceSpec => ({
@@ -50,7 +51,7 @@ function shop(services: ServiceSpec[]) {
   const refusalOf = (order: Command): string | undefined => {
     const answer = command(mesh, alive(mesh)[0]!, order);
     runFor(mesh, 500);
-    return answer.result?.ok === false ? answer.result.failure.message : undefined;
+    return answer.result?.ok === false ? told(answer.result) : undefined;
   };
   const plan = (choice: CloneChoice = { from: 'live' }, as = 'try') => planClone(state(), 'shop', as, choice);
   const files = [{ kind: 'secret' as const, name: 'pass', bytes: new Uint8Array(1), isFolder: false }];
@@ -96,16 +97,18 @@ describe('a clone', () => {
       ...app,
       TaskTemplate: { ContainerSpec: { ...app.TaskTemplate.ContainerSpec, ...more } },
     });
-    expect(deploy({ ...APP, Name: 'try_app' })).toContain('would break its isolation');
-    expect(deploy({ ...service('new'), Name: 'try_new' })).toContain('would break its isolation');
+    expect(deploy({ ...APP, Name: 'try_app' })).toMatch(ofKind('isolation', 'shoal stack rm try'));
+    expect(deploy({ ...service('new'), Name: 'try_new' })).toMatch(ofKind('isolation', 'shoal stack rm try'));
     expect(deploy({ ...app, EndpointSpec: APP.EndpointSpec })).toContain('publishes a port');
-    expect(deploy({ ...app, Networks: [{ Target: 'shop_default' }] })).toContain(
-      'is on the network shop_default',
+    expect(deploy({ ...app, Networks: [{ Target: 'shop_default' }] })).toMatch(
+      ofKind('isolation', 'shop_default'),
     );
     expect(deploy(container({ Mounts: [volume('shop_data')] }))).toContain('mounts shop_data');
     expect(deploy(container({ Mounts: [bind('/srv/uploads')] }))).toContain('mounts /srv/uploads');
     const routes = readRoutes('try.example.test') as Route[];
-    expect(refusalOf({ command: 'expose', service: 'try_app', routes })).toContain('cannot have a domain');
+    expect(refusalOf({ command: 'expose', service: 'try_app', routes })).toMatch(
+      ofKind('isolation', 'domain'),
+    );
     expect(deploy(container({ Env: ['A=1'] }))).toBeUndefined();
   });
 
@@ -216,8 +219,8 @@ it('drills come once for each tick, and a failed one is an alert until one succe
     stack: 'shop',
     services: [drill(settings)],
   });
-  expect(refusalOf(deploy({ schedule: 'daily' }))).toContain('is not a cron expression');
-  expect(refusalOf(deploy({ chek: {} }))).toContain('not a drill setting');
+  expect(refusalOf(deploy({ schedule: 'daily' }))).toMatch(ofKind('drills', 'cron'));
+  expect(refusalOf(deploy({ chek: {} }))).toMatch(ofKind('drills', 'drill setting'));
   atRest(mesh, 30_000);
   give(deploy({ schedule: '*/20 * * * * *' }));
   runUntilTrue(

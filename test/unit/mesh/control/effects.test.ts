@@ -6,6 +6,7 @@ import { droppedOptionNotes } from '../../../../protocol/control/notes/dropped-o
 import { hostBody, hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { deploy, type Mesh, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { load } from '../../compose/load-text.ts';
+import { fileNote } from '../findings.ts';
 import { atRest, hostOf, readyMesh } from '../scenario.ts';
 
 const PATH = '/srv/shop/init';
@@ -107,21 +108,21 @@ describe('options that an engine leaves out', () => {
     const healthcheck = { test: 'true', start_period: '1m', start_interval: '1s' };
     expect(notes({ healthcheck })).toBe('');
     hostBody(state, state.self)!.engineVersion = '20.10.24+dfsg1';
-    expect(notes({ healthcheck })).toContain(
-      `start_interval needs Docker 25 or newer, and has no effect on ${nameOf(mesh, 1)} (20.10.24+dfsg1):`,
+    expect(notes({ healthcheck })).toMatch(
+      new RegExp(`start_interval.*Docker 25.*${nameOf(mesh, 1)} \\(20.10.24.dfsg1\\):`),
     );
     const placement = { constraints: [`node.hostname==${nameOf(mesh, 2)}`] };
     expect(notes({ healthcheck, deploy: { placement } })).toBe('');
   });
 
   it.each([
-    [{ healthcheck: { test: 'true', start_interval: '1s' } }, 'no effect without start_period'],
-    [{ mem_swappiness: 0 }, 'mem_swappiness has no effect on hosts with cgroup v2'],
-    [{ oom_kill_disable: true }, 'oom_kill_disable has no effect on hosts with cgroup v2'],
-    [{ blkio_config: { weight: 300 } }, 'the weights of blkio_config'],
-    [{ shm_size: '1g', ipc: 'host' }, 'shm_size has no effect'],
-    [{ mem_limit: '64m', mem_reservation: '1g' }, 'reservation is above its limit'],
-  ])('%j gets a note', (more, text) => expect(notes(more)).toContain(text));
+    [{ healthcheck: { test: 'true', start_interval: '1s' } }, /start_interval.*start_period/],
+    [{ mem_swappiness: 0 }, /mem_swappiness.*cgroup v2/],
+    [{ oom_kill_disable: true }, /oom_kill_disable.*cgroup v2/],
+    [{ blkio_config: { weight: 300 } }, /blkio_config/],
+    [{ shm_size: '1g', ipc: 'host' }, /shm_size.*ipc/],
+    [{ mem_limit: '64m', mem_reservation: '1g' }, /reservation.*limit/],
+  ])('%j gets a note', (more, text) => expect(notes(more)).toMatch(text));
 
   it('has no note for options that take effect', () => {
     expect(notes({ shm_size: '1g', ipc: 'shareable', mem_reservation: '1g' })).toBe('');
@@ -129,8 +130,6 @@ describe('options that an engine leaves out', () => {
 
   it('tells of a tmpfs that a volume hides', () => {
     const { notes: told } = load('services: {db: {image: x, tmpfs: /data, volumes: [/data]}}');
-    expect(told.map(({ message }) => message)).toContain(
-      'no effect, since /data is also mounted under volumes',
-    );
+    expect(told).toContainEqual(fileNote('no-effect', '/data .*volumes'));
   });
 });

@@ -7,6 +7,7 @@ import { listVolumes } from '../../../../protocol/views/queries/volumes.ts';
 import { renew } from '../../../../sim/faults/upgrade.ts';
 import { boot, cutPower } from '../../../../sim/machine/host.ts';
 import { runFor } from '../../../../sim/mesh/mesh.ts';
+import { ofKind } from '../findings.ts';
 import { infoOf } from '../releases.ts';
 import { hostOf } from '../scenario.ts';
 import { addTooOldHost } from '../too-old.ts';
@@ -111,12 +112,12 @@ it('the volumes of a removed stack expire too, and a new deploy takes them up', 
 
 it('is refused for a stack that exists without it, and for volumes that exist', () => {
   const { mesh, tell } = withPreview(preview());
-  expect(tell(preview(WEEK))).toContain('pr-1 already exists and was deployed without --expires');
+  expect(tell(preview(WEEK))).toMatch(ofKind('expiry-settings', 'pr-1', 'without --expires'));
   tell({ command: 'removeStack', stack: 'pr-1' });
   expect(tell(preview(WEEK))).toContain('the volume pr-1_data already exists');
   tell(deploying(null, [spec('pr-4_db')]));
-  expect(tell(deploying('pr-4', [spec('pr-4_db')], WEEK))).toContain(
-    'already exists and was deployed without',
+  expect(tell(deploying('pr-4', [spec('pr-4_db')], WEEK))).toMatch(
+    ofKind('expiry-settings', 'pr-4', 'without --expires'),
   );
   const second = (volumes: object) =>
     deploying('pr-2', [spec('pr-2_db', { Mounts: [volume('pr-2_data')] })], { ...WEEK, volumes });

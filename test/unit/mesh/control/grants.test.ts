@@ -9,6 +9,7 @@ import { carryOut } from '../../../../protocol/control/commands/execute.ts';
 import { listGrants } from '../../../../protocol/control/users/grants.ts';
 import { read } from '../../../../protocol/model/objects/store.ts';
 import { stackGrants } from '../../../../protocol/model/objects/types/stack-grants.ts';
+import { ofKind } from '../findings.ts';
 import { CI, content, deploying, PRIVILEGED, secret, spec, usersMesh, volume } from '../users.ts';
 
 const KEY = secret('mail_key');
@@ -80,7 +81,7 @@ it.each(['a deployer', 'an admin'])('a domain that %s has made private does not 
   }
   must(REMOVAL, CI);
   expect(tried(shop(web({}, DOMAIN)))).toContain('`shoal.access: staff`: add that label');
-  expect(tell(shop(web({}, DOMAIN)))).toContain('shop.test would lose its access rule');
+  expect(tell(shop(web({}, DOMAIN)))).toMatch(ofKind('access-rules', 'shop.test', 'lose'));
   expect(tried(shop(withRule('staff')))).toBe('');
   must(shop(withRule('public')));
   must(REMOVAL, CI);

@@ -11,6 +11,7 @@ import {
 import { STACK_LABEL } from '../../../../protocol/base/formats/spec.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { command, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
+import { ofKind, told } from '../findings.ts';
 import { AFTER_MIGRATION, releaseMesh, service } from '../releases.ts';
 import { hostOf } from '../scenario.ts';
 
@@ -34,8 +35,10 @@ function operators() {
   function give(what: Command, waitMs = 20_000): { refusal?: string; notes?: string[] } {
     const answer = command(mesh, host, what);
     runFor(mesh, waitMs);
-    if (!answer.result?.ok) return { refusal: answer.result?.failure.message ?? 'no answer' };
-    return { notes: ([answer.result.data].flat() as DeployResult[]).flatMap((one) => one?.notes ?? []) };
+    if (!answer.result?.ok) return { refusal: told(answer.result) || 'no answer' };
+    return {
+      notes: ([answer.result.data].flat() as DeployResult[]).flatMap((one) => one?.findings ?? []).map(told),
+    };
   }
   const deploy = (stack: string, services: ServiceSpec[], waitMs?: number) =>
     give({ command: 'deploy', stack, services }, waitMs);
@@ -82,7 +85,7 @@ describe.each([
     deploy('shop', [having(service('web:1'))]);
     const web = { ...service('web:2'), UpdateConfig: { FailureAction: 'rollback' as const } };
     const { notes } = deploy('shop', [web, having(service('proxy:1'))]);
-    expect(notes?.filter((note) => note.includes('rolls back'))).toEqual([expect.stringMatching(taken)]);
+    expect(notes?.filter((note) => ofKind('way-back').test(note))).toEqual([expect.stringMatching(taken)]);
   });
 
   it('is taken while the release that has it waits', () => {
@@ -115,8 +118,8 @@ describe('an old fault', () => {
     expect(give({ command: 'deploy', stack: 'shop', services: [dependingOn('db')], prune: true })).toEqual(
       ACCEPTED,
     );
-    expect(deploy('shop', [dependingOn('db')]).notes).toContain(
-      'service app depends on db, which does not exist',
+    expect(deploy('shop', [dependingOn('db')]).notes).toContainEqual(
+      expect.stringMatching(ofKind('start-order', 'app', 'db', 'not exist')),
     );
     expect(deploy('shop', [dependingOn('db', 'cache')]).refusal).toContain('depends on cache');
   });
@@ -132,7 +135,7 @@ it('a private domain does not open when its service is pruned and another one ha
   deploy('shop', [open]);
   expect(give({ command: 'deploy', stack: null, services: [withRule], exact: true })).toEqual(ACCEPTED);
   const { refusal } = give({ command: 'deploy', stack: 'shop', services: [open], prune: true });
-  expect(refusal).toContain('shop.test would lose its access rule');
+  expect(refusal).toMatch(ofKind('access-rules', 'shop.test', 'lose'));
 });
 
 describe('the host with the data', () => {
@@ -149,7 +152,7 @@ describe('the host with the data', () => {
     deploy('shop', [database('db:1', 'h3')]);
     deploy('shop', [database('db:2', 'h1')]);
     expect(give({ command: 'rollback', service: 'db' }).refusal).toMatch(
-      /data on h1, but its constraints rule out/,
+      ofKind('data-apart', 'data on h1', 'constraints'),
     );
     expect(imageOf('db')).toBe('db:2');
   });

@@ -24,6 +24,7 @@ import {
   runUntilTrue,
   stateOf,
 } from '../../../../sim/mesh/mesh.ts';
+import { ofKind, told } from '../findings.ts';
 import { atRest, readyMesh } from '../scenario.ts';
 
 const SETTINGS = { to: '/mnt/b', schedule: '*/20 * * * * *', password: 'shop_pass' };
@@ -47,7 +48,7 @@ const deployOf = (spec: ServiceSpec): Command => ({
 function refusalOf(mesh: Mesh, order: Command): string | undefined {
   const answer = command(mesh, alive(mesh)[0]!, order);
   runFor(mesh, 100);
-  return answer.result?.ok === false ? answer.result.failure.message : undefined;
+  return answer.result?.ok === false ? told(answer.result) : undefined;
 }
 
 function shop(settings: Partial<BackupSettings> = {}) {
@@ -161,14 +162,14 @@ describe('backups on a schedule', () => {
     const mesh = readyMesh(1);
     const wrong: [object, string][] = [
       [{ password: 'other' }, '`shoal secret set --standalone other FILE`'],
-      [{ schedule: 'daily' }, 'is not a cron expression'],
-      [{ kep: { last: 1 } }, 'has a key that is not a backup setting'],
+      [{ schedule: 'daily' }, 'cron'],
+      [{ kep: { last: 1 } }, 'backup setting'],
       [{ keep: {} }, '`keep` has no rule'],
-      [{ volume: 'shop_other' }, 'does not mount this volume'],
+      [{ volume: 'shop_other' }, 'not mount'],
       [{ to: 's3:there/bucket' }, 'need `credentials`'],
     ];
     for (const [settings, message] of wrong)
-      expect(refusalOf(mesh, deployOf(db(settings)))).toContain(message);
+      expect(refusalOf(mesh, deployOf(db(settings)))).toMatch(ofKind('backup-settings', message));
   });
 });
 

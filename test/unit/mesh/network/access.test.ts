@@ -9,6 +9,7 @@ import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
 import { command, heal, runFor, runUntilTrue, split, stateOf } from '../../../../sim/mesh/mesh.ts';
+import { ofKind, told } from '../findings.ts';
 import { AFTER_MIGRATION, imagesOf, releaseMesh, service } from '../releases.ts';
 import { hostOf } from '../scenario.ts';
 import { addTooOldHost } from '../too-old.ts';
@@ -30,7 +31,7 @@ function withRule() {
     const answer = command(mesh, hostOf(mesh, index), what);
     runUntilTrue(mesh, 5_000, () => answer.result !== null);
     runFor(mesh, 1_500);
-    return answer.result?.ok ? '' : JSON.stringify(answer.result);
+    return answer.result?.ok ? '' : told(answer.result);
   }
   const putRule = (value: object, index = 1) =>
     tell({ command: 'putObject', type: 'access-rule', name: 'staff', value }, index);
@@ -80,7 +81,7 @@ it('a file that has lost its rule is refused until it says public, also under an
   const { deploy, served } = withRule();
   deploy([web(PROTECTED)]);
   for (const spec of [web(HOST), web({}), web({ 'shoal.host': 'b.test' }), web(HOST, {}, 'site:1')])
-    expect(deploy([spec], { prune: true })).toContain('would lose its access rule');
+    expect(deploy([spec], { prune: true })).toMatch(ofKind('access-rules', 'lose'));
   expect(deploy([web(HOST, { 'shoal.access': 'public' })])).toBe('');
   expect(served()).toEqual(['a.test open', 'older hosts too']);
 });

@@ -79,9 +79,8 @@ describe('a port on every host', () => {
     as('shop_old', false);
     expect(as('shop_new', false)).toMatchObject({
       failure: {
-        message: expect.stringContaining(
-          'shop_old, which is not part of this deploy: repeat the command with --prune',
-        ),
+        kind: 'ports',
+        message: expect.stringMatching(/shop_old.*--prune/),
       },
     });
     expect(as('shop_new', true)).toMatchObject({ ok: true });

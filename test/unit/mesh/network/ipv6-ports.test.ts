@@ -4,6 +4,7 @@ import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import type { PortConfig } from '../../../../protocol/base/contract/spec.ts';
 import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
 import { deploy, runFor, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
+import { ofKind, told } from '../findings.ts';
 import { atRest, hostOf, readyMesh } from '../scenario.ts';
 
 const PORT: PortConfig = { TargetPort: 80, PublishedPort: 8080 };
@@ -19,10 +20,10 @@ it('a deploy names the hosts with IPv6, for as long as they have it', () => {
     runFor(mesh, 2_000);
   };
   const answerTo = (port: PortConfig): string =>
-    JSON.stringify(deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 1, { EndpointSpec: { Ports: [port] } })));
+    told(deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 1, { EndpointSpec: { Ports: [port] } })).result);
   expect(answerTo(PORT)).not.toContain('IPv6');
   report({ hasIpv6: true });
-  expect(answerTo(PORT)).toContain(`web: IPv6 clients of ${hostOf(mesh, 2).name} get no answer at 8080/tcp`);
+  expect(answerTo(PORT)).toMatch(ofKind('ipv4-only', 'web', hostOf(mesh, 2).name, '8080/tcp'));
   expect(answerTo({ ...PORT, PublishMode: 'host' })).not.toContain('IPv6');
   report({});
   expect(answerTo(PORT)).not.toContain('IPv6');

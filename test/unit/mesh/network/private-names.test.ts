@@ -28,6 +28,7 @@ import { listDomains } from '../../../../protocol/views/queries/domains.ts';
 import { listRisks } from '../../../../protocol/views/risks/index.ts';
 import { runFor } from '../../../../sim/mesh/mesh.ts';
 import { madeUpKey } from '../../made-up-key.ts';
+import { ofKind } from '../findings.ts';
 import { CI, deploying, spec, usersMesh } from '../users.ts';
 
 const BELOW = '*.preview.test';
@@ -111,8 +112,12 @@ it('a private service that gets another name must say if that is public', () => 
   const grants = [{ kind: 'domain', name: 'stage.test' } as const];
   expect(answer({ command: 'grant', stack: 'shop', grants })).toContain('stage.test has no access rule');
   const routes = readRoutes('stage.test') as [];
-  expect(tell({ command: 'expose', service: 'shop_web', routes })).toContain('stage.test has no access rule');
-  expect(deploy(site('shop_web', 'stage.test'))).toContain('stage.test has no access rule');
+  expect(tell({ command: 'expose', service: 'shop_web', routes })).toMatch(
+    ofKind('access-rules', 'stage.test', 'no access rule'),
+  );
+  expect(deploy(site('shop_web', 'stage.test'))).toMatch(
+    ofKind('access-rules', 'stage.test', 'no access rule'),
+  );
   expect(deploy(site('shop_web', 'stage.test', 'public'))).toBe('');
 });
 

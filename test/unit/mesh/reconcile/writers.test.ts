@@ -7,6 +7,7 @@ import { whyBlocked, writerOf } from '../../../../protocol/model/volumes/writers
 import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { command, commandOk, heal, type Mesh, runFor, split, stateOf } from '../../../../sim/mesh/mesh.ts';
+import { ofKind, told } from '../findings.ts';
 import { atRest, hostOf, readyMesh } from '../scenario.ts';
 
 const writer = (name: string, over: Partial<ServiceSpec> = {}): ServiceSpec => ({
@@ -116,7 +117,7 @@ it('a deploy that names a service of another stack is refused', () => {
     services: [writer('x_db')],
   });
   runFor(mesh, 100);
-  expect(JSON.stringify(answer.result)).toContain('service shop_x_db belongs to the stack shop');
+  expect(told(answer.result)).toMatch(ofKind('other-stack', 'shop_x_db', 'stack shop'));
 });
 
 describe('a container that shoal has not started', () => {

@@ -7,6 +7,7 @@ import { listVolumes } from '../../../../../protocol/views/queries/volumes.ts';
 import { running } from '../../../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../../../sim/machine/host.ts';
 import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../../../sim/mesh/mesh.ts';
+import { ofKind, told } from '../../findings.ts';
 import { atRest, hostOf, readyMesh } from '../../scenario.ts';
 
 const using = (mounts: object[], replicas = 1, Constraints: string[] = []): ServiceSpec =>
@@ -131,9 +132,9 @@ it('a deploy from another checkout gets no other folder in place of the one with
     runFor(mesh, 1_000);
     return asked.result;
   };
-  const message = `service web: its data is in ${old} on h1. Use that path, or copy the folder and run \`shoal volume use ${other} h1\``;
+  const refusal = ofKind('other-folder', 'web', `${old} on h1`, `shoal volume use ${other} h1`);
   for (const found of [[], [second.id], [first.id, second.id]])
-    expect(deployOther(found)).toMatchObject({ failure: { message } });
+    expect(told(Object(deployOther(found)).failure)).toMatch(refusal);
   first.engine.volumes.set(other, 0);
   expect(deployOther([first.id])).toMatchObject({ ok: true });
   atRest(mesh, 20_000);

@@ -10,6 +10,7 @@ import { tasksOf } from '../../../../../protocol/views/queries/tasks.ts';
 import { boot, cutPower } from '../../../../../sim/machine/host.ts';
 import { command, type Mesh, runFor, serviceSpec, stateOf } from '../../../../../sim/mesh/mesh.ts';
 import { withFindings } from '../../../../../sim/workload/search.ts';
+import { ofKind, told } from '../../findings.ts';
 import { atRest, hostOf, readyMesh } from '../../scenario.ts';
 
 const db = (name: string, Source: string, Constraints: string[] = []): ServiceSpec =>
@@ -24,11 +25,11 @@ const db = (name: string, Source: string, Constraints: string[] = []): ServiceSp
     },
   });
 
-/** Returns the answer of the first host as text. */
+/** Returns the answer of the first host as JSON, and then its findings. */
 function said(mesh: Mesh, wanted: Command): string {
   const asked = command(mesh, hostOf(mesh, 1), wanted);
   runFor(mesh, 4_000);
-  return JSON.stringify(asked.result);
+  return `${JSON.stringify(asked.result)}\n${told(asked.result)}`;
 }
 
 function deployed(mesh: Mesh, stack: string, spec: ServiceSpec, volumes?: VolumeFindings): string {
@@ -44,44 +45,46 @@ it('an empty folder does not win over a filled one, and a filled one names its r
     empty: { [path]: empty },
     silent: [],
   });
-  expect(deployed(mesh, 'a', db('a_db', '/a'), findings('/a', [h1, h2], [h1]))).toContain(
-    'bind mount /a exists on h1 and h2, and is empty on h1: choose one with `shoal volume use /a h2`, then',
+  expect(deployed(mesh, 'a', db('a_db', '/a'), findings('/a', [h1, h2], [h1]))).toMatch(
+    ofKind('volume-search', '/a', 'h1 and h2', 'empty on h1', '`shoal volume use /a h2`'),
   );
   expect(deployed(mesh, 'a', db('a_db', '/a'), findings('/a', [h1, h2], [h1, h2]))).toContain('"notes":[]');
-  expect(deployed(mesh, 'b', db('b_db', '/b'), findings('/b', [h1, h2], []))).toContain(
-    'b_db uses /b on h1, and ignores the files in that folder on h2: `shoal volume use /b h2`',
+  expect(deployed(mesh, 'b', db('b_db', '/b'), findings('/b', [h1, h2], []))).toMatch(
+    ofKind('ignored-files', 'b_db uses /b on h1', 'h2', '`shoal volume use /b h2`'),
   );
-  expect(deployed(mesh, 'c', db('c_db', '/c', ['node.hostname==h1']), findings('/c', [h2], []))).toContain(
-    'c_db starts empty in /c on h1, and ignores the files in that folder on h2',
+  expect(deployed(mesh, 'c', db('c_db', '/c', ['node.hostname==h1']), findings('/c', [h2], []))).toMatch(
+    ofKind('ignored-files', 'c_db', 'empty', '/c on h1', 'h2'),
   );
   // Another checkout on the same host has the folder too, with nothing in it.
-  expect(deployed(mesh, 'c', db('c_db', '/d'), findings('/d', [h1], [h1]))).toContain(
-    'its data is in /c on h1',
+  expect(deployed(mesh, 'c', db('c_db', '/d'), findings('/d', [h1], [h1]))).toMatch(
+    ofKind('other-folder', '/c on h1'),
   );
 });
+
+/** It ends with the stack that has the data, and so advises nothing. */
+const OF_LIVE_STACK = /\[empty-start\].*shop_data on h1.* stack shop$/m;
 
 it('a renamed volume is refused, and a renamed stack or service names the data that it leaves aside', () => {
   const mesh = readyMesh(1);
   expect(deployed(mesh, 'shop', db('shop_db', 'shop_data'))).toContain('"notes":[]');
-  expect(deployed(mesh, 'shop', db('shop_db', 'shop_pg'))).toContain(
-    'its data is in shop_data on h1, and shop_pg would start empty: set `name: shop_data` on the volume',
+  expect(deployed(mesh, 'shop', db('shop_db', 'shop_pg'))).toMatch(
+    ofKind('other-folder', 'shop_data on h1', 'shop_pg', '`name: shop_data`'),
   );
   const planned = (stack: string, spec: ServiceSpec): string => {
     const wanted = withFindings(mesh, hostOf(mesh, 1), { command: 'deploy', stack, services: [spec] });
-    return wanted.command === 'deploy' ? JSON.stringify(planDeploy(stateOf(hostOf(mesh, 1)), wanted)) : '';
+    return wanted.command === 'deploy' ? told(planDeploy(stateOf(hostOf(mesh, 1)), wanted)) : '';
   };
-  const note = 'is new and starts empty, while there is data in shop_data on h1';
+  const note = ofKind('empty-start', 'shop_data on h1', '`name: shop_data`');
   const renames = () => [
     planned('store', db('store_db', 'store_data')),
     planned('shop', db('shop_pg', 'shop_pg')),
   ];
-  const ofLiveStack = 'is new and starts empty, while the data in shop_data on h1 stays with the stack shop"';
-  expect(renames()).toEqual([expect.stringContaining(ofLiveStack), expect.stringContaining(note)]);
-  expect(planned('blog', db('blog_cache', 'blog_data'))).not.toContain(note);
-  expect(planned('store', db('store_db', 'shop_data'))).not.toContain(note);
+  expect(renames()).toEqual([expect.stringMatching(OF_LIVE_STACK), expect.stringMatching(note)]);
+  expect(planned('blog', db('blog_cache', 'blog_data'))).not.toMatch(note);
+  expect(planned('store', db('store_db', 'shop_data'))).not.toMatch(note);
   said(mesh, { command: 'removeStack', stack: 'shop' });
-  expect(renames()).toEqual([expect.stringContaining(note), expect.stringContaining(note)]);
-  expect(planned('blog', db('blog_db', 'blog_files'))).not.toContain(note);
+  expect(renames()).toEqual([expect.stringMatching(note), expect.stringMatching(note)]);
+  expect(planned('blog', db('blog_db', 'blog_files'))).not.toMatch(note);
 });
 
 it('a new stack is not advised to mount the volume of a drill, or an unused one of a stack that exists', () => {
@@ -90,17 +93,15 @@ it('a new stack is not advised to mount the volume of a drill, or an unused one 
   expect(deployed(mesh, 'shop', db('shop_db', 'shop_data'))).toContain('"notes":[]');
   deployed(mesh, 'shop', db('shop_files', 'uploads'));
   said(mesh, { command: 'removeServices', services: ['shop_db'] });
-  expect(deployed(mesh, 'pr1', db('pr1_db', 'pr1_data'))).toContain(
-    'shop_data on h1 stays with the stack shop"',
-  );
+  expect(deployed(mesh, 'pr1', db('pr1_db', 'pr1_data'))).toMatch(OF_LIVE_STACK);
 });
 
 it('a swap of two volumes that exist says so, also by a rollback', () => {
   const mesh = readyMesh(1);
   deployed(mesh, 'shop', db('shop_db', 'old'));
   hostOf(mesh, 1).engine.volumes.set('new', 0);
-  expect(deployed(mesh, 'shop', db('shop_db', 'new'))).toContain(
-    '/data now mounts new. Its previous data is kept',
+  expect(deployed(mesh, 'shop', db('shop_db', 'new'))).toMatch(
+    ofKind('swapped-volume', '/data', 'new', 'in old'),
   );
   atRest(mesh, 30_000);
   expect(said(mesh, { command: 'rollback', service: 'shop_db' })).toMatch(/swapped-volume.* in new/);
@@ -173,5 +174,5 @@ it('a global service names the hosts that lack its external volume', () => {
   const mesh = readyMesh(2);
   const spec = { ...db('s_db', 'data'), Mode: { Global: {} } };
   const findings = { found: {}, silent: [], lacking: { data: [hostOf(mesh, 2).id] } };
-  expect(deployed(mesh, 's', spec, findings)).toContain('external volume data does not exist on h2, so');
+  expect(deployed(mesh, 's', spec, findings)).toMatch(ofKind('missing-volume', 'data', 'on h2,'));
 });

@@ -81,15 +81,16 @@ it('a deploy is refused if a task could never reach its data', () => {
     TaskTemplate: { ContainerSpec: { Image: 'db:1', Mounts: [mount('a'), mount('b')] } },
   });
   const apart = { found: { a: [first.id], b: [second.id] }, silent: [] };
-  const both =
-    'service two: one task cannot mount both a on h1 and b on h2, since they are on different hosts';
-  expect(answerTo(mesh, { ...deployOf(two), volumes: apart })).toMatchObject({ failure: { message: both } });
+  const both = expect.stringMatching(/two.* a on h1 .* b on h2/);
+  expect(answerTo(mesh, { ...deployOf(two), volumes: apart })).toMatchObject({
+    failure: { kind: 'data-apart', message: both },
+  });
 
   const elsewhere = { ...db.TaskTemplate, Placement: { Constraints: ['node.hostname==h1'] } };
   const volumes = { found: { data: [second.id] }, silent: [] };
-  const ruledOut = expect.stringMatching(/its data is in data on h2, but its constraints rule out/);
+  const ruledOut = expect.stringMatching(/data on h2.*constraints/);
   expect(answerTo(mesh, { ...deployOf({ ...db, TaskTemplate: elsewhere }), volumes })).toMatchObject({
-    failure: { message: ruledOut },
+    failure: { kind: 'data-apart', message: ruledOut },
   });
 });
 

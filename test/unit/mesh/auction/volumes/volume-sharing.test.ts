@@ -1,6 +1,5 @@
 /** Whether replicas share a volume is settled when it is made: later services change nothing about existing data (rule D9). */
 import { expect, it } from 'vitest';
-import type { DeployResult } from '../../../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import {
   EXTERNAL_LABEL,
@@ -17,6 +16,7 @@ import {
   runFor,
   serviceSpec,
 } from '../../../../../sim/mesh/mesh.ts';
+import { ofKind, told } from '../../findings.ts';
 import { atRest, hostOf, idsOf, readyMesh } from '../../scenario.ts';
 
 const using = (name: string, replicas: number, over: Partial<ServiceSpec> = {}): ServiceSpec =>
@@ -90,13 +90,7 @@ it('replicas share an external volume, and the label that says so replaces no co
   expect(mounted(mesh)).toEqual(['data', 'data', 'data']);
 });
 
-const notesOf = ({ result }: Answer): string =>
-  result?.ok
-    ? [result.data]
-        .flat()
-        .flatMap((one) => (one as DeployResult).notes ?? [])
-        .join('\n')
-    : 'refused';
+const notesOf = ({ result }: Answer): string => (result?.ok ? told(result.data) : 'refused');
 
 const asOne = (replicas: number): ServiceSpec => {
   const VolumeOptions = { Labels: { [SAME_HOST_LABEL]: 'true' } };
@@ -107,7 +101,7 @@ const asOne = (replicas: number): ServiceSpec => {
 it('a command that gives replicas a volume each says so, and only that command', () => {
   const mesh = readyMesh(3);
   const host = hostOf(mesh, 1);
-  const EACH = /db: each replica has a volume of its own \(data, data\.2 .*same_host: true/;
+  const EACH = ofKind('replica-volumes', 'db:', '(data, data.2 ', 'same_host: true');
   expect(notesOf(deploy(mesh, host, using('db', 2)))).toMatch(EACH);
   atRest(mesh, 10_000);
   expect(notesOf(deploy(mesh, host, using('db', 2)))).toBe('');
@@ -131,7 +125,7 @@ it('replicas that ask for one volume later get the first one, and the others kee
   atRest(mesh, 10_000);
   const before = volumes(mesh);
   expect(notesOf(deploy(mesh, hostOf(mesh, 1), asOne(3)))).toMatch(
-    /use data from now on.* data\.2, data\.3 /,
+    ofKind('replica-volumes', 'use data ', 'data.2, data.3 '),
   );
   atRest(mesh, 90_000);
   expect(mounted(mesh)).toEqual(['data', 'data', 'data']);
@@ -144,7 +138,7 @@ it.each([false, true])('a rename that adds replicas says that each has a volume 
     notesOf(commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', stack: 's', services: [spec], prune }));
   deployed(using('s_old', 1));
   atRest(mesh, 10_000);
-  expect(deployed(using('s_db', 2))).toContain('s_db: each replica has a volume of its own');
+  expect(deployed(using('s_db', 2))).toMatch(ofKind('replica-volumes', 's_db:', '(data, data.2 '));
 });
 
 const deployPart = (mesh: Mesh, sharedVolumes: string[]): Answer =>
