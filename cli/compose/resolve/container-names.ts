@@ -30,8 +30,8 @@ export const applyContainerNames = ({ services }: ProjectDraft, report: Report):
     const owner = owners.get(name);
     if (owner !== undefined) problem(report, at, key, `${owner} has the name ${name} too; choose another`);
     owners.set(name, service);
-    if (name === service) continue;
-    if (isReserved(name))
+    if (name === service) note(report, 'dns-only', at, key, ONLY_IN_DNS);
+    else if (isReserved(name))
       note(report, 'no-effect', at, key, `no effect here: the name ${name} is reserved in DNS`);
     else if (services.has(name))
       note(report, 'no-effect', at, key, `no effect here: ${name} is already the name of another service`);

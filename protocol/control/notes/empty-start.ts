@@ -87,7 +87,7 @@ interface Former {
 function dataElsewhere(former: readonly Former[]): string {
   const free = former.filter(({ owner }) => owner === undefined);
   if (free[0])
-    return `while there is data in ${listed(free)}. If you renamed something, ${howToKeep(free[0].name)}`;
+    return `while there is data in ${listed(free)}. Ignore this if that data is unrelated. If you renamed something, ${howToKeep(free[0].name)}`;
   const owners = [...new Set(former.flatMap(({ owner }) => owner ?? []))];
   const stacks = owners.length === 1 ? 'stack' : 'stacks';
   return `while the data in ${listed(former)} stays with the ${stacks} ${fewOf(owners, MAX_NAMED)}`;
@@ -126,9 +126,13 @@ function formerNames(
   const ofCompose = (findings?.ofCompose ?? []).filter(
     ({ name }) => key !== null && name.endsWith(key) && !isCreated(state, name),
   );
-  return [...known, ...ofCompose]
-    .filter(({ name }) => !kept.includes(name) && !isDrillStack(name.split('_')[0] ?? ''))
-    .map(({ name, host }) => ({ name, host: hostName(state, host), owner: otherOwner(state, name, stack) }));
+  return (
+    [...known, ...ofCompose]
+      .filter(({ name }) => !kept.includes(name) && !isDrillStack(name.split('_')[0] ?? ''))
+      .map(({ name, host }) => ({ name, host: hostName(state, host), owner: otherOwner(state, name, stack) }))
+      // A stack that still exists was not renamed just because one of its volumes has the same key.
+      .filter(({ name, owner }) => owner === undefined || ofServices.includes(name))
+  );
 }
 
 /** True for the service itself, and for one of the same image that has left the file or has the same name in another stack. */

@@ -34,9 +34,10 @@ describe('container_name', () => {
     expect(notesOf(withKeys('container_name: site'))).toEqual([fileNote('dns-only', '`shoal exec`')]);
   });
 
-  it('changes nothing if it is the name of the service', () => {
-    const { services, notes } = load(withKeys('container_name: web'));
-    expect({ services, notes }).toEqual({ services: load(withKeys()).services, notes: [] });
+  it('only gives that note if it is the name of the service', () => {
+    const text = withKeys('container_name: web');
+    expect(load(text).services).toEqual(load(withKeys()).services);
+    expect(notesOf(text)).toEqual(notesOf(withKeys('container_name: site')));
   });
 
   it.each([

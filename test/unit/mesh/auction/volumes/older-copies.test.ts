@@ -93,7 +93,7 @@ it('a new stack is not advised to mount the volume of a drill, or an unused one 
   expect(deployed(mesh, 'shop', db('shop_db', 'shop_data'))).toContain('"notes":[]');
   deployed(mesh, 'shop', db('shop_files', 'uploads'));
   said(mesh, { command: 'removeServices', services: ['shop_db'] });
-  expect(deployed(mesh, 'pr1', db('pr1_db', 'pr1_data'))).toMatch(OF_LIVE_STACK);
+  expect(deployed(mesh, 'pr1', db('pr1_db', 'pr1_data'))).toContain('"notes":[]');
 });
 
 it('a swap of two volumes that exist says so, also by a rollback', () => {
