@@ -12,6 +12,7 @@ import { writeWhole } from './base/process/whole-writes.ts';
 import { firstHelp, fullHelp } from './commands/arguments/first-help.ts';
 import { addSynonyms, OTHER_WORDS, withGuess } from './commands/arguments/other-words.ts';
 import { settleNames } from './commands/arguments/service-names.ts';
+import { acceptSwitchValues } from './commands/arguments/switches.ts';
 import { usageText } from './commands/arguments/usage.ts';
 import { type CommandEntry, exampleText, type Job } from './commands/command.ts';
 import { COMMANDS } from './commands/index.ts';
@@ -69,6 +70,7 @@ const createProgram = (
     outputError: () => {},
   });
   explainInOneLine(program);
+  acceptSwitchValues(program);
   program.version(`shoal ${versionText(OWN)}`, '-v, --version', 'print the version of this program');
   addGlobals(program, globals);
   const entries: Record<string, CommandEntry> = COMMANDS;
@@ -85,6 +87,7 @@ const createProgram = (
     addSynonyms(command);
     for (const each of withSubcommands(command)) {
       explainInOneLine(each);
+      acceptSwitchValues(each);
       // `shoal agent` passes all flags on to the agent, which reads them itself.
       if (each.name() !== 'agent') addGlobals(each, globals);
     }

@@ -21,6 +21,7 @@ import { readTree } from './read/files.ts';
 import type { Position } from './read/position.ts';
 import { parseTree, type Value } from './read/tree.ts';
 import { ComposeError, createReport, type FileNote, joined, problem, type Report } from './report.ts';
+import { addMounts } from './resolve/added-mounts.ts';
 import { resolveBackups } from './resolve/backups.ts';
 import { takeFilesAlong } from './resolve/beside.ts';
 import type { ImageBuild } from './resolve/builds.ts';
@@ -111,9 +112,11 @@ const readProject = (
   report: Report,
 ) => {
   const empty: ProjectDraft = { services: new Map() };
-  const layers = readLayers(trees, originOf(choice, stack, options.cwd, report));
+  const origin = originOf(choice, stack, options.cwd, report);
+  const layers = readLayers(trees, origin);
   const project = layers.map(readLayer).reduce(mergeProjects, empty);
   selectProfiles(project, [...choice.profiles, ...profilesOfNamed(project, options)]);
+  addMounts(project, options, origin);
   return { layers, project };
 };
 

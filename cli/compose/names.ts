@@ -27,6 +27,8 @@ export interface Outline {
   services: Map<string, string[]>;
   /** the profiles that the flags or `COMPOSE_PROFILES` have chosen */
   profiles: string[];
+  /** finds a variable in the caller's environment, and then in the env files */
+  lookup: Lookup;
 }
 
 /** The `name:` of the last file that has one. */
@@ -79,9 +81,10 @@ const readAsFarAsPossible = (options: LoadOptions, report: Report): Outline => {
   const start = { file: choice.files[0]!.name, line: 1, column: 1 };
   if (fault !== undefined) problem(report, start, 'name', fault);
   if (stack === null || fault !== undefined) throw new ComposeError(report);
-  const services = profilesOf(readLayers(trees, originOf(choice, stack, options.cwd, report)));
+  const origin = originOf(choice, stack, options.cwd, report);
+  const services = profilesOf(readLayers(trees, origin));
   if (services.size === 0) problem(report, start, 'services', 'expected at least one service');
-  return { stack, services, profiles: choice.profiles };
+  return { stack, services, profiles: choice.profiles, lookup: origin.lookup };
 };
 
 /** Also throws if services may be missing, as after a broken `include`. Otherwise a command would skip them, or take them for orphans. */

@@ -63,6 +63,7 @@ type Order =
       sharedVolumes?: string[];
       named?: string[];
       renew?: boolean;
+      renewAnonymous?: boolean;
       rerun?: boolean;
       checkout?: Record<string, string>;
       liveFolders?: ProjectFolder[];

@@ -99,7 +99,7 @@ it.each([
 it.each([
   ['--dry-run stop', 'compose --dry-run'],
   ['stop -t1', 'compose stop -t'],
-  ['ps --format=json', 'compose ps --format'],
+  ['ls --format=json', 'compose ls --format'],
   ['exec -Td web sh', 'compose exec -d'],
   ['rm -f', 'compose rm'],
 ])('%s is refused before the agent is asked', async (line, subject) => {

@@ -182,12 +182,19 @@ describe('compose up', () => {
       exitCode = 0;
       return WRITTEN;
     };
-    const { code, out } = await run('compose up --no-log-prefix web');
-    expect([code, out]).toEqual([0, expect.stringMatching(/\nhello\n$/)]);
+    const { code, err } = await run('compose up --no-log-prefix web');
+    expect([code, err]).toEqual([0, expect.stringMatching(/\nhello\n$/)]);
     expect(agent.asked.find(({ path }) => path === '/services/shop_web/logs')?.query).toMatchObject({
       follow: 'true',
     });
   }, 20_000);
+});
+
+it('`up -V` asks for new containers with empty volumes, but not an agent of 0.5', async () => {
+  expect((await run('compose up -dV db')).code).toBe(1);
+  agent.answers['GET /ping'] = () => ({ host: 'alpha', mesh: 'm', version: '0.6.0' });
+  await run('compose up -dV --menu=false db');
+  expect(sent()).toMatchObject({ renew: true, renewAnonymous: true });
 });
 
 it('`compose build` needs no secrets and no agent, and the next `up` runs its image', async () => {

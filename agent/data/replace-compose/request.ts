@@ -7,7 +7,15 @@ import { deployBody } from '../../features/inputs/deploy-body.ts';
 import { contentOf } from '../../features/inputs/file-input.ts';
 
 const replaceBody = deployBody
-  .omit({ exact: true, alsoInFile: true, sharedVolumes: true, named: true, renew: true, rerun: true })
+  .omit({
+    exact: true,
+    alsoInFile: true,
+    sharedVolumes: true,
+    named: true,
+    renew: true,
+    renewAnonymous: true,
+    rerun: true,
+  })
   .required({ stack: true })
   .extend({
     timeoutMs: z.number().positive().optional(),

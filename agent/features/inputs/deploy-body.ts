@@ -33,6 +33,7 @@ export const deployBody = z.strictObject({
   alsoInFile: z.array(z.string()).optional(),
   sharedVolumes: z.array(z.string()).optional(),
   named: z.array(z.string()).optional(),
+  renewAnonymous: z.boolean().optional(),
   renew: z.boolean().optional(),
   rerun: z.boolean().optional(),
   checkout: z.record(z.string(), z.string().max(4_096)).optional(),

@@ -3,6 +3,7 @@
 import type { Routes } from '../../../protocol/base/contract/api.ts';
 import type { LiveFolder } from '../../../protocol/base/contract/local-files.ts';
 import type { PullChoice } from '../../../protocol/base/contract/spec.ts';
+import { agentTooOld } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
 import type { Told } from '../../follow/findings.ts';
@@ -20,6 +21,8 @@ export interface DeployOptions extends ReleaseOptions {
   pull?: PullChoice;
   /** replaces containers even if nothing has changed */
   renew?: boolean;
+  /** the new containers get empty anonymous volumes */
+  renewAnonymous?: boolean;
   /** runs finished jobs again if they are named or have a bind mount */
   rerun?: boolean;
   /** asks nothing at a terminal */
@@ -70,6 +73,8 @@ function bodyOf(loaded: Loaded, options: DeployOptions, isOldAgent: boolean): De
   if (named.length > 0 || (prune && options.sparesProfiles)) body.alsoInFile = loaded.alsoInFile;
   if (sharedVolumes.length > 0) body.sharedVolumes = sharedVolumes;
   if (options.renew) body.renew = true;
+  if (options.renewAnonymous && isOldAgent) throw agentTooOld();
+  if (options.renewAnonymous) body.renewAnonymous = true;
   if (options.rerun && (named.length > 0 || binds.length > 0)) body.rerun = true;
   if (expires) body.expiresMs = expires === 'never' ? null : expires;
   if (!isOldAgent) body.project = loaded.project;

@@ -36,7 +36,7 @@ export const OTHER_WORDS: Readonly<Record<string, string>> = {
   get: 'shoal inspect',
   kill: 'shoal stop',
   pause: 'shoal stop',
-  port: 'shoal ps',
+  port: 'shoal compose port SERVICE PORT',
   pull: 'shoal compose pull',
   remove: 'shoal service rm',
   shell: 'shoal exec -it TASK sh',

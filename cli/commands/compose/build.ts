@@ -53,6 +53,7 @@ export const build: Subcommand = {
     '--provenance, --sbom, --push':
       '`shoal compose up` sends built images to the hosts; for a registry, use `docker compose build`',
   },
+  ignored: ['--parallel', '--force-rm', '--no-rm', '--compress', '--progress <type>'],
   define(command, act) {
     command
       .argument('[services...]', SERVICES)

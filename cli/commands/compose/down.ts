@@ -11,7 +11,7 @@ import { ask } from '../../connection/confirm.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
 import { refuseBesideCompose } from './beside-compose.ts';
 import { isSwitchedOn, type Project } from './project.ts';
-import { NO_GRACE_PERIOD, SERVICES, type Subcommand } from './subcommand.ts';
+import { keepOrphansOption, NO_GRACE_PERIOD, SERVICES, type Subcommand } from './subcommand.ts';
 
 interface Options {
   volumes?: boolean;
@@ -112,6 +112,7 @@ export const down: Subcommand = {
       .argument('[services...]', SERVICES)
       .option('-v, --volumes', "also delete the project's volumes on all hosts, except for external ones")
       .option('--remove-orphans', 'also remove services that the files no longer have')
+      .addOption(keepOrphansOption())
       .option('-y, --yes', 'do not ask before volumes, or domains from `shoal domain add`, are lost')
       .action((named: string[], options: Options) =>
         act((context, project) => {

@@ -74,7 +74,8 @@ async function execute(
     await tellEdited(context, project, loaded);
   }
   const { input: interactive, tty } = modeOf(context.io, options);
-  return execIn(context, target, command, { ...options, interactive, tty });
+  const env = project.withValues(options.env);
+  return execIn(context, target, command, { ...options, env, interactive, tty });
 }
 
 export const exec: Subcommand = {
@@ -83,7 +84,7 @@ export const exec: Subcommand = {
     '-d, --detach': "start the command in the background with `sh -c 'COMMAND >/dev/null 2>&1 &'`",
     '--privileged': 'set `privileged` or `cap_add` in the compose file',
   },
-  ignored: ['-i, --interactive', '-t'],
+  ignored: ['-i, --interactive', '-t, --tty'],
   define(command, act) {
     withIndex(withAttachOptions(command), '1')
       .argument('<service>', 'service of the compose file')

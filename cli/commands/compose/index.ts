@@ -7,10 +7,12 @@ import { down } from './down.ts';
 import { exec } from './exec.ts';
 import { logs } from './logs.ts';
 import { ls } from './ls.ts';
+import { port } from './port.ts';
 import { ps } from './ps.ts';
 import { pull } from './pull.ts';
 import { restart } from './restart.ts';
 import { run } from './run.ts';
+import { scale } from './scale.ts';
 import { start } from './start.ts';
 import { stop } from './stop.ts';
 import type { Subcommand } from './subcommand.ts';
@@ -21,7 +23,9 @@ export const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
   down,
   run,
   exec,
+  scale,
   ps,
+  port,
   ls,
   logs,
   stop,
@@ -42,10 +46,8 @@ export const REFUSED_COMMANDS: Refusals = {
   images: 'use `shoal image ls`',
   kill: 'send a signal such as HUP with `shoal compose exec SERVICE kill -HUP 1`, or end a service with `shoal compose stop SERVICE`',
   pause: 'use `shoal compose stop SERVICE`',
-  port: '`shoal compose ps` lists the published ports',
   'publish, push': '`shoal compose up` sends built images to the hosts; for a registry, use `docker compose`',
   rm: 'shoal removes stopped containers by itself; `shoal compose down` removes services',
-  scale: 'use `shoal compose up -d --scale SERVICE=NUMBER`, or `shoal scale`',
   stats: 'use `shoal top`',
   top: 'use `shoal compose exec SERVICE ps` for processes, or `shoal top` for CPU and memory',
   unpause: 'use `shoal compose start`',

@@ -17,6 +17,8 @@ export interface AttachOptions {
 export const withAttachOptions = (command: Command): Command =>
   command
     .option('-T, --no-tty', 'run it without a terminal, even if input and output are terminals')
+    .addOption(new Option('--no-TTY').implies({ tty: false }).hideHelp())
+    .addOption(new Option('--tty=false').implies({ tty: false }).hideHelp())
     .addOption(new Option('--interactive=false', 'pass no input to the command').hideHelp());
 
 /** A command that gets input ends when its agent restarts, so /dev/null counts as no input. */

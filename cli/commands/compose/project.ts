@@ -1,6 +1,7 @@
 /** The project that the flags of `shoal compose` choose. Its names never reach another stack. */
 
 import type { ServiceInfo } from '../../../protocol/base/contract/api.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { stackFault } from '../../../protocol/base/formats/stack-name.ts';
 import { hint } from '../../../protocol/base/text/nearest.ts';
 import { shellWord } from '../../../protocol/base/text/shell-word.ts';
@@ -36,6 +37,8 @@ export interface Project {
   load(selection?: Selection): Promise<Loaded>;
   /** Returns those of the named services that the stack has. No names mean the active services, or all if `isByName`. */
   deployed(named?: readonly string[]): Promise<ServiceInfo[]>;
+  /** Gives each `-e NAME` its value from the caller's environment or the env files, if it has one. */
+  withValues(entries?: string[]): string[];
   /** Prints the first line, `project shop through h1: DETAIL`. Call it before anything else is printed or changed. */
   announce(detail?: string): Promise<void>;
   /** Writes a command for a message, with the flags that chose this project: `shoal compose -p shop WORDS`. */
@@ -142,6 +145,12 @@ export function openProject(context: Context, flags: ProjectFlags): Project {
       const meant = named.length > 0 ? named : isByName ? known : activeIn(outline());
       return own.filter((service) => meant.includes(shortNameOf(service)));
     },
+    withValues: (entries = []) =>
+      entries.map((entry) => {
+        // `exec` also works without the files.
+        const value = entry.includes('=') ? undefined : tryOr(undefined, () => outline().lookup(entry));
+        return value === undefined ? entry : `${entry}=${value}`;
+      }),
     command: (words) => composeCommand(flags, words),
     async announce(detail) {
       const { data } = await context.call('GET /ping', {});

@@ -1,4 +1,5 @@
 /** `shoal compose run SERVICE [COMMAND...]`: runs a one-off command with a service as the compose file has it now. */
+import { Option } from 'commander';
 import type { RunRequest, RunSettings, ServiceOfFile } from '../../../protocol/base/contract/run.ts';
 import type { PullChoice, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import {
@@ -23,6 +24,8 @@ import type { Subcommand } from './subcommand.ts';
 
 interface Options extends AttachOptions, SettingOptions {
   build?: boolean;
+  volume?: string[];
+  volumes?: string[];
   pull?: PullChoice;
   /** false with --no-deps */
   deps: boolean;
@@ -55,7 +58,8 @@ async function runOnce(
   settings: RunSettings,
   options: Options,
 ): Promise<number> {
-  const loaded = await project.load({ only: [name], withoutDependencies: true });
+  const mounts = [...(options.volume ?? []), ...(options.volumes ?? [])];
+  const loaded = await project.load({ only: [name], withoutDependencies: true, mounts });
   await project.announce(name);
   const idle = options.deps ? await findIdle(context, project, name) : null;
   const fromFile = await prepare(context, loaded, options);
@@ -83,8 +87,6 @@ export const run: Subcommand = {
     '-d, --detach': 'the command ends with its connection; use a job for work in the background',
     '-p, --publish, -P, --service-ports':
       'the command may run on any host; `shoal compose up -d SERVICE` publishes the ports of a service',
-    '-v, --volume':
-      'the command may run on any host, and its files would stay there; pass data with `< FILE` or `> FILE`, or add a named volume to the compose file',
     '--cap-add, --cap-drop': 'set `cap_add` or `cap_drop` in the compose file',
     '--env-from-file': 'set `env_file` in the compose file, or use -e',
     '-l, --label, --name': 'shoal names and labels the container itself, and removes it afterwards',
@@ -92,7 +94,7 @@ export const run: Subcommand = {
     '--remove-orphans': 'use `shoal compose up -d --remove-orphans`',
     '-q, --quiet': 'standard output has only the output of the command; redirect it to /dev/null',
   },
-  ignored: ['--rm', '-i, --interactive', '-t', '--quiet-build', '--quiet-pull'],
+  ignored: ['--rm', '-i, --interactive', '-t, --tty', '--quiet-build', '--quiet-pull'],
   define(command, act) {
     withAttachOptions(command)
       .argument('<service>', 'service of the compose file, also of an inactive profile')
@@ -101,6 +103,12 @@ export const run: Subcommand = {
       .addOption(pullOption())
       .option('--no-deps', 'do not start the dependencies, and do not wait for them')
       .option('-e, --env <name=value>', 'set an environment variable (repeatable)', collect)
+      .option(
+        '-v, --volume <source:path>',
+        'mount a volume or a path, as under `volumes` (repeatable)',
+        collect,
+      )
+      .addOption(new Option('--volumes <source:path>').argParser(collect).hideHelp())
       .option('-w, --workdir <dir>', 'working directory of the command')
       .option('-u, --user <user>', 'run as this user')
       .option('--entrypoint <command>', 'replace the entrypoint of the image and the service')
@@ -111,7 +119,8 @@ export const run: Subcommand = {
           const attach = context.json ? undefined : modeOf(context.io, options);
           // As in Compose, a word after the service belongs to the command even if it begins with a dash.
           const marked = words[0] === '--' ? words : ['--', ...words];
-          const settings = { ...readSettings(context, marked, options), attach };
+          const env = project.withValues(options.env);
+          const settings = { ...readSettings(context, marked, { ...options, env }), attach };
           return runOnce(context, project, name, settings, options);
         }),
       );

@@ -12,7 +12,7 @@ type ProjectJob = (context: Context, project: Project) => Promise<number | undef
 /** Each flag in Compose's help is defined, refused or ignored. */
 export interface Subcommand {
   summary: string;
-  /** These flags end the command with exit code 2 before it runs: "compose ps --format is not supported: REASON". */
+  /** These flags end the command with exit code 2 before it runs: "compose ls --format is not supported: REASON". */
   refused?: Refusals;
   /** flags that are accepted without effect, such as `--quiet-pull` or `--progress <type>` */
   ignored?: readonly string[];
@@ -29,6 +29,10 @@ export const waitTimeoutOption = (): Option =>
     '--wait-timeout <seconds>',
     'longest time to wait, 0 for no limit (default: 60 after the last progress)',
   ).argParser((text) => parseTimeout(text) || Number.POSITIVE_INFINITY);
+
+/** Overrides `COMPOSE_REMOVE_ORPHANS`. */
+export const keepOrphansOption = (): Option =>
+  new Option('--remove-orphans=false').implies({ removeOrphans: false }).hideHelp();
 
 export const SERVICES = 'services of the compose file (default: all)';
 

@@ -10,6 +10,8 @@ const RUNNING = new Set<TaskState>(['starting', 'running', 'unhealthy', 'stoppin
 /** True if its container runs, healthy or not. */
 export const isUp = ({ state, containerId }: TaskInfo): boolean => containerId !== null && RUNNING.has(state);
 
+export const hasExited = ({ state }: TaskInfo): boolean => ['finished', 'failed', 'stopped'].includes(state);
+
 /** Lists the tasks in the order of `services`. `all` includes those that have ended. */
 export async function tasksOf(
   context: Context,

@@ -10,21 +10,26 @@ import type { Context } from '../../connection/context.ts';
 import { pullOption } from '../arguments/pull-option.ts';
 import { parseTarget } from '../arguments/scale-target.ts';
 import { collect } from '../command.ts';
+import { type AbortOptions, abortOnExit, readAbort, runningOnce } from './abort.ts';
 import { type AttachOptions, followUntilEnd } from './attach.ts';
 import { refuseBesideCompose } from './beside-compose.ts';
 import { withoutIdleDependencies } from './dependencies.ts';
 import { isSwitchedOn, type Project } from './project.ts';
-import { NO_GRACE_PERIOD, SERVICES, type Subcommand, waitTimeoutOption } from './subcommand.ts';
+import {
+  keepOrphansOption,
+  NO_GRACE_PERIOD,
+  SERVICES,
+  type Subcommand,
+  waitTimeoutOption,
+} from './subcommand.ts';
 
-interface Options extends AttachOptions {
-  detach?: boolean;
-  wait?: boolean;
-  waitTimeout?: number;
+interface Options extends AttachOptions, AbortOptions {
   /** false with --no-build and --no-deps */
   build?: boolean;
   deps?: boolean;
   pull?: PullChoice;
   forceRecreate?: boolean;
+  renewAnonVolumes?: boolean;
   removeOrphans?: boolean;
   scale?: string[];
   yes?: boolean;
@@ -39,7 +44,7 @@ function scaled({ stack, services, alsoInFile }: Loaded, scales: readonly string
     const spec = specs.get(name);
     if (!spec) throw new UsageError(`--scale: no such service in the project ${stack}: ${service}`);
     if (!spec.Mode || !('Replicated' in spec.Mode))
-      throw new UsageError(`--scale: ${service} is a global service or a job, so it cannot be scaled`);
+      throw new UsageError(`${service} is a global service or a job, so it cannot be scaled`);
     specs.set(name, { ...spec, Mode: { Replicated: { Replicas: replicas } } });
   }
   return [...specs.values()];
@@ -55,7 +60,7 @@ function chosenText({ stack, services, named }: Loaded): string | undefined {
   return `${listed(named)}, and ${whose} ${others.length === 1 ? 'dependency' : 'dependencies'} ${listed(others)}`;
 }
 
-async function bringUp(
+export async function bringUp(
   context: Context,
   project: Project,
   only: string[],
@@ -65,7 +70,11 @@ async function bringUp(
   const removesOrphans = options.removeOrphans ?? isSwitchedOn(context.io.env['COMPOSE_REMOVE_ORPHANS']);
   const withoutDependencies = options.deps === false;
   const loaded = await project.load({ only, withoutDependencies });
-  const wanted = scaled(loaded, scale);
+  const followed = only.length > 0 ? loaded.named : loaded.services.map(({ Name }) => Name);
+  const abort = readAbort(project.stack, followed, options);
+  const wanted = scaled(loaded, scale).map((spec) =>
+    abort?.names.includes(spec.Name) ? runningOnce(spec) : spec,
+  );
   await project.announce(chosenText(loaded));
   await refuseBesideCompose(context, project);
   const services = withoutDependencies ? await withoutIdleDependencies(context, wanted) : wanted;
@@ -77,31 +86,28 @@ async function bringUp(
       ...defaultsOf('compose', 'deploy'),
       build: options.build,
       pull: options.pull,
-      renew: options.forceRecreate,
+      renew: options.forceRecreate || options.renewAnonVolumes || abort !== null,
+      renewAnonymous: options.renewAnonVolumes,
+      detach: abort !== null,
       yes: options.yes,
       prune: removesOrphans,
       pruneFlag: '--remove-orphans',
       timeout: options.waitTimeout,
-      isEdited: scale.length > 0,
+      isEdited: scale.length > 0 || abort !== null,
     },
   );
   if (code !== EXIT.done || options.detach || options.wait) return code;
-  const followed = only.length > 0 ? loaded.named : services.map(({ Name }) => Name);
-  await followUntilEnd(context, project, followed, since, options);
-  return code;
+  const verdict = abort ? (signal: AbortSignal) => abortOnExit(context, services, abort, signal) : undefined;
+  return followUntilEnd(context, project, followed, since, options, verdict);
 }
 
 export const up: Subcommand = {
   summary: 'deploy services, wait until they run, and follow their logs',
   refused: {
-    '--abort-on-container-exit, --abort-on-container-failure, --exit-code-from':
-      '`shoal compose run SERVICE` waits for a command, and ends with its exit code',
     '--always-recreate-deps': 'name the dependencies too, and add --force-recreate',
     '--attach, --attach-dependencies, --no-attach': 'use -d, and then `shoal compose logs -f SERVICE`',
     '--no-recreate': '`shoal compose start` starts services without updating them',
     '--no-start': 'a host creates a container only when it starts it',
-    '-V, --renew-anon-volumes':
-      'tasks keep their anonymous volumes; run `shoal compose down` first to start empty',
     ...NO_GRACE_PERIOD,
     '-w, --watch': 'run `shoal compose up -d --build` after a change',
   },
@@ -117,6 +123,17 @@ export const up: Subcommand = {
       .addOption(pullOption())
       .option('--no-deps', 'leave the dependencies of the named services alone')
       .option('--force-recreate', 'replace the containers even if nothing has changed')
+      .option('-V, --renew-anon-volumes', 'replace the containers, and give them empty anonymous volumes')
+      .option(
+        '--abort-on-container-exit',
+        "run new containers without restarts, stop all when one exits, and end with its exit code; an awaited job that succeeds doesn't count",
+      )
+      .option('--abort-on-container-failure', 'the same, but only for an exit code other than 0')
+      .option(
+        '--exit-code-from <service>',
+        'abort in that way, and end with the exit code of this service, or with 143 if it had to be stopped',
+      )
+      .addOption(keepOrphansOption())
       .option('--remove-orphans', 'remove services that the compose files no longer have')
       // Messages of the agent advise the flag of `shoal deploy`.
       .addOption(new Option('--prune').implies({ removeOrphans: true }).hideHelp())

@@ -37,7 +37,7 @@ const shortOptions = (type: 'volume' | 'bind', words: string[]): object | string
   return type === 'bind' ? { Propagation: special[0] } : { NoCopy: true };
 };
 
-const readShort = (value: Value, scope: Scope): MountDraft | undefined => {
+export const readShortMount = (value: Value, scope: Scope): MountDraft | undefined => {
   const text = readText(value, scope);
   if (text === undefined) return undefined;
   const isAnonymous = /^\/[^:]+$/.test(text);
@@ -177,7 +177,7 @@ const readLong = (value: Value, scope: Scope): MountDraft | undefined => {
 export const SERVICE_VOLUMES: Key<ServiceDraft> = field('volumes', (value, scope) => {
   const targets = new Set<string>();
   return readList(value, scope, 'volumes', (item, inner) => {
-    const mount = item.kind === 'map' ? readLong(item, inner) : readShort(item, inner);
+    const mount = item.kind === 'map' ? readLong(item, inner) : readShortMount(item, inner);
     if (mount && targets.has(mount.target))
       return reject(item, inner, `two volumes are mounted at ${mount.target}; keep one`);
     if (mount) targets.add(mount.target);

@@ -13,6 +13,8 @@ import { sharesOf } from './shares.ts';
 export interface Selection {
   /** services by their names in the file; none means all. Naming a service activates its profiles. */
   only?: readonly string[] | undefined;
+  /** further mounts of the first named service, in the short form of `volumes` */
+  mounts?: readonly string[] | undefined;
   /** leaves out their dependencies */
   withoutDependencies?: boolean | undefined;
   /** reads no `env_file`, config or secret, for a command that needs only the images */

@@ -16,7 +16,7 @@ const POLL_MS = 250;
 
 type Answers = Pick<Look, 'services' | 'tasks'>;
 
-const look = async (context: Context): Promise<Answers> => {
+export const look = async (context: Context): Promise<Answers> => {
   const [services, tasks] = await Promise.all([
     context.call('GET /services', {}),
     context.call('GET /tasks', { query: { activity: true } }),
@@ -24,7 +24,7 @@ const look = async (context: Context): Promise<Answers> => {
   return { services: services.data, tasks: tasks.data };
 };
 
-const ageOf = (time: string): number => Date.now() - Date.parse(time);
+export const ageOf = (time: string): number => Date.now() - Date.parse(time);
 
 const printOutput = async (context: Context, service: string, abandon: AbortSignal, display: WaitDisplay) => {
   const query = { follow: true, untilEnd: true, latest: true };

@@ -12,6 +12,8 @@ export interface PartialDeploy {
   named?: string[];
   /** replaces the containers of the named services, or of all without `named`, even if nothing has changed */
   renew?: boolean;
+  /** the containers that this deploy replaces leave their anonymous volumes behind; all hosts must run 0.6 */
+  renewAnonymous?: boolean;
   /** runs finished jobs again if they are named, or if they have a bind mount and the caller is an admin */
   rerun?: boolean;
   /** the sources of bind mounts that depend on the client's folder, each as the file has it; a service that the caller may not change keeps its stored ones */

@@ -25,6 +25,9 @@ export interface Anonymous extends AnonymousUse {
   since: Millis;
 }
 
+/** Names the release whose containers begin with empty anonymous volumes. It is no part of the specification. */
+export const RENEWAL_GROUP = 'RenewsAnonymous';
+
 const SCRATCH = /^\/(?:tmp|run|var\/(?:run|cache|log))(?:\/|$)/;
 
 /** True for paths whose files no program needs after an update. */

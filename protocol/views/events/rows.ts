@@ -17,6 +17,7 @@ import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
 import { GROUPS, readService, STOPPED_GROUP } from '../../model/services/read.ts';
 import { groupRowBy, isServiceRow } from '../../model/services/rows.ts';
 import { RUN_NOW_GROUP } from '../../model/services/schedule.ts';
+import { RENEWAL_GROUP } from '../../model/volumes/anonymous.ts';
 import { SHARES_GROUP } from '../../model/volumes/strangers.ts';
 import { SUCCEEDS_GROUP } from '../../model/volumes/writers.ts';
 import { isLabelGroup, labelGroup } from '../../rows/records/label.ts';
@@ -35,6 +36,7 @@ const isUntold = (group: string): boolean => UNTOLD.has(group) || isOfThePast(gr
 const UNTOLD = new Set([
   GROUPS.pin,
   GROUPS.monitor,
+  RENEWAL_GROUP,
   SUCCEEDS_GROUP,
   SHARES_GROUP,
   NEXT_GROUP,

@@ -32,7 +32,7 @@ export const REMARKS: Record<string, Record<string, string>> = {
   Services: {
     build: see('Build without a registry', 'images.md#build-without-a-registry'),
     configs: FILES,
-    container_name: ALIASES,
+    container_name: `Doesn't name the container, so use \`shoal exec SERVICE\` instead of \`docker exec NAME\`. ${ALIASES}`,
     depends_on: `Orders the first start, and the updates of one deploy. ${see('Start services in order', 'stacks.md#start-services-in-order')}`,
     devices: DEVICES,
     dns: see('Connect services', 'connect-services.md#good-to-know'),

@@ -14,6 +14,7 @@ import { makesVersion } from '../../../base/wait/standing.ts';
 import { nextReleaseOf } from '../../../model/services/next-release.ts';
 import { GROUPS, readService, releaseOf, type Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
+import { RENEWAL_GROUP } from '../../../model/volumes/anonymous.ts';
 import { foldersOf } from '../../../model/volumes/folders.ts';
 import { chooseHomes } from '../../change/homes.ts';
 import { DROPPED } from '../../change/release.ts';
@@ -99,6 +100,14 @@ function completeResults(state: State, command: Command, answer: unknown): void 
     const after = readService(state.table, result.id);
     if (!after) continue;
     result.release = releaseOf(after);
+    const isNew = result.result === 'created' || makesVersion(result.changed);
+    if (
+      isNew &&
+      command.command === 'deploy' &&
+      command.renewAnonymous &&
+      command.services.some(({ Name }) => Name === after.ownName)
+    )
+      writeGroup(state, result.id, RENEWAL_GROUP, result.release);
     const isDropped = state.services.get(result.id)?.next?.spec && !after.next?.spec;
     if (
       isDropped &&

@@ -1,7 +1,8 @@
 /** A slot keeps its anonymous volumes, and stays on their host for as long as it can (rules D18, D19). */
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec, TaskTemplate } from '../../../../../protocol/base/contract/spec.ts';
-import { REBALANCE_LABEL } from '../../../../../protocol/base/formats/labels.ts';
+import { DEPENDS_ON_LABEL, REBALANCE_LABEL } from '../../../../../protocol/base/formats/labels.ts';
 import { planMove } from '../../../../../protocol/control/commands/volumes/move.ts';
 import { allAnonymous } from '../../../../../protocol/model/volumes/anonymous.ts';
 import { die, running } from '../../../../../sim/engine/engine.ts';
@@ -65,6 +66,62 @@ function started(wish: Wish = {}) {
 const crash = ({ engine }: Host): void => {
   for (const { name } of running(engine)) die(engine, name, 1);
 };
+
+it.each([1, 2, 3])(
+  'a slot gets a new volume exactly when a release that asks for one succeeds (seed %i)',
+  (seed) => {
+    const { mesh, home, other, before } = started();
+    const had = [...before];
+    const steps = ['renew', 'renew', 'renew badly', 'update', 'update', 'crash'];
+    const [story = []] = fc.sample(fc.shuffledSubarray(steps, { minLength: steps.length }), {
+      seed,
+      numRuns: 1,
+    });
+    for (const [at, step] of story.entries()) {
+      const services = [cache(step === 'renew badly' ? 'bad' : `next${at}`)];
+      if (step === 'crash') crash(home);
+      else
+        commandOk(mesh, other, {
+          command: 'deploy',
+          stack: null,
+          services,
+          renewAnonymous: step !== 'update',
+        });
+      expect(mostRunning(mesh, 30)).toBe(1);
+      const [now = ''] = places(mesh);
+      if (step === 'renew') expect(had).not.toContain(now);
+      else expect(now, story.join()).toBe(had.at(-1));
+      had.push(now);
+    }
+  },
+);
+
+it.each([{}, { exitMs: 50, exitCode: 0 }])(
+  'a release that waits renews the volume, and the next keeps that one: %o',
+  (ending) => {
+    const mesh = readyMesh(1, { image: (name) => (name.startsWith('v') ? ending : {}) });
+    const host = hostOf(mesh, 1);
+    const wish: Wish = {
+      spec: { Labels: { [DEPENDS_ON_LABEL]: 'db:service_started' } },
+      task: { RestartPolicy: { Condition: 'none' } },
+    };
+    const [first, second, third] = [false, true, false].map((renewAnonymous, at) => {
+      const db = { Name: 'db', TaskTemplate: { ContainerSpec: { Image: `db${at}` } } };
+      commandOk(mesh, host, {
+        command: 'deploy',
+        stack: null,
+        services: [db, cache(`v${at}`, wish)],
+        renewAnonymous,
+      });
+      runFor(mesh, 30_000);
+      const containers = [...stateOf(host).local.containers.values()];
+      return containers.find(({ name }) => host.engine.containers.get(name)?.plan.image === `v${at}`)!
+        .unnamed![0]!.volume;
+    });
+    expect(second).not.toBe(first);
+    expect(third).toBe(second);
+  },
+);
 
 describe('a slot keeps its anonymous volume', () => {
   it('through a crash loop, an agent that stays away, and scaling to 0', () => {
