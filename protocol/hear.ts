@@ -32,6 +32,7 @@ import { answeredProbe } from './membership/verdict/probe.ts';
 import { isRevoked } from './membership/verdict/revoked.ts';
 import { publishHost } from './membership/verdict/self.ts';
 import { onNetwork } from './network/overlay/news.ts';
+import { onPaths } from './reconcile/containers/project-paths.ts';
 import { noteUsedMemory } from './reconcile/containers/used-memory.ts';
 import { shortenBidDelays } from './reconcile/containers/work.ts';
 import type { Row } from './rows/records/row.ts';
@@ -63,6 +64,8 @@ export function hear(state: State, input: Heard): void {
       return onNetwork(state, input);
     case 'proxy':
       return takeLocal(state, { proxyFault: input.fault, proxyImage: input.image, locks: input.locks });
+    case 'paths':
+      return onPaths(state, input.looks);
     case 'missing':
       return takeLocal(state, { missingVolumes: input.names });
     case 'requests':

@@ -55,6 +55,7 @@ import { writeGatheredIfDue } from './reconcile/containers/gather.ts';
 import { isTight } from './reconcile/containers/kept.ts';
 import { moveContainers } from './reconcile/containers/move.ts';
 import { onContainer, reviewChecks } from './reconcile/containers/observe.ts';
+import { remount } from './reconcile/containers/project-paths.ts';
 import { rebalance } from './reconcile/containers/rebalance.ts';
 import { settleAnonymous } from './reconcile/containers/record-anonymous.ts';
 import { rejoin } from './reconcile/containers/rejoin.ts';
@@ -351,6 +352,7 @@ function review(state: State): void {
   reportFaults(state);
   moveContainers(state);
   rejoin(state);
+  remount(state);
   publishDisk(state);
   runDuties(state);
   reviewShutdown(state);

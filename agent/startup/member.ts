@@ -22,6 +22,7 @@ import { keepNamesOpen, openDns, resolverOfContainers } from '../drivers/dns/loc
 import type { Dns } from '../drivers/dns/server.ts';
 import { connectDocker } from '../drivers/engine/docker/connection.ts';
 import { readEngineUrl } from '../drivers/engine/url.ts';
+import { watchPaths } from '../drivers/files/watch-paths.ts';
 import { type Heartbeat, startHeartbeat } from '../drivers/heartbeat/index.ts';
 import { createMesh, type Mesh } from '../drivers/mesh/mesh.ts';
 import { type Multicast, openMulticast } from '../drivers/mesh/multicast.ts';
@@ -228,6 +229,7 @@ function memberOf(
     measureLoad(engine, loop, settings),
     history.close,
     watchStopped(engine, loop),
+    watchPaths(loop),
     keepVisitingRemoved(running.mesh, loop.read),
   ];
   const member: Member = {

@@ -29,7 +29,7 @@ export const DEFAULTS = {
       compose: true,
     },
     mountsFolders: {
-      what: "Mounts a new read-only project folder directly instead of a copy, if you deploy on the mesh's only host.",
+      what: 'Mounts a read-only project path itself instead of its copy, on the host where you run the command.',
       shoal: false,
       compose: true,
     },

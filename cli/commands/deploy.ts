@@ -73,7 +73,8 @@ async function deploy(context: Context, options: Options): Promise<number> {
     if (!options.check) await refuseServiceName(context, stack, options);
   }
   const { cwd, env } = context.io;
-  const loaded = await loadFiles({ stack, only, files, envFiles, profiles, cwd, env });
+  const mountsFolders = options.mountsFolders || options.replaceCompose;
+  const loaded = await loadFiles({ mountsFolders, stack, only, files, envFiles, profiles, cwd, env });
   if (!options.check) return deployFiles(context, loaded, options);
   // The check loads the core, which would slow down every deploy.
   const { checkFiles } = await import('../actions/deploy/check.ts');

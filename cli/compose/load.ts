@@ -66,8 +66,8 @@ export interface Loaded {
   files: FileInput[];
   /** paths of those that were read from disk, as the compose file has them, by `KIND NAME` */
   filePaths: Map<string, string>;
-  /** absolute paths of the folders among them */
-  folderPaths: Map<string, string>;
+  /** absolute paths of those among them that the files have as read-only bind mounts */
+  projectPaths: Map<string, string>;
   /** images to build first */
   builds: ImageBuild[];
   binds: BindSource[];
@@ -79,6 +79,8 @@ export interface Loaded {
   notes: FileNote[];
   /** Writes the files as one. `deployed`: the services with their built images. Null if that file would give other services. */
   merged(deployed: readonly ServiceSpec[]): string | null;
+  /** Reads the files again, and leaves the bind mounts of these paths as they are. */
+  withBinds(paths: string[]): Loaded;
 }
 
 type Options = LoadOptions & Selection;
@@ -156,7 +158,7 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
   const home = options.env['HOME'];
   resolveVolumes(project, report);
   const writers = findWriters(project, home);
-  const leftBehind = takeFilesAlong(project, writers, report);
+  const leftBehind = takeFilesAlong(project, writers, options, report);
   const mounted = resolveFolders(project, home, (path) => writersOf(path, writers).length > 0, report);
   followWriters(project, writers, home, report);
   if (!options.withoutFiles) readEnvFiles({ services: chosen }, { cwd: options.cwd, home, report });
@@ -195,6 +197,8 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
       [...(project.unchosen ?? [])].map(([name, [profile = '']]) => [`${stack}_${name}`, profile]),
     ),
     notes: joined(report, notesFor(project, chosen, report.notes)),
+    withBinds: (bound) =>
+      loadTrees(trees, choice, { ...options, bound }, { ...createReport(), refusesPipes: true }),
     merged(deployed) {
       const ids = deployed.map(
         ({ Name, TaskTemplate }) => [Name, TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL]] as const,

@@ -13,6 +13,10 @@ import { ComposeError, createReport, problem, type Report } from './report.ts';
 export interface LoadOptions extends Given {
   /** name of the stack; wins over `name:` in the files */
   stack?: string | undefined;
+  /** the deploy mounts read-only project paths where it can, so dumps need no exception */
+  mountsFolders?: boolean | undefined;
+  /** absolute paths that stay plain bind mounts */
+  bound?: string[];
 }
 
 export interface ProjectNames {

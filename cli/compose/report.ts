@@ -19,6 +19,7 @@ const LEVELS = {
   'same-host': 'info',
   'bind-mount': 'note',
   'dns-only': 'note',
+  dumps: 'note',
   'exposed-port': 'note',
   'host-port': 'note',
   'no-effect': 'note',

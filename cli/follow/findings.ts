@@ -7,12 +7,10 @@ import type { Context } from '../connection/context.ts';
 
 /** `untyped` is a note of an answer that has no findings, as from an agent of 0.5. */
 type ClientKind =
-  | 'copied-folder'
   | 'dns-record'
   | 'external-network'
   | 'foreign-backup'
   | 'inactive-profile'
-  | 'kept-edit'
   | 'local-file'
   | 'not-in-file'
   | 'old-task'

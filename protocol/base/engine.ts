@@ -162,8 +162,25 @@ export interface FilePlan {
   uid: number;
   gid: number;
   mode: number;
-  /** a folder of this host that is mounted in place of the content (rule D6) */
+  /** a path of this host that is mounted in place of the content, if it is there (rule D6) */
   livePath?: string;
+}
+
+/** A path that a container was to mount in place of a version. */
+export interface LivePath {
+  version: string;
+  path: string;
+  /** what was there at its start; null: it has got the copy; empty: the file system has no lasting inodes */
+  inode: string | null;
+}
+
+/** A project path as it is now. */
+export interface PathLook {
+  path: string;
+  /** null: it is missing */
+  inode: string | null;
+  /** the versions that were compared with it, and have other content */
+  differsFrom: string[];
 }
 
 /** Part of the body of Docker's container-create call. The named keys are those that other engines read too. */
@@ -243,6 +260,8 @@ export interface ObservedContainer {
   resolvers?: string[];
   /** content of its label `shoal.joined`: the containers that it shares a network, processes or volumes with */
   joined?: string;
+  /** absent: it has no files, or 0.5 has started it */
+  livePaths?: LivePath[];
   /** absent: it has no anonymous volume */
   unnamed?: AnonymousVolume[];
   /** by `volumes_from` it may have an anonymous volume that must outlive it */

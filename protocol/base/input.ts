@@ -27,7 +27,7 @@ import type { User } from './contract/rights.ts';
 import type { PullChoice, ServiceChange, ServiceSpec } from './contract/spec.ts';
 import type { HeldCopy } from './contract/standby.ts';
 import type { Grant, NewUser, UserUpdate } from './contract/users.ts';
-import type { EngineEvent } from './engine.ts';
+import type { EngineEvent, PathLook } from './engine.ts';
 import type { Route } from './formats/route.ts';
 import type { HostId } from './identity.ts';
 import type { Reading } from './load.ts';
@@ -58,7 +58,7 @@ type Order =
       services: ServiceSpec[];
       prune?: boolean;
       exact?: boolean;
-      /** these eight are those of `PartialDeploy` */
+      /** the keys up to `project` are those of `PartialDeploy` */
       alsoInFile?: string[];
       sharedVolumes?: string[];
       named?: string[];
@@ -67,6 +67,7 @@ type Order =
       rerun?: boolean;
       checkout?: Record<string, string>;
       liveFolders?: ProjectFolder[];
+      copiedPaths?: ProjectFolder[];
       project?: ProjectFacts;
       /** names of services that each service succeeds, for a restore */
       succeeds?: Record<string, string[]>;
@@ -221,6 +222,8 @@ export type Event =
   | { kind: 'proxy'; fault: string | null; image?: string | null; locks?: number[] }
   /** the volumes of stopped services that this host lacks */
   | { kind: 'missing'; names: string[] }
+  /** all project paths that this host watches, after each change */
+  | { kind: 'paths'; looks: PathLook[] }
   /** the requests at this host's proxy since the last such input, by domain */
   | { kind: 'requests'; counts: Record<string, RequestCount> }
   | ({ kind: 'load' } & Reading)

@@ -46,6 +46,11 @@ export function create(engine: EngineModel, plan: ContainerPlan): Container {
   return container;
 }
 
+const livePathsOf = ({ inodes }: EngineModel, { files = [] }: ContainerPlan) =>
+  files.flatMap(({ version, livePath: path }) =>
+    path === undefined ? [] : { version, path, inode: inodes.has(path) ? inodes.get(path)! : '' },
+  );
+
 /** Simulated images declare no volumes, so only mounts without a source get anonymous volumes. */
 function anonymousOf({ name, options, unnamed: plan }: ContainerPlan): Pick<ObservedContainer, 'unnamed'> {
   const mounts = options.HostConfig?.['Mounts'];
@@ -97,6 +102,7 @@ export function launch(engine: EngineModel, container: Container): void {
     state: 'running',
     health: isChecked(plan) ? 'starting' : 'none',
     address: plan.attach?.address ?? `172.17.${serial >> 8}.${serial & 255}`,
+    ...(plan.files && { livePaths: livePathsOf(engine, plan) }),
     ports: plan.ports.map((port) => ({
       ...port,
       ...addressOf(plan, port),

@@ -131,6 +131,8 @@ export interface EngineModel {
   overlaps: { volume: string; started: ContainerPlan; other: ContainerPlan }[];
   /** host requirements that this host does not meet */
   lacks: Set<Requirement>;
+  /** the inodes of project paths; null: the path is deleted */
+  inodes: Map<string, string | null>;
   /** names of containers that are being started or stopped */
   busy: Map<string, 'starting' | 'stopping'>;
   /** containers that are not ours, with the host's TCP ports that they use; shoal must never touch them */
@@ -205,6 +207,7 @@ export const createEngine = (
   spare: new Set(),
   overlaps: [],
   lacks: new Set(),
+  inodes: new Map(),
   busy: new Map(),
   foreign: new Map(),
   touched: [],

@@ -3,7 +3,6 @@ import { execSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { loadCompose } from '../../cli/compose/load.ts';
 import { type FakeAgent, refuse, service, startFakeAgent } from './fake-agent.ts';
@@ -48,31 +47,19 @@ it.each(['up -d', 'stop', 'restart', 'down'])('`%s` fails while Compose runs the
   });
 });
 
-it('the takeover asks a person before a folder becomes a copy, and tells a script', async () => {
-  const declining = () => ({ stdin: Object.assign(Readable.from(['n\n']), { isTTY: true }) });
-  expect((await run('deploy --replace-compose', declining())).err).toContain('nothing was changed');
-  const { err } = await run('deploy --replace-compose');
-  expect(err).toContain('a copy of ./backups');
-  expect(err).toContain(REACHED);
-  mount(join(cwd, 'backups'));
-  expect((await run('deploy --replace-compose', declining())).err).toContain(REACHED);
-});
-
 it.each([
-  ['deploy --replace-compose', false, true],
-  ['compose up -d', false, true],
-  ['deploy', false, false],
-  ['deploy', true, true],
-])(
-  '`%s` with a folder that is live so far (%s) asks for a direct mount: %s',
-  async (line, isLive, isAsked) => {
-    const folder = { key: 'config shop_backups' };
-    agent.answers['POST /deploy/live-folders'] = () => [{ folder, isLive }];
-    agent.answers['POST /deploy'] = agent.answers['POST /deploy/replace-compose'];
-    expect(/a copy of|is copied/.test((await run(`--json ${line}`)).err)).toBe(!isAsked);
-    expect(Object(agent.asked.at(-1)?.body).liveFolders).toEqual(isAsked ? [folder] : undefined);
-  },
-);
+  ['deploy --replace-compose', false, 'liveFolders'],
+  ['compose up -d', false, 'liveFolders'],
+  ['compose up -d', true, 'copiedPaths'],
+  ['deploy', false, 'copiedPaths'],
+])('`%s` sends a path that needs a copy (%s) in %s, and lists only a copy', async (line, needsCopy, key) => {
+  const folder = { key: 'config shop_backups' };
+  agent.answers['GET /ping'] = () => ({ host: 'alpha', version: '0.6.0' });
+  agent.answers['POST /deploy/live-folders'] = () => [{ folder, isLive: true, needsCopy }];
+  agent.answers['POST /deploy'] = agent.answers['POST /deploy/replace-compose'];
+  expect((await run(line)).err.includes('./backups')).toBe(key === 'copiedPaths');
+  expect(Object(agent.asked.at(-1)?.body)[key]).toEqual([folder]);
+});
 
 it.each([1, 2_000_000])(
   'exec accepts a new file of %i bytes in a folder that the tasks mount directly',

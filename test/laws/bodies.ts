@@ -196,6 +196,9 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       unreached: fc.constantFrom(undefined, [{ host: 'other', isSilent: true, domains: 'shop.test' }]),
       faults: fc.constantFrom(undefined, ['a fault']),
       disputes: fc.constantFrom(undefined, ['a dispute']),
+      changedPaths: fc
+        .constantFrom(undefined, [{ service: 'x', version: 'y', isSeen: false }])
+        .map((all) => all && [...all]),
       unlinked: fc.constantFrom(undefined, [{ host: 'other', isPortOpen: true, isApart: false }]),
       narrow: fc.constantFrom(undefined, [700_416]),
       failingDomains: fc.constantFrom(undefined, ['a.test']),

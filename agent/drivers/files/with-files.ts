@@ -3,23 +3,14 @@
  * container. Secret files are kept in memory, and are deleted when the container ends.
  */
 
-import {
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  realpathSync,
-  renameSync,
-  rmdirSync,
-  rmSync,
-  statSync,
-} from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Confinement, ContainerPlan, EngineEvent, FilePlan } from '../../../protocol/base/engine.ts';
+import type { Confinement, ContainerPlan, EngineEvent } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { rootOf, snapText } from '../engine/docker/confinement.ts';
 import type { Engine } from '../engine/engine.ts';
+import { linkLivePath, recordLivePaths, withLivePaths } from './live-paths.ts';
 import { type FileContent, writeFile } from './write.ts';
 
 export interface FilePlaces {
@@ -51,7 +42,7 @@ export function withFiles(engine: Engine, places: FilePlaces): Engine {
       const running = event.containers.filter(({ state }) => state !== 'exited').map(({ name }) => name);
       keepOnly(places, new Set([...running, ...starting.values()]));
     }
-    report(event);
+    report(withLivePaths(event, () => foldersOf(places)));
   }
 
   return {
@@ -85,15 +76,19 @@ function withMounts(plan: ContainerPlan, places: FilePlaces, confinement: Confin
     if (own.length === 0) return [];
     const folder = join(isSecret ? places.secrets() : places.configs, plan.name);
     fill(folder, (into) => {
-      for (const { file, name } of own) {
+      const livePaths = own.flatMap(({ file, name }) => {
         const content = places.read(file.version);
         if (!content) throw new Error(`this host cannot read the content of ${file.target} any more`);
-        writeFile(join(into, name), file, content, rootOf(plan, confinement));
-      }
+        const live = linkLivePath(join(into, name), file, content, confinement);
+        if (!live || live.inode === null)
+          writeFile(join(into, name), file, content, rootOf(plan, confinement));
+        return live ?? [];
+      });
+      recordLivePaths(into, livePaths);
     });
     return own.map(({ file, name }) => ({
       Type: 'bind',
-      Source: liveFolderOf(plan, file, confinement) ?? join(folder, name),
+      Source: join(folder, name),
       Target: file.target,
       ReadOnly: true,
     }));
@@ -101,24 +96,6 @@ function withMounts(plan: ContainerPlan, places: FilePlaces, confinement: Confin
   const given = options.HostConfig?.['Mounts'];
   const HostConfig = { ...options.HostConfig, Mounts: [...(Array.isArray(given) ? given : []), ...Mounts] };
   return { ...plan, options: { ...options, HostConfig } };
-}
-
-/** Throws one line if the folder cannot be mounted. The copy must not stand in for it, since the container would then miss all later changes. */
-function liveFolderOf(
-  { labels }: ContainerPlan,
-  { livePath }: FilePlan,
-  { hasSelinux }: Confinement,
-): string | undefined {
-  if (livePath === undefined) return undefined;
-  // Docker would relabel the user's files.
-  if (hasSelinux)
-    throw new Error(`this host now has SELinux: mount ${livePath} by its absolute path, with :ro,z`);
-  const isThere = tryOr(false, () => realpathSync(livePath) === livePath && statSync(livePath).isDirectory());
-  if (isThere) return livePath;
-  const up = `shoal compose -p ${labels[STACK_LABEL]} up -d`;
-  throw new Error(
-    `the folder ${livePath} is missing or has become a link: put it back, or run \`${up}\` where the project is now`,
-  );
 }
 
 /**

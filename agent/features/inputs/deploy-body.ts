@@ -38,6 +38,7 @@ export const deployBody = z.strictObject({
   rerun: z.boolean().optional(),
   checkout: z.record(z.string(), z.string().max(4_096)).optional(),
   liveFolders: z.array(projectFolder).optional(),
+  copiedPaths: z.array(projectFolder).optional(),
   project: projectFacts.optional(),
   exact: z.boolean().optional(),
   pull: z.enum(PULL_CHOICES).optional(),

@@ -8,6 +8,7 @@ import { resultTable } from '../../follow/results.ts';
 import { monitorQuery } from '../../follow/wait/settle.ts';
 import { watchTrials } from '../backup/trials.ts';
 import { listAnonymous } from './anonymous-notes.ts';
+import { withPathNames } from './copied-paths.ts';
 import { tellLeftovers } from './left-out.ts';
 import type { Deploy, DeployBody } from './request.ts';
 
@@ -54,7 +55,8 @@ export async function apply(deploy: Deploy, body: DeployBody) {
   });
   if (!context.json) tellFindings(context, findingsOf(envelope.data), isVerbose);
   tellLeftovers(context, envelope.notInFile ?? [], loaded.inactive, options.pruneFlag, isVerbose);
-  if (!context.json || options.detach) show(context, envelope, (results) => resultTable(context, results));
+  const results = envelope.data.map((result) => withPathNames(loaded, result));
+  if (!context.json || options.detach) show(context, envelope, () => resultTable(context, results));
   if (stackFile !== undefined && !isTogether) tellFindings(context, await storeFile(deploy, stackFile));
   return { envelope, anonymous, untilTried };
 }

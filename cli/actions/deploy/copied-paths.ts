@@ -2,6 +2,7 @@
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { changeListOf } from '../../../protocol/base/words/older.ts';
+import type { Loaded } from '../../compose/load.ts';
 
 type Reference = { ConfigName?: string; SecretName?: string; File?: { Name?: string } };
 type Mount = { Type?: string; Source: string; Target: string; ReadOnly?: boolean };
@@ -21,10 +22,22 @@ export function copiesOf({
 export const changedFilesIn = (result: DeployResult): string[] =>
   changeListOf(result).flatMap(({ kind, names = [] }) => names.map((name) => `${kind} ${name}`));
 
-export const readOnlyBindsOf = ({ TaskTemplate }: ServiceSpec): Mount[] =>
-  ((TaskTemplate.ContainerSpec['Mounts'] ?? []) as Mount[]).filter(
-    ({ Type, ReadOnly }) => Type === 'bind' && ReadOnly,
-  );
+/** Names changed project paths as the compose file does, since the user has never seen the names of their copies. */
+export function withPathNames({ projectPaths, filePaths }: Loaded, result: DeployResult): DeployResult {
+  if (!changedFilesIn(result).some((key) => projectPaths.has(key))) return result;
+  const nameOf = (key: string): string => (projectPaths.has(key) ? `content of ${filePaths.get(key)}` : key);
+  const changes = changeListOf(result).flatMap(({ kind, names = [], text }) => {
+    const keys = names.map((name) => `${kind} ${name}`);
+    return keys.some((key) => projectPaths.has(key)) ? keys.map(nameOf) : text;
+  });
+  return { ...result, changes };
+}
+
+export const mountsOf = ({ TaskTemplate }: ServiceSpec): Mount[] =>
+  (TaskTemplate.ContainerSpec['Mounts'] ?? []) as Mount[];
+
+export const readOnlyBindsOf = (spec: ServiceSpec): Mount[] =>
+  mountsOf(spec).filter(({ Type, ReadOnly }) => Type === 'bind' && ReadOnly);
 
 /** True if the words of a command have this absolute path, or one below it. */
 export const namesPath = (words: readonly string[], path: string): boolean =>

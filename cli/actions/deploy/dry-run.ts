@@ -8,9 +8,12 @@ import { oneLine, type Style } from '../../base/output/output.ts';
 import { table } from '../../base/output/table.ts';
 import { withoutPrivate } from '../../base/words/differences.ts';
 import { type Context, show } from '../../connection/context.ts';
+import { changedFilesIn } from './copied-paths.ts';
 
 export interface PlanOptions {
   showValues?: boolean;
+  /** paths of configs and secrets as the compose file has them, by `KIND NAME` */
+  filePaths?: ReadonlyMap<string, string>;
 }
 
 /** A deployer's plans are usually printed by a CI job. */
@@ -33,11 +36,14 @@ const ACTIONS: Readonly<Record<PlannedTask['action'], string>> = {
 const differenceText = ({ key, before, after }: Difference): string =>
   `  ${key}: ${before ?? '(none)'} -> ${after ?? '(none)'}`;
 
-const servicesText = (plans: readonly DeployPlan[], { showValues }: PlanOptions): string =>
+const servicesText = (plans: readonly DeployPlan[], { showValues, filePaths }: PlanOptions): string =>
   plans
-    .flatMap(({ service, result, differences, notes = [] }) => [
+    .flatMap(({ service, result, differences, notes = [] }, at) => [
       `${service}: ${result === 'unchanged' ? 'left alone' : result}`,
       ...differences.map((one) => differenceText(showValues ? one : withoutPrivate(one))),
+      ...changedFilesIn(plans[at]!).flatMap((key) =>
+        filePaths?.has(key) ? `  the content of ${filePaths.get(key)} has changed` : [],
+      ),
       ...notes.map((note) => `  note: ${note}`),
     ])
     .map((line) => `${/^ */.exec(line)?.[0] ?? ''}${oneLine(line)}`)

@@ -23,7 +23,7 @@ export interface EditedFile {
  */
 export async function findEditedFiles(
   context: Context,
-  { stack, services, files, filePaths, folderPaths }: Loaded,
+  { stack, services, files, filePaths, projectPaths }: Loaded,
   names: readonly string[],
   abandon?: AbortSignal,
 ): Promise<EditedFile[]> {
@@ -39,7 +39,7 @@ export async function findEditedFiles(
   const built = specs.filter(({ TaskTemplate }) => TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL]);
   const body = { stack, services: specs, files: fromDisk, pull: 'missing' as const };
   const { data: plans } = await context.call('POST /deploy/plan', { body, abandon });
-  const seen = await seenFolders(context, folderPaths, abandon);
+  const seen = await seenFolders(context, projectPaths, abandon);
   return plans.flatMap((plan) => {
     const { service } = plan;
     const keys = changedFilesIn(plan).filter((key) => !seen.includes(key));

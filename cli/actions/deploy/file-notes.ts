@@ -1,4 +1,6 @@
 /** Prints the notes about the compose files of a deploy. */
+
+import { oneLine } from '../../base/output/output.ts';
 import type { Loaded } from '../../compose/load.ts';
 import { placeOf } from '../../compose/read/position.ts';
 import type { FileNote, Remark } from '../../compose/report.ts';
@@ -29,8 +31,8 @@ export function tellFileNotes(context: Context, notes: readonly FileNote[], isVe
   }
 }
 
-/** These are most likely mistakes, so every deploy repeats them. */
-const REPEATED: FileNote['kind'][] = ['unset-variable', 'unknown-setting'];
+/** These are most likely mistakes, or guesses that the file should settle, so every deploy repeats them. */
+const REPEATED: FileNote['kind'][] = ['unset-variable', 'unknown-setting', 'dumps'];
 
 /** Lists the keys whose notes the stack's stored file has too. Both files are compared in the stored form, which has absolute paths. */
 async function keysWithOldNotes(context: Context, loaded: Loaded): Promise<string[]> {
@@ -45,11 +47,14 @@ async function keysWithOldNotes(context: Context, loaded: Loaded): Promise<strin
   return [...Map.groupBy(after, ({ key }) => key)].flatMap(([key, notes]) => (notes.every(isOld) ? key : []));
 }
 
-export async function tellNewFileNotes({ context, loaded, liveFolders, isVerbose }: Deploy): Promise<void> {
-  const mounted = liveFolders.map(({ folder }) => loaded.filePaths.get(folder.key));
+export async function tellNewFileNotes({ context, loaded, body, isVerbose }: Deploy): Promise<void> {
+  const mounted = (body.liveFolders ?? []).map(({ key }) => loaded.filePaths.get(key));
   const notes = loaded.notes.filter(({ kind, subject }) => kind !== 'copied' || !mounted.includes(subject));
   const isToldOnce = ({ kind, level }: FileNote): boolean => level !== 'info' && !REPEATED.includes(kind);
   const old = !isVerbose && notes.some(isToldOnce) ? await keysWithOldNotes(context, loaded) : [];
   const added = notes.filter((note) => !isToldOnce(note) || !old.includes(note.key));
   tellFileNotes(context, added, isVerbose);
+  const copied = new Set(notes.flatMap(({ kind, subject }) => (kind === 'copied' && subject) || []));
+  if (!isVerbose && copied.size > 0)
+    context.tell(oneLine(`copied with this release, so a change needs a deploy: ${[...copied].join(', ')}`));
 }

@@ -12,7 +12,6 @@ import { settle } from '../../follow/wait/settle.ts';
 import { anonymousNotes } from './anonymous-notes.ts';
 import type { Applied } from './apply.ts';
 import { foreignBackupNotes } from './foreign-backups.ts';
-import { keptEditNotes } from './live-folders.ts';
 import { oldTaskNotes } from './old-task-notes.ts';
 import type { Deploy, DeployBody } from './request.ts';
 import { tellServerErrors } from './server-errors.ts';
@@ -23,7 +22,7 @@ async function followTasks(
   { stack, services }: DeployBody,
   { envelope, anonymous }: Applied,
 ): Promise<number> {
-  const { context, loaded, options } = deploy;
+  const { context, options } = deploy;
   const results = envelope.data;
   const wanted = wantedOf(services, results);
   const details = createDetails(context, deploy.isVerbose);
@@ -39,7 +38,6 @@ async function followTasks(
   const changed = results.filter(({ result }) => result === 'updated' || result === 'removed');
   if (isDone && options.awaitsOld) await untilOldEnded(context, changed);
   tellFindings(context, [
-    ...notesOf('kept-edit', isDone ? [] : keptEditNotes(loaded, deploy.liveFolders, results)),
     ...notesOf('anonymous-volume', await anonymousNotes(context, anonymous, results)),
     ...notesOf('dns-record', await recordNotes(context, services)),
     ...notesOf('old-task', isDone ? await oldTaskNotes(context, wanted) : []),

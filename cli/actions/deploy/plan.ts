@@ -9,7 +9,6 @@ import { checkExternalNetworks } from './external-networks.ts';
 import { tellNewFileNotes } from './file-notes.ts';
 import { prunedProfiles } from './left-out.ts';
 import { checkLocalFiles } from './local-files.ts';
-import { copiedFolders } from './replace-compose.ts';
 import { build, type Deploy } from './request.ts';
 
 /** A script is never asked: it goes on, and gets each question as a note. */
@@ -44,7 +43,6 @@ async function agentsPlan(deploy: Deploy): Promise<DeployPlan[]> {
 export async function ownFindings(deploy: Deploy): Promise<Told[]> {
   return [
     ...deploy.findings,
-    ...copiedFolders(deploy),
     ...(await checkExternalNetworks(deploy)),
     ...(await checkLocalFiles(deploy)),
     ...(await prunedProfiles(deploy)),

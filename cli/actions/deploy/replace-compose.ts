@@ -6,7 +6,7 @@ import { EXIT } from '../../base/failure.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
 import { untilDeployProtected } from '../../follow/domains/access-rules.ts';
 import { type Deployed, domainsAnswer } from '../../follow/domains/deployed.ts';
-import { notesOf, type Told, tellFindings } from '../../follow/findings.ts';
+import { tellFindings } from '../../follow/findings.ts';
 import { showOperation } from '../../follow/operation.ts';
 import { resultTable } from '../../follow/results.ts';
 import { monitorQuery } from '../../follow/wait/settle.ts';
@@ -14,17 +14,6 @@ import { storeFile, watchBackups } from './apply.ts';
 import { planText } from './dry-run.ts';
 import type { Deploy, DeployBody, DeployOptions } from './request.ts';
 import { tellServerErrors } from './server-errors.ts';
-
-/** Compose's containers see what the server writes to a read-only folder, such as dumps or certificates. A copy would hide that. */
-export function copiedFolders({ loaded: { folderPaths, filePaths }, liveFolders, options }: Deploy): Told[] {
-  const copied = [...folderPaths.keys()].filter(
-    (key) => !liveFolders.some(({ folder }) => folder.key === key),
-  );
-  const paths = copied.map((key) => filePaths.get(key));
-  if (!options.replaceCompose || options.yes || paths.length === 0) return [];
-  const text = `this gives the containers a copy of ${paths.join(', ')}, which only a deploy updates (if a folder changes between deploys, write its absolute path in the compose file)`;
-  return notesOf('copied-folder', [text], 'ask');
-}
 
 const anonymousLines = ({ unnamed }: Replacement, verb: string): string[] =>
   unnamed.map(

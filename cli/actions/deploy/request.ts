@@ -1,7 +1,6 @@
 /** The first step of a deploy: makes its request from the files, the options and the facts of this machine. */
 
 import type { Routes } from '../../../protocol/base/contract/api.ts';
-import type { LiveFolder } from '../../../protocol/base/contract/local-files.ts';
 import type { PullChoice } from '../../../protocol/base/contract/spec.ts';
 import { agentTooOld } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
@@ -9,7 +8,7 @@ import type { Context } from '../../connection/context.ts';
 import type { Told } from '../../follow/findings.ts';
 import type { ReleaseOptions } from '../../follow/wait/settle.ts';
 import { withClientProxies } from './client-proxies.ts';
-import { chooseLiveFolders } from './live-folders.ts';
+import { pathsOnHost, withHeldBinds } from './live-folders.ts';
 import { checkAgent } from './old-agent.ts';
 
 export interface DeployOptions extends ReleaseOptions {
@@ -32,7 +31,7 @@ export interface DeployOptions extends ReleaseOptions {
   verbose?: boolean;
   expires?: number | 'never';
   replaceCompose?: boolean;
-  /** lets a host that has the project's folders mount them, in place of copies */
+  /** lets a host that has the project's read-only paths mount them, in place of copies */
   mountsFolders?: boolean;
   /** false: `--no-build` */
   build?: boolean;
@@ -53,7 +52,6 @@ export interface Deploy {
   options: DeployOptions;
   /** the request, with the images as the files name them */
   body: DeployBody;
-  liveFolders: LiveFolder[];
   /** findings about this machine */
   findings: Told[];
   /** the agent is of 0.5, and refuses keys that it does not know */
@@ -83,15 +81,28 @@ function bodyOf(loaded: Loaded, options: DeployOptions, isOldAgent: boolean): De
   return body;
 }
 
-export async function load(context: Context, loaded: Loaded, options: DeployOptions): Promise<Deploy> {
+/** Only a command that stands in for Compose mounts paths, since scripts that call `shoal deploy` may delete their checkout. */
+async function originsOf(context: Context, loaded: Loaded, options: DeployOptions, isOldAgent: boolean) {
+  const mounts = options.mountsFolders || options.replaceCompose;
+  const folders = loaded.files.flatMap(({ kind, name, folder }) => (folder ? `${kind} ${name}` : []));
+  const origins: Pick<DeployBody, 'liveFolders' | 'copiedPaths'> = {};
+  for (const { folder, isLive, needsCopy } of await pathsOnHost(context, loaded.projectPaths)) {
+    // An agent of 0.5 mounts only folders, and cannot report an outdated copy.
+    const isMounted = isOldAgent ? (mounts || isLive) && folders.includes(folder.key) : mounts && !needsCopy;
+    if (isMounted) origins.liveFolders = [...(origins.liveFolders ?? []), folder];
+    else if (!isOldAgent) origins.copiedPaths = [...(origins.copiedPaths ?? []), folder];
+  }
+  return origins;
+}
+
+export async function load(context: Context, given: Loaded, options: DeployOptions): Promise<Deploy> {
   const { isOldAgent } = await checkAgent(context);
-  const mountsNew = Boolean(options.mountsFolders || options.replaceCompose);
-  const liveFolders = await chooseLiveFolders(context, loaded, mountsNew);
+  const loaded = await withHeldBinds(context, given);
+  const origins = await originsOf(context, loaded, options, isOldAgent);
   const { services, findings } = withClientProxies(context, loaded.stack, loaded.services);
-  const body = { ...bodyOf(loaded, options, isOldAgent), services };
-  if (liveFolders.length > 0) body.liveFolders = liveFolders.map(({ folder }) => folder);
+  const body = { ...bodyOf(loaded, options, isOldAgent), ...origins, services };
   const isVerbose = Boolean(options.verbose || options.dryRun || context.json);
-  return { context, loaded, options, body, liveFolders, findings, isOldAgent, isVerbose };
+  return { context, loaded, options, body, findings, isOldAgent, isVerbose };
 }
 
 /** Builds and sends the images, and returns the request with them. A dry run only looks for those that exist. */

@@ -5,6 +5,7 @@ import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { stackFault } from '../../../protocol/base/formats/stack-name.ts';
 import { hint } from '../../../protocol/base/text/nearest.ts';
 import { shellWord } from '../../../protocol/base/text/shell-word.ts';
+import { defaultsOf } from '../../actions/defaults.ts';
 import { loadFiles, reading } from '../../actions/deploy/load-files.ts';
 import { shortNameOf } from '../../actions/services/stacks.ts';
 import { CommandError, UsageError } from '../../base/failure.ts';
@@ -57,6 +58,7 @@ const optionsOf = ({ cwd, env }: Io, flags: ProjectFlags): LoadOptions => ({
   profiles: flags.profile,
   stack: flags.projectName || undefined,
   projectDirectory: flags.projectDirectory,
+  mountsFolders: defaultsOf('compose', 'deploy').mountsFolders,
   texts: new Map(),
   cwd,
   env,

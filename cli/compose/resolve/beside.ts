@@ -1,7 +1,7 @@
 /**
  * Deploys files beside the compose file with their services. A read-only bind mount of a relative path becomes a
  * config, or a secret if only its owner may read it. Larger files stay bind mounts, and only hosts that have them can
- * run the service. So do dumps and files that a service writes, since a copy would never change.
+ * run the service. So do files that a service writes, and dumps under `shoal deploy`, since a copy would never change.
  */
 
 import { join, resolve } from 'node:path';
@@ -10,6 +10,7 @@ import { isPlaceholder } from '../../../protocol/base/formats/empty-folder.ts';
 import { MAX_BYTES as MOST_OF_KIND } from '../../../protocol/base/formats/files.ts';
 import { isSystemPath } from '../../../protocol/base/formats/folder.ts';
 import type { FileDraft, MountDraft, ProjectDraft } from '../draft.ts';
+import type { LoadOptions } from '../names.ts';
 import { MAX_FILES, type Packed, packPath, TooLarge } from '../read/folder.ts';
 import { note, type Report } from '../report.ts';
 import { hasDumps } from './dumps.ts';
@@ -19,12 +20,13 @@ import { type Writer, writersOf } from './writers.ts';
 /** Size limit for all such files of a stack. The rest of the stack's limit is left for declared configs and secrets. */
 const MAX_BYTES = 1000 * 1024;
 const NOT_COPIED =
-  'has dumps, so it is mounted from the host and not copied; to send a fixed dump, list it under `configs:`';
+  'looks like dumps, so it is mounted from the host and not copied; write its absolute path to confirm that, or list it under `configs:` to send a copy';
 
 /** Returns the files that stay behind only because they change between deploys, so that the deploy can look for them on the hosts. */
 export const takeFilesAlong = (
   project: ProjectDraft,
   writers: readonly Writer[],
+  { mountsFolders, bound = [] }: Pick<LoadOptions, 'mountsFolders' | 'bound'>,
   report: Report,
 ): BindSource[] => {
   const leftBehind: BindSource[] = [];
@@ -34,10 +36,10 @@ export const takeFilesAlong = (
   let room = MAX_BYTES;
   const take = (mount: MountDraft, service: string): boolean => {
     const path = resolve(mount.folder, mount.source);
-    if (!canTravel(mount) || isSystemPath(path)) return false;
+    if (!canTravel(mount) || isSystemPath(path) || bound.includes(path)) return false;
     const isWritten = (one: string): boolean => writersOf(one, writers).length > 0;
-    const isOfDumps = hasDumps(mount, () => entriesIn(path));
-    if (isOfDumps) note(report, 'not-copied', mount.at, 'volumes', `${mount.source} ${NOT_COPIED}`);
+    const isOfDumps = !mountsFolders && hasDumps(mount, () => entriesIn(path));
+    if (isOfDumps) note(report, 'dumps', mount.at, 'volumes', `${mount.source} ${NOT_COPIED}`);
     const inside = isOfDumps || writers.length > 0 ? entriesIn(path) : [];
     // A symbolic link in the folder may lead to written files.
     if (isOfDumps || isWritten(path) || inside.some((entry) => isWritten(join(path, entry.path)))) {

@@ -5,6 +5,7 @@ import type { FileInput } from '../../../protocol/base/contract/files.ts';
 import { MAX_BYTES } from '../../../protocol/base/formats/files.ts';
 import type { FileDraft, FileUseDraft, ProjectDraft } from '../draft.ts';
 import { isPipe } from '../read/files.ts';
+import { MAX_FILES, type Packed, packPath, TooLarge } from '../read/folder.ts';
 import { problem, type Report } from '../report.ts';
 import { absolutePath, type Caller } from './folders.ts';
 
@@ -48,15 +49,15 @@ export const readFiles = (project: ProjectDraft, stack: string, caller: Caller):
 /** Returns the paths of the configs and secrets that services get from disk, by `KIND NAME`. */
 export const pathsOfFiles = (project: ProjectDraft, stack: string) => {
   const filePaths = new Map<string, string>();
-  const folderPaths = new Map<string, string>();
+  const projectPaths = new Map<string, string>();
   for (const use of [...project.services.values()].flatMap(({ files = [] }) => files)) {
     const declared = declaredIn(project, use);
     if (declared?.file === undefined) continue;
     const key = `${use.kind} ${fileName(stack, use, project)}`;
     filePaths.set(key, declared.file);
-    if (declared.taken?.folder) folderPaths.set(key, resolve(declared.folder, declared.file));
+    if (declared.taken) projectPaths.set(key, resolve(declared.folder, declared.file));
   }
-  return { filePaths, folderPaths };
+  return { filePaths, projectPaths };
 };
 
 const contentOf = (
@@ -76,7 +77,7 @@ const contentOf = (
   if (file === undefined) return undefined;
   const path = absolutePath(folder, file, home);
   const read = path === undefined ? 'write it as an absolute path' : readSmall(path, kind, report);
-  if (typeof read !== 'string') return { content: read.toString('base64') };
+  if (typeof read !== 'string') return read;
   problem(report, at, `${key}.file`, `${path === undefined ? file : relative(cwd, path)}: ${read}`);
   return undefined;
 };
@@ -93,16 +94,23 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64');
  * Returns the file's content, or one clause that says why it cannot be read. Reads it only once, since a pipe such as
  * `/dev/fd/63` is empty after that.
  */
-const readSmall = (path: string, kind: FileUseDraft['kind'], report: Report): Buffer | string => {
+const readSmall = (path: string, kind: FileUseDraft['kind'], report: Report): Packed['content'] | string => {
   if (report.refusesPipes && isPipe(path)) return 'a pipe, not a file';
   try {
     const found = statSync(path);
+    if (found.isDirectory() && kind === 'config')
+      return (
+        packPath(path, MAX_BYTES.config)?.content ??
+        'this folder has an entry that is not a readable file or folder'
+      );
     if (found.isDirectory())
       return `this is a folder; mount it under volumes of the service, as ./${kind}s:/PATH:ro`;
     if (found.size > MAX_BYTES[kind])
       return `${found.size} bytes, but the limit is ${MAX_BYTES[kind]}; ${SMALLER[kind]}`;
-    return readFileSync(path);
+    return { content: readFileSync(path).toString('base64') };
   } catch (error) {
+    if (error instanceof TooLarge)
+      return `a folder may have ${MAX_FILES} entries and ${MAX_BYTES.config} bytes at most; ${SMALLER.config}`;
     const code = error instanceof Error && 'code' in error ? error.code : undefined;
     return code === 'ENOENT' ? 'there is no such file' : `cannot be read (${String(code)})`;
   }

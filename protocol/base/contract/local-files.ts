@@ -18,14 +18,14 @@ export interface LocalFileRoutes {
     } & PartialDeploy;
     out: { notes: string[] };
   };
-  /** Lists those of the client's folders that this host can mount directly, in place of a copy. Changes nothing. */
+  /** Lists those of the client's files and folders that this host has too. Changes nothing. */
   'POST /deploy/live-folders': {
     body: { folders: ProjectFolder[] };
     out: LiveFolder[];
   };
 }
 
-/** A folder on the client's machine that is sent as a copy. */
+/** A file or folder on the client's machine that is sent as a copy. */
 export interface ProjectFolder {
   /** `KIND NAME` of the config or secret with the copy */
   key: string;
@@ -36,10 +36,12 @@ export interface ProjectFolder {
 
 export interface LiveFolder {
   folder: ProjectFolder;
-  /** an earlier deploy has mounted this path directly */
+  /** the last deploy has mounted this path directly */
   isLive: boolean;
-  /** all tasks that use the copy mount this very folder */
+  /** all tasks that use the copy mount this path */
   isSeenByAll: boolean;
+  /** this host cannot mount it, because of SELinux, snap or a link that leads out of it */
+  needsCopy?: boolean;
 }
 
 /** The source of a bind mount that is a file, or a folder with files, on the client's machine. */

@@ -64,6 +64,7 @@ export interface ReplaceRequest {
   files?: FileInput[];
   /** as in `POST /deploy` */
   liveFolders?: ProjectFolder[];
+  copiedPaths?: ProjectFolder[];
   prune?: boolean;
   pull?: PullChoice;
   timeoutMs?: number;

@@ -18,8 +18,10 @@ export interface PartialDeploy {
   rerun?: boolean;
   /** the sources of bind mounts that depend on the client's folder, each as the file has it; a service that the caller may not change keeps its stored ones */
   checkout?: Record<string, string>;
-  /** folders that the agent's host mounts in place of their copies in `files`; ignored for a deployer */
+  /** files and folders that the agent's host mounts in place of their copies in `files`; ignored for a deployer */
   liveFolders?: ProjectFolder[];
+  /** those that it only watches, to report an outdated copy; ignored for a deployer, and refused by agents before 0.6 */
+  copiedPaths?: ProjectFolder[];
   /** agents before 0.6 refuse this key */
   project?: ProjectFacts;
 }

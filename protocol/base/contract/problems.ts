@@ -23,6 +23,7 @@ export type ProblemKind =
   | 'crashing'
   | 'unhealthy'
   | 'not-listening'
+  | 'outdated-files'
   | 'slow-crashes'
   | 'path-fails'
   | 'server-error'

@@ -2,3 +2,6 @@
 
 export const inodeOf = ({ dev, ino, birthtimeMs }: Record<'dev' | 'ino' | 'birthtimeMs', number>): string =>
   `${dev}:${ino}:${birthtimeMs}`;
+
+/** A reboot may change the number of a device. */
+export const withoutDevice = (inode: string): string => inode.slice(inode.indexOf(':') + 1);

@@ -1,8 +1,9 @@
-/** Finds folders whose files a rollback cannot take back, since the containers mount them directly (rule D6). */
+/** Finds folders whose files a rollback cannot take back, since 0.5 has tied their mount to each version (rule D6). */
 
 import { hostName } from '../../membership/verdict/view.ts';
 import { usesOf } from '../../model/files/uses.ts';
 import { readVersion } from '../../model/objects/files/versions.ts';
+import { storedOrigins } from '../../model/services/origins.ts';
 import { type Guard, namedFaultsOfEach } from './change.ts';
 
 export const keptFolders: Guard = (state, change) =>
@@ -10,6 +11,7 @@ export const keptFolders: Guard = (state, change) =>
     usesOf(spec).map(({ id }) => {
       const origin = readVersion(state.table, id)?.origin;
       if (!origin || !held || usesOf(held.spec).some((use) => use.id === id)) return null;
+      if (storedOrigins(state.table, held.id)) return null;
       return `that version mounts ${origin.path} on ${hostName(state, origin.host)} as it is now, since a rollback does not restore its files: restore them yourself`;
     }),
   );

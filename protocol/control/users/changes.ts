@@ -16,6 +16,7 @@ import { sameValue } from '../../base/wire/same.ts';
 import { readVersion } from '../../model/objects/files/versions.ts';
 import { changesOf } from '../../model/services/changes.ts';
 import { asksRollback, previousVersion, withMade } from '../../model/services/history.ts';
+import { ORIGINS_GROUP } from '../../model/services/origins.ts';
 import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
 import { GROUPS, readService, type Service } from '../../model/services/read.ts';
 import { isServiceRow } from '../../model/services/rows.ts';
@@ -33,7 +34,7 @@ import { protectionOf } from './reach.ts';
 import { ownsFile, type Place } from './shared-things.ts';
 
 /** A deploy writes these groups for unchanged services too. They change no container. */
-const NOTES = [PLATFORMS_GROUP, SHARES_GROUP, SUCCEEDS_GROUP];
+const NOTES = [ORIGINS_GROUP, PLATFORMS_GROUP, SHARES_GROUP, SUCCEEDS_GROUP];
 
 /** Adds the version that a failed update would go back to. A forced update makes no version, so that may be one of an admin. */
 function specsToJudge({ table }: State, service: Service, rows: readonly Row[]): ServiceSpec[] {

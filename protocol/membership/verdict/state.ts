@@ -155,7 +155,7 @@ interface DiscoveryState {
 export interface MembershipState {
   twin: TwinState;
   /** what only this host can see, for its record (rule V36) */
-  reports: Pick<HostBody, 'faults' | 'disputes' | 'unreached'>;
+  reports: Pick<HostBody, 'faults' | 'disputes' | 'unreached' | 'changedPaths'>;
   /** since when the heartbeats of live hosts have been missing, and since when the overlay network has not reached them */
   silentSince: Map<HostId, Millis>;
   lostSince: Map<HostId, Millis>;
@@ -206,7 +206,7 @@ export interface MembershipState {
 
 export const createMembership = (): MembershipState => ({
   twin: createTwin(),
-  reports: { faults: undefined, disputes: undefined, unreached: undefined },
+  reports: { faults: undefined, disputes: undefined, unreached: undefined, changedPaths: undefined },
   silentSince: new Map(),
   lostSince: new Map(),
   discovery: {

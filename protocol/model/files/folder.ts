@@ -12,7 +12,7 @@ import {
 } from '../../base/wire/shape.ts';
 
 /** Maximum number of files and folders in one packed folder. */
-const MAX_FILES = 500;
+export const MAX_FILES = 500;
 
 const LAST_ID = 2 ** 32 - 2;
 

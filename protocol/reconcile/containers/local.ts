@@ -2,7 +2,7 @@
 
 import type { Work } from '../../auction/claims/work.ts';
 import { type Arrivals, createArrivals } from '../../auction/placement/newcomers.ts';
-import type { ClaimId, EngineInfo, ObservedContainer, Requirement } from '../../base/engine.ts';
+import type { ClaimId, EngineInfo, ObservedContainer, PathLook, Requirement } from '../../base/engine.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { DataDisk, DiskSpace } from '../../base/load.ts';
 import type { Failure } from '../../base/reasons/reason.ts';
@@ -90,6 +90,8 @@ export interface LocalState {
   locks?: number[];
   /** the volumes of stopped services that this host lacks */
   missingVolumes: string[];
+  /** the watched project paths, each with the time since which it has had its inode */
+  paths: Map<string, PathLook & { since: Millis }>;
   /** the hosts whose records tell of a shutdown */
   shutdowns: Map<HostId, SeenShutdown>;
   /** the latest requests of each domain at this host's proxy, the domains that mostly fail, and the watched updates */
@@ -153,6 +155,7 @@ export const createLocal = (): LocalState => ({
   engineDown: '',
   proxyFault: null,
   missingVolumes: [],
+  paths: new Map(),
   shutdowns: new Map(),
   requests: {
     domains: new Map(),

@@ -10,6 +10,7 @@ import { anonymousFor } from '../../model/volumes/anonymous.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
 import { replacementOf } from '../../model/volumes/replacement.ts';
 import { RUN } from '../../rows/records/claim.ts';
+import { changedOrigins } from './project-paths.ts';
 import { hasOldRows } from './rollout.ts';
 
 export const isMovable = (state: State, service: Service): boolean => whyUnmovable(state, service) === null;
@@ -23,6 +24,7 @@ export function whyUnmovable(state: State, service: Service): string | null {
     return 'its tasks run together with those of another service';
   if (spec.UpdateConfig?.Order === 'stop-first' || replacementOf(service).isStopFirst)
     return 'a replica would have to stop before it moves';
+  if (changedOrigins(state, service).length > 0) return 'its files have changed since the last deploy';
   const setting = spec.Labels?.[REBALANCE_LABEL];
   if (setting !== undefined) return setting === 'true' ? null : 'it has `rebalance: false`';
   // A service with one replica may break if two tasks run at once. A task that is not always restarted is probably a job.

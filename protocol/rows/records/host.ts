@@ -60,6 +60,7 @@ const missingLink = object({ host: text(100), isPortOpen: flag, isApart: flag })
 export type MissingLink = ReturnType<typeof missingLink>;
 
 export const MAX_FAULTS = 5;
+export const MAX_CHANGED_PATHS = 100;
 export const MAX_FAULT_LENGTH = 700;
 
 /** `isSilent`: its heartbeats are missing, else only the overlay network fails; `domains`: those that cannot be served, in words */
@@ -134,6 +135,10 @@ const parse = object({
   /** one line for each fault of the agent, and for each removal that it does not obey (rule V36) */
   faults: optional(list(text(MAX_FAULT_LENGTH), MAX_FAULTS)),
   disputes: optional(list(text(MAX_FAULT_LENGTH), MAX_FAULTS)),
+  /** the origins on this host that differ from their copies; `isSeen`: by the service's tasks here (rule D6) */
+  changedPaths: optional(
+    list(object({ service: text(100), version: text(100), isSeen: flag }), MAX_CHANGED_PATHS),
+  ),
   /** blocks of the hosts to which the overlay network loses large packets (rule V31) */
   narrow: optional(list(integer(), MAX_BAD_PATHS)),
   /** the fullest disk while it is nearly full */

@@ -13,6 +13,7 @@ import { autoReleaseOf } from '../../model/services/auto-release.ts';
 import { changesOfMade, inWords } from '../../model/services/changes.ts';
 import { isOfThePast, PREVIOUS_GROUP, readMade } from '../../model/services/history.ts';
 import { callerOfRelease, NEXT_GROUP } from '../../model/services/next-release.ts';
+import { ORIGINS_GROUP } from '../../model/services/origins.ts';
 import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
 import { GROUPS, readService, STOPPED_GROUP } from '../../model/services/read.ts';
 import { groupRowBy, isServiceRow } from '../../model/services/rows.ts';
@@ -40,6 +41,7 @@ const UNTOLD = new Set([
   SUCCEEDS_GROUP,
   SHARES_GROUP,
   NEXT_GROUP,
+  ORIGINS_GROUP,
   PLATFORMS_GROUP,
 ]);
 

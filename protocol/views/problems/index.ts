@@ -43,6 +43,7 @@ import { noMemory } from './no-memory.ts';
 import { noRoom } from './no-room.ts';
 import { notListening } from './not-listening.ts';
 import { outOfMemory } from './out-of-memory.ts';
+import { outdatedFiles } from './outdated-files.ts';
 import { overlayFault } from './overlay-fault.ts';
 import { pathFails } from './path-fails.ts';
 import { proxyFault, proxyOverloaded } from './proxy-fault.ts';
@@ -96,6 +97,7 @@ const OF_SERVICES = {
   ],
   undone: [jobUndone],
   listening: [notListening],
+  files: [outdatedFiles],
   crashes: [slowCrashes],
   paths: [pathFails, serverError],
   memory: [outOfMemory],

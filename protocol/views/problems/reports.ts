@@ -13,6 +13,7 @@ import { publishHost } from '../../membership/verdict/self.ts';
 import { twinText } from '../../membership/verdict/twin.ts';
 import { hostBody, hostName, liveHosts, nearPeers } from '../../membership/verdict/view.ts';
 import { leasesOf } from '../../model/leases.ts';
+import { changedPathReports } from '../../reconcile/containers/project-paths.ts';
 import { MAX_BAD_PATHS, MAX_FAULT_LENGTH, MAX_FAULTS, type Unreached } from '../../rows/records/host.ts';
 import { cutOffDomains } from '../queries/tunnels.ts';
 
@@ -27,6 +28,7 @@ export function reportFaults(state: State): void {
     faults: linesToRecord(twin === null ? [] : [twin]),
     disputes: linesToRecord(disputeTexts(state, hostName(state, state.self))),
     unreached: unreached.length > 0 ? unreached : undefined,
+    changedPaths: changedPathReports(state),
   };
   if (sameValue(reports, state.membership.reports)) return;
   state.membership.reports = reports;

@@ -6,6 +6,7 @@ import { taskName } from '../../auction/placement/task-name.ts';
 import { ACCESS_LABEL } from '../../base/formats/labels.ts';
 import { isPublic } from '../../base/formats/public-address.ts';
 import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
 import { hostName, listedAddress, presentHosts } from '../../membership/verdict/view.ts';
 import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
 import { list } from '../../model/objects/store.ts';
@@ -18,6 +19,7 @@ import { routedPorts, routesOf } from '../../network/domains/routes.ts';
 import { isEncrypted } from '../../network/overlay/encrypted.ts';
 import { contentsOf, savedVolumes } from '../backups/contents.ts';
 import { backupPlans } from '../backups/plans.ts';
+import { outdatedPaths } from '../problems/outdated-files.ts';
 import { listVolumes } from '../queries/volumes.ts';
 import { unfencedVolumes, volumesInFirstSync, volumesWithoutFailover } from './failover.ts';
 import { keyExpires } from './key-expires.ts';
@@ -90,6 +92,16 @@ export const RISKS: Record<string, Kind> = {
     fix: 'deploy: {replicas: 2}',
   },
   'single-image': singleImage,
+  'outdated-copy': {
+    subjects: (state, services) =>
+      services.filter((service) => outdatedPaths(state, service, false).length > 0).map(({ name }) => name),
+    text(listed, state, names) {
+      const services = [...state.services.values()].filter(({ name }) => names.includes(name));
+      const paths = new Set(services.flatMap((service) => outdatedPaths(state, service, false)));
+      return `the tasks of ${listed} have an outdated copy of ${fewOf([...paths].sort())}`;
+    },
+    fix: 'deploy again, or write an absolute path if the files change between deploys',
+  },
   uneven,
   'low-memory': lowMemory,
   'slow-host': slowHost,

@@ -14,6 +14,8 @@ const PROBLEMS: Record<ProblemKind, string> = {
     'The front page of a service, at a domain or a published web port, answers with status 500, or with 502 for half a minute.',
   'not-listening':
     'A task without a check has refused connections at the ports of its service since its start, 45 s ago or more.',
+  'outdated-files':
+    'A path that `shoal compose up` has mounted has changed on its host, and a task does not see that.',
   'out-of-memory':
     'Within the last hour the kernel has killed a process for memory, and its container ran on.',
   'requests-fail':

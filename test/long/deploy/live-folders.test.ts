@@ -13,8 +13,9 @@ const SITE = 'server { listen 80; root /public; if (-f /public/maintenance) { re
 const nginx = {
   image: 'nginx',
   pull_policy: 'never',
+  deploy: { update_config: { monitor: '2s' } },
   ports: ['8088:80'],
-  volumes: ['./conf:/etc/nginx/conf.d:ro', './public:/public:ro', 'cache:/cache'],
+  volumes: ['./conf:/etc/nginx/conf.d:ro', './public:/public:ro', './users:/users:ro', 'cache:/cache'],
 };
 
 it.skipIf(!ready.ok)('`touch public/maintenance` works as it did with Compose', async () => {
@@ -24,6 +25,7 @@ it.skipIf(!ready.ok)('`touch public/maintenance` works as it did with Compose', 
   onTestFinished(() => bed.down());
   mkdirSync(join(cwd, 'public'));
   writeFileSync(join(cwd, 'public/index.html'), 'one');
+  writeFileSync(join(cwd, 'users'), 'one');
   mkdirSync(join(cwd, 'conf'));
   writeFileSync(join(cwd, 'conf/site.conf'), SITE);
   writeFileSync(
@@ -32,7 +34,10 @@ it.skipIf(!ready.ok)('`touch public/maintenance` works as it did with Compose', 
   );
 
   async function run(line: string, code = 0): Promise<string> {
-    const ran = await shoal(line.split(' '), { socket: bed.host(1).shoalSocket, cwd });
+    const ran = await shoal(line.split(' '), {
+      socket: bed.host(1).shoalSocket,
+      cwd,
+    });
     expect(ran).toMatchObject({ code });
     return ran.out + ran.err;
   }
@@ -51,32 +56,41 @@ it.skipIf(!ready.ok)('`touch public/maintenance` works as it did with Compose', 
 
   await compose(bed, 1, cwd, 'up', '--detach');
   await maintain();
-  expect(await run('deploy --replace-compose')).not.toContain('a copy of');
-  await maintain('compose exec -T nginx ls /public/maintenance', 'compose restart', 'deploy');
+  expect(await run('deploy --replace-compose')).not.toContain('copied with');
+  await maintain('compose exec -T nginx ls /public/maintenance', 'compose restart', 'compose up -d');
   await compose(bed, 1, cwd, 'down');
   await maintain('compose down', 'compose up -d');
 
-  // The stored copy has the maintenance flag, so it must not stand in after a failed update, or for a missing folder.
-  writeFileSync(join(cwd, 'conf/site.conf'), 'broken');
-  expect(await run('compose up -d', 1)).toContain('a rollback does not help');
-  writeFileSync(join(cwd, 'conf/site.conf'), SITE);
-  await maintain('compose up -d');
-
-  renameSync(join(cwd, 'public'), join(cwd, 'aside'));
-  await run('restart site_nginx --timeout 5s', 1);
-  await expect.poll(() => run('why site_nginx.1')).toContain('`shoal compose -p site up -d`');
-  renameSync(join(cwd, 'aside'), join(cwd, 'public'));
-  await maintain();
-
-  writeFileSync(join(cwd, 'public/index.html'), 'two');
+  const users = () => run('exec site_nginx cat /users');
+  const report = async () => (await shoal(['status', '--json'], { socket: bed.host(1).shoalSocket })).out;
+  writeFileSync(join(cwd, 'users'), 'two');
+  expect(await users()).toBe('two');
+  // Docker keeps the old file mounted when an editor replaces it.
+  writeFileSync(join(cwd, 'users.new'), 'three');
+  renameSync(join(cwd, 'users.new'), join(cwd, 'users'));
+  await expect.poll(report).toContain('outdated-files');
+  await run('compose restart');
+  expect(await users()).toBe('three');
+  await expect.poll(report).not.toContain('outdated-files');
   await run('compose up -d');
-  expect(await run('rollback site --yes')).toContain('does not restore its files');
-  await maintain();
 
-  // The advice for a missing folder also works after the project has moved.
+  // The former version gets its own copy, so a bad edit is undone.
+  writeFileSync(join(cwd, 'conf/site.conf'), 'broken');
+  await run('compose up -d', 1);
+  await maintain();
+  writeFileSync(join(cwd, 'conf/site.conf'), SITE);
+
   renameSync(cwd, `${cwd}-moved`);
   cwd = `${cwd}-moved`;
-  await run('restart site_nginx --timeout 5s', 1);
-  await run('compose -p site up -d');
+  await run('compose up -d');
   await maintain();
+
+  rmSync(join(cwd, 'public'), { recursive: true });
+  await expect.poll(async () => (await visit()).text()).toBe('one');
+
+  mkdirSync(join(cwd, 'public'));
+  expect(await run('deploy')).toContain('./conf, ./public, ./users');
+  writeFileSync(join(cwd, 'users'), 'four');
+  await expect.poll(report).toContain('outdated-copy');
+  expect(await users()).toBe('three');
 });

@@ -101,7 +101,7 @@ it('says why a file is no longer copied, though the compose file is the same', a
   const file = web({ volumes: ['./list:/list:ro', './data:/data', '/srv/a:/a:ro'] });
   mkdirSync(join(host.dir, 'grown'));
   writeFileSync(join(host.dir, 'grown', 'list'), 'small');
-  expect((await deploy('grown', file)).err).not.toContain('./list');
+  expect((await deploy('grown', file)).err).not.toContain('volumes: ./list');
   writeFileSync(join(host.dir, 'grown', 'list'), new Uint8Array(2_000_000));
   expect((await deploy('grown', file)).err).toMatch(/volumes: \.\/list .*1000 KB/);
 });

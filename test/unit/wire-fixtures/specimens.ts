@@ -172,6 +172,7 @@ function host(): Bodies['host'] {
     unreached: undefined,
     faults: undefined,
     disputes: undefined,
+    changedPaths: undefined,
     unlinked: undefined,
     narrow: undefined,
     failingDomains: undefined,

@@ -6,13 +6,14 @@ import type { LocalFile } from '../../../../protocol/base/contract/local-files.t
 import { isBelow } from '../../../../protocol/base/formats/folder.ts';
 import { inodeOf } from '../../../../protocol/base/formats/local-files.ts';
 import { limited } from '../../../../protocol/base/formats/rights.ts';
-import { judgeFolders } from '../../../../protocol/control/commands/deploy/live-folders.ts';
+import { judgeFolder } from '../../../../protocol/control/commands/deploy/live-folders.ts';
 import { type Compared, checkLocalFiles } from '../../../../protocol/control/commands/deploy/local-files.ts';
 import { isVolumeName } from '../../../../protocol/rows/records/volume.ts';
 import { presentHosts } from '../../../between/calls/ask-hosts.ts';
 import { presentFilesCall } from '../../../data/volumes/call-files.ts';
 import { askVolumes, type Looking } from '../../../data/volumes/call-volumes.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';
+import { hasOutsideLink, isMountable } from '../../../drivers/files/project-path.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { deployBody, projectFolder } from '../../../features/inputs/deploy-body.ts';
 import { contentOf } from '../../../features/inputs/file-input.ts';
@@ -59,7 +60,12 @@ export const localFiles = {
     if (request.caller.right !== 'admin') return { data: [] };
     const found = await Promise.all(folders.map(isHere));
     const here = folders.filter((_, at) => found[at]);
-    return { data: read(request, (state) => judgeFolders(state, here)) };
+    const engine = read(request, ({ local }) => local.engine) ?? {};
+    const data = here.map((folder) => ({
+      ...read(request, (state) => judgeFolder(state, folder)),
+      needsCopy: !isMountable(folder.path, engine) || hasOutsideLink(folder.path),
+    }));
+    return { data };
   },
 } satisfies Partial<Handlers<Looking>>;
 

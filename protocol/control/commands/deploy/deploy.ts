@@ -38,7 +38,7 @@ import { restoreRefused } from './auto-updates.ts';
 import { withDefaultPort } from './default-port.ts';
 import { withFolders } from './folders.ts';
 import { recordHandovers } from './handovers.ts';
-import { liveFolderNotes, withOrigins } from './live-folders.ts';
+import { hasLostPath, liveFolderNotes, storeOrigins } from './live-folders.ts';
 import { keptBy, refusePartial, shareAsInFile } from './partial.ts';
 import { settleTag } from './pin.ts';
 import { storePlatforms } from './platforms.ts';
@@ -60,8 +60,7 @@ export function deploy(
   command: Deploy,
   recordEdit?: Change['record'],
 ): DeployResult[] | Failure {
-  const { stack, prune = false } = command;
-  const files = withOrigins(state, command);
+  const { stack, prune = false, files = [] } = command;
   if (prune && stack === null) return failure('BAD_REQUEST', 'only a stack can be pruned: specify its name');
   const prepared = prepareFiles(state, files, owningStack(state, command));
   if ('code' in prepared) return prepared;
@@ -87,7 +86,7 @@ export function deploy(
   };
   const newFiles = source.origin === 'restore' ? [] : files;
   const byHand = setByHandNotes(state, newFiles, prepared.ids, services);
-  const ofFolders = services.map((step) => liveFolderNotes(state, newFiles, step));
+  const ofFolders = services.map((step) => liveFolderNotes(state, command, step));
   const opened = openedPathNotes(state, openedPaths(state, change), Boolean(limited(command.user)));
   const ended = removalResults(state, removed);
   const since = state.meta.hlc;
@@ -166,6 +165,7 @@ function recordDeploy(state: State, command: Deploy, change: Change, results: re
     restoreRefused(state, id, step.spec, command);
     if (stack !== null) noteSuccession(state, id, step.spec, step.held?.spec, left);
     storePlatforms(state, id, step, platforms);
+    storeOrigins(state, command, id, step);
   }
 }
 
@@ -200,7 +200,9 @@ function asStored(state: State, given: ServiceSpec, command: Deploy, source: Sou
   };
   if (source.origin !== 'file') return step;
   const last =
-    held && isRenewed(state, command, held, spec) ? renewed(state, held, spec) : withRerun(state, held, spec);
+    held && (isRenewed(state, command, held, spec) || hasLostPath(state, command, held, spec))
+      ? renewed(state, held, spec)
+      : withRerun(state, held, spec);
   // Docker's clients add the digest to each tag themselves, so only a file has a written image.
   return { ...step, spec: last, writtenImage: imageIn(given) };
 }

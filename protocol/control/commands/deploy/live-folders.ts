@@ -1,76 +1,101 @@
-/** Decides which of a project's copied folders its containers mount directly, on the host that has them (rule D6). */
+/** Records which paths of this host a deploy has copied, and whether its containers here mount them (rule D6). */
 
+import { runsToEnd } from '../../../auction/placement/former-runs.ts';
 import type { LiveFolder, ProjectFolder } from '../../../base/contract/local-files.ts';
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { withoutDevice } from '../../../base/formats/local-files.ts';
 import { limited } from '../../../base/formats/rights.ts';
 import type { Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
-import { hostName, isOnlyMember } from '../../../membership/verdict/view.ts';
+import { meshLevel, SINCE_0_6 } from '../../../membership/verdict/level.ts';
+import { hostName } from '../../../membership/verdict/view.ts';
 import { usesOf } from '../../../model/files/uses.ts';
-import type { Content } from '../../../model/objects/files/content.ts';
-import { readVersion, versions } from '../../../model/objects/files/versions.ts';
+import { livePathOf, mountingTasks, originsOf, shows } from '../../../model/objects/files/live-path.ts';
 import { cloneOf } from '../../../model/services/options/clone.ts';
+import { ORIGINS_GROUP, type Origin } from '../../../model/services/origins.ts';
+import type { Service } from '../../../model/services/read.ts';
+import { writeGroup } from '../../../model/services/write.ts';
+import { rowSizeFault } from '../../../rows/records/write.ts';
 import { tasksOf } from '../../../views/queries/tasks.ts';
 import type { Step } from '../../guards/change.ts';
 import { keyOf } from '../objects/new-files.ts';
 
-/** The inode tells that a build has deleted the folder and made a new one. Its device is left out, since a reboot may change that. */
-const originOf = ({ self }: State, { path, inode }: ProjectFolder) => ({
-  host: self,
-  path,
-  inode: inode.slice(inode.indexOf(':') + 1),
-});
-
-function judge(state: State, folder: ProjectFolder): LiveFolder | null {
-  // The kind does not count, since a new private file turns a config into a secret.
-  const isCopy = ({ name }: { name: string }): boolean => folder.key.endsWith(` ${name}`);
+/** `folder`: a path of the client that this host sees too. */
+export function judgeFolder(state: State, folder: ProjectFolder): LiveFolder {
   const services = [...state.services.values()].filter(({ spec }) => cloneOf(spec) === undefined);
-  const users = services.flatMap((service) =>
-    usesOf(service.spec)
-      .filter(isCopy)
-      .map(({ id }) => ({ service, id })),
+  const users = services.flatMap((service) => {
+    // The kind does not count, since a new private file turns a config into a secret.
+    const use = usesOf(service.spec).find(({ name }) => folder.key.endsWith(` ${name}`));
+    return use ? { service, id: use.id } : [];
+  });
+  const isSeenBy = (service: Service): boolean =>
+    tasksOf(state, service).every(({ hostId }) => !hostId || hostId === state.self) &&
+    mountingTasks(state, service).every(({ paths }) =>
+      paths.some(({ path, inode }) => path === folder.path && inode !== null),
+    );
+  const live = users.filter(({ service, id }) => livePathOf(state, service, id) === folder.path);
+  const isLive = live.length > 0;
+  const isSeenByAll = isLive && users.every((user) => live.includes(user) && isSeenBy(user.service));
+  return { folder, isLive, isSeenByAll };
+}
+
+/** Only an admin may choose paths. An unchanged file from elsewhere keeps its origin, so that its path is still watched. */
+function originsAfter(state: State, command: Deploy, { held, spec }: Step): Origin[] {
+  const { files = [], liveFolders = [], copiedPaths = [] } = limited(command.user) ? {} : command;
+  const before = held ? originsOf(state.table, held) : [];
+  return usesOf(spec).flatMap((use) => {
+    const copy = { name: use.name, version: use.id };
+    const named = [...liveFolders, ...copiedPaths].find(({ key }) => key === keyOf(use));
+    if (named) return { ...copy, host: state.self, path: named.path, isMounted: liveFolders.includes(named) };
+    const kept = before.find(({ version }) => version === use.id);
+    const isSent = files.some((file) => keyOf(file) === keyOf(use));
+    return kept ? { ...copy, host: kept.host, path: kept.path, isMounted: kept.isMounted && !isSent } : [];
+  });
+}
+
+export function storeOrigins(state: State, command: Deploy, id: string, step: Step): void {
+  // Docker's clients send no files, and their rollback must leave the origins as `shoal rollback` does.
+  if (command.edit) return;
+  const before = step.held ? originsOf(state.table, step.held) : [];
+  const value = originsAfter(state, command, step);
+  if (sameValue(before, value)) return;
+  // Hosts of 0.5 would report the row as a change of the service, so it waits unless a mount depends on it.
+  const isNeeded = before.length > 0 || value.some(({ isMounted }) => isMounted);
+  if (!isNeeded && meshLevel(state) < SINCE_0_6.level) return;
+  const body = { writes: Number.MAX_SAFE_INTEGER, value };
+  while (rowSizeFault(state.config.tunables, ORIGINS_GROUP, body)) value.pop();
+  writeGroup(state, id, ORIGINS_GROUP, value);
+}
+
+/** True if a container has lost its path, as when the project has moved. It needs a successor even if the files are equal. */
+export function hasLostPath(
+  state: State,
+  { liveFolders = [], user }: Deploy,
+  held: Service,
+  spec: ServiceSpec,
+): boolean {
+  if (limited(user) || runsToEnd(state, held)) return false;
+  const mounted = mountingTasks(state, held).flatMap(({ paths }) => paths);
+  return liveFolders.some(({ key, path, inode }) => {
+    const use = usesOf(spec).find((one) => keyOf(one) === key);
+    return mounted.some(
+      (live) => live.version === use?.id && !shows(live, { path, inode: withoutDevice(inode) }),
+    );
+  });
+}
+
+/** Says when a path that was mounted so far becomes a copy. */
+export function liveFolderNotes(state: State, command: Deploy, step: Step): string[] {
+  const before = step.held && !command.edit ? originsOf(state.table, step.held) : [];
+  const mounted = originsAfter(state, command, step).flatMap(({ name, isMounted }) =>
+    isMounted ? name : [],
   );
-  // With several hosts, replicas would serve different files.
-  if (users.length === 0) return isOnlyMember(state) ? { folder, isLive: false, isSeenByAll: false } : null;
-  const last = versions(state.table).find((one) => isCopy(one) && one.origin?.host === state.self);
-  // What has always been a copy stays one, so that no container is replaced.
-  if (!last) return null;
-  const isSeenByAll = users.every(({ service, id }) => {
-    const isSame = sameValue(readVersion(state.table, id)?.origin, originOf(state, folder));
-    const runsHere = tasksOf(state, service).every(({ hostId }) => !hostId || hostId === state.self);
-    return isSame && runsHere;
-  });
-  return { folder, isLive: last.origin?.path === folder.path, isSeenByAll };
-}
-
-/** `folders`: those of the client that this host sees too. */
-export function judgeFolders(state: State, folders: readonly ProjectFolder[]): LiveFolder[] {
-  // A direct mount may need a label for SELinux, and a snap sees only parts of its host.
-  const { hasSelinux, isSnap } = state.local.engine ?? {};
-  return hasSelinux || isSnap ? [] : folders.flatMap((folder) => judge(state, folder) ?? []);
-}
-
-/** Gives the files of a deploy their folders on this host. Only an admin may choose those. */
-export function withOrigins(state: State, { files = [], liveFolders = [], user }: Deploy): Content[] {
-  if (limited(user)) return files;
-  return files.map((file) => {
-    const folder = liveFolders.find(({ key }) => key === keyOf(file));
-    return folder && file.isFolder ? { ...file, origin: originOf(state, folder) } : file;
-  });
-}
-
-/** Says when the tasks that have mounted a folder so far will not all mount the client's. */
-export function liveFolderNotes(state: State, files: readonly Content[], { held, spec }: Step): string[] {
-  return (held ? usesOf(held.spec) : []).flatMap((former) => {
-    const origin = readVersion(state.table, former.id)?.origin;
-    const sent = files.find(({ name, isFolder }) => isFolder && name === former.name);
-    const use = usesOf(spec).find(({ name }) => name === former.name);
-    if (!origin || !sent || !use) return [];
-    const host = hostName(state, origin.host);
-    if (sent.origin && isOnlyMember(state)) return [];
-    if (sent.origin)
-      return `only its tasks on ${host} see changes to ${sent.origin.path} at once, and those on other hosts need a deploy`;
-    if (use.id === former.id) return `its tasks on ${host} still mount ${origin.path}, so keep that folder`;
-    return `its tasks now get a copy of your files, and no longer see changes to ${origin.path} on ${host}`;
-  });
+  const copied = usesOf(step.spec).flatMap(({ name }) => (mounted.includes(name) ? [] : name));
+  return before
+    .filter(({ name, isMounted }) => isMounted && copied.includes(name))
+    .map(
+      ({ path, host }) =>
+        `its new containers get a copy, and no longer see changes to ${path} on ${hostName(state, host)}: \`shoal compose up\` on that host mounts it again`,
+    );
 }

@@ -94,9 +94,7 @@ function inMb(bytes: number): string {
   return `${Math.round(bytes / 1024 / 1024)} MB`;
 }
 
-/** Equal content replaces no container, unless the containers are to mount another folder in its place. */
-function isSame(state: State, version: Version, { bytes, isFolder, origin }: Content): boolean {
-  if (origin && !sameValue(version.origin, origin)) return false;
+function isSame(state: State, version: Version, { bytes, isFolder }: Content): boolean {
   const held = readContent(state, version.id);
   return held !== null && held.isFolder === isFolder && sameValue(held.bytes, bytes);
 }

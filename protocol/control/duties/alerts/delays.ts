@@ -37,6 +37,7 @@ const WAITS: Partial<Record<ProblemKind, Millis>> = {
   'server-error': 60_000,
   // Some programs take minutes to start.
   'not-listening': 180_000,
+  'outdated-files': 600_000,
 };
 const KILLED_AGENT_MS = 4_000;
 /** An agent that has said goodbye is being restarted or upgraded. */

@@ -18,7 +18,6 @@ export interface Content {
   name: string;
   bytes: Uint8Array;
   isFolder: boolean;
-  origin?: Version['origin'];
 }
 
 const isSecret = ({ kind }: Pick<Version, 'kind'>): boolean => FILE_TYPES[kind].sealedFor !== null;
@@ -26,7 +25,7 @@ const isSecret = ({ kind }: Pick<Version, 'kind'>): boolean => FILE_TYPES[kind].
 export function writeVersion(
   state: State,
   id: string,
-  { kind, name, bytes, isFolder, origin }: Content,
+  { kind, name, bytes, isFolder }: Content,
   stack: string | null,
 ): void {
   const pieces = Math.ceil(bytes.length / PIECE_BYTES);
@@ -37,7 +36,7 @@ export function writeVersion(
   const exposedTo = key ? removedReadersOfEqual(state, kind, name, bytes) : [];
   if (before) passDetailsOn(state, before.id, id);
   const formerStack = stack === null ? declaringStack(state.table, kind, name) : undefined;
-  const about = { kind, name, stack, bytes: bytes.length, pieces, isFolder, ...(origin && { origin }) };
+  const about = { kind, name, stack, bytes: bytes.length, pieces, isFolder };
   write(FILE_GROUPS.about, { ...about, ...(formerStack !== undefined && { formerStack }) });
   if (key) writeKeys(state, id, key, readersOf(state, FILE_TYPES[kind], id), exposedTo);
   for (let at = 0; at < pieces; at++) {

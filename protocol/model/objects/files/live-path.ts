@@ -1,12 +1,50 @@
-/** Tells whether this host mounts a project's folder in place of its copy (rule D6). */
+/** Tells which containers mount a project's path in place of its copy (rule D6). */
 
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import type { LivePath } from '../../../base/engine.ts';
+import { ONE_OFF_LABEL } from '../../../base/formats/labels.ts';
+import { slotService } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
+import type { Table } from '../../../rows/records/table.ts';
+import { usesOf } from '../../files/uses.ts';
 import { cloneOf } from '../../services/options/clone.ts';
+import { type Origin, storedOrigins } from '../../services/origins.ts';
 import type { Service } from '../../services/read.ts';
 import { readVersion } from './versions.ts';
 
-/** Returns the folder that a new container of the service mounts for this version of a file. */
-export function livePathOf({ table, self }: State, { spec }: Service, id: string): string | undefined {
-  const origin = readVersion(table, id)?.origin;
-  return origin?.host === self && cloneOf(spec) === undefined ? origin.path : undefined;
+/** 0.5 has stored the origin of a mounted folder in its version. */
+const olderOrigins = (table: Table, spec: ServiceSpec): (Origin & LivePath)[] =>
+  usesOf(spec).flatMap(({ name, id }) => {
+    const origin = readVersion(table, id)?.origin;
+    return origin && cloneOf(spec) === undefined ? { ...origin, name, version: id, isMounted: true } : [];
+  });
+
+export const originsOf = (table: Table, { id, spec }: Service): Origin[] =>
+  usesOf(spec).length === 0 ? [] : (storedOrigins(table, id) ?? olderOrigins(table, spec));
+
+/** Returns the path that a new container of the service mounts for this version of a file. */
+export function livePathOf(
+  { table, self, services }: State,
+  service: Service,
+  id: string,
+): string | undefined {
+  // A command of `shoal run` sees what its service sees.
+  const isOneOff = service.spec.Labels?.[ONE_OFF_LABEL] !== undefined;
+  const owners = isOneOff ? [...services.values()].filter(({ stack }) => stack === service.stack) : [service];
+  const origins = owners.flatMap((one) => originsOf(table, one));
+  return origins.find(({ version, host, isMounted }) => isMounted && version === id && host === self)?.path;
 }
+
+/** Lists the running tasks of a service on this host, each with the paths that it was to mount. */
+export const mountingTasks = ({ local, table, self }: State, { id, spec }: Service) =>
+  [...local.work.values()].flatMap((work) => {
+    const container = slotService(work.slot) === id ? local.containers.get(work.container) : undefined;
+    if (container?.state !== 'running') return [];
+    const paths: LivePath[] =
+      container.livePaths ?? olderOrigins(table, spec).filter(({ host }) => host === self);
+    return { work, paths };
+  });
+
+/** True if a container has mounted what is at this path now. */
+export const shows = (live: LivePath, { path, inode }: Pick<LivePath, 'path' | 'inode'>): boolean =>
+  live.path === path && inode !== null && (live.inode === inode || live.inode === '');

@@ -24,7 +24,7 @@ const shape = object({
   pieces: integer(0, MAX_PIECES),
   /** the content is a packed folder (`files/folder.ts`) */
   isFolder: flag,
-  /** the folder that was packed, if its host mounts it in place of this copy (rule D6) */
+  /** only from 0.5: the folder that was packed, if its host mounts it in place of this copy (rule D6) */
   origin: optional(object({ host: text(100), path: text(4_096), inode: text(100) })),
 });
 

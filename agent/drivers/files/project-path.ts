@@ -1,0 +1,53 @@
+/** Looks at a project's file or folder on this host: can it be mounted, and does it equal a copy (rule D6)? */
+
+import { lstatSync, readdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Confinement } from '../../../protocol/base/engine.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import { isBelow } from '../../../protocol/base/formats/folder.ts';
+import { inodeOf, withoutDevice } from '../../../protocol/base/formats/local-files.ts';
+import { MAX_FILES, unpackFolder } from '../../../protocol/model/files/folder.ts';
+import type { FileContent } from './write.ts';
+
+/** Metadata by absolute path. */
+export type Listing = Map<string, Stats>;
+
+/** Lists a path with all that is below it, but not much more than a copy can have. Links are followed, as for the copy. */
+export function listPath(root: string): Listing {
+  const listing: Listing = new Map();
+  const add = (path: string): void => {
+    const stats = listing.size > MAX_FILES ? null : tryOr(null, () => statSync(path));
+    if (!stats) return;
+    listing.set(path, stats);
+    const names = stats.isDirectory() ? tryOr([], () => readdirSync(path)) : [];
+    for (const name of names.slice(0, MAX_FILES)) add(join(path, name));
+  };
+  add(root);
+  return listing;
+}
+
+export const identityOf = (stats: Stats): string => withoutDevice(inodeOf(stats));
+
+/** Docker would relabel the user's files for SELinux, and a snap sees only parts of its host. A path that has become a link may lead anywhere. */
+export const isMountable = (path: string, { hasSelinux, isSnap }: Confinement): boolean =>
+  !hasSelinux && !isSnap && tryOr(false, () => realpathSync(path) === path);
+
+/** Such a link leads nowhere in a container, whereas the copy has its target. */
+export const hasOutsideLink = (root: string): boolean =>
+  [...listPath(root).keys()].some((path) =>
+    tryOr(false, () => lstatSync(path).isSymbolicLink() && !isBelow(realpathSync(path), root)),
+  );
+
+/** Compares names and content. Only files of the expected size are read. */
+export function equalsCopy(root: string, listing: Listing, { bytes, isFolder }: FileContent): boolean {
+  const entries = isFolder
+    ? [{ path: '', content: undefined }, ...unpackFolder(bytes)]
+    : [{ path: '', content: bytes }];
+  if (entries.length !== listing.size) return false;
+  return entries.every(({ path, content }) => {
+    const stats = listing.get(join(root, path));
+    if (!content) return stats?.isDirectory();
+    if (!stats?.isFile() || stats.size !== content.length) return false;
+    return tryOr(false, () => readFileSync(join(root, path)).equals(content));
+  });
+}
