@@ -41,6 +41,11 @@ export const DEFAULTS = {
   } satisfies Rows<DeployOptions>,
   restart: {
     awaitsOld,
+    keepsContainers: {
+      what: 'Stops and starts the same containers, instead of replacing them without downtime.',
+      shoal: false,
+      compose: true,
+    },
     restartsDependants: {
       what: 'Also restarts the services that depend on the named ones with `restart: true`.',
       shoal: false,

@@ -41,6 +41,8 @@ export interface ContainerPlan {
   name: string;
   claim: ClaimId;
   image: string;
+  /** start the ended container with this name again; if it does not fit this plan, the start fails and it stays (rule C70) */
+  isKept?: true;
   /** replaces the image's entrypoint; an empty list removes it */
   command?: string[];
   /** replaces the image's command */
@@ -245,6 +247,8 @@ export interface ObservedContainer {
   oomKilled?: boolean;
   /** the agent has stopped the container to copy its volume, so its task has neither failed nor finished (rule D14) */
   isHalted?: true;
+  /** it has ended after its stop signal */
+  isInterrupted?: true;
   /** it is paused, and not by this agent */
   isPaused?: true;
   hostname?: string;

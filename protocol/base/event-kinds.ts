@@ -199,6 +199,10 @@ export const EVENT_KINDS = {
     when: 'A task has started without the files of its previous anonymous volume. `detail` is the path, and `cause` shows the volume.',
     words: (it) => `${it.task} starts with an empty ${it.detail} on ${it.host}`,
   },
+  'task.recreated': {
+    when: 'A task has got a new container, since its stopped one could not start again. `detail` names the stopped one.',
+    words: (it) => `${it.task} has a new container on ${it.host}, without the files of ${it.detail}`,
+  },
   'task.healthy': {
     when: 'A task has passed its health check, or runs without one.',
     words: (it) => `${it.task} is ready on ${it.host}`,

@@ -137,9 +137,10 @@ type Order =
   | { command: 'rollbackStack'; stack: string; deploy?: number; force?: boolean; monitorMs?: Millis }
   | { command: 'storeStackFile'; stack: string; text: string | null }
   /** `names`: services or stacks */
-  | { command: 'stop' | 'start'; names: string[] }
-  /** replace the container of a task on this host */
-  | { command: 'restartTask'; slot: Slot }
+  | { command: 'stop'; names: string[]; remove?: boolean | undefined }
+  | { command: 'start'; names: string[] }
+  /** replace the container of a task on this host, or with `keep` stop and start it */
+  | { command: 'restartTask'; slot: Slot; keep?: boolean | undefined }
   /** run a scheduled job now */
   | { command: 'runJob'; service: string }
   | { command: 'removeServices'; services: string[] }

@@ -2,7 +2,7 @@
 import { inTurn } from './calls.ts';
 import { inventory, observe } from './driver.ts';
 import { end, launch, refusalOf, setHealth, setPaused } from './life.ts';
-import type { EngineModel } from './model.ts';
+import { type EngineModel, imageOf } from './model.ts';
 
 /** Ends a container, as by a crash or by hand. */
 export function die(engine: EngineModel, name: string, exitCode: number, oomKilled = false): void {
@@ -75,4 +75,15 @@ export function rename(engine: EngineModel, name: string, to: string): void {
 export function pause(engine: EngineModel, name: string, isPaused: boolean): void {
   const container = engine.containers.get(name);
   if (container) setPaused(engine, container, isPaused);
+}
+
+/** Sends a container its stop signal, as `docker stop` does. */
+export function stopByHand(engine: EngineModel, name: string): void {
+  const container = engine.containers.get(name);
+  if (!engine.driver || container?.seen.state !== 'running') return;
+  inTurn(engine.driver, name, (done) => {
+    end(engine, container, imageOf(engine, container.plan.image).stopCode);
+    container.seen.isInterrupted = true;
+    done();
+  });
 }

@@ -2,6 +2,7 @@
 
 import type { ContainerPlan } from '../../protocol/base/engine.ts';
 import { isBelow } from '../../protocol/base/formats/folder.ts';
+import { JOINED_LABEL } from '../../protocol/base/formats/labels.ts';
 import { nextBelow } from '../../protocol/base/random.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { deviceOf } from '../../protocol/model/services/options/mounts.ts';
@@ -106,9 +107,11 @@ function begin(attempt: Attempt): void {
         plan.soleWriter && whyBlocked(plan.soleWriter, writersBeside(engine, driver, plan.name));
       if (blocked) return fail(attempt, blocked, true);
       const copied = plan.volumes?.find(({ name }) => engine.frozen.has(name));
-      if (copied && !holder) return fail(attempt, `waiting until ${copied.name} is copied`, true);
+      if (copied && holder?.seen.state !== 'running')
+        return fail(attempt, `waiting until ${copied.name} is copied`, true);
       driver.underWay.add(plan);
-      if (holder?.seen.state !== 'running') return createNew(attempt);
+      if (holder?.seen.state !== 'running')
+        return plan.isKept ? startKept(attempt, holder) : createNew(attempt);
       if (holder.seen.claim === plan.claim) return succeed(attempt, holder);
       fail(attempt, `container ${plan.name} is still running for another task (${holder.seen.claim})`);
     },
@@ -138,6 +141,20 @@ function createVolumes(engine: EngineModel, { volumes = [], options }: Container
   if (device) return `this host has no ${device}`;
   for (const { name } of volumes) if (!engine.volumes.has(name)) engine.volumes.set(name, engine.world.now());
   return null;
+}
+
+function startKept(attempt: Attempt, kept: Container | undefined): void {
+  const { engine, plan } = attempt;
+  const fixed = ({ claim, attach, labels }: ContainerPlan): string =>
+    [claim, attach?.address, labels[JOINED_LABEL]].join();
+  if (!kept || fixed(kept.plan) !== fixed(plan))
+    return fail(attempt, 'it is gone, or no longer fits its task');
+  const missing = createVolumes(engine, plan);
+  if (missing) return fail(attempt, missing);
+  engine.stopped.delete(plan.name);
+  kept.isSick = false;
+  kept.failedFirst = false;
+  startCreated(attempt, kept);
 }
 
 function createNew(attempt: Attempt): void {
@@ -207,7 +224,8 @@ function startAtEngine(engine: EngineModel, made: Container): string | null {
 /** Removes the container that a failed start has created. */
 function takeBack(attempt: Attempt, made: Container, reason: string): void {
   const { engine, plan } = attempt;
-  if (engine.isUp && engine.containers.get(plan.name) === made) engine.containers.delete(plan.name);
+  if (!plan.isKept && engine.isUp && engine.containers.get(plan.name) === made)
+    engine.containers.delete(plan.name);
   fail(attempt, reason);
 }
 

@@ -101,7 +101,7 @@ it.each([
   ['stop -t1', 'compose stop -t'],
   ['ls --format=json', 'compose ls --format'],
   ['exec -Td web sh', 'compose exec -d'],
-  ['rm -f', 'compose rm'],
+  ['pause', 'compose pause'],
 ])('%s is refused before the agent is asked', async (line, subject) => {
   const before = agent.asked.length;
   const { code, err } = await compose(line);

@@ -1,10 +1,10 @@
-/** The call `restart`: another host replaces the container of a task. */
-import { object, text } from '../../../protocol/base/wire/shape.ts';
+/** The call `restart`: another host restarts a task. A host of 0.5 ignores `keep`, and replaces the container. */
+import { flag, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { type Core, commandAt } from '../../loop/core.ts';
 import { order } from './order.ts';
 
-const wanted = object({ slot: text(80) });
+const wanted = object({ slot: text(80), keep: optional(flag) });
 
-export const restartCall = order('restart', wanted, (member: Core, { slot }) =>
-  commandAt(member, { command: 'restartTask', slot }),
+export const restartCall = order('restart', wanted, (member: Core, { slot, keep }) =>
+  commandAt(member, { command: 'restartTask', slot, keep }),
 );

@@ -6,6 +6,7 @@ import type { Wanted } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { isFolder } from '../../../protocol/base/formats/folder.ts';
 import { BACKUP_LABEL, STOPPED_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { STOP } from '../../../protocol/base/formats/stop.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { withAccessRuleOf, withExposed } from '../../../protocol/control/change/labels.ts';
 import { runsOnce } from '../../../protocol/control/commands/services/stack-rollback.ts';
@@ -96,7 +97,7 @@ async function startRelease(work: Work, definition: Definition, added: string[])
   await commandAt(member, { command: 'settleRestore', stack, jobs: [] });
   await replaceRelease(
     routes,
-    withSpecs(definition, (spec) => withLabels(spec, { [STOPPED_LABEL]: 'true' })),
+    withSpecs(definition, (spec) => withLabels(spec, { [STOPPED_LABEL]: STOP.restored })),
     false,
   );
   if (added.length > 0) await commandAt(member, { command: 'removeServices', services: added });

@@ -112,7 +112,8 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     },
     inventory: () => events.inventory(list),
     expectStaying: staying,
-    event({ action, id, name }: DockerEvent) {
+    event({ action, id, name, signal }: DockerEvent) {
+      if (signal !== undefined) return observer.sawSignal(id, signal);
       if (action === 'oom') {
         observer.sawOom(id);
         setTimeout(() => events.runs(name, id) && events.tell({ event: 'oom', name }), DYING_MS).unref();

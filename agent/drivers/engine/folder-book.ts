@@ -1,5 +1,5 @@
 /** Remembers on disk which file or folder each bind mount has led to, so that no task gets another one unnoticed (rule D25). */
-import { mkdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { mkdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs';
 import type { FolderPlan, StaleFolder } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { shellWord } from '../../../protocol/base/text/shell-word.ts';
@@ -9,6 +9,15 @@ import { StartBlocked } from './contract.ts';
 import { emptiness, isMissing } from './folders.ts';
 import { hasSharedFolder } from './shared-folder.ts';
 
+/** What a bind mount led to when its container started. */
+export interface Mounted {
+  path: string;
+  id: string;
+  isWritten: boolean;
+  /** the stamp of a file when it was first mounted; absent from older agents */
+  stamp?: string | undefined;
+}
+
 interface Entry {
   /** the mount point that the path lay on */
   point: string;
@@ -16,7 +25,17 @@ interface Entry {
   id?: string | undefined;
   /** of the one that an operator has accepted */
   accepted?: string;
+  /** of the file with `id`, when it was first mounted */
+  stamp?: string | undefined;
+  /** by the id of a container that has started again, since its label only tells of its first start */
+  restarts?: [container: string, mounted: Mounted][] | undefined;
 }
+
+/** The most containers that a host's block has addresses for. */
+const MAX_RESTARTS = 256;
+
+/** Changes with each write. */
+export const stampOf = ({ size, mtimeMs }: Stats): string => `${size}:${mtimeMs}`;
 
 /** These file systems make up the numbers of inodes at each mount. */
 const WITHOUT_INODES = /^(fuse.*|cifs|smb3?|vfat|exfat|9p|virtiofs|vboxsf)$/;
@@ -80,13 +99,33 @@ export class FolderBook {
   note(folders: readonly FolderPlan[]): void {
     for (const { path, isWritten } of folders) {
       const now = lookAt(path);
-      // A full disk must not keep a task from starting. The entry is stored with the next change.
-      if (now)
-        tryOr(undefined, () =>
-          this.set(path, { ...this.entries.get(path), point: now.point, ...(isWritten && { id: now.id }) }),
-        );
+      if (!now) continue;
+      const entry: Entry = { ...this.entries.get(path), point: now.point };
+      if (isWritten && (entry.id !== now.id || !entry.stamp)) {
+        entry.id = now.id;
+        entry.stamp = now.id.startsWith('file') ? tryOr(undefined, () => stampOf(statSync(path))) : undefined;
+      }
+      this.trySet(path, entry);
     }
   }
+
+  firstStamp = (path: string): string | undefined => this.entries.get(path)?.stamp;
+
+  /** Call this after `note`, before a stopped container starts again. */
+  noteRestart(container: string, all: readonly Mounted[]): void {
+    for (const mounted of all) {
+      const entry = this.entries.get(mounted.path);
+      const others = (entry?.restarts ?? []).filter(([id]) => id !== container).slice(-MAX_RESTARTS);
+      if (entry) this.trySet(mounted.path, { ...entry, restarts: [...others, [container, mounted]] });
+    }
+  }
+
+  /** Returns what a container has had since its last start. */
+  mountedBy = (container: string, labelled: Mounted): Mounted =>
+    this.entries.get(labelled.path)?.restarts?.find(([id]) => id === container)?.[1] ?? labelled;
+
+  /** A full disk must not keep a task from starting. The entry is stored with the next change. */
+  private trySet = (path: string, entry: Entry): void => tryOr(undefined, () => this.set(path, entry));
 
   /** Compares the path with the file or folder that a container got. Null: it is the same. */
   changeOf(path: string, id: string): StaleFolder['change'] | null {
@@ -99,12 +138,12 @@ export class FolderBook {
 
   /** Takes the path as it is now. A folder that is gone is made anew. */
   accept(path: string): void {
-    const { id } = this.entries.get(path) ?? {};
+    const { id, restarts } = this.entries.get(path) ?? {};
     if (isMissing(path) && (id === undefined || id.startsWith('file')))
       throw new Error(`${path} is missing: create or restore it first`);
     if (isMissing(path)) mkdirSync(path, { recursive: true });
     const now = lookAt(path);
-    if (now) this.set(path, { point: now.point, id: id && now.id, accepted: now.id });
+    if (now) this.set(path, { point: now.point, id: id && now.id, accepted: now.id, restarts });
   }
 
   forget = (path: string): void => this.set(path);

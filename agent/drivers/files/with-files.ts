@@ -36,7 +36,10 @@ export function withFiles(engine: Engine, places: FilePlaces): Engine {
     if (event.event === 'started') starting.delete(event.container.claim);
     if (event.event === 'startFailed') forget(places, starting.get(event.claim));
     if (event.event === 'startFailed') starting.delete(event.claim);
-    if (event.event === 'changed' && event.container.state === 'exited') forget(places, event.container.name);
+    if (event.event === 'changed' && event.container.state === 'exited') {
+      const { claim, name } = event.container;
+      if (starting.get(claim) !== name) forget(places, name);
+    }
     if (event.event === 'gone') forget(places, event.name);
     if (event.event === 'inventory') {
       const running = event.containers.filter(({ state }) => state !== 'exited').map(({ name }) => name);

@@ -1,4 +1,4 @@
-/** Replaces the container of one task, on whatever host it runs. */
+/** Restarts one task, on whatever host it runs. */
 
 import { slotOf } from '../../../protocol/base/slot.ts';
 import type { State } from '../../../protocol/base/state.ts';
@@ -27,7 +27,8 @@ export async function restartTask(request: Request<Asking>): Promise<{ restartin
   const member = memberOf(request);
   refuseWorker(member);
   const place = read(request, (state) => findPlace(state, request.params['task'] ?? ''));
-  const restart = () => restartCall.give(member, place.hostId, { slot: place.slot }, place.task);
+  const keep = request.query.get('keep') === 'true';
+  const restart = () => restartCall.give(member, place.hostId, { slot: place.slot, keep }, place.task);
   const isStarting = (error: unknown): boolean => kindOfError(error) === 'still-starting';
   await retry(restart, { everyMs: RETRY_MS, forMs: STARTING_MS, when: isStarting });
   return { restarting: place.task };

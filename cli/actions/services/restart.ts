@@ -1,4 +1,4 @@
-/** Gives running tasks new containers, in the order of `depends_on`. */
+/** Restarts running tasks, in the order of `depends_on`. */
 import type { Envelope, ServiceInfo, TaskInfo } from '../../../protocol/base/contract/api.ts';
 import { CommandError, EXIT, UsageError } from '../../base/failure.ts';
 import { isRestartable } from '../../base/words/restarting.ts';
@@ -6,13 +6,14 @@ import { type Context, sayJson, show } from '../../connection/context.ts';
 import { untilOldEnded } from '../../follow/wait/old-containers.ts';
 import { monitorRestarted } from '../../follow/wait/restarted.ts';
 import type { WaitOptions } from '../../follow/wait/settle.ts';
-import { restartInTurn } from '../tasks/restart.ts';
+import { beginRestart, restartInTurn } from '../tasks/restart.ts';
 import { type Checkout, checkEdited, checkIdle } from './restart-checks.ts';
 import { startAll } from './start.ts';
 
 /** `defaults.ts` explains these options. */
 export interface RestartOptions extends WaitOptions {
   awaitsOld: boolean;
+  keepsContainers: boolean;
   restartsDependants: boolean;
   startsStopped: boolean;
   refusesEdited: boolean;
@@ -70,12 +71,16 @@ async function startStopped(context: Context, names: string[]): Promise<number> 
   return startAll(context.json ? { ...context, say: () => {} } : context, names, {});
 }
 
-async function restartDetached(context: Context, [task, ...others]: TaskInfo[]): Promise<number> {
+async function restartDetached(
+  context: Context,
+  [task, ...others]: TaskInfo[],
+  keep: boolean,
+): Promise<number> {
   if (!task || others.length > 0)
     throw new UsageError(
       '--detach works for only one task: several tasks restart one after the other, so omit --detach',
     );
-  const envelope = await context.call('POST /tasks/:task/restart', { params: { task: task.name } });
+  const envelope = await beginRestart(context, task, keep);
   show(context, envelope, ({ restarting }) => `restarting ${restarting}`);
   return EXIT.done;
 }
@@ -88,7 +93,8 @@ export async function restartAll(context: Context, target: Target, options: Rest
   }
   await checkEdited(context, target, services, options.refusesEdited);
   if (options.refusesIdle) checkIdle(context, target, target.named, services, tasks.data);
-  if (options.detach) return restartDetached(context, tasks.data.filter(isRestartable));
+  if (options.detach)
+    return restartDetached(context, tasks.data.filter(isRestartable), options.keepsContainers);
 
   const stopped = services.filter((one) => one.stopped && options.startsStopped).map(({ name }) => name);
   const dependencies = services.flatMap(({ stopped, dependsOn = [] }) => (stopped ? [] : dependsOn));
@@ -102,7 +108,12 @@ export async function restartAll(context: Context, target: Target, options: Rest
   const running = current.data.filter((task) => isRestartable(task) && !stopped.includes(task.service));
   const turnOf = (task: TaskInfo): number => services.findIndex(({ id }) => id === task.serviceId);
   running.sort((a, b) => turnOf(a) - turnOf(b));
-  const restarted = await restartInTurn(context, { ...current, data: running }, options.timeout);
+  const restarted = await restartInTurn(
+    context,
+    { ...current, data: running },
+    options.timeout,
+    options.keepsContainers,
+  );
   const replaced = services.map(({ id, name }) => ({ id, service: name }));
   if (options.awaitsOld) await untilOldEnded(context, replaced);
 

@@ -1,4 +1,7 @@
 /** Starts stopped services and stacks. */
+
+import { EXIT } from '../../base/failure.ts';
+import { recreatedNote } from '../../base/words/restarting.ts';
 import type { Context } from '../../connection/context.ts';
 import { followAll } from '../../follow/wait/changes.ts';
 import type { ReleaseOptions } from '../../follow/wait/settle.ts';
@@ -6,5 +9,10 @@ import type { ReleaseOptions } from '../../follow/wait/settle.ts';
 export async function startAll(context: Context, names: string[], options: ReleaseOptions): Promise<number> {
   const answer = await context.call('POST /start', { body: { names } });
   const envelope = { ...answer, data: answer.data.map(({ result }) => result) };
-  return followAll(context, answer.data, options, envelope);
+  const code = await followAll(context, answer.data, options, envelope);
+  const started = envelope.data.filter(({ result }) => result === 'updated').map(({ service }) => service);
+  if (code !== EXIT.done || options.detach || started.length === 0) return code;
+  const tasks = await context.call('GET /tasks', { query: { service: started.join() } });
+  for (const task of tasks.data) if (task.resumed?.isKept === false) context.tell(recreatedNote(task));
+  return code;
 }

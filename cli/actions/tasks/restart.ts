@@ -2,15 +2,23 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Envelope, TaskInfo } from '../../../protocol/base/contract/api.ts';
 import { CommandError } from '../../base/failure.ts';
-import { hasRestarted, notRestartedText } from '../../base/words/restarting.ts';
+import { hasRestarted, notRestartedText, recreatedNote } from '../../base/words/restarting.ts';
 import type { Context } from '../../connection/context.ts';
 import { orLast } from '../../follow/wait/look.ts';
 
 const POLL_MS = 250;
 
-/** Restarts one task and waits until its new container runs. */
-const restart = async (context: Context, task: TaskInfo, timeoutMs: number): Promise<TaskInfo> => {
-  await context.call('POST /tasks/:task/restart', { params: { task: task.name } });
+export const beginRestart = (context: Context, { name }: TaskInfo, keep: boolean) =>
+  context.call('POST /tasks/:task/restart', { params: { task: name }, query: { keep: keep || undefined } });
+
+/** Restarts one task and waits until it runs again. */
+const restart = async (
+  context: Context,
+  task: TaskInfo,
+  timeoutMs: number,
+  keep: boolean,
+): Promise<TaskInfo> => {
+  await beginRestart(context, task, keep);
   const start = performance.now();
   const look = async (): Promise<TaskInfo> => {
     const { data } = await context.call('GET /tasks', { query: { service: task.name } });
@@ -29,10 +37,12 @@ export async function restartInTurn(
   context: Context,
   tasks: Envelope<TaskInfo[]>,
   timeoutMs: number,
+  keep = false,
 ): Promise<Envelope<TaskInfo[]>> {
   const restarted: TaskInfo[] = [];
   for (const task of tasks.data) {
-    const seen = await restart(context, task, timeoutMs);
+    const seen = await restart(context, task, timeoutMs, keep);
+    if (keep && seen.containerId !== task.containerId) context.tell(recreatedNote(seen));
     restarted.push(seen);
     if (!context.json) context.say(`restarted ${seen.name} on ${seen.host}`);
   }

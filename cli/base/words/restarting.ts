@@ -4,7 +4,11 @@ import type { TaskInfo } from '../../../protocol/base/contract/services.ts';
 export const isRestartable = ({ state }: TaskInfo): boolean => state === 'running' || state === 'unhealthy';
 
 export const hasRestarted = (before: TaskInfo, now: TaskInfo): boolean =>
-  now.state === 'running' && now.containerId !== before.containerId;
+  now.state === 'running' &&
+  (now.containerId !== before.containerId || now.resumed?.turn !== before.resumed?.turn);
 
 export const notRestartedText = ({ name }: TaskInfo): string =>
-  `${name} has no new container yet: \`shoal why ${name}\` shows the reason; later tasks were not restarted`;
+  `${name} has not restarted yet: \`shoal why ${name}\` shows the reason; later tasks were not restarted`;
+
+export const recreatedNote = ({ name, host }: TaskInfo): string =>
+  `note: ${name} could not keep its container, so it has a new one on ${host}, without the files outside its volumes`;

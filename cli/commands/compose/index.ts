@@ -11,6 +11,7 @@ import { port } from './port.ts';
 import { ps } from './ps.ts';
 import { pull } from './pull.ts';
 import { restart } from './restart.ts';
+import { rm } from './rm.ts';
 import { run } from './run.ts';
 import { scale } from './scale.ts';
 import { start } from './start.ts';
@@ -31,6 +32,7 @@ export const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
   stop,
   start,
   restart,
+  rm,
   cp,
   config,
   build,
@@ -47,7 +49,6 @@ export const REFUSED_COMMANDS: Refusals = {
   kill: 'send a signal such as HUP with `shoal compose exec SERVICE kill -HUP 1`, or end a service with `shoal compose stop SERVICE`',
   pause: 'use `shoal compose stop SERVICE`',
   'publish, push': '`shoal compose up` sends built images to the hosts; for a registry, use `docker compose`',
-  rm: 'shoal removes stopped containers by itself; `shoal compose down` removes services',
   stats: 'use `shoal top`',
   top: 'use `shoal compose exec SERVICE ps` for processes, or `shoal top` for CPU and memory',
   unpause: 'use `shoal compose start`',

@@ -60,7 +60,7 @@ async function restartNamed(
 }
 
 export const restart: Subcommand = {
-  summary: 'restart services in new containers, one task after the other',
+  summary: 'stop and start the containers of services, one task after the other',
   refused: NO_GRACE_PERIOD,
   define(command, act) {
     command

@@ -33,6 +33,10 @@ export interface Work {
   awaited?: string | undefined;
   /** the old container, which serves until the new one is healthy, as after a change of address */
   replaces?: string | undefined;
+  /** while the engine starts a stopped container again: when that had ended (rule C70) */
+  resumes?: { endedAt: Millis | undefined } | undefined;
+  /** the stopped container that the engine could not start again */
+  unfit?: string | undefined;
   /** when the unhealthy container is replaced, if it is still its turn then (rule C54) */
   replacedAt?: Millis | undefined;
   /** when the phase times out; infinite if something else must happen first */

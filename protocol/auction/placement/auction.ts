@@ -35,6 +35,7 @@ import { reasonToRelease } from './release.ts';
 import { meetsRequirements } from './requirements.ts';
 import { serviceInSlot, wantedClaims } from './rollout-rows.ts';
 import { desiredSlots, isDesired, type SlotView, viewSlot } from './slots.ts';
+import { dropKept, keptAtStop } from './stopped-container.ts';
 import { hasQueue, slotsInQueue } from './turns.ts';
 
 /** Each time this interval passes, twice as many hosts may bid for a slot that is still open (rule C7). */
@@ -131,6 +132,7 @@ function releaseUnneeded(state: State, service: Service, view: SlotView, desired
     const reason = reasonToRelease(state, service, view, entry, desired);
     if (reason) release(state, entry, reason);
   }
+  dropKept(state, service, view);
 }
 
 /** Notes in a released claim that its container has ended. The next holder waits for that (`stop-first`), and so do the stopped services that it depends on. */
@@ -156,6 +158,7 @@ export function release(state: State, entry: ClaimEntry, reason: Reason): void {
     run: RUN.released,
     finished: false,
     reason,
+    kept: reason.kind === 'stopped' ? keptAtStop(state, entry) : body.kept,
     since: state.wall,
     why: undefined,
   });
@@ -269,6 +272,7 @@ export function bidBody(state: State, service: Service, view: SlotView, nominati
     memoryBytes: nomination.item.memoryBytes,
     nanoCpus: nomination.item.nanoCpus,
     usedBytes: held?.usedBytes,
+    kept: held?.kept,
     image: service.spec.TaskTemplate.ContainerSpec.Image,
     ...NO_CONTAINER,
     since: state.wall,

@@ -24,6 +24,7 @@ import { differenceOf, measuresOf, rankHosts } from './rank.ts';
 import { hasReservations, packingOf, shownParts } from './score.ts';
 import { createField, shortlist } from './shortlist.ts';
 import { preferredSite, siteOfSlot } from './stack-site.ts';
+import { keptClaim } from './stopped-container.ts';
 import { hostOfOthers } from './together.ts';
 
 /** The winner's claim keeps the parts of this many scores. */
@@ -72,7 +73,7 @@ export function nominate(
     const possible = isGlobal(service.spec) ? (byHost.get(slotIndex(slot)) ?? []) : candidates;
     const item = withKin(itemAmong(state, possible, service, slot, site), kin, possible);
     const bidders = Math.max(allBidUpTo, rankBidders * factor(slot), hashBidders * factor(slot));
-    const few = field && shortlist(field, item, bidders);
+    const few = field && !item.keptOn ? shortlist(field, item, bidders) : null;
     const isOfOthers = few?.every(({ host }) => host !== state.self);
     return nominateSlot(state, possible, few && isOfOthers ? few : possible, item, factor(slot));
   });
@@ -89,7 +90,8 @@ export function nominateAmong(
   const item = withKin(itemAmong(state, candidates, service, slot, site), kinOf(state, service), candidates);
   // One slot shares its scores with no other, so the slots of the hosts need not be listed.
   const field = createField(candidates, new Set([slot]));
-  return nominateSlot(state, candidates, shortlist(field, item, 1) ?? candidates, item, 1);
+  const few = item.keptOn ? null : shortlist(field, item, 1);
+  return nominateSlot(state, candidates, few ?? candidates, item, 1);
 }
 
 function itemAmong(
@@ -100,6 +102,7 @@ function itemAmong(
   site: string | null,
 ): Item {
   const item = withFollowers(state, itemOf(service, slot));
+  item.keptOn = keptClaim(state, service, slot)?.row.origin;
   if (hasReservations(item)) item.packing = packingOf(candidates);
   if (site !== null) item.site = siteOfSlot(state, service, slot, site);
   return item;

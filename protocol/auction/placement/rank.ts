@@ -16,6 +16,12 @@ interface Entry {
   measures(item: Item, hosts: readonly Candidate[]): ((host: Candidate) => number)[];
 }
 
+const container: Entry = {
+  name: 'container',
+  advantage: 'the stopped container of the task',
+  measures: ({ keptOn }) => (keptOn ? [({ host }) => Number(host !== keptOn)] : []),
+};
+
 const memory: Entry = {
   name: 'memory',
   advantage: 'enough available memory for the task',
@@ -43,7 +49,7 @@ const well: Entry = {
 };
 
 /** The first entry in which two hosts differ decides. If they differ in none, their scores do. */
-export const ORDER: readonly Entry[] = [memory, zones, replicas, alike, well];
+export const ORDER: readonly Entry[] = [container, memory, zones, replicas, alike, well];
 /** The entries that make a service even. Only they move running tasks at any time (rule C65). */
 export const SPREAD: readonly Entry[] = [zones, replicas];
 

@@ -255,9 +255,9 @@ export interface Routes
   };
   /**
    * Gives a task (SERVICE.REPLICA) a new container. Answers once the host has begun; the old container serves until the new one is
-   * healthy.
+   * healthy. With `keep`, the same container stops and starts instead.
    */
-  'POST /tasks/:task/restart': { out: { restarting: string } };
+  'POST /tasks/:task/restart': { query: { keep?: boolean }; out: { restarting: string } };
   /** Measures the CPU and memory use of hosts and tasks for a second. `silent` names hosts that do not answer within 4 s. */
   'GET /usage': { out: UsageInfo };
   /** Tests every pair of hosts, over their own network and over the overlay network. Takes some seconds. */

@@ -121,6 +121,8 @@ export interface TaskInfo {
   reserved?: Reserved;
   /** restarts since the task got its version, as its restart policy counts them */
   restarts?: number;
+  /** only after a stop or a restart in place: a number that rises with each, and whether the task has kept its container */
+  resumed?: { turn: number; isKept: boolean };
   /** only after a restart: when and how its last container has ended; `isClean`: with code 0, absent before 0.6 */
   lastExit?: { at: string; text: string; isClean?: boolean };
   /** only during the short pause after the loss of its host: what else keeps it from starting, or an empty text */

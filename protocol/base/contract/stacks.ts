@@ -94,8 +94,8 @@ export interface Removal {
 }
 
 export interface StackRoutes {
-  /** Stops services, and answers before their tasks have ended. `names`: services or stacks. */
-  'POST /stop': { body: { names: string[] }; out: Wanted[] };
+  /** Stops services, and answers before their tasks have ended. `names`: services or stacks. `remove` also removes their containers. */
+  'POST /stop': { body: { names: string[]; remove?: boolean }; out: Wanted[] };
   /** Starts stopped services, and the stopped services that they depend on. */
   'POST /start': { body: { names: string[] }; out: Wanted[] };
   /** Stops services, waits until their containers have ended, and removes them. Deletes no volume. A deployer is refused if it could not deploy them again. */

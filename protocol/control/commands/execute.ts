@@ -239,11 +239,11 @@ function executeOnServices(state: State, command: OnServices | OnVolume): unknow
     case 'storeStackFile':
       return storeStackFile(state, command);
     case 'stop':
-      return stopServices(state, command.names);
+      return stopServices(state, command.names, command.remove);
     case 'start':
       return startServices(state, command.names);
     case 'restartTask':
-      return restartTask(state, command.slot);
+      return restartTask(state, command.slot, command.keep);
     case 'runJob':
       return runJob(state, command.service);
     case 'removeServices':

@@ -26,13 +26,25 @@ export function taskOwner(state: State, slot: Slot): number {
 
 export const guestOwner = ({ names }: Pick<GuestBody, 'names'>): number => hash32(`guest ${names[0]}`);
 
-/** Takes a former address of the owner, else one that nobody has had, else the one that has rested longest. Null: all are in use. */
-export function takeAddress(state: State, block: Block, owner: number): string | null {
+/**
+ * Takes the wanted address, else a former one of the owner, else one that nobody has had, else the one that has rested longest.
+ * Those of stopped containers come last (rule C70). Null: all are in use.
+ */
+export function takeAddress(
+  state: State,
+  block: Block,
+  owner: number,
+  wanted?: string | null,
+): string | null {
   const { owners, used } = noteOwners(state, block);
   const resting = Object.keys(owners).filter((address) => !used.has(address));
+  const kept = new Set(claimsOfOrigin(state.table, state.self).map(({ body }) => body.kept?.address));
+  const free = resting.filter((address) => !kept.has(address));
   const address =
-    resting.find((one) => owners[one] === owner) ??
+    resting.find((one) => one === wanted) ??
+    free.find((one) => owners[one] === owner) ??
     NUMBERS.map((number) => addressIn(block, number)).find((one) => !(one in owners)) ??
+    free[0] ??
     resting[0];
   if (address !== undefined) setOwner(state, address, owner);
   return address ?? null;

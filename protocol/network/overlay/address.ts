@@ -23,12 +23,16 @@ export function attachmentOf(
   state: State,
   { spec }: Service,
   { row, body }: ClaimEntry,
+  wanted?: string | null,
 ): Attachment | undefined {
   const { up } = state.network;
   if (!up || !isOnMeshNetwork(spec)) return undefined;
   // This address was announced to all hosts when the claim was won, and is not used yet.
   const isPromised = body.container === null && body.address !== null && blockWith(body.address) === up.block;
-  const address = isPromised ? body.address : takeAddress(state, up.block, taskOwner(state, row.id));
+  const address =
+    isPromised && (wanted ?? body.address) === body.address
+      ? body.address
+      : takeAddress(state, up.block, taskOwner(state, row.id), wanted);
   const isClone = cloneOf(spec) !== undefined;
   return {
     network: up.name,
@@ -38,9 +42,14 @@ export function attachmentOf(
 }
 
 /** Returns an address for a claim that has just been won. Null: none is free, or there is no overlay network. */
-export const promisedAddress = (state: State, { spec }: Service, slot: Slot): string | null =>
+export const promisedAddress = (
+  state: State,
+  { spec }: Service,
+  slot: Slot,
+  wanted?: string | null,
+): string | null =>
   state.network.up && isOnMeshNetwork(spec)
-    ? takeAddress(state, state.network.up.block, taskOwner(state, slot))
+    ? takeAddress(state, state.network.up.block, taskOwner(state, slot), wanted)
     : null;
 
 /** Lists this host's containers of a service that the engine is starting, each with its slot. */

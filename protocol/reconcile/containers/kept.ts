@@ -2,7 +2,11 @@
  * Keeps the last ended containers of each slot on this host, so that their logs can be read. They are removed with their
  * service, when their version leaves its history, or when the host's disk gets tight (rule C19).
  */
+
+import { ownClaim } from '../../auction/claims/write.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
+import { STOPPED_LABEL } from '../../base/formats/labels.ts';
+import { STOP } from '../../base/formats/stop.ts';
 import type { Disk } from '../../base/load.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -23,8 +27,12 @@ export function keptContainers(state: State): Set<string> {
 }
 
 /** Returns true if this container is to stay for its output once it has ended. One of a forgotten version would hold its image back. */
-export function mayKeep({ services, membership, config }: State, { claim }: ObservedContainer): boolean {
+export function mayKeep(state: State, { claim, name }: ObservedContainer): boolean {
+  const { services, membership, config } = state;
   const service = services.get(slotService(claim));
+  if (service?.spec.Labels?.[STOPPED_LABEL] === STOP.removed) return false;
+  // A stopped task will need its files again, however tight the disk is (rule C70).
+  if (service && ownClaim(state, splitClaimId(claim))?.body.kept?.container === name) return true;
   const isKnown = service !== undefined && splitClaimId(claim).generation >= service.keptFrom;
   return isKnown && !isTight(membership.load.disk, config.tunables);
 }

@@ -15,7 +15,7 @@ import type { ObservedContainer, ObservedPort } from '../../base/engine.ts';
 import { digestOf, withoutDigest } from '../../base/formats/image-name.ts';
 import { MAX_LISTENING } from '../../base/reasons/reason.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
-import type { State } from '../../base/state.ts';
+import { log, type State } from '../../base/state.ts';
 import { happened } from '../../membership/verdict/happened.ts';
 import { listedAddress } from '../../membership/verdict/view.ts';
 import { type Service, sharedPortsOf } from '../../model/services/read.ts';
@@ -30,6 +30,8 @@ import { joinedBy } from './joined.ts';
 import { isRollbackStarting, missingPorts } from './listening.ts';
 import { serviceOfWork } from './put-back.ts';
 import { noteStarted } from './record-anonymous.ts';
+import { restartPolicyOf } from './restart-policy.ts';
+import { isFormerEnd, noteResumed, startOver } from './resume.ts';
 import { failedCheckOf, isStoppedFor, startLimitMs } from './unhealthy.ts';
 
 export function onPullFailed(state: State, image: string, reason: string): void {
@@ -55,7 +57,14 @@ export function onStartFailed(state: State, claim: string, reason: string, isBlo
   const work = state.local.work.get(claim);
   const found = work && context(state, work);
   if (!work || !found || work.phase !== 'starting') return;
+  if (work.resumes && !isBlocked) {
+    log(state, 'warn', `${work.container} cannot start again, so its task gets a new container: ${reason}`);
+    work.unfit = work.container;
+    return startOver(state, found.service, work, found.entry);
+  }
   if (isBlocked) {
+    if (work.resumes) work.container = containerName(state, found.service, work.slot);
+    work.resumes = undefined;
     setPhase(work, 'waiting', state.now + BLOCKED_MS);
     return updateClaim(state, found.entry, { reason: { kind: 'other-writer', text: reason } });
   }
@@ -70,9 +79,12 @@ export function onContainer(state: State, container: ObservedContainer): void {
   if (work) dropEndedFormer(state, work);
   const found = work && context(state, work);
   if (!work || !found || work.container !== container.name) return;
-  if (work.phase === 'starting' && container.state !== 'created') noteStarted(state, container);
-  if (container.state === 'running') onRunning(state, found.service, work, found.entry, container);
-  else if (container.state === 'exited') onEnded(state, found.service, work, found.entry, container);
+  if (container.state === 'created' || isFormerEnd(work, container)) return;
+  if (work.phase === 'starting') noteStarted(state, container);
+  noteResumed(state, found.service, work, found.entry);
+  const entry = ownClaim(state, work) ?? found.entry;
+  if (container.state === 'running') onRunning(state, found.service, work, entry, container);
+  else onEnded(state, found.service, work, entry, container);
 }
 
 /** Looks again at containers that fail their check or have yet to listen, since time passes and other replicas change without an event of the engine. */
@@ -223,15 +235,14 @@ function onEnded(
   // The container may have ended before it was seen running.
   noteVolumes(state, service, work, seen);
   // A command of `shoal run` or a scheduled task is never begun twice (rules D13, J1).
-  if (seen.isHalted && !isOneOff(service) && !service.schedule) {
-    work.container = containerName(state, service, work.slot);
-    setPhase(work, 'waiting', state.now);
+  if (!isOneOff(service) && !service.schedule) {
     const text = 'was stopped so that its volume could be copied';
-    return updateClaim(state, entry, {
-      run: RUN.started,
-      ...NO_CONTAINER,
-      reason: { kind: 'other-writer', text },
-    });
+    if (seen.isHalted)
+      return startOver(state, service, work, entry, { reason: { kind: 'other-writer', text } });
+    // Many servers exit with 0 at their stop signal, which does not mean that their work is done.
+    const wouldFinish = seen.exitCode === 0 && restartPolicyOf(service.spec)?.Condition === 'on-failure';
+    if (seen.isInterrupted && wouldFinish && work.replaces === undefined)
+      return startOver(state, service, work, entry);
   }
   const reason = endReason(seen, service.spec.TaskTemplate.Resources?.Limits?.MemoryBytes);
   failWork(state, work, entry, reason, seen.exitCode === 0 ? 'ended well' : 'crash');

@@ -1,8 +1,8 @@
 /** Takes this host through an orderly shutdown: tasks and visitors leave, the other tasks stop, and the standbys get a final sync (rules V24 to V26). */
 
-import { setPhase, type Work } from '../../auction/claims/work.ts';
-import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
-import { containerName, release } from '../../auction/placement/auction.ts';
+import type { Work } from '../../auction/claims/work.ts';
+import { ownClaim } from '../../auction/claims/write.ts';
+import { release } from '../../auction/placement/auction.ts';
 import { candidatesOf, itemOf } from '../../auction/placement/candidates.ts';
 import { firstRefusal } from '../../auction/placement/constraints/index.ts';
 import { isAtWork, isOneOff } from '../../auction/placement/one-off.ts';
@@ -23,9 +23,9 @@ import {
 import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { mayGetVisitors } from '../../network/domains/visitors.ts';
-import { NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
 import type { Shutdown } from '../../rows/records/host.ts';
 import { writeRow } from '../../rows/records/write.ts';
+import { startOver } from './resume.ts';
 
 /** These times count from the beginning. Tasks and visitors have this long to leave. */
 const MAX_LEAVING_MS = 75_000;
@@ -148,7 +148,5 @@ function stopInPlace(state: State, service: Service, work: Work): void {
     return;
   }
   work.replaces = undefined;
-  work.container = containerName(state, service, work.slot);
-  setPhase(work, 'waiting', state.now);
-  updateClaim(state, claim, { ...NO_CONTAINER, run: RUN.started, reason: undefined });
+  startOver(state, service, work, claim);
 }

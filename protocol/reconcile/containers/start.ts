@@ -16,6 +16,7 @@ import { passGates } from './gates/index.ts';
 import { joinedBy } from './joined.ts';
 import { containerPlan } from './plan.ts';
 import { serviceOfWork } from './put-back.ts';
+import { containerToResume } from './resume.ts';
 import { beginRun } from './runs.ts';
 
 export function startWhenClear(state: State, wanted: Service, work: Work): void {
@@ -28,10 +29,19 @@ export function startWhenClear(state: State, wanted: Service, work: Work): void 
   };
   const verdict = passGates(state, { service, work, claim, plan });
   work.awaited = verdict !== 'go' && 'awaited' in verdict ? verdict.awaited : undefined;
-  if (verdict === 'go') start(state, service, work, plan());
+  if (verdict === 'go') start(state, service, work, planToResume(state, service, work) ?? plan());
   else if (claim && 'release' in verdict) release(state, claim, verdict.release);
   else if (claim && 'wait' in verdict && verdict.wait.kind !== claim.body.reason?.kind)
     updateClaim(state, claim, { reason: verdict.wait });
+}
+
+/** The task takes the name of its stopped container only now, or that container's end would count as a crash. */
+function planToResume(state: State, service: Service, work: Work): ContainerPlan | undefined {
+  const kept = containerToResume(state, work);
+  if (!kept) return undefined;
+  work.container = kept.name;
+  work.resumes = { endedAt: kept.endedAt };
+  return { ...containerPlan(state, service, work, joinedBy(state, service, work.slot) ?? []), isKept: true };
 }
 
 function start(state: State, service: Service, work: Work, plan: ContainerPlan): void {
@@ -40,7 +50,7 @@ function start(state: State, service: Service, work: Work, plan: ContainerPlan):
   setPhase(work, 'starting');
   dropMarks(state, work.slot);
   beginRun(state, service, work);
-  const attach = claim && attachmentOf(state, service, claim);
+  const attach = claim && attachmentOf(state, service, claim, plan.isKept && claim.body.kept?.address);
   if (attach?.address && claim?.body.container === null)
     updateClaim(state, claim, { address: attach.address });
   // The container may ask for names and connect in its first moment (rule N11).

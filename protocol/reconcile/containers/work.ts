@@ -22,6 +22,7 @@ import { promisedAddress } from '../../network/overlay/address.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { resetPause } from './failures.ts';
 import { keepNew, serviceOfWork } from './put-back.ts';
+import { containerToResume } from './resume.ts';
 import { startWhenClear } from './start.ts';
 
 const LOOK_AGAIN_MS = 250;
@@ -138,7 +139,7 @@ function endBidDelay(state: State, service: Service, work: Work, entry: ClaimEnt
   updateClaim(state, entry, {
     run: RUN.started,
     ran: true,
-    address: promisedAddress(state, service, entry.row.id),
+    address: promisedAddress(state, service, entry.row.id, entry.body.kept?.address),
   });
   pull(state, service, work);
 }
@@ -186,7 +187,7 @@ export function pull(state: State, wanted: Service, work: Work): void {
   const image = service.spec.TaskTemplate.ContainerSpec.Image;
   // A task that waits for another writer has its image, and must not ask the registry at each try.
   const hasImage = isSeen(state, image) || ownClaim(state, work)?.body.reason?.kind === 'other-writer';
-  setPhase(work, hasImage ? 'clearing' : 'pulling');
+  setPhase(work, hasImage || containerToResume(state, work) ? 'clearing' : 'pulling');
   if (work.phase === 'clearing') startWhenClear(state, service, work);
   else fetchImage(state, service);
 }

@@ -167,6 +167,10 @@ const shape = object({
   ),
   /** when the kernel last killed a process for memory while its container ran on */
   oomAt: optional(time),
+  /** the stopped container that the next start uses again; `turn` rises with each stop of the slot (rule C70) */
+  kept: optional(object({ container: text(300), address: nullable(text(60)), turn: integer(0, MAX_TERM) })),
+  /** the last stop after which the task has started here, and whether it got the same container */
+  resumed: optional(object({ turn: integer(0, MAX_TERM), isKept: flag })),
   container: nullable(text(300)),
   containerId: nullable(text(100)),
   /** the container's hostname, if that is a further name for it in DNS (rule N28) */
@@ -194,6 +198,8 @@ type Facts =
   | 'endedAt'
   | 'hostname'
   | 'keepsSpread'
+  | 'kept'
+  | 'resumed'
   | 'repeats'
   | 'isJob'
   | 'isChecked'

@@ -136,6 +136,7 @@ function taskInfo(state: State, service: Service, entry: ClaimEntry): TaskInfo {
     ...(body.run === RUN.started && body.startLimitMs !== undefined && { startLimitMs: body.startLimitMs }),
     reserved: { nanoCpus: body.nanoCpus, memoryBytes: body.memoryBytes },
     restarts: body.attempts ?? 0,
+    ...(body.resumed && { resumed: body.resumed }),
     ...(body.lastExit && {
       lastExit: {
         at: isoText(body.lastExit.at),

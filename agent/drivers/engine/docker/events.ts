@@ -7,10 +7,12 @@ export interface DockerEvent {
   action: string;
   id: string;
   name: string;
+  /** only for `kill`: the number of the signal */
+  signal?: number;
 }
 
 /** A pause is listed because it makes a container with a health check unhealthy, and Docker reports that in no other way. */
-const ACTIONS = ['start', 'die', 'destroy', 'health_status', 'oom', 'pause', 'unpause', 'rename'];
+const ACTIONS = ['start', 'kill', 'die', 'destroy', 'health_status', 'oom', 'pause', 'unpause', 'rename'];
 
 /**
  * Opens the engine's event stream. After the stream ends, events may be missing. Events that arrived since the last
@@ -51,11 +53,15 @@ async function* untilItBreaks(stream: AsyncIterable<unknown>): AsyncIterable<unk
 /** Parses a line: the action is "die" or "health_status: healthy", and the name is one of the actor's attributes. */
 export function parseEvent(line: string): DockerEvent | null {
   try {
-    const event: { Action?: unknown; Actor?: { ID?: unknown; Attributes?: { name?: unknown } } } =
-      JSON.parse(line);
+    const event: {
+      Action?: unknown;
+      Actor?: { ID?: unknown; Attributes?: { name?: unknown; signal?: unknown } };
+    } = JSON.parse(line);
     const { Action, Actor } = event;
     const name = Actor?.Attributes?.name;
     if (typeof Action !== 'string' || typeof Actor?.ID !== 'string' || typeof name !== 'string') return null;
+    if (Action === 'kill')
+      return { action: Action, id: Actor.ID, name, signal: Number(Actor.Attributes?.signal) };
     return { action: Action.split(':')[0] ?? Action, id: Actor.ID, name };
   } catch {
     return null;

@@ -1,27 +1,55 @@
 /** Labels a container with the files and folders that it gets, and finds those that were replaced since (rule D25). */
 
+import { statSync } from 'node:fs';
 import type { FolderFindings, FolderPlan, StaleFolder } from '../../../../protocol/base/engine.ts';
 import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import { FOLDERS_LABEL, SERVICE_ID_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { answers } from '../../../base/system/mounts.ts';
-import { lookAt } from '../folder-book.ts';
+import { type FolderBook, lookAt, type Mounted, stampOf } from '../folder-book.ts';
 import { claimOf, isOurs, type Labels } from '../owner.ts';
-import { hasUnchangedSettings } from './settings-file.ts';
 import type { Starter } from './start.ts';
 
-type Noted = { path: string; id: string; isWritten: boolean }[];
+interface Inspected {
+  /** a program may write before the time that Docker records as its start */
+  Created: string;
+  State: { Pid: number };
+  Mounts: { Source: string; Destination: string }[];
+}
 
 /** `mountpoints`: the folders of the volumes that bind a path. While another container has such a volume, Docker gives the folder of that time. */
-export function foldersLabel(
+export function mountedNow(
+  book: FolderBook,
   folders: readonly FolderPlan[],
   mountpoints: ReadonlyMap<string, string>,
-): Labels {
-  const noted: Noted = folders.flatMap(({ path, isWritten }) => {
+): Mounted[] {
+  return folders.flatMap(({ path, isWritten }) => {
     const held = mountpoints.has(path) ? lookAt(mountpoints.get(path)!) : null;
     const found = held && held.point === mountpoints.get(path) ? held : lookAt(path);
-    return found ? { path, id: found.id, isWritten } : [];
+    return found
+      ? { path, id: found.id, isWritten, stamp: isWritten ? book.firstStamp(path) : undefined }
+      : [];
   });
-  return noted.length > 0 ? { [FOLDERS_LABEL]: JSON.stringify(noted) } : {};
+}
+
+export const foldersLabel = (mounted: readonly Mounted[]): Labels =>
+  mounted.length > 0 ? { [FOLDERS_LABEL]: JSON.stringify(mounted) } : {};
+
+/** True if the container has a file that nobody has written since it was first mounted, so that no data is lost with it. */
+async function hasUnwrittenFile(
+  { connection, timing }: Starter,
+  container: string,
+  { path, stamp }: Mounted,
+): Promise<boolean> {
+  const found = await connection
+    .call<Inspected>('inspect a container', timing.callMs, (docker) =>
+      docker.getContainer(container).inspect(),
+    )
+    .catch(() => null);
+  const mount = found?.Mounts.find(({ Source }) => Source === path);
+  if (!found || !mount) return false;
+  const stats = tryOr(null, () => statSync(`/proc/${found.State.Pid}/root${mount.Destination}`));
+  if (!stats?.isFile()) return false;
+  return stamp ? stamp === stampOf(stats) : stats.mtimeMs < Date.parse(found.Created);
 }
 
 /** Containers of older agents have no label, and are not judged. */
@@ -40,12 +68,12 @@ export async function findFolders(
   for (const { Id, Labels } of listed) {
     const service = Labels?.[SERVICE_ID_LABEL] ?? '';
     if (!Labels || !isOurs(owner, Labels) || !services.includes(service)) continue;
-    for (const { path, id, isWritten } of tryOr<Noted>([], () => [
-      ...JSON.parse(Labels[FOLDERS_LABEL] ?? ''),
-    ])) {
+    for (const labelled of tryOr<Mounted[]>([], () => [...JSON.parse(Labels[FOLDERS_LABEL] ?? '')])) {
+      const mounted = book.mountedBy(Id, labelled);
+      const { path, id, isWritten } = mounted;
       const change = (await answers(path)) && book.changeOf(path, id);
       if (!change) continue;
-      const isHarmless = change === 'replaced' && (await hasUnchangedSettings(starter, Id, path));
+      const isHarmless = change === 'replaced' && (await hasUnwrittenFile(starter, Id, mounted));
       stale.push({ claim: claimOf(Labels), path, isWritten, change: isHarmless ? 'accepted' : change });
     }
   }

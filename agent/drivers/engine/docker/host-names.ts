@@ -43,15 +43,11 @@ export function hostNames(connection: Connection): LeaveToMesh {
   const places = semaphore(AT_ONCE, CALL_MS);
 
   async function lead(id: string, name: string, network: string, rules: string): Promise<void> {
-    const { NetworkSettings } = await connection.call<Running>('show a container', CALL_MS, (docker) =>
-      docker.getContainer(id).inspect(),
-    );
-    // Enter the namespace by its path, not by pid: an agent in a container sees other pids.
-    const { SandboxKey: namespace, Networks } = NetworkSettings;
+    const { SandboxKey: namespace, Networks } = await networksOf(connection, id);
     const key = `${namespace} ${name}`;
     const isLinked = Networks[network]?.Links?.includes(`${NOBODY}:${name}`);
     if (isLinked || namespace === '' || known.has(key)) return;
-    await run('nsenter', [`--net=${namespace}`, 'sh', '-c', LOAD], rules);
+    await load(namespace, rules);
     if (known.size >= MAX_KNOWN) known.clear();
     known.add(key);
   }
@@ -71,6 +67,36 @@ export function hostNames(connection: Connection): LeaveToMesh {
     if (rules !== undefined) await settledWithin(leadAll(name, attach.network, rules), TIMEOUT_MS);
   };
 }
+
+/** A container that has started again has lost its rules, so it gets them for all names that came after its links. */
+export async function leaveLaterNames(
+  connection: Connection,
+  plan: ContainerPlan,
+  id: string,
+): Promise<void> {
+  const { attach, dns } = plan;
+  const [resolver] = dns;
+  if (!attach || resolver === undefined) return;
+  const lead = async (): Promise<void> => {
+    const { SandboxKey: namespace, Networks } = await networksOf(connection, id);
+    const links = new Set(Networks[attach.network]?.Links);
+    const later = (attach.leftNames ?? []).filter((name) => !links.has(`${NOBODY}:${name}`));
+    if (later.length > 0 && namespace !== '')
+      await load(namespace, redirectRules('shoal_later', later, resolver));
+  };
+  await settledWithin(lead(), TIMEOUT_MS);
+}
+
+async function networksOf(connection: Connection, id: string): Promise<Running['NetworkSettings']> {
+  const found = await connection.call<Running>('show a container', CALL_MS, (docker) =>
+    docker.getContainer(id).inspect(),
+  );
+  return found.NetworkSettings;
+}
+
+/** Enters the namespace by its path, since an agent in a container sees other pids. */
+const load = (namespace: string, rules: string) =>
+  run('nsenter', [`--net=${namespace}`, 'sh', '-c', LOAD], rules);
 
 /** The answers arrive at a socket on the loopback device, and the kernel allows that only with this setting. */
 export const LOAD = 'nft -f - && echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet';

@@ -4,6 +4,7 @@ import { CONTAINER_LABEL, HOST_LABEL } from '../../../../protocol/base/formats/l
 import { semaphore } from '../../../base/semaphore.ts';
 import { probeText } from '../last-words.ts';
 import { areInherited, claimOf, factsOf, isOurs, type Labels, type Owner } from '../owner.ts';
+import { signalNumber } from '../process/group.ts';
 import { anonymousIn, borrowsData, type WithMounts } from './anonymous.ts';
 import { CallFailed, type Connection, isStatus } from './connection.ts';
 import { MAX_IMAGE_AGE_MS, showImage } from './image.ts';
@@ -25,6 +26,7 @@ interface Inspected {
     Hostname?: string;
     Labels: Labels | null;
     Healthcheck?: Healthcheck | null;
+    StopSignal?: string;
     StopTimeout?: number | null;
   };
   HostConfig: { PortBindings: Bindings; Dns?: string[] | null } & WithMounts['HostConfig'];
@@ -62,6 +64,7 @@ export interface Observer {
   list(): Promise<ObservedContainer[]>;
   /** remembers an out-of-memory event, since some engines do not show it later */
   sawOom(id: string): void;
+  sawSignal(id: string, signal: number): void;
   forget(id: string): void;
   /** containers that shoal itself has paused */
   pauses: Pauses;
@@ -78,6 +81,7 @@ export function dockerObserver(
   listMs = callMs,
 ): Observer {
   const oomKilled = new Set<string>();
+  const signals = new Map<string, Set<number>>();
   const mains = new Map<string, MainProcess>();
   const lastLines = lastLineReader(connection);
   const pauses = pauseBook();
@@ -101,6 +105,8 @@ export function dockerObserver(
       const checkedAt = Date.parse(found.State.Health?.Log?.at(-1)?.Start ?? '') || 0;
       container.health = pauses.healthOf(found.Id, container.health, checkedAt);
       if (found.State.Status === 'paused' && !pauses.isOurs(found.Id)) container.isPaused = true;
+      if (container.state === 'exited' && hasStopSignal(found, signals.get(found.Id)))
+        container.isInterrupted = true;
       if (found.Config.Hostname) container.hostname = found.Config.Hostname;
       container.image = { id: found.Image, digests: await digestsOf(found.Image) };
       const anonymous = await anonymousIn({ connection, owner, callMs }, found);
@@ -158,7 +164,9 @@ export function dockerObserver(
     ours,
     list,
     sawOom: (id) => void oomKilled.add(id),
+    sawSignal: (id, signal) => void signals.set(id, new Set(signals.get(id)).add(signal)),
     forget(id) {
+      signals.delete(id);
       oomKilled.delete(id);
       mains.delete(id);
       lastLines.forget(id);
@@ -168,6 +176,10 @@ export function dockerObserver(
     mains,
   };
 }
+
+/** Other signals, such as HUP, only ask a program to read its settings again. */
+const hasStopSignal = ({ Config }: Inspected, sent: ReadonlySet<number> | undefined): boolean =>
+  sent !== undefined && [Config.StopSignal, 'SIGTERM'].some((name) => sent.has(signalNumber(name)));
 
 export function fromInspected(found: Inspected, oomSeen: boolean): ObservedContainer {
   const { State, NetworkSettings, Config } = found;

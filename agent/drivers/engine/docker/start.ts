@@ -21,9 +21,10 @@ import { withBody } from './client.ts';
 import { bindSources, explainSnap, forRoot, withLabels } from './confinement.ts';
 import { CallFailed, type Connection, type DockerTarget, isStatus } from './connection.ts';
 import { createOptions } from './create.ts';
-import { foldersLabel } from './folders.ts';
+import { expectFitting } from './fitting.ts';
+import { foldersLabel, mountedNow } from './folders.ts';
 import type { Freezes } from './freezes.ts';
-import type { LeaveToMesh } from './host-names.ts';
+import { type LeaveToMesh, leaveLaterNames } from './host-names.ts';
 import { isImageReference } from './image.ts';
 import type { LogLimiter } from './log-limit.ts';
 import type { Holder, Observer } from './observe.ts';
@@ -61,6 +62,7 @@ export async function startContainer(
 ): Promise<ObservedContainer> {
   const labels = checkedLabels(starter.owner, plan);
   refuse(unwanted);
+  if (plan.isKept) return startKept(starter, plan, labels, unwanted);
   const running = await clearName(starter, plan);
   if (running) return running;
   return starter.callers.meet(plan, unwanted, (caller) =>
@@ -68,11 +70,8 @@ export async function startContainer(
   );
 }
 
-async function startNew(
-  starter: Starter,
-  plan: ContainerPlan,
-  { labels, caller, unwanted }: { labels: Labels; caller: Caller | null; unwanted: () => boolean },
-): Promise<ObservedContainer> {
+/** Checks and provides what the container mounts. Returns the plan with its anonymous volumes, and what its bind mounts lead to. */
+async function prepare(starter: Starter, plan: ContainerPlan, labels: Labels) {
   starter.freezes.refuse(plan.volumes ?? []);
   await refuseNewer(starter.connection, plan, starter.timing.callMs);
   const { folders = [] } = plan;
@@ -81,12 +80,42 @@ async function startNew(
     ensureVolumes(starter.connection, plan.volumes ?? [], labels, starter.timing.createMs),
   );
   starter.book.note(folders);
-  const noted = foldersLabel(folders, mountpoints);
+  const mounted = mountedNow(starter.book, folders, mountpoints);
   const whole = await withAnonymous({ ...starter, callMs: starter.timing.callMs }, plan);
+  return { whole, mounted };
+}
+
+/** Docker finds volumes and paths anew at each start, so the container gets data that was restored or replaced meanwhile. */
+async function startKept(
+  starter: Starter,
+  plan: ContainerPlan,
+  labels: Labels,
+  unwanted: () => boolean,
+): Promise<ObservedContainer> {
+  const { connection, observer, timing } = starter;
+  const { id, claim } = await observer.ours(plan.name);
+  if (claim !== plan.claim) throw new CallFailed(`it belongs to another task (${claim})`);
+  const { whole, mounted } = await prepare(starter, plan, labels);
+  await expectFitting(connection, id, whole, timing.callMs);
+  refuse(unwanted);
+  starter.book.noteRestart(id, mounted);
+  observer.forget(id);
+  await starter.leaveToMesh(plan);
+  await startCreated(starter, plan, id);
+  await leaveLaterNames(connection, plan, id);
+  return expectOurs(observer, plan.name, id);
+}
+
+async function startNew(
+  starter: Starter,
+  plan: ContainerPlan,
+  { labels, caller, unwanted }: { labels: Labels; caller: Caller | null; unwanted: () => boolean },
+): Promise<ObservedContainer> {
+  const { whole, mounted } = await prepare(starter, plan, labels);
   const options = createOptions(withLabels(whole, starter.confinement()), {
     ...whole.labels,
     ...labels,
-    ...noted,
+    ...foldersLabel(mounted),
   });
   const asked = caller ? forCaller(options, caller) : options;
   const id = await create(starter, whole, await starter.logLimit.limit(asked));

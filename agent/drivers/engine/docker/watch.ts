@@ -111,7 +111,7 @@ async function follow(
  */
 async function readEvents(events: AsyncIterable<DockerEvent[]>, hooks: WatchHooks): Promise<void> {
   for await (const together of events) {
-    if (together.some(({ action }) => action !== 'start')) await hooks.expectStaying();
+    if (together.some(({ action }) => action !== 'start' && action !== 'kill')) await hooks.expectStaying();
     for (const event of together) hooks.event(event);
   }
 }

@@ -121,7 +121,12 @@ async function clearName(host: ProcessHost, plan: ContainerPlan): Promise<Observ
     if (observed.claim !== plan.claim) throw new Error(OTHER_CLAIM(plan.name, observed.claim));
     return observed;
   }
-  await discard(host, plan.name, folder);
+  if (!plan.isKept) await discard(host, plan.name, folder);
+  else if (observed?.claim !== plan.claim) throw new Error('it is gone');
+  else {
+    await current?.output.finish();
+    current?.close();
+  }
   return null;
 }
 

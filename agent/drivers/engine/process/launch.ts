@@ -6,7 +6,7 @@ import type { Labels } from '../owner.ts';
 import { openPipes, type Pipes } from './attach.ts';
 import { probeCommand } from './health.ts';
 import { commandOf, environmentOf, identityOf, spawnContainer } from './spawn.ts';
-import { filesOf, makeFolder, type Stored, writeStored } from './state.ts';
+import { filesOf, makeFolder, readStored, type Stored, writeStored } from './state.ts';
 
 /** Creates the container's folder and starts its process. If it fails, it throws one line and leaves nothing behind. */
 export async function launch(
@@ -20,6 +20,7 @@ export async function launch(
   const command = commandOf(plan, stored.env, stored.workingDir);
   try {
     makeFolder(folder);
+    if (plan.isKept) await rm(filesOf(folder).status, { force: true });
     // Store the container before its process exists. If the agent dies now, the next agent finds the process.
     writeStored(folder, stored);
     const pipes = isAttached ? await openPipes(folder, plan.options.OpenStdin === true) : null;
@@ -37,7 +38,7 @@ function newStored(folder: string, plan: ContainerPlan, labels: Labels, ports: P
   const { Healthcheck, StopSignal, StopTimeout, User, WorkingDir } = plan.options;
   return {
     name: plan.name,
-    instance: randomUUID(),
+    instance: (plan.isKept && readStored(folder)?.instance) || randomUUID(),
     labels,
     ports,
     env: environmentOf(plan, ports),

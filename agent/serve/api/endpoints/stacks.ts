@@ -14,6 +14,7 @@ import { allowed, command, type Handlers, type Request, read } from '../../reque
 import { monitorIn } from '../../requests/query.ts';
 
 const namesBody = z.strictObject({ names: z.array(z.string().min(1)).min(1) });
+const stopBody = namesBody.extend({ remove: z.boolean().optional() });
 const rollbackBody = z.strictObject({ deploy: z.number().int().optional(), force: z.boolean().optional() });
 const configBody = z.strictObject({ text: z.string().nullable() });
 
@@ -27,7 +28,7 @@ const ofStack = async <T>(request: Request, query: (state: State, stack: string)
 });
 
 export const stacks = {
-  'POST /stop': (request) => command(request, { command: 'stop', ...readBody(namesBody, request.body) }),
+  'POST /stop': (request) => command(request, { command: 'stop', ...readBody(stopBody, request.body) }),
   'POST /start': (request) => command(request, { command: 'start', ...readBody(namesBody, request.body) }),
   'GET /stacks/:stack/history': (request) => ofStack(request, stackHistory),
   'GET /stacks/:stack/rollback': (request) =>

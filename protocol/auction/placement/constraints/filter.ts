@@ -92,6 +92,8 @@ export interface Item {
   followers?: readonly Item[];
   /** the host on which the followers run now */
   near?: HostId | null;
+  /** the host that has the task's stopped container (rule C70) */
+  keptOn?: HostId | undefined;
   /** the site whose hosts come first; if it is binding, no other host may take the task (rules C61, C62) */
   site?: { name: string; isBinding: boolean } | undefined;
   /** constraint expressions as written, `node.labels.disk==ssd` */

@@ -1,12 +1,18 @@
-/** Replaces the container of one task of this host. `gates/make-way.ts` decides whether the old one stops first. */
+/** Restarts one task of this host, in its container or in a new one. `gates/make-way.ts` decides whether a replaced one stops first. */
 
+import type { Work } from '../../../auction/claims/work.ts';
 import { ownClaim } from '../../../auction/claims/write.ts';
 import { isWantedIn } from '../../../auction/placement/rollout-rows.ts';
+import { keptAtStop } from '../../../auction/placement/stopped-container.ts';
 import { taskName } from '../../../auction/placement/task-name.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { type Slot, slotService } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
+import type { Service } from '../../../model/services/read.ts';
+import { isServedWithout } from '../../../reconcile/containers/gates/make-way.ts';
+import { stopGraceOf } from '../../../reconcile/containers/plan.ts';
+import { startOver } from '../../../reconcile/containers/resume.ts';
 import { replaceContainer } from '../../../reconcile/containers/work.ts';
 
 /** The refusal of an agent that has not adopted its containers yet. The asking host waits for its end. */
@@ -16,7 +22,7 @@ const STILL_STARTING = failure(
   'still-starting',
 );
 
-export function restartTask(state: State, slot: Slot): { restarting: string } | Failure {
+export function restartTask(state: State, slot: Slot, keep = false): { restarting: string } | Failure {
   const name = taskName(state, slot) ?? slot;
   const service = state.services.get(slotService(slot));
   const running = [...state.local.work.values()].filter(
@@ -36,6 +42,18 @@ export function restartTask(state: State, slot: Slot): { restarting: string } | 
   // Skip containers of an older version: its specification is gone, so no replacement can be started.
   const work = running.find(({ generation }) => isWantedIn(state, service, slot, generation));
   if (!work || work.replaces !== undefined) return failure('BUSY', `${name} is already being replaced`);
-  replaceContainer(state, service, work);
+  if (keep) restartInPlace(state, service, work);
+  else replaceContainer(state, service, work);
   return { restarting: name };
+}
+
+/** If other tasks serve, clients first get time to forget this one (rules C13, C70). */
+function restartInPlace(state: State, service: Service, work: Work): void {
+  const entry = ownClaim(state, work);
+  const container = state.local.containers.get(work.container);
+  if (!entry || !container) return;
+  const { name, claim } = container;
+  const stopAt = state.now + (isServedWithout(state, service.id, [name]) ? state.config.tunables.drainMs : 0);
+  state.local.ending.set(name, { claim, stopAt, graceMs: stopGraceOf(state, container), asked: false });
+  startOver(state, service, work, entry, { kept: keptAtStop(state, entry) });
 }

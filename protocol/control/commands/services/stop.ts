@@ -6,6 +6,7 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import type { Wanted } from '../../../base/contract/results.ts';
 import { isFolder } from '../../../base/formats/folder.ts';
 import { STOPPED_LABEL } from '../../../base/formats/labels.ts';
+import { STOP } from '../../../base/formats/stop.ts';
 import type { State } from '../../../base/state.ts';
 import { fewOf } from '../../../base/text/few-of.ts';
 import { hostState, presentHosts, sortedNames } from '../../../membership/verdict/view.ts';
@@ -26,12 +27,13 @@ function chosen(state: State, names: readonly string[]): Service[] | Failure {
   return found.find(isFailure) ?? [...new Set(services)].filter((one) => !isOneOff(one));
 }
 
-export function stopServices(state: State, names: readonly string[]): Wanted[] | Failure {
+/** `remove`: their containers go too, so the next start creates new ones. */
+export function stopServices(state: State, names: readonly string[], remove = false): Wanted[] | Failure {
   const services = chosen(state, names);
   if (isFailure(services)) return services;
   const unfinished = updateNotes(state, services);
   const prunable = pruneNotes(state, services);
-  const stopped = setStopped(state, names, services, true);
+  const stopped = setStopped(state, names, services, remove ? STOP.removed : STOP.kept);
   if (isFailure(stopped)) return stopped;
   const first = stopped[0]?.result;
   addNotes(first, 'running-dependant', dependantNotes(state, services));
@@ -50,19 +52,21 @@ export function startServices(state: State, names: readonly string[]): Wanted[] 
       const other = state.services.get(idOfName(state.table, name) ?? '');
       if (other && isAtStop(other)) all.add(other);
     }
-  return setStopped(state, names, [...all], false);
+  return setStopped(state, names, [...all], undefined);
 }
 
 function setStopped(
   state: State,
   names: readonly string[],
   services: Service[],
-  isStop: boolean,
+  stop: string | undefined,
 ): Wanted[] | Failure {
-  const isChanged = (service: Service): boolean => isAtStop(service) !== isStop;
+  const isStop = stop !== undefined;
+  const isChanged = (service: Service): boolean =>
+    stop === STOP.removed ? service.spec.Labels?.[STOPPED_LABEL] !== stop : isAtStop(service) !== isStop;
   // While a host is away, the label is written even if it is so already. That host may have taken the opposite command, which would win.
   const written = isEverybodyAlive(state) ? services.filter(isChanged) : services;
-  const labels = { [STOPPED_LABEL]: isStop ? 'true' : undefined };
+  const labels = { [STOPPED_LABEL]: stop };
   const applied = applyChange(state, {
     origin: 'label',
     services: written.map((held) => ({ held, spec: withLabels(held.spec, labels), part: 'stop' })),

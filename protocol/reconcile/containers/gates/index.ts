@@ -13,6 +13,7 @@ import { network } from './network.ts';
 import { shutdown } from './shutdown.ts';
 import { standby } from './standby.ts';
 import { stopFirst } from './stop-first.ts';
+import { stopping } from './stopping.ts';
 import { twin } from './twin.ts';
 import { unheardData } from './unheard-data.ts';
 
@@ -29,6 +30,7 @@ const GATES: Gate[] = [
   files,
   heir,
   formerRun,
+  stopping,
   stopFirst,
   makeWay,
 ];

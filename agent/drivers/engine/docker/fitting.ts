@@ -1,0 +1,42 @@
+/** Compares a stopped container with those parts of its plan that can change within one version of its service (rule C70). */
+import { posix } from 'node:path';
+import type { ContainerPlan } from '../../../../protocol/base/engine.ts';
+import { JOINED_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import type { WithMounts } from './anonymous.ts';
+import { CallFailed, type Connection } from './connection.ts';
+import { showImage } from './image.ts';
+
+interface Inspected extends WithMounts {
+  NetworkSettings: { Networks: Record<string, { IPAMConfig?: { IPv4Address?: string } | null }> };
+}
+
+const clean = (path: string): string => posix.resolve('/', path);
+
+const hasMount = ({ Mounts }: Inspected, source: string, target: string): boolean =>
+  (Mounts ?? []).some(
+    ({ Name, Source = '', Destination }) =>
+      clean(Destination) === clean(target) && (Name === source || clean(Source) === clean(source)),
+  );
+
+/** Throws one line if the task needs a new container. */
+export async function expectFitting(
+  connection: Connection,
+  id: string,
+  plan: ContainerPlan,
+  ms: number,
+): Promise<void> {
+  const { name, attach, labels, options } = plan;
+  const found = await connection.call<Inspected>(`show container ${name}`, ms, (docker) =>
+    docker.getContainer(id).inspect(),
+  );
+  if (attach && found.NetworkSettings.Networks[attach.network]?.IPAMConfig?.IPv4Address !== attach.address)
+    throw new CallFailed('its address is no longer available');
+  if (found.Config.Labels?.[JOINED_LABEL] !== labels[JOINED_LABEL])
+    throw new CallFailed('the container whose network, processes or volumes it shares was replaced');
+  const image = await showImage(connection, plan.image, ms);
+  if (image && image.Id !== found.Image) throw new CallFailed(`${plan.image} is another image by now`);
+  const mounts = options.HostConfig?.['Mounts'];
+  for (const { Source, Target } of Array.isArray(mounts) ? mounts : [])
+    if (Source && !hasMount(found, Source, Target))
+      throw new CallFailed(`it does not have ${Source} at ${Target}`);
+}

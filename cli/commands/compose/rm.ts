@@ -1,0 +1,61 @@
+/** `shoal compose rm [SERVICE...]`: removes the containers of stopped services, so that their next start creates new ones. */
+
+import { stopAll } from '../../actions/services/stop.ts';
+import { EXIT } from '../../base/failure.ts';
+import { ask } from '../../connection/confirm.ts';
+import { type Context, show } from '../../connection/context.ts';
+import { refuseBesideCompose } from './beside-compose.ts';
+import type { Project } from './project.ts';
+import { SERVICES, type Subcommand, showLines } from './subcommand.ts';
+
+interface Options {
+  force?: boolean;
+  yes?: boolean;
+  stop?: boolean;
+}
+
+async function removeNamed(
+  context: Context,
+  project: Project,
+  named: string[],
+  options: Options,
+): Promise<number> {
+  await project.announce();
+  await refuseBesideCompose(context, project);
+  const services = await project.deployed(named);
+  const names = services.filter(({ stopped }) => stopped || options.stop).map(({ name }) => name);
+  if (names.length === 0) {
+    context.tell('note: there are no stopped services, so nothing was removed');
+    showLines(context, []);
+    return EXIT.done;
+  }
+  const loss = `removes the containers of ${names.join(', ')}, with their logs and the files outside their volumes`;
+  if (!options.force && !options.yes && !(await ask(context, loss, `This ${loss}. Continue?`))) {
+    context.tell('nothing was removed');
+    return EXIT.failed;
+  }
+  // The removal prints the one result.
+  const code = await stopAll({ ...context, say: () => {} }, names, {});
+  if (code !== EXIT.done) return code;
+  const answer = await context.call('POST /stop', { body: { names, remove: true } });
+  show(context, { ...answer, data: names }, () => `removed the containers of ${names.join(', ')}`);
+  return EXIT.done;
+}
+
+export const rm: Subcommand = {
+  summary: 'remove the containers of stopped services',
+  refused: {
+    '-v, --volumes':
+      'get new anonymous volumes with `shoal compose up -V`, or delete volumes with `shoal compose down -v`',
+  },
+  define(command, act) {
+    command
+      .argument('[services...]', SERVICES)
+      .option('-f, --force', 'do not ask')
+      .option('-y, --yes', 'the same as --force')
+      .option('-s, --stop', 'stop running services first')
+      .action((named: string[], options: Options) =>
+        act((context, project) => removeNamed(context, project, named, options)),
+      );
+  },
+};

@@ -1,0 +1,5 @@
+/**
+ * The values of the label `shoal.stopped`, by what becomes of the containers. They start again, or only stay for their
+ * logs since the data is that of a backup, or are removed (rule C70).
+ */
+export const STOP = { kept: 'true', restored: 'restored', removed: 'removed' } as const;

@@ -1,0 +1,59 @@
+/** Starts the stopped container of a task again, or says that the task has got a new one (rule C70). */
+
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { setPhase, type Work } from '../../auction/claims/work.ts';
+import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
+import { containerName } from '../../auction/placement/auction.ts';
+import { keptClaim } from '../../auction/placement/stopped-container.ts';
+import { ofTask } from '../../auction/placement/task-name.ts';
+import type { ObservedContainer } from '../../base/engine.ts';
+import type { State } from '../../base/state.ts';
+import { happened } from '../../membership/verdict/happened.ts';
+import type { Service } from '../../model/services/read.ts';
+import { type ClaimBody, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
+import { isFormer } from './record-anonymous.ts';
+
+/** Returns the container that this task is to start again. It may still be stopping. */
+export function containerToResume(state: State, work: Work): ObservedContainer | undefined {
+  const { containers } = state.local;
+  const kept = containers.get(ownClaim(state, work)?.body.kept?.container ?? '');
+  if (!kept || kept.name === work.unfit) return undefined;
+  if (kept.unnamed?.some(({ volume }) => isFormer(state, volume))) return undefined;
+  // A container that shares its network would stay in the old one, and only a new name makes it join again (rule C40).
+  const isJoined = [...containers.values()].some(
+    (other) => other.state === 'running' && other.joined?.split(' ').includes(kept.name),
+  );
+  return isJoined ? undefined : kept;
+}
+
+/** Takes the container from its claim, and has the task start again at once. That counts as no failure. */
+export function startOver(
+  state: State,
+  service: Service,
+  work: Work,
+  entry: ClaimEntry,
+  news: Pick<ClaimBody, 'reason' | 'kept'> = {},
+): void {
+  work.container = containerName(state, service, work.slot);
+  work.address = undefined;
+  work.resumes = undefined;
+  setPhase(work, 'waiting', state.now);
+  updateClaim(state, entry, { ...NO_CONTAINER, run: RUN.started, reason: undefined, ...news });
+}
+
+/** True if the engine only repeats how the container had ended before this start. */
+export const isFormerEnd = ({ resumes }: Work, { state, endedAt }: ObservedContainer): boolean =>
+  resumes !== undefined && state === 'exited' && endedAt === resumes.endedAt;
+
+/** Records that the task has a container again after its stop. */
+export function noteResumed(state: State, service: Service, work: Work, entry: ClaimEntry): void {
+  work.resumes = undefined;
+  if (entry.body.container !== null || entry.body.run < RUN.started) return;
+  const kept = entry.body.kept ?? keptClaim(state, service, work.slot)?.body.kept;
+  if (!kept) return;
+  const isKept = kept.container === work.container;
+  state.local.killed.delete(work.container);
+  updateClaim(state, entry, { kept: undefined, resumed: { turn: kept.turn, isKept } });
+  if (!isKept)
+    happened(state, { kind: 'task.recreated', ...ofTask(state, work.slot), detail: kept.container });
+}
