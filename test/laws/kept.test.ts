@@ -10,7 +10,7 @@ import { die, stopByHand, takeAway } from '../../sim/engine/hands.ts';
 import { boot, cutPower } from '../../sim/machine/host.ts';
 import { commandOk, createMesh, deploy, type Mesh, runFor, serviceSpec } from '../../sim/mesh/mesh.ts';
 
-const SEEDS = Array.from({ length: Number(process.env['SHOAL_TEST_SEEDS'] ?? 6) }, (_, at) => at + 1);
+const SEEDS = Array.from({ length: Number(process.env['SHOAL_TEST_SEEDS'] ?? 3) }, (_, at) => at + 1);
 const SETTLE_MS = 15_000;
 const names = ['app'];
 

@@ -105,8 +105,37 @@ describe.skipIf(!available().ok)('the folders of hosts', () => {
     expect((await deploy(kind, text)).result).toBe('unchanged');
   });
 
-  it('accept a replaced configuration file, unless the task has written to the old one', async () => {
-    const path = join(folder('settings'), 'app.ini');
+  it('let a stopped container start again with its files and secrets, on replaced and restored data', async () => {
+    const project = folder('keep');
+    const compose = (line: string) => sh(`cd ${project}; shoal compose ${line} 2>&1 </dev/null`);
+    const service = { volumes: ['data:/data', '/cache', `${project}/app.json:/app.json`], secrets: ['key'] };
+    const whole = { ...JSON.parse(file(service, { data: {} })), secrets: { key: { file: 'key' } } };
+    writeFileSync(join(project, 'compose.yaml'), JSON.stringify(whole));
+    await sh(`cd ${project}; echo first >app.json; echo hush >key; mkdir saved; echo restored >saved/id`);
+    await compose('up -d');
+    await compose('exec -T app sh -c "echo mark >/mark"');
+    const before = await ids('keep');
+
+    await compose('stop');
+    await sh(`tar -cC ${project}/saved . | shoal volume restore keep_data`);
+    await compose('start');
+    await sh(`sed -i s/first/second/ ${project}/app.json`);
+    await compose('restart');
+    await compose('up -d');
+    expect(await ids('keep')).toEqual(before);
+    const files = await compose('exec -T app cat /mark /run/secrets/key /data/id /app.json');
+    expect(files).toContain('mark\nhush\nrestored\nsecond');
+
+    await compose('rm -sf');
+    await compose('start');
+    await compose('exec -T app test ! -e /mark');
+    await compose('stop');
+    await sh('docker container prune -f');
+    expect(await compose('start')).toContain('note: keep_app.1');
+  });
+
+  it('accept a replaced file, unless the task has written to the old one', async () => {
+    const path = join(folder('settings'), 'app.json');
     await sh(`echo first >${path}`);
     const text = file({ volumes: [`${path}:/data/id`] });
     await scene.deploy(bed, 1, 'settings', text);
