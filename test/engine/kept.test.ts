@@ -1,4 +1,5 @@
 /** Both engines start a stopped container again, and Docker tells a stop signal from other signals (rule C70). */
+import { Readable } from 'node:stream';
 import { expect, it, onTestFinished } from 'vitest';
 import type { ContainerPlan } from '../../protocol/base/engine.ts';
 import { KINDS, plan } from './beds.ts';
@@ -14,11 +15,11 @@ it.each(KINDS.filter(({ without }) => !without))('$kind engine', async ({ kind, 
   await seen.until('inventory', isInventory);
   const start = (over: Partial<ContainerPlan>) =>
     engine.perform({ op: 'start', container: plan('app.1', SCRIPT, over) });
+  const options = { follow: false, signal: new AbortController().signal };
   const lines = () =>
-    Array.fromAsync(
-      engine.logs('app.1', { follow: false, signal: new AbortController().signal }),
-      ({ line }) => line.trim(),
-    );
+    Readable.from(engine.logs('app.1', options))
+      .map(({ line }) => line.trim())
+      .toArray();
   async function run(over: Partial<ContainerPlan>, log: string[], signal: NodeJS.Signals) {
     const from = seen.mark();
     start(over);

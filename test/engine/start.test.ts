@@ -37,6 +37,7 @@ function startAmong(...holders: Holder[]): Promise<ObservedContainer> {
     ours: never,
     list: never,
     sawOom: never,
+    sawSignal: never,
     forget: never,
     pauses: pauseBook(),
     mains: new Map(),
