@@ -8,7 +8,16 @@ import { splitClaimId } from '../../protocol/base/slot.ts';
 import { running } from '../../sim/engine/engine.ts';
 import { die, stopByHand, takeAway } from '../../sim/engine/hands.ts';
 import { boot, cutPower } from '../../sim/machine/host.ts';
-import { commandOk, createMesh, deploy, type Mesh, runFor, serviceSpec } from '../../sim/mesh/mesh.ts';
+import {
+  alive,
+  commandOk,
+  createMesh,
+  deploy,
+  type Mesh,
+  runFor,
+  serviceSpec,
+  stateOf,
+} from '../../sim/mesh/mesh.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['SHOAL_TEST_SEEDS'] ?? 3) }, (_, at) => at + 1);
 const SETTLE_MS = 15_000;
@@ -90,6 +99,11 @@ const STEPS: Record<string, Step> = {
     deploy(mesh, mesh.hosts[0]!, changed);
     return all;
   }),
+  'restore of the stack': whileStopped((mesh, _, all) => {
+    const { spec } = [...stateOf(mesh.hosts[0]!).services.values()].find(({ name }) => name === 'app')!;
+    deploy(mesh, mesh.hosts[0]!, { ...spec, Labels: { 'shoal.stopped': 'restored' } });
+    return all;
+  }),
   'restart in place': (mesh, { host, slot }) => {
     const starts = host.engine.started.length;
     commandOk(mesh, host, { command: 'restartTask', slot, keep: true });
@@ -136,4 +150,27 @@ it.each(SEEDS)('only a cause gives a task a new container: seed %i', (seed) => {
     expect(after, name).toHaveLength(before.length);
     expect(lost, name).toEqual(renewed.map(identity));
   }
+});
+
+it('a task whose host is away starts elsewhere and says so, and never returns to its older container', () => {
+  const mesh = createMesh({ hosts: 3 });
+  const order = (command: 'stop' | 'start'): void => {
+    commandOk(mesh, alive(mesh)[0]!, { command, names });
+    runFor(mesh, SETTLE_MS);
+  };
+  deploy(mesh, mesh.hosts[0]!, serviceSpec('app', 1));
+  runFor(mesh, SETTLE_MS);
+  const first = tasksOf(mesh)[0]!;
+  order('stop');
+  cutPower(first.host);
+  runFor(mesh, SETTLE_MS);
+  order('start');
+  const second = tasksOf(mesh)[0]!;
+  order('stop');
+  boot(first.host);
+  runFor(mesh, SETTLE_MS);
+  order('start');
+  expect(tasksOf(mesh).map(({ name }) => name)).toEqual([second.name]);
+  const events = second.host.agent!.process.events.filter(({ kind }) => kind === 'task.recreated');
+  expect(events).toMatchObject([{ detail: first.name }]);
 });
