@@ -24,7 +24,12 @@ export const DEFAULTS = {
   deploy: {
     awaitsOld,
     rerun: {
-      what: "Runs a finished job again if you name it, or if it has a bind mount and you're an admin.",
+      what: "Runs a finished job again if you name it, or if it has a bind mount and you're an admin, even if no service waits for it or it seems to seed data.",
+      shoal: false,
+      compose: true,
+    },
+    letsFinish: {
+      what: "Doesn't restart a service without `restart` or a `deploy` section after it exits with code 0.",
       shoal: false,
       compose: true,
     },

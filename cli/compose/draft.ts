@@ -252,6 +252,7 @@ export interface ServiceDraft {
   pullPolicy?: string;
   /** whether tasks may move to hosts that join or return */
   rebalance?: boolean;
+  once?: boolean;
   /** what happens to a container that fails its health check */
   unhealthy?: 'restart' | 'keep';
   /** `x-shoal: {update: ...}`, as the value of its label */

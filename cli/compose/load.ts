@@ -56,6 +56,8 @@ export interface Loaded {
   composeFiles: string[];
   /** the chosen services, in the order of the files */
   services: ServiceSpec[];
+  /** full names of those that have neither a `deploy` section nor a schedule */
+  withoutDeploy: string[];
   /** full names of the services that `only` names */
   named: string[];
   /** full names of the files' other services, with those of inactive profiles */
@@ -169,6 +171,8 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
   applyLinks(project, report);
   resolveStartOrder(project, report);
   resolveSchedules(project, report);
+  // Backups and drills add labels under `deploy`.
+  const withoutDeploy = [...chosen].flatMap(([name, { deploy }]) => (deploy ? [] : `${stack}_${name}`));
   resolveBackups(project, stack, report);
   resolveDrill(project, stack, report);
   const part = partOf(project, chosen, stack);
@@ -182,6 +186,7 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
     stack,
     composeFiles: choice.files.map(({ name }) => name),
     services,
+    withoutDeploy,
     named: (options.only ?? []).map((name) => `${stack}_${name}`),
     alsoInFile: otherNames(project, chosen).map((name) => `${stack}_${name}`),
     sharedVolumes: volumesSharedWithOthers(project, chosen, stack),

@@ -19,7 +19,7 @@ import type { PlatformFindings } from '../views/queries/platforms.ts';
 import type { TagFindings } from '../views/queries/tags.ts';
 import type { SwarmFileKind } from '../views/swarm/files.ts';
 import type { NodeSpec } from '../views/swarm/nodes.ts';
-import type { NetworkInput } from './contract/backup.ts';
+import type { KeptDefaults, NetworkInput } from './contract/backup.ts';
 import type { FileKind } from './contract/files.ts';
 import type { ProjectFolder } from './contract/local-files.ts';
 import type { ProjectFacts } from './contract/partial-deploy.ts';
@@ -69,6 +69,8 @@ type Order =
       liveFolders?: ProjectFolder[];
       copiedPaths?: ProjectFolder[];
       project?: ProjectFacts;
+      /** what each service keeps of 0.5, for a restore */
+      keptDefaults?: Record<string, KeptDefaults>;
       /** names of services that each service succeeds, for a restore */
       succeeds?: Record<string, string[]>;
       /** digests that the automatic updates of each service refuse, for a restore */

@@ -26,7 +26,13 @@ export const deployStored = (routes: OwnRoutes, stored: StoredBackup, services: 
     refused && names.includes(Name) ? [[Name, refused] as const] : [],
   );
   const refused = digests.length > 0 && { refused: Object.fromEntries(digests) };
-  return routes.call('POST /deploy', { body: { services, exact: true, ...succeeds, ...refused } });
+  const kept = stored.services.flatMap(({ spec: { Name }, keptDefaults }) =>
+    keptDefaults && names.includes(Name) ? [[Name, keptDefaults] as const] : [],
+  );
+  const keptDefaults = kept.length > 0 ? Object.fromEntries(kept) : undefined;
+  return routes.call('POST /deploy', {
+    body: { services, exact: true, keptDefaults, ...succeeds, ...refused },
+  });
 };
 
 /** Finds a warning of the guards among the notes, such as that a port is taken. */

@@ -8,6 +8,7 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { faultOfDocument } from '../../../protocol/base/formats/backup-file.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { readBody } from '../../features/inputs/body.ts';
+import { keptDefaults } from '../../features/inputs/deploy-body.ts';
 import { hostnamesBody } from '../backups/layout.ts';
 
 const labels = z.record(z.string(), z.union([z.string(), z.null()]));
@@ -26,6 +27,7 @@ export const backupShape = z.object({
         (value) => typeof Object(value).Name === 'string',
         'expected a specification with a Name',
       ),
+      keptDefaults: keptDefaults.optional(),
       succeeds: z.array(z.string()).optional(),
       unnamed: z.array(z.string()).optional(),
       refused: z.array(z.string()).optional(),

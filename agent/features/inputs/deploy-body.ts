@@ -22,6 +22,12 @@ const projectFacts = z.strictObject({
   mayBeEmpty: z.array(z.string()).optional(),
 });
 
+export const keptDefaults = z.object({
+  runs: z.enum(['once', 'repeated']).optional(),
+  restart: z.enum(['always', 'untold']).optional(),
+  order: z.enum(['stop-first', 'start-first']).optional(),
+});
+
 /** The core checks each specification; this schema only requires at least one. */
 export const deployBody = z.strictObject({
   stack: z
@@ -42,6 +48,7 @@ export const deployBody = z.strictObject({
   project: projectFacts.optional(),
   exact: z.boolean().optional(),
   pull: z.enum(PULL_CHOICES).optional(),
+  keptDefaults: z.record(z.string(), keptDefaults).optional(),
   succeeds: z.record(z.string(), z.array(z.string()).max(100)).optional(),
   refused: z.record(z.string(), z.array(z.string().max(140)).max(MAX_REFUSED)).optional(),
   files: z.array(fileBody).optional(),

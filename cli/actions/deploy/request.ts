@@ -2,6 +2,7 @@
 
 import type { Routes } from '../../../protocol/base/contract/api.ts';
 import type { PullChoice } from '../../../protocol/base/contract/spec.ts';
+import { FINISHES_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { agentTooOld } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
@@ -24,6 +25,8 @@ export interface DeployOptions extends ReleaseOptions {
   renewAnonymous?: boolean;
   /** runs finished jobs again if they are named or have a bind mount */
   rerun?: boolean;
+  /** a service without `restart` or `deploy` has finished when it exits with 0 */
+  letsFinish?: boolean;
   /** asks nothing at a terminal */
   yes?: boolean;
   dryRun?: boolean;
@@ -59,10 +62,19 @@ export interface Deploy {
   isVerbose: boolean;
 }
 
-function bodyOf(loaded: Loaded, options: DeployOptions, isOldAgent: boolean): DeployBody {
+/** A label says this, since a restart policy in the task template would replace the containers. */
+function finishingServices({ services, withoutDeploy }: Loaded): Loaded['services'] {
+  return services.map((spec) => {
+    if (spec.TaskTemplate.RestartPolicy || !withoutDeploy.includes(spec.Name)) return spec;
+    return { ...spec, Labels: { ...spec.Labels, [FINISHES_LABEL]: 'true' } };
+  });
+}
+
+export function bodyOf(loaded: Loaded, options: DeployOptions, isOldAgent: boolean): DeployBody {
   const { stack, services, files, named, binds, sharedVolumes } = loaded;
   const { prune, pull, expires } = options;
   const body: DeployBody = { stack, services, pull };
+  if (options.letsFinish && !isOldAgent) body.services = finishingServices(loaded);
   if (files.length > 0) body.files = files;
   if (prune) body.prune = true;
   // The route of --replace-compose does not take the other keys.
@@ -99,8 +111,9 @@ export async function load(context: Context, given: Loaded, options: DeployOptio
   const { isOldAgent } = await checkAgent(context);
   const loaded = await withHeldBinds(context, given);
   const origins = await originsOf(context, loaded, options, isOldAgent);
-  const { services, findings } = withClientProxies(context, loaded.stack, loaded.services);
-  const body = { ...bodyOf(loaded, options, isOldAgent), ...origins, services };
+  const asked = bodyOf(loaded, options, isOldAgent);
+  const { services, findings } = withClientProxies(context, loaded.stack, asked.services);
+  const body = { ...asked, ...origins, services };
   const isVerbose = Boolean(options.verbose || options.dryRun || context.json);
   return { context, loaded, options, body, findings, isOldAgent, isVerbose };
 }

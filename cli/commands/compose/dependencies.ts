@@ -44,9 +44,9 @@ export async function startIdle(
   const context = { ...given, json: false, say: given.tell, style: given.tellStyle };
   // Wait for neither group before both are on their way, since each may depend on the other.
   const started = stopped.length > 0 ? await context.call('POST /start', { body: { names: stopped } }) : null;
-  const { mountsFolders } = defaultsOf('compose', 'deploy');
+  const { mountsFolders, letsFinish } = defaultsOf('compose', 'deploy');
   const code = missing
-    ? await deployFiles(context, missing, { ...options, mountsFolders, skipsDomains: true })
+    ? await deployFiles(context, missing, { ...options, mountsFolders, letsFinish, skipsDomains: true })
     : EXIT.done;
   return code === EXIT.done && started ? followAll(context, started.data, {}, started) : code;
 }

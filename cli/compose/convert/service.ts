@@ -25,6 +25,7 @@ import {
   EXTERNAL_LABEL,
   INTERNAL_OPTION,
   METRICS_LABEL,
+  ONCE_LABEL,
   OTHER_WRITERS_LABEL,
   PULL_POLICY_LABEL,
   REBALANCE_LABEL,
@@ -284,6 +285,7 @@ export const convertService = (
     ...(draft.rebalance === undefined
       ? []
       : [[REBALANCE_LABEL, String(draft.rebalance)] as [string, string]]),
+    ...(draft.once === undefined ? [] : [[ONCE_LABEL, String(draft.once)] as [string, string]]),
     ...(draft.unhealthy ? [[UNHEALTHY_LABEL, draft.unhealthy] as [string, string]] : []),
     ...(project.site ? [[STACK_SITE_LABEL, project.site] as [string, string]] : []),
     ...(draft.autoUpdate ? [[UPDATE_LABEL, draft.autoUpdate] as [string, string]] : []),

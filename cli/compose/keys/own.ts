@@ -101,6 +101,13 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
       draft.readsMetrics = isOn;
     },
   ),
+  once: flag(
+    '`true`: a finished job does not [run again](../guides/jobs.md#run-migrations-before-an-update) just because it has a bind mount. ' +
+      '`false`: a job that others wait for does, even if it seems to seed or reset data.',
+    (draft, isOn) => {
+      draft.once = isOn;
+    },
+  ),
   rebalance: flag(
     '`false`: running tasks never move to even out the hosts. ' +
       '`true`: they may move even with one replica, or with `restart: "no"` or `on-failure`.',

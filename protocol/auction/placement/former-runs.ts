@@ -46,4 +46,5 @@ function isFormerRun(state: State, service: Service, claim: ClaimEntry): boolean
 
 /** True while a container is being stopped so that its successor can start. */
 export const isGivingWay = ({ body: { reason } }: ClaimEntry): boolean =>
-  reason?.kind === 'gives-way' && !reason.hasEnded;
+  (reason?.kind === 'gives-way' && !reason.hasEnded) ||
+  (reason?.kind === 'put-back' && reason.hasEnded === false);

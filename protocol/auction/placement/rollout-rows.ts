@@ -5,7 +5,7 @@ import type { State } from '../../base/state.ts';
 import { specOf } from '../../model/services/history.ts';
 import { type Service, stampOf } from '../../model/services/read.ts';
 import { groupRow } from '../../model/services/rows.ts';
-import { configGroupOf, updatePolicyOf } from '../../model/services/update-policy.ts';
+import { configGroupOf, isOrderedByPorts, updatePolicyOf } from '../../model/services/update-policy.ts';
 import { handsOver } from '../../model/volumes/anonymous.ts';
 import { writesVolumes } from '../../model/volumes/of-slot.ts';
 import { isUndone } from '../../model/volumes/repeat.ts';
@@ -139,10 +139,11 @@ export const isUnsure = (
  * null (rule D8).
  */
 export function formerInSlot(state: State, service: Service, slot: Slot): Generation | null {
-  if (!replacementOf(service, handsOver(state, slot)).needsData) return null;
   const claims = entriesOf(state.table, 'claim', slot);
   for (const { row, body } of claims) {
     if (row.group !== service.generation || body.reason?.kind !== 'put-back') continue;
+    const { needsData } = replacementOf(service, handsOver(state, slot));
+    if (!needsData && !canReturnTo(state, service, body.reason.to)) continue;
     // A worker puts back only its own task, and none that another host has started in this version (rule T12).
     const isOthers = ({ row: { group, origin }, body: { ran, run } }: ClaimEntry): boolean =>
       group === row.group && origin !== row.origin && (ran || run >= RUN.started);
@@ -150,6 +151,12 @@ export function formerInSlot(state: State, service: Service, slot: Slot): Genera
   }
   return null;
 }
+
+/** True if a task without data may go back to this generation. The end of the update makes its claims void (rule C21). */
+export const canReturnTo = ({ table }: State, service: Service, to: Generation): boolean =>
+  isOrderedByPorts(service) &&
+  to >= generationFloor(table, service.id) &&
+  specOf(table, service, to) !== null;
 
 /** Returns the claims of all hosts on this slot that are of the wanted version, those of lost hosts included. Runs that a failover has undone are left out (rule J10). */
 export const wantedClaims = (state: State, service: Service, slot: Slot): ClaimEntry[] =>

@@ -21,7 +21,14 @@ import { hasEndedBadly } from './awaited.ts';
 import { candidatesOf, itemOf } from './candidates.ts';
 import { firstRefusal } from './constraints/index.ts';
 import { whyNeverStopped } from './left-running.ts';
-import { configStamp, isGivenUp, rolloutAllows, updateFailures } from './rollout-rows.ts';
+import {
+  configStamp,
+  formerInSlot,
+  isGivenUp,
+  keepsData,
+  rolloutAllows,
+  updateFailures,
+} from './rollout-rows.ts';
 import { desiredSlots, type SlotView, viewSlot } from './slots.ts';
 import { taskName } from './task-name.ts';
 
@@ -165,14 +172,15 @@ export function failureOf(
   watch: Watch,
   { slot, holder, current }: SlotView,
 ): string | null {
-  const isLimited = watch.isProven && updatePolicyOf(service).onFailure !== 'wait';
+  const isPutBack = formerInSlot(state, service, slot) !== null && !keepsData(state, service);
+  const isLimited = !isPutBack && watch.isProven && updatePolicyOf(service).onFailure !== 'wait';
   if (isLimited && hasRunFor(state, service, watch.slots.get(slot)?.firstAt, watch.laterMs)) return null;
   const { hosts, failed } = triesOf(state, service, slot);
   if (!failed || sameValue(failed, watch.before.get(slot))) return null;
   const isOfCheck = failed.reason.kind === 'unhealthy' || failed.reason.kind === 'never-healthy';
   const isHeld = holder?.row.group === service.generation;
   if (isOfCheck && isHeld && whyNeverStopped(state, service, slot) !== null) return null;
-  const isLeft = holder === undefined && current.length === 0;
+  const isLeft = holder === undefined && current.length === 0 && !isPutBack;
   // Another host may still be able to start a task that failed on one host.
   if (isLeft && !isTriedEverywhere(state, service, slot, hosts)) return null;
   return `${taskName(state, slot)} on ${lastFailureText(state, failed)}`;

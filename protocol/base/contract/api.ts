@@ -5,7 +5,7 @@
 
 import type { Kept } from '../effect.ts';
 import type { HostId, MeshId } from '../identity.ts';
-import type { Backup, Located, LocateRequest, NetworkInput } from './backup.ts';
+import type { Backup, KeptDefaults, Located, LocateRequest, NetworkInput } from './backup.ts';
 import type { DomainRoutes } from './domains.ts';
 import type { NetworkRoutes } from './encryption.ts';
 import type { Failure } from './errors.ts';
@@ -153,6 +153,7 @@ export interface Routes
       prune?: boolean;
       pull?: PullChoice;
       exact?: boolean;
+      keptDefaults?: Record<string, KeptDefaults>;
       succeeds?: Record<string, string[]>;
       refused?: Record<string, string[]>;
       stackFile?: string;

@@ -34,6 +34,8 @@ export interface BackupService {
   spec: ServiceSpec;
   /** services that have left the compose file and write its volumes, so that the two never run together */
   succeeds?: string[];
+  /** absent if the service still has all defaults of 0.5 */
+  keptDefaults?: KeptDefaults;
   /** paths at which its tasks keep files in anonymous volumes, which no restore brings back */
   unnamed?: string[];
   /** digests that its automatic updates do not try again */
@@ -123,4 +125,13 @@ export interface BackupDocument {
   /** checksum of `JSON.stringify(backup)` in hexadecimal, so the layout of the file does not count */
   sha256: string;
   backup: Backup;
+}
+
+/** The defaults of 0.5 that a service keeps. */
+export interface KeptDefaults {
+  /** whether an admin's `shoal deploy` runs the job again for its bind mount; a deployer's never does */
+  runs?: 'once' | 'repeated';
+  /** it restarts after exit code 0; `untold`: no deploy has asked for anything else yet */
+  restart?: 'always' | 'untold';
+  order?: 'stop-first' | 'start-first';
 }

@@ -14,7 +14,7 @@ export interface PartialDeploy {
   renew?: boolean;
   /** the containers that this deploy replaces leave their anonymous volumes behind; all hosts must run 0.6 */
   renewAnonymous?: boolean;
-  /** runs finished jobs again if they are named, or if they have a bind mount and the caller is an admin */
+  /** runs finished jobs again if they are named, or if they have a bind mount and the caller is an admin, even if no service waits for them */
   rerun?: boolean;
   /** the sources of bind mounts that depend on the client's folder, each as the file has it; a service that the caller may not change keeps its stored ones */
   checkout?: Record<string, string>;

@@ -108,9 +108,9 @@ interface VersionDetails {
 export interface ReplacementInfo {
   /**
    * why an old container ends before its successor starts: both would write the same data, they are runs of a job, `order` says so,
-   * both use the host's network or a device, or both need a port of the host; empty: the successor starts first
+   * both use the host's network or a device, both need a port of the host, or it takes no requests; empty: the successor starts first
    */
-  stopsFirst: ('data' | 'job' | 'order' | 'host' | 'port')[];
+  stopsFirst: ('data' | 'job' | 'order' | 'host' | 'port' | 'no-requests')[];
   /** tasks that are replaced at a time; null: all */
   parallelism: number | null;
   /** pause after each task */

@@ -45,6 +45,10 @@ export const OTHER_WRITERS_LABEL = 'shoal.allow-other-writers'; // rule D16
 export const SELINUX_LABEL = 'shoal.selinux';
 /** `x-shoal: {metrics: true}`: the tasks may read the metrics of all agents */
 export const METRICS_LABEL = 'shoal.metrics';
+/** `x-shoal: {once: ...}`: `true` or `false` */
+export const ONCE_LABEL = 'shoal.once'; // rule C67
+/** written by `shoal compose up` for a service without `restart` or `deploy`: a task that exits with code 0 has finished */
+export const FINISHES_LABEL = 'shoal.finishes'; // rule C67
 /** `x-shoal: {rebalance: ...}`: `true` or `false` */
 export const REBALANCE_LABEL = 'shoal.rebalance'; // rule C43
 /** `x-shoal: {site: ...}` of the file: the site at which the service prefers to run */

@@ -61,7 +61,7 @@ const RELEASES = {
    * the new version did not get healthy, and the previous version has the volumes again; `to`: the previous
    * generation
    */
-  'put-back': { to: text(80) },
+  'put-back': { to: text(80), hasEnded: optional(flag) },
   /** two hosts ran the task; the other one has the better claim and was reached */
   yielded: { to: host },
   /** two hosts took the task at the same moment */

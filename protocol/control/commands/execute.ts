@@ -27,7 +27,7 @@ import { copyOf } from './copy-state.ts';
 import { deploy } from './deploy/deploy.ts';
 import { editService } from './deploy/edit-service.ts';
 import { volumeRecorder } from './deploy/expiry.ts';
-import { completeCommand } from './deploy/renewal.ts';
+import { completeCommand, dueJobs } from './deploy/renewal.ts';
 import { editHost, labelHost, setAvailability } from './hosts/host-settings.ts';
 import { leave } from './hosts/leave.ts';
 import { removeHosts } from './hosts/remove-host.ts';
@@ -91,8 +91,13 @@ export function carryOut(state: State, sent: Decision): unknown | Failure {
   const tried = refuseAsked(state, user, command) ?? write(trial, command);
   if (isFailure(tried)) return tried;
   return (
-    refuseChanges(state, trial, user, 'volumes' in command ? command.volumes : undefined) ??
-    write(state, command)
+    refuseChanges(
+      state,
+      trial,
+      user,
+      dueJobs(state, command),
+      'volumes' in command ? command.volumes : undefined,
+    ) ?? write(state, command)
   );
 }
 

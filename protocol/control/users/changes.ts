@@ -16,6 +16,7 @@ import { sameValue } from '../../base/wire/same.ts';
 import { readVersion } from '../../model/objects/files/versions.ts';
 import { changesOf } from '../../model/services/changes.ts';
 import { asksRollback, previousVersion, withMade } from '../../model/services/history.ts';
+import { KEPT_GROUP } from '../../model/services/kept-defaults.ts';
 import { ORIGINS_GROUP } from '../../model/services/origins.ts';
 import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
 import { GROUPS, readService, type Service } from '../../model/services/read.ts';
@@ -31,10 +32,11 @@ import { grantsOf, wantedSpec } from './grants.ts';
 import { hostAccess, refusal, refuseService, refuseStack, specsOf, whyBarred } from './host-access.ts';
 import { asRoot, type Obstacle, refuseObstacles, ungranted } from './obstacles.ts';
 import { protectionOf } from './reach.ts';
+import { withoutRepeats } from './repeats.ts';
 import { ownsFile, type Place } from './shared-things.ts';
 
 /** A deploy writes these groups for unchanged services too. They change no container. */
-const NOTES = [ORIGINS_GROUP, PLATFORMS_GROUP, SHARES_GROUP, SUCCEEDS_GROUP];
+const NOTES = [KEPT_GROUP, ORIGINS_GROUP, PLATFORMS_GROUP, SHARES_GROUP, SUCCEEDS_GROUP];
 
 /** Adds the version that a failed update would go back to. A forced update makes no version, so that may be one of an admin. */
 function specsToJudge({ table }: State, service: Service, rows: readonly Row[]): ServiceSpec[] {
@@ -114,11 +116,13 @@ export function refuseChanges(
   state: State,
   trial: State,
   user: User,
+  dueJobs: readonly Service[],
   findings?: VolumeFindings,
 ): Failure | null {
-  const rows = [...trial.gossip.outbox.values()].filter(
+  const all = [...trial.gossip.outbox.values()].filter(
     (row) => isServiceRow(row) && !NOTES.includes(row.group),
   );
+  const rows = withoutRepeats(state, trial, dueJobs, all);
   const ids = [...new Set(rows.map(({ id }) => id))];
   const held = ids.flatMap((id) => state.services.get(id) ?? []);
   const written = ids.flatMap((id) => readService(trial.table, id) ?? []);

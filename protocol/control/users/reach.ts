@@ -38,6 +38,8 @@ const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
       label.PULL_POLICY_LABEL,
     ],
     ...[
+      label.FINISHES_LABEL,
+      label.ONCE_LABEL,
       label.REBALANCE_LABEL,
       label.SCHEDULE_LABEL,
       label.STACK_SITE_LABEL,

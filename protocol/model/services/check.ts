@@ -3,7 +3,13 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { readSettings, STAYS_OUT } from '../../base/formats/auto-update.ts';
 import { imageFault } from '../../base/formats/image-name.ts';
-import { INTERNAL_OPTION, REBALANCE_LABEL, UPDATE_LABEL } from '../../base/formats/labels.ts';
+import {
+  FINISHES_LABEL,
+  INTERNAL_OPTION,
+  ONCE_LABEL,
+  REBALANCE_LABEL,
+  UPDATE_LABEL,
+} from '../../base/formats/labels.ts';
 import { MAX_PORTS } from '../../base/formats/ports.ts';
 import { MAX_REPLICAS } from '../../base/formats/spec.ts';
 import { escapeBreaks } from '../../base/text/line-breaks.ts';
@@ -124,11 +130,10 @@ function readUpdatePolicy(value: unknown, known: Record<string, unknown>): void 
   known['RollbackConfig'] = optional(rollbackConfig)(RollbackConfig, 'RollbackConfig');
 }
 
-function wrongRebalance({ Labels }: ServiceSpec): string | null {
-  const setting = Labels?.[REBALANCE_LABEL] ?? 'true';
-  return setting === 'true' || setting === 'false'
-    ? null
-    : `label ${REBALANCE_LABEL}: expected true or false, found '${setting}'`;
+function wrongSwitch({ Labels = {} }: ServiceSpec): string | null {
+  const isWrong = (key: string): boolean => !['true', 'false', undefined].includes(Labels[key]);
+  const key = [REBALANCE_LABEL, ONCE_LABEL, FINISHES_LABEL].find(isWrong);
+  return key ? `label ${key}: expected true or false, found '${Labels[key]}'` : null;
 }
 
 function wrongUpdate({ Labels }: ServiceSpec): string | null {
@@ -147,7 +152,7 @@ export const checkSpec = (value: unknown): Verdict =>
     readOptions(whole, known);
     readUpdatePolicy(whole, known);
     return (
-      wrongRebalance(whole) ??
+      wrongSwitch(whole) ??
       wrongUpdate(whole) ??
       wrongTemplate((value as ServiceSpec).TaskTemplate) ??
       unappliedKey(whole, known) ??

@@ -1,6 +1,7 @@
 /** Joins the field groups of a service into one object, and derives its name, generation and version. */
 
 import type { Block } from '../../base/addresses/range.ts';
+import type { KeptDefaults } from '../../base/contract/backup.ts';
 import type { Dependency } from '../../base/contract/services.ts';
 import type { PortConfig, ServiceSpec, TaskTemplate } from '../../base/contract/spec.ts';
 import type { Requirement } from '../../base/engine.ts';
@@ -27,6 +28,7 @@ import { canHaveAddresses, storedBlock } from './addresses.ts';
 import { type AutoRelease, autoReleaseOf } from './auto-release.ts';
 import { isReadable } from './check.ts';
 import { alikeGenerations, type GoneBack, goneBack, keptFrom, withMade } from './history.ts';
+import { readKept } from './kept-defaults.ts';
 import { withNeeds, withoutNeeds } from './needs.ts';
 import { type NextRelease, nextReleaseOf } from './next-release.ts';
 import { requirementsOf } from './options/index.ts';
@@ -97,6 +99,8 @@ export interface Service {
   stoppedAt: Millis | undefined;
   /** the release that waits for its dependencies (rule C27) */
   next: NextRelease | undefined;
+  /** the defaults of 0.5 that it keeps; absent: all of them (rule C68) */
+  kept?: KeptDefaults;
   /** the last automatic update (rule I2) */
   auto: AutoRelease | undefined;
   /** how long new tasks are watched, if the command that made this version has said so (rule C28) */
@@ -154,6 +158,7 @@ export function readService(table: Table, id: string): Service | undefined {
     schedule: scheduleOf(spec.TaskTemplate),
     stoppedAt: spec.Labels?.[STOPPED_LABEL] === undefined ? undefined : stopChangedAt(table, id),
     next: nextReleaseOf(table, id),
+    kept: readKept(table, id),
     auto,
     monitorMs: auto?.stamp === stampedAt(generation) ? undefined : askedMonitor(table, id, generation),
     // Services of one name have the same block, which the older one keeps together with the name.

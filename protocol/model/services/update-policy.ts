@@ -11,9 +11,10 @@ import {
   readStored,
   ShapeError,
 } from '../../base/wire/shape.ts';
+import { keptOrder } from './kept-defaults.ts';
 import { isJob } from './parts.ts';
 import type { Service } from './read.ts';
-import { runsScheduler } from './scheduler.ts';
+import { namesPort } from './requests.ts';
 
 const share: Check<number> = (value, path) => {
   if (typeof value === 'number' && value >= 0 && value <= 1) return value;
@@ -63,10 +64,10 @@ const DEFAULT: UpdatePolicy = {
 export const configGroupOf = ({ alike }: Pick<Service, 'alike'>): 'UpdateConfig' | 'RollbackConfig' =>
   alike.length > 0 ? 'RollbackConfig' : 'UpdateConfig';
 
-export function updatePolicyOf(service: Pick<Service, 'spec' | 'alike'>): UpdatePolicy {
+export function updatePolicyOf(service: Pick<Service, 'spec' | 'alike' | 'kept'>): UpdatePolicy {
   const given = service.spec[configGroupOf(service)];
   const config = given && readStored(updateConfig, given, '');
-  const wantsStopFirst = config?.Order ? config.Order === 'stop-first' : runsScheduler(service.spec);
+  const wantsStopFirst = (config?.Order ?? keptOrder(service)) === 'stop-first';
   // Two versions of a job would do the same work at once.
   const isStopFirst = wantsStopFirst || isJob(service.spec);
   if (!config || Object.values(config).every((value) => value === undefined))
@@ -81,6 +82,12 @@ export function updatePolicyOf(service: Pick<Service, 'spec' | 'alike'>): Update
     maxFailureRatio: MaxFailureRatio,
     isStopFirst,
   };
+}
+
+/** True if nothing sets the order, so that it depends on whether a task listens on a port (rule C58). */
+export function isOrderedByPorts(service: Service): boolean {
+  const order = service.spec[configGroupOf(service)]?.Order ?? keptOrder(service);
+  return order === undefined && !isJob(service.spec) && !namesPort(service.spec);
 }
 
 export interface WatchTimes {

@@ -9,11 +9,12 @@ import type { ObservedContainer } from '../../base/engine.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { untilRoundMs } from '../../base/time.ts';
-import { isJob, type Service } from '../../model/services/read.ts';
+import type { Service } from '../../model/services/read.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { onContainer } from './observe.ts';
+import { restartPolicyOf } from './restart-policy.ts';
 
 /** Returns true if the claim of this new container is left to `writeGathered`. */
 export function gather(state: State, container: ObservedContainer): boolean {
@@ -56,8 +57,7 @@ function mayWait(state: State, work: Work): boolean {
  * meanwhile. Volume records are written with the claim, and co-located tasks wait for it.
  */
 function isUrgent(state: State, service: Service, { slot }: Work): boolean {
-  const mayFinish =
-    isJob(service.spec) || (service.spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') !== 'any';
+  const mayFinish = (restartPolicyOf(service.spec)?.Condition ?? 'any') !== 'any';
   return mayFinish || hasVolumes(service) || state.groups.has(slot);
 }
 

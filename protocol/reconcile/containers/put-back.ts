@@ -1,6 +1,6 @@
 /**
  * Rolls a task back to its old version if the new version crashes or cannot start, and both write the same
- * volumes (rule D8). Other tasks need no such step: their old container runs until the new one serves.
+ * volumes or take no requests (rule D8). Most other tasks need no such step: their old container runs until the new one serves.
  */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
@@ -8,14 +8,19 @@ import { reasonText } from '../../auction/claims/texts.ts';
 import type { Work } from '../../auction/claims/work.ts';
 import { updateClaim } from '../../auction/claims/write.ts';
 import { containerName, release } from '../../auction/placement/auction.ts';
-import { mayReturn, serviceInSlot } from '../../auction/placement/rollout-rows.ts';
+import { isDependencyDown } from '../../auction/placement/dependency-down.ts';
+import { runsToEnd } from '../../auction/placement/former-runs.ts';
+import { canReturnTo, isPausedBy, mayReturn, serviceInSlot } from '../../auction/placement/rollout-rows.ts';
+import { desiredSlots } from '../../auction/placement/slots.ts';
 import type { Failure } from '../../base/reasons/reason.ts';
 import { claimId } from '../../base/slot.ts';
 import { log, type State } from '../../base/state.ts';
+import { meshLevel, SINCE_0_6 } from '../../membership/verdict/level.ts';
 import { specOf } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
 import { NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
+import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
 /** Returns true if the old version starts again. The new one is not tried again before an operator changes the service. */
@@ -28,17 +33,21 @@ export function putBack(
 ): boolean {
   // The service asks for the new version whatever happens.
   if (updatePolicyOf(service).onFailure === 'continue') return false;
-  const former = work.generation === service.generation ? formerClaim(state, work) : undefined;
-  if (!former || specOf(state.table, service, former.row.group) === null) return false;
-  const { group } = former.row;
+  if (work.generation !== service.generation) return false;
+  const former = formerClaim(state, work);
+  const group = former?.row.group ?? formerWithoutData(state, service, work, reason);
+  if (group === undefined || specOf(state.table, service, group) === null) return false;
   log(
     state,
     'warn',
     `${work.container} has failed, the old version is starting again: ${reasonText(state, reason)}`,
   );
   const lastFailure = { host: state.self, times: 1, reason };
-  release(state, { row: entry.row, body: { ...entry.body, lastFailure } }, { kind: 'put-back', to: group });
+  const failed = { row: entry.row, body: { ...entry.body, lastFailure } };
+  release(state, failed, { kind: 'put-back', to: group, hasEnded: former ? undefined : false });
   state.local.work.delete(claimId(work.slot, work.generation));
+  // Without data any host may run the old version, so the auction places it.
+  if (!former) return true;
   updateClaim(state, former, {
     ...NO_CONTAINER,
     run: RUN.started,
@@ -58,6 +67,22 @@ export function putBack(
   return true;
 }
 
+/** Returns the version that a task without requests goes back to, if this failure speaks against the new one. */
+function formerWithoutData(
+  state: State,
+  service: Service,
+  { slot, returnsTo }: Work,
+  reason: Failure,
+): Generation | undefined {
+  if (returnsTo === undefined || !canReturnTo(state, service, returnsTo)) return undefined;
+  if (meshLevel(state) < SINCE_0_6.level) return undefined;
+  const runsOnce = runsToEnd(state, service) || service.spec.TaskTemplate.RestartPolicy?.Condition === 'none';
+  const isTolerated = !isPausedBy(service, 1, desiredSlots(state, service).length);
+  const endsOften = entriesOf(state.table, 'claim', slot).some(({ body }) => body.lastExit?.cleanEnds);
+  const isUsualEnd = endsOften && reason.kind === 'exited' && reason.code === 0;
+  return runsOnce || isTolerated || isUsualEnd || isDependencyDown(state, service) ? undefined : returnsTo;
+}
+
 /** The latest claim of this host whose container has made way for the new version. */
 const formerClaim = (state: State, work: Work): ClaimEntry | undefined =>
   formerClaims(state, work).reduce<ClaimEntry | undefined>(
@@ -72,6 +97,7 @@ const formerClaims = (state: State, { slot }: Work): ClaimEntry[] =>
 
 /** Ends the update of this slot, once the new container has been healthy for a while: the old version does not return. */
 export function keepNew(state: State, work: Work): void {
+  work.returnsTo = undefined;
   for (const former of formerClaims(state, work))
     updateClaim(state, former, { reason: { kind: 'replaced', by: state.self } });
 }

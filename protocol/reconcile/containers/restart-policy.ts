@@ -4,6 +4,7 @@
  */
 
 import type { RestartPolicy, ServiceSpec } from '../../base/contract/spec.ts';
+import { FINISHES_LABEL } from '../../base/formats/labels.ts';
 import { fromNanos, type Millis } from '../../base/time.ts';
 import { isJob } from '../../model/services/read.ts';
 import { scheduleOf } from '../../model/services/schedule.ts';
@@ -15,7 +16,8 @@ export function restartPolicyOf(spec: ServiceSpec): RestartPolicy | undefined {
   // A scheduled job tries again at its next tick, unless it asks for restarts after a failure.
   if (scheduleOf(spec.TaskTemplate) && RestartPolicy?.Condition !== 'on-failure')
     return { Condition: 'none' };
-  return isJob(spec) && (RestartPolicy?.Condition ?? 'any') === 'any'
+  const mayFinish = isJob(spec) || spec.Labels?.[FINISHES_LABEL] === 'true';
+  return mayFinish && (RestartPolicy?.Condition ?? 'any') === 'any'
     ? { ...RestartPolicy, Condition: 'on-failure' }
     : RestartPolicy;
 }

@@ -144,7 +144,9 @@ const shape = object({
   isNotListening: optional(flag),
   /** the TCP ports that the container listens on, except on loopback; absent: none are known */
   listening: optional(portList),
-  /** the same of the task that this one replaces, until this one is healthy (rule C57) */
+  /** set since 0.6 if the container is known to listen on no such port (rule C58) */
+  hasNoPorts: optional(flag),
+  /** the ports of the task that this one replaces, until this one is healthy (rule C57) */
   listenedBefore: optional(portList),
   /** while the container starts: how long its host lets it take */
   startLimitMs: optional(integer()),
@@ -205,6 +207,7 @@ type Facts =
   | 'isChecked'
   | 'isNotListening'
   | 'listening'
+  | 'hasNoPorts'
   | 'listenedBefore'
   | 'startLimitMs'
   | 'placed'

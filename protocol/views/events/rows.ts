@@ -12,6 +12,7 @@ import { happened } from '../../membership/verdict/happened.ts';
 import { autoReleaseOf } from '../../model/services/auto-release.ts';
 import { changesOfMade, inWords } from '../../model/services/changes.ts';
 import { isOfThePast, PREVIOUS_GROUP, readMade } from '../../model/services/history.ts';
+import { KEPT_GROUP } from '../../model/services/kept-defaults.ts';
 import { callerOfRelease, NEXT_GROUP } from '../../model/services/next-release.ts';
 import { ORIGINS_GROUP } from '../../model/services/origins.ts';
 import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
@@ -40,6 +41,7 @@ const UNTOLD = new Set([
   RENEWAL_GROUP,
   SUCCEEDS_GROUP,
   SHARES_GROUP,
+  KEPT_GROUP,
   NEXT_GROUP,
   ORIGINS_GROUP,
   PLATFORMS_GROUP,

@@ -40,6 +40,7 @@ export function backupServices(state: State): BackupService[] {
       return {
         name,
         spec,
+        keptDefaults: state.services.get(id)?.kept,
         ...(succeeds.length > 0 && { succeeds }),
         ...(anonymous.length > 0 && { unnamed: anonymous }),
         ...(refused.length > 0 && { refused }),

@@ -7,6 +7,7 @@ import { type Hlc, hlcWall, isoText } from '../../base/time.ts';
 import { read } from '../../model/objects/store.ts';
 import { type StoredDeploy, stackDeploys } from '../../model/objects/types/stack-deploys.ts';
 import { stackFile } from '../../model/objects/types/stack-file.ts';
+import { keptTexts } from '../../model/services/kept-defaults.ts';
 import { NEXT_GROUP } from '../../model/services/next-release.ts';
 import { GROUPS, type Service, STOPPED_GROUP } from '../../model/services/read.ts';
 import { serviceRows } from '../../model/services/rows.ts';
@@ -56,8 +57,10 @@ const isChangedSince = ({ table }: State, { id, back, auto }: Service, stamp: Hl
 
 export function stackConfig(state: State, stack: string): StackConfig {
   const held = read(state, stackFile, stack);
-  if (!held) return { text: null, at: null, changed: [] };
   const members = membersOf(state, stack);
+  const texts = members.flatMap((one) => keptTexts(one.name, one.kept));
+  const kept = texts.length > 0 ? texts : undefined;
+  if (!held) return { text: null, at: null, changed: [], kept };
   const differs = (one: Service) =>
     held.differing?.includes(one.name) || isChangedSince(state, one, held.stamp);
   const changed = [
@@ -68,6 +71,7 @@ export function stackConfig(state: State, stack: string): StackConfig {
     text: held.text,
     at: isoText(hlcWall(held.stamp)),
     changed,
+    kept,
     ...(held.deployer && { deployer: held.deployer }),
   };
 }

@@ -51,7 +51,11 @@ export function updateInfo(state: State, service: Service, views: readonly SlotV
     return { ...about, update: 'updating', progress: `rolling back: ${failures.why}` };
   if (failures.isOfRequests || isGivenUp(service, failures.slots.size, views.length))
     return { ...about, update: 'paused', progress: whyPaused(state, service, failures.why) };
-  if (isStopped(state, service)) return { ...about, update: 'paused', progress: null };
+  if (isStopped(state, service)) {
+    // The steward rolls such a service back as soon as it learns of the failure.
+    const goesBack = rollsBack(state, service) && !keepsData(state, service);
+    return { ...about, update: goesBack ? 'updating' : 'paused', progress: null };
+  }
   const isUpdating = isUnderWay(state, service, views);
   const left = isUpdating ? firstLeftRunning(state, service, views) : undefined;
   if (left) return { ...about, update: 'paused', progress: leftRunningText(state, left) };

@@ -1,6 +1,7 @@
 /** The versions of a service with their differences, and what a return to each would do. */
 
 import { runsToEnd } from '../../auction/placement/former-runs.ts';
+import { takesNoRequests } from '../../auction/placement/no-requests.ts';
 import { desiredSlots } from '../../auction/placement/slots.ts';
 import type { Difference, ReplacementInfo, VersionInfo } from '../../base/contract/results.ts';
 import type { Right } from '../../base/contract/rights.ts';
@@ -65,5 +66,7 @@ function whyStopsFirst(state: State, service: Service, handsOver: boolean): Repl
   else if (updatePolicyOf(service).isStopFirst) reasons.push('order');
   if (holdsPartOfHost(service)) reasons.push('host');
   if (needsHostPort(service)) reasons.push('port');
+  const hasNoRequests = desiredSlots(state, service).some((slot) => takesNoRequests(state, service, slot));
+  if (reasons.length === 0 && hasNoRequests) reasons.push('no-requests');
   return reasons;
 }

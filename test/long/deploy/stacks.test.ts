@@ -75,7 +75,7 @@ describe.skipIf(!available().ok)('a stack', () => {
     const release = (V: string) => {
       writeFileSync(
         file,
-        JSON.stringify({ services: { worker: busybox(script, 'h2', { environment: { V } }) } }),
+        JSON.stringify({ services: { worker: busybox(script, 'h2', { environment: { V }, expose: [80] }) } }),
       );
       return cli(bed.host(1), 'deploy', '-f', file, '--monitor', '1s', 'mill');
     };

@@ -36,6 +36,7 @@ const app = (version: number, volumes = '[]'): string => `services:
   app:
     image: app:${version}
     command: [sleep, '9999']
+    expose: [80]
     stop_grace_period: 0s
     volumes: ${volumes}
     deploy: {placement: {constraints: [node.hostname==h${volumes === '[]' ? 2 : 1}]}}

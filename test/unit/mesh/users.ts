@@ -7,7 +7,7 @@ import { copyOf } from '../../../protocol/control/commands/copy-state.ts';
 import { carryOut } from '../../../protocol/control/commands/execute.ts';
 import { isFailure } from '../../../protocol/model/services/find.ts';
 import { volumesToFind } from '../../../protocol/model/volumes/search.ts';
-import { command, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
+import { command, type MeshOptions, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { told } from './findings.ts';
 import { releaseMesh } from './releases.ts';
 import { hostOf } from './scenario.ts';
@@ -39,8 +39,8 @@ export const deploying = (stack: string | null, services: ServiceSpec[], more = 
   ...more,
 });
 
-export function usersMesh(hosts = 3) {
-  const mesh = releaseMesh(hosts);
+export function usersMesh(hosts = 3, options: Partial<MeshOptions> = {}) {
+  const mesh = releaseMesh(hosts, options);
   const state = (index = 1) => stateOf(hostOf(mesh, index));
   /** Adds the answer of hosts that have none of the new volumes. */
   const searched = (what: Command, index = 1): Command => {

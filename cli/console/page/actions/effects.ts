@@ -19,6 +19,7 @@ const REASONS: Record<ReplacementInfo['stopsFirst'][number], string> = {
   order: 'the service is set to stop-first',
   host: 'both would use the network or a device of the host',
   port: 'both need the same port of the host',
+  'no-requests': 'it takes no requests',
 };
 
 export const ON_FAILURE: Record<ReplacementInfo['onFailure'], string> = {

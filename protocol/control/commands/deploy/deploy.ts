@@ -36,6 +36,7 @@ import { withAccessRule } from '../services/access-rules.ts';
 import { restoreSuccessions } from '../volumes/restore.ts';
 import { restoreRefused } from './auto-updates.ts';
 import { withDefaultPort } from './default-port.ts';
+import { refuseEarlyOnce, storeKept, withKeptRestart } from './defaults.ts';
 import { withFolders } from './folders.ts';
 import { recordHandovers } from './handovers.ts';
 import { hasLostPath, liveFolderNotes, storeOrigins } from './live-folders.ts';
@@ -43,7 +44,7 @@ import { keptBy, refusePartial, shareAsInFile } from './partial.ts';
 import { settleTag } from './pin.ts';
 import { storePlatforms } from './platforms.ts';
 import { settlePorts } from './ports.ts';
-import { completeCommand, isRenewed, noteSkippedMigrations, pruneNotes, withRerun } from './renewal.ts';
+import { completeCommand, isRenewed, noteSkippedJobs, pruneNotes, withRerun } from './renewal.ts';
 import { withHeldForms, withHeldPlatforms, withHeldPorts } from './same-file.ts';
 import { setByHandNotes } from './set-by-hand.ts';
 import { leftOver, noteSuccession } from './writers.ts';
@@ -67,7 +68,7 @@ export function deploy(
   const source = sourceOf(state, command);
   const services = readServices(state, command, source, prepared.ids);
   if (isFailure(services)) return services;
-  const refusal = refusePartial(state, command, services);
+  const refusal = refusePartial(state, command, services) ?? refuseEarlyOnce(state, services);
   if (refusal) return refusal;
   const kept = keptBy(state, command);
   const removed = prune ? othersIn(state, stack, services).filter((one) => !kept.includes(one)) : [];
@@ -103,7 +104,7 @@ export function deploy(
   if (source.origin === 'file')
     addNotes(ended[0], 'early-prune', pruneNotes(state, results, since), { stack });
   const all = withRestarted({ results: [...results, ...ended], restarted });
-  noteSkippedMigrations(state, command, services, all);
+  if (source.origin === 'file') noteSkippedJobs(state, command, services, all);
   recordEdit?.(all);
   restoreSuccessions(state, command.succeeds);
   recordHandovers(state, all, command.handovers);
@@ -162,6 +163,7 @@ function recordDeploy(state: State, command: Deploy, change: Change, results: re
   shareAsInFile(state, command, specs);
   for (const [at, step] of change.services.entries()) {
     const { id } = results[at]!;
+    storeKept(state, command, step.held, command.services[at]!, results[at]!);
     restoreRefused(state, id, step.spec, command);
     if (stack !== null) noteSuccession(state, id, step.spec, step.held?.spec, left);
     storePlatforms(state, id, step, platforms);
@@ -173,9 +175,10 @@ const inStack = (spec: ServiceSpec, stack: string | null): ServiceSpec =>
   stack === null ? spec : { ...spec, Labels: { ...spec.Labels, [STACK_LABEL]: stack } };
 
 /** Completes a specification to what will be stored, since its rows must have room for that. */
-function asStored(state: State, given: ServiceSpec, command: Deploy, source: Source): Checked {
+function asStored(state: State, sent: ServiceSpec, command: Deploy, source: Source): Checked {
   const { exact, edit, tags = {} } = command;
-  const held = serviceNamed(state, given.Name);
+  const held = serviceNamed(state, sent.Name);
+  const given = withKeptRestart(state, command, held, sent);
   const isRollback = typeof edit === 'object' && edit.isRollback;
   const said = withAccessRule(held?.spec, held ? withUnsaid(held, given) : given, isRollback);
   const whole = exact

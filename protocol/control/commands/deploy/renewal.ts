@@ -1,12 +1,10 @@
 /** Runs failed tasks again, and completes the results of commands that make releases. */
 
 import { hasEndedBadly } from '../../../auction/placement/awaited.ts';
-import { wantedClaims } from '../../../auction/placement/rollout-rows.ts';
+import { formerInSlot, keepsData, wantedClaims } from '../../../auction/placement/rollout-rows.ts';
 import { lastingSlots } from '../../../auction/placement/slots.ts';
 import type { DeployResult, Wanted } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { isSystemPath } from '../../../base/formats/folder.ts';
-import { limited } from '../../../base/formats/rights.ts';
 import type { Command, Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import type { Hlc } from '../../../base/time.ts';
@@ -15,14 +13,13 @@ import { nextReleaseOf } from '../../../model/services/next-release.ts';
 import { GROUPS, readService, releaseOf, type Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { RENEWAL_GROUP } from '../../../model/volumes/anonymous.ts';
-import { foldersOf } from '../../../model/volumes/folders.ts';
 import { chooseHomes } from '../../change/homes.ts';
 import { DROPPED } from '../../change/release.ts';
 import { renewed } from '../../change/renewal.ts';
 import type { Step } from '../../guards/change.ts';
 import { addNotes } from '../../notes/findings.ts';
 import type { Decision } from '../execute.ts';
-import { migrationKind } from './migrations.ts';
+import { repeatFor } from './defaults.ts';
 
 /** Warns that a removed service is gone before its successor, or the release that does without it, has begun. */
 export function pruneNotes(state: State, results: readonly DeployResult[], since: Hlc): string[] {
@@ -37,12 +34,14 @@ export function pruneNotes(state: State, results: readonly DeployResult[], since
 
 /** Returns the specification so that a task which has failed for good runs again, although the file is unchanged. */
 export function withRerun(state: State, held: Service | undefined, spec: ServiceSpec): ServiceSpec {
-  const hasFailed =
-    held &&
-    lastingSlots(state, held).some((slot) =>
-      wantedClaims(state, held, slot).some(({ body }) => hasEndedBadly(body)),
-    );
-  return hasFailed ? renewed(state, held, spec) : spec;
+  if (!held) return spec;
+  const slots = lastingSlots(state, held);
+  const hasFailed = slots.some((slot) =>
+    wantedClaims(state, held, slot).some(({ body }) => hasEndedBadly(body)),
+  );
+  // Another try costs a task without data only a short pause (rule D8).
+  const isPutBack = slots.some((slot) => formerInSlot(state, held, slot)) && !keepsData(state, held);
+  return hasFailed || isPutBack ? renewed(state, held, spec) : spec;
 }
 
 /** True if a deploy asks for new containers of a service, even if its specification is unchanged. */
@@ -50,28 +49,31 @@ export function isRenewed(state: State, command: Deploy, held: Service, spec: Se
   const isNamed = command.named?.includes(spec.Name);
   if (command.renew && (isNamed ?? true)) return true;
   if (command.rerun && isNamed) return hasFinished(state, held);
-  // A deployer may not change a service with a bind mount.
-  if (limited(command.user)) return false;
-  const mayHaveNews = command.rerun
-    ? foldersOf(spec).some(({ path }) => !isSystemPath(path))
-    : migrationKind(state, held, spec, command.checkout) === 'repeatable';
-  return mayHaveNews && hasFinished(state, held);
+  return repeatFor(state, command, held, spec) === 'yes' && hasFinished(state, held);
 }
 
-/** Warns about each migration that is not run again, because its job also seeds or resets. `results` begin with those of `steps`. */
-export function noteSkippedMigrations(
+/** Lists the jobs of a deploy's stack that are to run again by their stored definitions. */
+export function dueJobs(state: State, command: Command): Service[] {
+  if (command.command !== 'deploy' || command.stack === null) return [];
+  const members = [...state.services.values()].filter(({ stack }) => stack === command.stack);
+  return members.filter(
+    (one) => repeatFor(state, command, one, one.spec) === 'yes' && hasFinished(state, one),
+  );
+}
+
+/** Names each job that is not run again, because it seems to seed or reset data. `results` begin with those of `steps`. */
+export function noteSkippedJobs(
   state: State,
   command: Deploy,
   steps: readonly Step[],
   results: DeployResult[],
 ): void {
-  if (limited(command.user)) return;
   for (const [at, { held, spec }] of steps.entries()) {
     const { service, changed } = results[at]!;
-    if (!held || migrationKind(state, held, spec, command.checkout) !== 'resetting') continue;
+    if (!held || repeatFor(state, command, held, spec) !== 'braked') continue;
     if (makesVersion(changed) || !hasFinished(state, held)) continue;
-    addNotes(results[at], 'skipped-migration', [
-      `${service} may seed or reset data, so it is not run again and applies no new migrations: to run it anyway, use \`shoal update --force ${service}\``,
+    addNotes(results[at], 'skipped-job', [
+      `${service} is not run again for its bind mount, since its name or command suggests that it seeds or resets data: write \`x-shoal: {once: true}\` to confirm that, or \`false\` to run it in each deploy`,
     ]);
   }
 }

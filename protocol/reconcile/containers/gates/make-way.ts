@@ -9,6 +9,7 @@ import type { Work } from '../../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../../auction/claims/write.ts';
 import { release } from '../../../auction/placement/auction.ts';
 import { runsToEnd } from '../../../auction/placement/former-runs.ts';
+import { takesNoRequests } from '../../../auction/placement/no-requests.ts';
 import { publishedClaim } from '../../../auction/placement/slots.ts';
 import type { ObservedContainer } from '../../../base/engine.ts';
 import { claimId, type Slot, slotService, splitClaimId } from '../../../base/slot.ts';
@@ -41,7 +42,8 @@ export const makeWay: Gate = (state, { service, work, plan }) => {
   const usesData = (seen: ObservedContainer): boolean =>
     seen.name !== work.container &&
     ((writes && slotOfContainer(seen) === work.slot) || anonymousIn(seen).some((one) => inherited.has(one)));
-  const endsFirst = awaitsEnd || (!writes && runsToEnd(state, service));
+  const runsAlone = runsToEnd(state, service) || takesNoRequests(state, service, work.slot);
+  const endsFirst = awaitsEnd || (!writes && runsAlone);
   // Both containers of a restart have one claim, so `stop-first.ts` does not see the former one.
   const isFormer = ({ name, claim }: ObservedContainer): boolean =>
     endsFirst && name !== work.container && claim === claimId(work.slot, work.generation);

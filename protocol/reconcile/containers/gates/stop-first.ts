@@ -2,12 +2,14 @@
  * Implements the update order `stop-first`: the old task ends before the new one starts. The old task may run
  * on another host, which stops it once the new claim says that the image is pulled and all is ready.
  */
+
 import type { ClaimEntry } from '../../../auction/claims/order.ts';
 import { claimStatus } from '../../../auction/claims/status.ts';
 import { updateClaim } from '../../../auction/claims/write.ts';
 import { hasFormer, itemOf, ownCandidateNow } from '../../../auction/placement/candidates.ts';
 import { mustMakeRoom } from '../../../auction/placement/constraints/room.ts';
 import { isGivingWay } from '../../../auction/placement/former-runs.ts';
+import { takesNoRequests } from '../../../auction/placement/no-requests.ts';
 import type { State } from '../../../base/state.ts';
 import { isUnattended } from '../../../membership/verdict/endpoints.ts';
 import { handsOver } from '../../../model/volumes/anonymous.ts';
@@ -19,16 +21,24 @@ import type { Gate, Start } from './gate.ts';
 /** `make-way.ts` handles old containers that write volumes, since a rollback may restart them. */
 export const stopFirst: Gate = (state, start) => {
   const { service, work, claim } = start;
-  const { awaitsEnd, makesRoom } = replacementOf(service, handsOver(state, work.slot, state.self));
-  if (!awaitsEnd && !(makesRoom && lacksRoom(state, start))) return 'go';
-  const isAwaited = entriesOf(state.table, 'claim', work.slot).some(
-    (entry) =>
-      (entry.row.group < work.generation || entry.body.placed === 'leaves') && isStillThere(state, entry),
+  const { awaitsEnd, makesRoom, needsData } = replacementOf(service, handsOver(state, work.slot, state.self));
+  const hasNoRequests = !needsData && takesNoRequests(state, service, work.slot);
+  if (!awaitsEnd && !hasNoRequests && !(makesRoom && lacksRoom(state, start))) return 'go';
+  const awaited = entriesOf(state.table, 'claim', work.slot).filter(
+    (entry) => isPredecessor(entry, work) && isStillThere(state, entry),
   );
-  if (isAwaited) return { wait: { kind: 'awaits-end' } };
+  const healthy = awaited.find(({ row, body }) => row.group < work.generation && body.run === RUN.healthy);
+  if (hasNoRequests) work.returnsTo ??= healthy?.row.group;
+  if (awaited.length > 0) return { wait: { kind: 'awaits-end' } };
   if (claim?.body.reason?.kind === 'awaits-end') updateClaim(state, claim, { reason: undefined });
   return 'go';
 };
+
+/** After a failed update, the predecessor is the newer version. */
+const isPredecessor = (entry: ClaimEntry, { generation }: Start['work']): boolean =>
+  entry.row.group < generation ||
+  entry.body.placed === 'leaves' ||
+  (entry.row.group > generation && isGivingWay(entry));
 
 /** True if the new task needs the reservations of the old one on this host (rule C58). */
 function lacksRoom(state: State, { service, work, claim }: Start): boolean {

@@ -145,7 +145,7 @@ describe('a partial deploy', () => {
   it.each([
     ['./migrations', [], true],
     ['.', ['manage.py', 'migrate'], true],
-    ['./seed', [], false],
+    ['./sql', ['dbmate', 'up'], true],
     ['./migrations', ['artisan', 'migrate:fresh'], false],
   ])('runs an awaited job with %s and %j again in a plain deploy: %s', (written, Args, runsAgain) => {
     const services = withAwaitedJob(Args);
@@ -169,9 +169,9 @@ describe('a partial deploy', () => {
       const command = deploying('shop', services, { checkout: { '/srv/migrations': '.' }, ...more });
       return JSON.stringify(planDeploy(state(), command as never));
     };
-    expect(answerTo({})).toMatch(/skipped-migration.*`shoal update --force shop_job`/);
+    expect(answerTo({})).toMatch(/skipped-job.*once: true/);
     expect(answerTo({ rerun: true })).toContain('updated');
-    expect(answerTo({ rerun: true })).not.toContain('skipped-migration');
+    expect(answerTo({ rerun: true })).not.toContain('skipped-job');
   });
 
   it('does not say so if the job restarts with its database', () => {
@@ -182,7 +182,7 @@ describe('a partial deploy', () => {
     const command = deploying('shop', services('db:2'), { checkout: { '/srv/migrations': '.' } });
     const plan = planDeploy(state(), command as never);
     expect(plan).toMatchObject([{ result: 'updated' }, {}, {}]);
-    expect(JSON.stringify(plan)).not.toContain('skipped-migration');
+    expect(JSON.stringify(plan)).not.toContain('skipped-job');
   });
 
   it('looks up no tag of a deployed dependency, unless the command or the file asks for that', () => {

@@ -35,8 +35,8 @@ const inMode = (Mode: NonNullable<ServiceSpec['Mode']>) => (tag: string) => [
 ];
 const Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
 
-function atWork(specs: ServiceSpec[]): Mesh {
-  const mesh = releaseMesh(2);
+function atWork(specs: ServiceSpec[], older: string[] = []): Mesh {
+  const mesh = releaseMesh(2, { older });
   release(mesh, hostOf(mesh, 1), specs);
   runFor(mesh, 8_000);
   return mesh;
@@ -76,18 +76,18 @@ it.each([
   ['/usr/sbin/crond -f -L /dev/stdout', {}, false],
   ['crond -f', { UpdateConfig: { Order: 'start-first' as const } }, true],
   ['cron && apache2-foreground', {}, true],
-])('two versions of `%s` with %j overlap: %s', (line, more, overlaps) => {
+])('beside a host of 0.5, two versions of `%s` with %j overlap: %s', (line, more, overlaps) => {
   const specs = (tag: number) => [
     { ...withContainer(service(`clock:${tag}`), { Args: ['sh', '-c', line] }), ...more },
   ];
-  const mesh = atWork(specs(1));
+  const mesh = atWork(specs(1), ['h2']);
   const seen = record(mesh, 'clock');
   expect(deployAndWait(mesh, specs(2))).toMatchObject({ isGood: true });
   expect(wasMixed(seen)).toBe(overlaps);
 });
 
-it('two versions of a service named cron do not overlap', () => {
-  const mesh = atWork([service('cron:1')]);
+it('beside a host of 0.5, two versions of a service named cron do not overlap', () => {
+  const mesh = atWork([service('cron:1')], ['h2']);
   const seen = record(mesh, 'cron');
   expect(deployAndWait(mesh, [service('cron:2')])).toMatchObject({ isGood: true });
   expect(wasMixed(seen)).toBe(false);

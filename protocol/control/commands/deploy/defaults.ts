@@ -1,0 +1,115 @@
+/** Decides which jobs a deploy repeats for their bind mounts (rule C67), and stores which defaults a service follows (rule C68). */
+
+import { isAwaitedJob, runsToEnd } from '../../../auction/placement/former-runs.ts';
+import { runningClaims } from '../../../auction/placement/slots.ts';
+import type { KeptDefaults } from '../../../base/contract/backup.ts';
+import type { Failure } from '../../../base/contract/errors.ts';
+import type { DeployResult } from '../../../base/contract/results.ts';
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { isSystemPath } from '../../../base/formats/folder.ts';
+import { FINISHES_LABEL, ONCE_LABEL } from '../../../base/formats/labels.ts';
+import { limited } from '../../../base/formats/rights.ts';
+import { OF_RESETS } from '../../../base/formats/word-lists.ts';
+import type { Deploy } from '../../../base/input.ts';
+import type { State } from '../../../base/state.ts';
+import { sameValue } from '../../../base/wire/same.ts';
+import { meshLevel, refuseUntilUpgraded, SINCE_0_6 } from '../../../membership/verdict/level.ts';
+import { formerDefaults, KEPT_GROUP, keptTexts, stillKept } from '../../../model/services/kept-defaults.ts';
+import { isJob, type Service, shortName } from '../../../model/services/read.ts';
+import { withLabels, writeGroup } from '../../../model/services/write.ts';
+import { foldersOf } from '../../../model/volumes/folders.ts';
+import { holdsPartOfHost, isExclusive } from '../../../model/volumes/replacement.ts';
+import type { Step } from '../../guards/change.ts';
+import { addNotes } from '../../notes/findings.ts';
+import { wantedSpec } from '../../users/grants.ts';
+import { whyBarred } from '../../users/host-access.ts';
+
+const hasBindMount = (spec: ServiceSpec): boolean => foldersOf(spec).some(({ path }) => !isSystemPath(path));
+
+function actionOf(held: Service): string {
+  const { Command, Args } = held.spec.TaskTemplate.ContainerSpec;
+  return [shortName(held), Command, Args].join(' ');
+}
+
+function isBarred(state: State, command: Deploy, held: Service | undefined): boolean {
+  const user = limited(command.user);
+  return Boolean(user && held && whyBarred(state, user, held));
+}
+
+/** A host of 0.5 knows none of today's defaults, and takes an unknown label for root access. */
+const isMixed = (state: State): boolean => meshLevel(state) < SINCE_0_6.level;
+
+function keptOf(state: State, { checkout = {} }: Deploy, held: Service, given: ServiceSpec): KeptDefaults {
+  if (held.kept) return stillKept(held.kept, given);
+  const former = formerDefaults(held.spec, {
+    isRepeatable: isAwaitedJob(state, held) && hasBindMount(held.spec),
+    action: actionOf(held),
+    written: foldersOf(given).flatMap(({ path }) => checkout[path] ?? []),
+    mustStopFirst: isJob(held.spec) || runsToEnd(state, held) || isExclusive(held) || holdsPartOfHost(held),
+    isListening: runningClaims(state, held).some(({ body }) => body.listening),
+  });
+  return stillKept(former, given);
+}
+
+/** Says whether a finished service runs again because a bind mount may hold new work. `braked`: it would, but it may destroy data. */
+export function repeatFor(
+  state: State,
+  command: Deploy,
+  held: Service,
+  spec: ServiceSpec,
+): 'yes' | 'no' | 'braked' {
+  const once = spec.Labels?.[ONCE_LABEL];
+  if (once === 'true' || !hasBindMount(spec)) return 'no';
+  const isAdmin = !limited(command.user);
+  if (command.rerun && isAdmin) return 'yes';
+  if (!isAwaitedJob(state, held)) return 'no';
+  if (once === 'false') return 'yes';
+  if (!command.rerun && OF_RESETS.test(actionOf(held))) return 'braked';
+  const { runs } = keptOf(state, command, held, spec);
+  return runs === undefined || (runs === 'repeated' && isAdmin) ? 'yes' : 'no';
+}
+
+/** Leaves the label of `shoal compose up` as it is stored, where this deploy may not change how the service restarts. */
+export function withKeptRestart(
+  state: State,
+  command: Deploy,
+  held: Service | undefined,
+  given: ServiceSpec,
+): ServiceSpec {
+  const stored = held && wantedSpec(held).Labels?.[FINISHES_LABEL];
+  if (stored === given.Labels?.[FINISHES_LABEL]) return given;
+  const isTooNew = isMixed(state) || (held && !command.exact && keptOf(state, command, held, given).restart);
+  const isKept = (stored === undefined && isTooNew) || isBarred(state, command, held);
+  return isKept ? withLabels(given, { [FINISHES_LABEL]: stored }) : given;
+}
+
+export function refuseEarlyOnce(state: State, steps: readonly Step[]): Failure | null {
+  const step = steps.find(({ held, spec }) => spec.Labels?.[ONCE_LABEL] && !held?.spec.Labels?.[ONCE_LABEL]);
+  return step ? refuseUntilUpgraded(state, SINCE_0_6, `service ${step.spec.Name}: x-shoal.once`) : null;
+}
+
+function keptAfter(state: State, command: Deploy, held: Service | undefined, given: ServiceSpec) {
+  // A backup of 0.5 has no such answers, so its services count as stored by 0.5.
+  if (command.exact && command.stack === null) return command.keptDefaults?.[given.Name];
+  if (!held) return {};
+  // Only the deploy of a file tells which paths are in the project's folder.
+  return command.edit && !held.kept ? undefined : keptOf(state, command, held, given);
+}
+
+/** Stores what a service keeps, and says what is new about that. `given` is the specification as the client has sent it. */
+export function storeKept(
+  state: State,
+  command: Deploy,
+  held: Service | undefined,
+  given: ServiceSpec,
+  result: DeployResult,
+): void {
+  if (isMixed(state) || isBarred(state, command, held)) return;
+  const kept = keptAfter(state, command, held, given);
+  const before = held?.kept;
+  if (!kept || sameValue(kept, before)) return;
+  writeGroup(state, result.id, KEPT_GROUP, kept);
+  const told = keptTexts(result.service, before);
+  const news = keptTexts(result.service, kept).filter((text) => !told.includes(text));
+  addNotes(result, 'kept-default', news);
+}

@@ -1,0 +1,102 @@
+/**
+ * A service that 0.5 has stored keeps its runs of jobs, its restart policy and its update order, until its file says otherwise
+ * (rule C68). Such a service lacks the row of this file until a deploy stores the answers of 0.5 there.
+ */
+
+import type { KeptDefaults } from '../../base/contract/backup.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { FINISHES_LABEL, ONCE_LABEL } from '../../base/formats/labels.ts';
+import { OF_MIGRATIONS, OF_RESETS, SCHEDULER_NAME, SCHEDULERS } from '../../base/formats/word-lists.ts';
+import { object, oneOf, optional, readStored } from '../../base/wire/shape.ts';
+import type { Table } from '../../rows/records/table.ts';
+import { isJob } from './parts.ts';
+import type { Service } from './read.ts';
+import { isPublished, namesPort } from './requests.ts';
+import { groupRow } from './rows.ts';
+
+export const KEPT_GROUP = 'KeptDefaults';
+
+const shape = object({
+  runs: optional(oneOf('once', 'repeated')),
+  restart: optional(oneOf('always', 'untold')),
+  order: optional(oneOf('stop-first', 'start-first')),
+});
+
+export function readKept(table: Table, id: string): KeptDefaults | undefined {
+  const value = groupRow(table, id, KEPT_GROUP)?.body.value;
+  return value ? (readStored(shape, value, KEPT_GROUP) ?? undefined) : undefined;
+}
+
+function runsScheduler(spec: ServiceSpec): boolean {
+  if (SCHEDULER_NAME.test(spec.Name) && !isPublished(spec)) return true;
+  const { Command, Args } = Object(spec.TaskTemplate?.ContainerSpec);
+  if (!Command && !Args) return false;
+  const words = [Command, Args]
+    .flat()
+    .flatMap((part) => (typeof part === 'string' ? part.split(/[\s;&]+/) : []));
+  const names = new Set(words.map((word) => word.slice(word.lastIndexOf('/') + 1)));
+  return SCHEDULERS.some((needed) => needed.every((name) => names.has(name)));
+}
+
+/** Undefined if today's rule decides. */
+export function keptOrder({ spec, kept }: Pick<Service, 'spec' | 'kept'>): KeptDefaults['order'] {
+  if (kept) return kept.order;
+  return runsScheduler(spec) ? 'stop-first' : 'start-first';
+}
+
+interface Facts {
+  /** it is an awaited job with a bind mount */
+  isRepeatable: boolean;
+  /** its short name and its command */
+  action: string;
+  /** its bind mounts in the project's folder, as the file has them */
+  written: string[];
+  /** its tasks stop first whatever the order is */
+  mustStopFirst: boolean;
+  isListening: boolean;
+}
+
+function isMigration({ TaskTemplate }: ServiceSpec, { action, written }: Facts): boolean {
+  if (written.length === 0 || OF_RESETS.test(action)) return false;
+  const program = TaskTemplate.ContainerSpec.Image.replace(/^.*\/|[:@].*$/g, '');
+  return OF_MIGRATIONS.test([action, program, ...written].join(' '));
+}
+
+/** Returns the answers of 0.5, as far as today's rules may give others. */
+export function formerDefaults(spec: ServiceSpec, facts: Facts): KeptDefaults {
+  const kept: KeptDefaults = {};
+  if (facts.isRepeatable) kept.runs = isMigration(spec, facts) ? 'repeated' : 'once';
+  if (!isJob(spec) && !spec.Labels?.[FINISHES_LABEL]) kept.restart = 'untold';
+  if (facts.mustStopFirst) return kept;
+  if (runsScheduler(spec)) kept.order = 'stop-first';
+  else if (!namesPort(spec) && !facts.isListening) kept.order = 'start-first';
+  return kept;
+}
+
+/** Drops the answers that the file gives itself. */
+export function stillKept({ runs, restart, order }: KeptDefaults, given: ServiceSpec): KeptDefaults {
+  const kept: KeptDefaults = {};
+  if (runs && given.Labels?.[ONCE_LABEL] === undefined) kept.runs = runs;
+  if (restart && !given.TaskTemplate.RestartPolicy)
+    kept.restart = given.Labels?.[FINISHES_LABEL] ? 'always' : restart;
+  if (order && !given.UpdateConfig?.Order) kept.order = order;
+  return kept;
+}
+
+const TEXTS = {
+  once: "only an admin's `shoal compose up` runs it again for its bind mount: write `x-shoal: {once: true}` if no deploy should, or `false` if each one should",
+  repeated:
+    "only an admin's deploy runs it again for its bind mount: write `x-shoal: {once: false}` if each deploy should, or `true` if none should",
+  always:
+    'it restarts even after exit code 0: write `restart: always` to keep that, or `restart: on-failure` to let it finish',
+  'stop-first':
+    'its old task stops before the new one starts: write `order: stop-first` under `deploy.update_config` and `deploy.rollback_config`',
+  'start-first':
+    'its old and new tasks overlap in an update: write `order: start-first` under `deploy.update_config` to keep that, or `stop-first` if it must not run twice',
+};
+
+export function keptTexts(name: string, { runs, restart, order }: KeptDefaults = {}): string[] {
+  return [runs, restart, order].flatMap((answer) =>
+    answer && answer !== 'untold' ? `${name} keeps a default of shoal 0.5, so ${TEXTS[answer]}` : [],
+  );
+}

@@ -1,0 +1,153 @@
+/** A Compose file means the same whatever things are called, whoever deploys it, and after an upgrade (rules C67, C68). */
+
+import { describe, expect, it } from 'vitest';
+import { OF_RESETS } from '../../protocol/base/formats/word-lists.ts';
+import { backupServices } from '../../protocol/views/queries/backup.ts';
+import { stackConfig } from '../../protocol/views/queries/stacks.ts';
+import { renew } from '../../sim/faults/upgrade.ts';
+import { runFor } from '../../sim/mesh/mesh.ts';
+import { CI, deploying } from '../unit/mesh/users.ts';
+import { draw, openProject, PLAIN, SEEDS, shapes, tellingNames } from './projects.ts';
+
+const once = (isOn: boolean) => ({ job: { 'x-shoal': { once: isOn } } });
+const OF_0_5 = { older: ['h1'] };
+
+function upgrade({ mesh }: ReturnType<typeof openProject>): void {
+  renew(mesh.hosts[0]!);
+  runFor(mesh, 10_000);
+}
+
+describe.each(SEEDS)('with seed %i', (seed) => {
+  const shape = draw(shapes, seed);
+  const names = draw(tellingNames, seed);
+
+  describe.each(['shoal', 'compose'] as const)('and the defaults of %s', (family) => {
+    it('renaming changes nothing but names, except for a brake that says so', () => {
+      const [plain, renamed] = [openProject(PLAIN), openProject(names)];
+      const isBraked = family === 'shoal' && OF_RESETS.test(`${names.services[0]} ${names.scripts[0]}`);
+      for (const [at, release] of [1, 1, 2].entries()) {
+        const expected = plain.deploy(family, shape, release);
+        const outcome = renamed.deploy(family, shape, release);
+        if (isBraked && at > 0) {
+          expect(outcome.job).toMatchObject({ starts: 0, notes: expect.arrayContaining(['skipped-job']) });
+          outcome.job = expected.job;
+        }
+        expect(outcome).toEqual(expected);
+      }
+    });
+
+    it('a deployer gets what an admin gets, whichever command came before', () => {
+      const [admin, deployer] = [undefined, CI].map((user) => {
+        const { deploy } = openProject(PLAIN);
+        deploy(seed % 2 ? 'shoal' : 'compose', shape, 1);
+        return [1, 2].map((release) => deploy(family, shape, release, user));
+      });
+      expect(deployer).toEqual(admin);
+      expect(admin).toMatchObject([
+        { job: { starts: 1 }, server: { starts: 0 }, worker: { starts: 0 } },
+        { job: { starts: 1 }, server: { overlaps: true }, worker: { starts: 1, overlaps: false } },
+      ]);
+    });
+
+    it('a stack of 0.5 does after the upgrade what it does without it', () => {
+      const [old, upgraded] = [openProject(names, OF_0_5), openProject(names, OF_0_5)];
+      for (const { deploy } of [old, upgraded]) deploy(family, shape, 1);
+      upgrade(upgraded);
+      const steps = [[1, CI], [1], [2], [3, CI]] as const;
+      const told = steps.flatMap(([release, user]) => {
+        const expected = old.deploy(family, shape, release, user);
+        const outcome = upgraded.deploy(family, shape, release, user);
+        for (const role of ['job', 'server', 'worker'] as const)
+          expect({ ...outcome[role], notes: [] }, role).toEqual({ ...expected[role], notes: [] });
+        expect(outcome.task.result).toBe('unchanged');
+        expect(outcome.task.starts > 0).toBe(expected.task.starts > 0);
+        return Object.entries(outcome).flatMap(([role, { notes }]) =>
+          notes.includes('kept-default') ? role : [],
+        );
+      });
+      expect(told).toEqual([...new Set(told)]);
+      expect(told).toEqual(expect.arrayContaining(['job', 'worker']));
+    });
+  });
+});
+
+it.each([
+  ['compose', {}, true],
+  ['compose', { restart: 'always' }, false],
+  ['compose', { deploy: { replicas: 1 } }, false],
+  ['compose', { image: 'task:fail-12' }, false],
+  ['shoal', {}, false],
+] as const)('with the defaults of %s, a service with %j runs only once: %s', (family, task, isOnce) => {
+  expect(openProject(PLAIN).deploy(family, { task }, 1).task.starts === 1).toBe(isOnce);
+});
+
+it.each([true, false])('`once: %s` decides for both commands, in spite of the brake', (isOn) => {
+  const { deploy } = openProject({ ...PLAIN, services: ['seed', 'bb', 'cc', 'dd'] });
+  deploy('shoal', once(isOn), 1);
+  for (const family of ['shoal', 'compose'] as const)
+    expect(deploy(family, once(isOn), 1).job).toMatchObject({ starts: isOn ? 0 : 1, notes: [] });
+});
+
+it('a deployer repeats only the stored definition of a job with a bind mount', () => {
+  const { deploy, tried, commandOf } = openProject(PLAIN);
+  deploy('shoal', {}, 1);
+  expect(tried(commandOf('shoal', { job: { command: 'other' } }, 1))).toContain('shop_aa');
+  deploy('shoal', once(true), 1);
+  expect(tried(commandOf('shoal', once(false), 1))).toContain('shop_aa');
+  expect(tried({ ...commandOf('shoal', once(true), 1), renew: true })).toContain('shop_aa');
+});
+
+it.each([
+  [['migrate', 'cron', 'clock', 'dd'], 1, false, true],
+  [['schema', 'web', 'scheduler', 'dd'], 0, true, false],
+])('%j keep the answers of 0.5 until their file has others', (services, starts, server, worker) => {
+  const project = openProject({ ...PLAIN, services }, OF_0_5);
+  const { deploy, state, tried, commandOf } = project;
+  deploy('compose', {}, 1);
+  expect(tried(commandOf('shoal', once(true), 1), { ...CI, role: 'admin' })).toContain(
+    'shoal host upgrade h1',
+  );
+  upgrade(project);
+  const kept = { job: { starts }, server: { overlaps: server }, worker: { overlaps: worker } };
+  expect(deploy('shoal', {}, 2)).toMatchObject(kept);
+  expect(deploy('compose', {}, 2).task.notes).toContain('kept-default');
+  for (const key of ['once: ', 'restart: ', 'order: '])
+    expect(stackConfig(state(), 'shop').kept?.join()).toContain(key);
+  const ordered = (order: string) => ({ restart: 'always', deploy: { update_config: { order } } });
+  const [first, last] = [ordered('start-first'), ordered('stop-first')];
+  const written = deploy('shoal', { ...once(false), server: first, worker: last, task: last }, 3);
+  expect(written).toMatchObject({
+    job: { starts: 1 },
+    server: { overlaps: true },
+    worker: { overlaps: false },
+  });
+  expect(stackConfig(state(), 'shop').kept).toBeUndefined();
+});
+
+it.each([
+  [OF_0_5, 0],
+  [{}, 1],
+])('a restore from a mesh with %j keeps the defaults of its services', (options, starts) => {
+  const [source, target] = [openProject(PLAIN, options), openProject(PLAIN)];
+  const none = { volumes: [] };
+  const shape = { job: { volumes: ['/srv/sql:/in'] }, server: none, worker: none, task: none };
+  source.deploy('shoal', shape, 1);
+  const saved = backupServices(source.state());
+  const kept = saved.flatMap(({ name, keptDefaults }) => (keptDefaults ? [[name, keptDefaults]] : []));
+  const specs = saved.map(({ spec }) => spec);
+  expect(target.tell(deploying(null, specs, { exact: true, keptDefaults: Object.fromEntries(kept) }))).toBe(
+    '',
+  );
+  runFor(target.mesh, 20_000);
+  expect(target.deploy('shoal', shape, 1).job.starts).toBe(starts);
+});
+
+it.each([
+  ['shoal', 1],
+  ['compose', 0],
+] as const)('with the defaults of %s, %i folder of dumps is not copied, and has a note', (family, braked) => {
+  const names = { ...PLAIN, folders: ['aa', 'backups', 'export', 'dd'], files: Array(4).fill('all.sql') };
+  const { files, notes } = openProject(names).load(family, {}, 1);
+  expect(files).toHaveLength(3 - braked);
+  expect(notes.filter(({ kind }) => kind === 'dumps')).toHaveLength(braked);
+});
