@@ -35,7 +35,7 @@ it('the plan and the result name a changed path', async () => {
 });
 
 it('a plain bind mount stays one when its folder has become small', async () => {
-  const { run, at } = project('shrunk');
+  const { run, at } = project('shrunk', { volumes: ['./backups:/in:ro'], restart: 'always' });
   writeFileSync(at('large'), Buffer.alloc(2_000_000));
   await run('compose up -d');
   rmSync(at('large'));
