@@ -13,10 +13,11 @@ import { consoleGuard, guardsOf, servesConsole } from './access/guards.ts';
 import { withDomainAccessRules } from './access/sites.ts';
 import { type Certificate, certificateOf, isImageSet, readDocument, settingsOf } from './documents.ts';
 import { isOrdered } from './orders.ts';
-import { domainsOf, optionsOf, type ServiceRoute } from './routes.ts';
+import { domainsOf, optionsOf, routeFor, routesOfName, type ServiceRoute } from './routes.ts';
 import { rangesOf } from './trusted.ts';
 import { admitsEverybody } from './visits.ts';
 import { cachedMs, fitnessByAddress, publicAddressesOf, renewingHosts } from './zones/hosts.ts';
+import { wildcardOver } from './zones/records.ts';
 import { memoryOfZone, zonesOf } from './zones/zone.ts';
 
 /** A backend of the kernel, one for each slot, or the `address:port` of tasks. */
@@ -29,6 +30,8 @@ export interface SiteRoute {
   /** the rules of the name, which hold besides that of the service */
   domainLocks?: AccessRule[];
   options?: ProxyOption[];
+  /** the wildcard that has this route, if it is not the site's own */
+  wildcard?: string;
 }
 
 /** `asked`: the tasks of the service that the rule asks */
@@ -40,7 +43,7 @@ export interface Site {
   /** the proxy answers the CA's challenges for this domain */
   isOrdered: boolean;
   certificate: Certificate | null;
-  /** the longest path first */
+  /** a request goes to the first one that matches */
   routes: SiteRoute[];
 }
 
@@ -86,6 +89,24 @@ function consoleRoutes(state: State): SiteRoute[] {
   return isServed ? [{ path: '', to: { isConsole: true }, lock: { rule, except: [] } }] : [];
 }
 
+/** A name gets the routes of its wildcard together with the paths that are closed there. */
+function siteRoutes(
+  name: string,
+  all: ServiceRoute[],
+  granted: string[],
+  routeOf: (route: ServiceRoute) => SiteRoute,
+): SiteRoute[] {
+  const wildcard = wildcardOver(name);
+  const routes = routesOfName(all, name).map((route) =>
+    route.name === name ? routeOf(route) : { ...routeOf(route), wildcard },
+  );
+  const inherited = granted
+    .filter((one) => one.startsWith(`${wildcard}/`))
+    .map((one) => one.slice(wildcard.length))
+    .filter((path) => routeFor(all, name, path)?.name !== name);
+  return withDroppedPaths(name, routes, [...granted, ...inherited.map((path) => name + path)]);
+}
+
 /** Returns null until this host knows the tasks. A running proxy then keeps its present configuration. */
 export function proxyPlan(state: State): ProxyPlan | null {
   if (state.zone.serial === 0) return null;
@@ -113,6 +134,7 @@ export function proxyPlan(state: State): ProxyPlan | null {
       options,
     };
   };
+  const all = domains.flatMap(({ routes }) => routes);
   const granted = grantedPrivatePaths(state);
   const guards = guardsOf(state);
   const rules = new Map<string, ProxyRule>();
@@ -142,7 +164,7 @@ export function proxyPlan(state: State): ProxyPlan | null {
         certificate: domain.isPlain ? null : certificateOf(state, domain.name),
         routes:
           domain.consoleRule === undefined
-            ? withDroppedPaths(domain.name, domain.routes.map(routeOf), granted)
+            ? siteRoutes(domain.name, all, granted, routeOf)
             : consoleRoutes(state),
       })),
     ),

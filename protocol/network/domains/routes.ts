@@ -28,6 +28,7 @@ import { CONSOLE, publishedConsole } from '../../model/objects/types/access.ts';
 import { dnsZone } from '../../model/objects/types/dns-zone.ts';
 import { knownUsers } from '../../model/objects/users.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
+import { wildcardOver } from './zones/records.ts';
 
 export interface ServiceRoute extends Route {
   service: Service;
@@ -132,3 +133,25 @@ export function domainsOf(state: State): Domain[] {
 /** True if two routes cannot both be served. A name has HTTPS for all of its paths or for none. */
 export const clash = (one: Route, other: Route): boolean =>
   one.name === other.name && (routeKey(one) === routeKey(other) || one.isPlain !== other.isPlain);
+
+type Place = Pick<Route, 'name' | 'path'> & Partial<Pick<Route, 'redirect'>>;
+
+const hasPath = (route: Place, path: string): boolean =>
+  `${path}/`.toLowerCase().startsWith(`${route.path.toLowerCase()}/`);
+
+/**
+ * Lists the routes that a request for `name` tries: those of the name, and then those of its wildcard, each with the longest
+ * path first (rule E4). A route that no request can reach is left out, and so is a redirect to the name itself.
+ */
+export function routesOfName<T extends Place>(all: readonly T[], name: string): T[] {
+  const longestFirst = (wanted: string): T[] =>
+    all.filter((route) => route.name === wanted).sort((a, b) => b.path.length - a.path.length);
+  const own = longestFirst(name);
+  const isUseful = ({ path, redirect }: T): boolean =>
+    redirect !== name && !own.some((route) => hasPath(route, path));
+  return [...own, ...longestFirst(wildcardOver(name)).filter(isUseful)];
+}
+
+/** Returns the route that gets a request. `path` is decoded, and has no empty or dot segments. */
+export const routeFor = <T extends Place>(all: readonly T[], name: string, path: string): T | undefined =>
+  routesOfName(all, name).find((route) => hasPath(route, path));

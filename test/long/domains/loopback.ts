@@ -50,11 +50,11 @@ export async function startProxy(
   };
   const folder = mkdtempSync(join(tmpdir(), 'caddy-'));
   await markExact(folder, ['app.test']);
-  const { port } = await absentTask();
+  const [{ port }, { port: tlsPort }] = await Promise.all([absentTask(), absentTask()]);
   const config = configOf('test', appsOf(plan, { mesh: 'm', dialect }))
     .replaceAll(`${FOLDER_INSIDE}/`, `${folder}/`)
     .replace('":80"', `"127.0.0.1:${port}"`)
-    .replace('":443"', '');
+    .replace('":443"', `"127.0.0.1:${tlsPort}"`);
   writeFileSync(join(folder, 'config.json'), config);
   const caddy = spawn(program, ['run', '--config', 'config.json'], { cwd: folder, env: { HOME: folder } });
   const ended = once(caddy, 'close');
@@ -75,5 +75,5 @@ export async function startProxy(
   await expect
     .poll(() => ask('/.well-known/shoal-health').catch(() => output))
     .toMatchObject({ status: 200 });
-  return { ask, folder, output: () => output };
+  return { ask, port, tlsPort, folder, output: () => output };
 }

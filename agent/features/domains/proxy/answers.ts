@@ -15,7 +15,9 @@ export const UNAVAILABLE = answer(
 const STATUS = '{http.error.status_code}';
 const MESSAGE = '{http.error.message}';
 
-const matching = (placeholder: string, pattern: string): object => ({
+export const subroute = (routes: object[]): object => ({ handler: 'subroute', routes });
+
+export const matching = (placeholder: string, pattern: string): object => ({
   vars_regexp: { [placeholder]: { pattern } },
 });
 
@@ -43,10 +45,10 @@ const LOST_WITH_HOST = {
 
 const failing = (status_code: number | string): object => ({ handler: 'error', status_code, error: MESSAGE });
 
-/** Wraps a `reverse_proxy`, so that a GET whose host was lost gets one more try. */
-export const survivingLostHost = (proxy: object): object => ({
+/** Wraps a `reverse_proxy`, so that a GET whose host was lost gets one more try. The route `first` may take a request instead. */
+export const survivingLostHost = (first: object, proxy: object): object => ({
   handler: 'subroute',
-  routes: [{ handle: [proxy] }],
+  routes: [first, { handle: [proxy] }],
   errors: {
     routes: [
       { match: [LOST_WITH_HOST], handle: [proxy] },

@@ -4,8 +4,8 @@ import { isWildcard } from '../../../../protocol/base/formats/route.ts';
 import { accessRulesOfRoute } from '../../../../protocol/network/domains/access/sites.ts';
 import type { ProxyPlan, Site, SiteRoute } from '../../../../protocol/network/domains/proxy.ts';
 import { accessRuleRoutes } from './access.ts';
-import { answer, ERROR_PAGES, UNAVAILABLE } from './answers.ts';
-import { type Context, type Setting, upstreamRoutes } from './upstream.ts';
+import { answer, ERROR_PAGES, matching, subroute, UNAVAILABLE } from './answers.ts';
+import { type Context, type Setting, upstreamHandlers } from './upstream.ts';
 
 /** Every proxy answers this path with its mesh's id, which shows whether an address leads to this mesh. */
 export const MESH_PATH = '/.well-known/shoal-mesh';
@@ -38,15 +38,18 @@ export function appsOf(
   ];
   // One matcher in front saves all other requests four.
   const own = { match: [{ path: ['/.well-known/*'] }], handle: [{ handler: 'subroute', routes: wellKnown }] };
-  const http = serverOf(80, setting, [
-    own,
-    ...sorted.map((site) => siteRoute(site, (site.isPlain ? routesOf : routesWithoutTls)(site, setting))),
-  ]);
+  const entries = sorted.flatMap((site) => entriesOf(site, sites, setting));
+  const plainRoutes = entries.map((entry) => ({
+    match: entry.match,
+    handle: entry.isPlain ? entry.handle : [withoutTls(entry, setting)],
+  }));
+  const tlsRoutes = entries.map(({ match, handle, isPlain }) => ({
+    match,
+    handle: isPlain ? [NOT_FOUND] : handle,
+  }));
+  const http = serverOf(80, setting, [own, ...plainRoutes]);
   const https = {
-    ...serverOf(443, setting, [
-      own,
-      ...sorted.map((site) => siteRoute(site, site.isPlain ? [] : routesOf(site, setting))),
-    ]),
+    ...serverOf(443, setting, [own, ...tlsRoutes]),
     tls_connection_policies: [
       ...secure.map(({ name, certificate }) => ({
         match: { sni: [name] },
@@ -97,7 +100,7 @@ const redirect = (origin: string): object => ({
   headers: { Location: [`${origin}{http.request.uri}`] },
 });
 
-const NOT_FOUND = { handle: [answer(404, 'No service is configured for this domain and path.\n')] };
+const NOT_FOUND = answer(404, 'No service is configured for this domain and path.\n');
 
 /** Caddy allows 16 KiB since 2.11.5, which large sign-in cookies exceed. Its former 1 MiB let visitors use up its memory. */
 const MAX_HEADER_BYTES = 128 * 1024;
@@ -128,13 +131,8 @@ const serverOf = (
   automatic_https: { disable: true },
   ...(isRecent && { logs: {} }),
   ...(dialect === '2.11.5' && relaxedLimits(keptHeaders)),
-  routes: [...routes, NOT_FOUND],
+  routes: [...routes, { handle: [NOT_FOUND] }],
   errors: { routes: ERROR_PAGES },
-});
-
-const siteRoute = ({ name }: Site, routes: object[]): object => ({
-  match: [{ host: [name, `${name}.`] }],
-  handle: [{ handler: 'subroute', routes: [...routes, NOT_FOUND] }],
 });
 
 /** The answer to a challenge is its token and the account's thumbprint (RFC 8555), so one route answers all challenges. */
@@ -150,26 +148,18 @@ const UNTRUSTED = answer(
   `This request came through a proxy at ${SENDER} that terminates TLS and is not trusted: see \`shoal domain set --trusted-proxies\`.\n`,
 );
 
-/** Routes of an HTTPS domain on port 80. A client that has used HTTPS already would be redirected for ever. */
-function routesWithoutTls(site: Site, setting: Context): object[] {
-  const served = {
-    match: [{ ...WAS_HTTPS, remote_ip: { ranges: setting.trusted } }],
-    handle: [{ handler: 'subroute', routes: [...routesOf(site, setting), NOT_FOUND] }],
-  };
-  return [
-    ...(setting.trusted.length > 0 ? [served] : []),
+/** Answers for an HTTPS route on port 80. A client that has used HTTPS already would be redirected for ever. */
+function withoutTls({ handle, hasCertificate }: Entry, { trusted }: Context): object {
+  const served = { match: [{ ...WAS_HTTPS, remote_ip: { ranges: trusted } }], handle };
+  const toHttps = hasCertificate
+    ? redirect('https://{http.request.host}')
+    : answer(503, 'This domain has no certificate yet.\n');
+  return subroute([
+    ...(trusted.length > 0 ? [served] : []),
     { match: [WAS_HTTPS], handle: [UNTRUSTED] },
-    toHttps(site),
-  ];
+    { handle: [toHttps] },
+  ]);
 }
-
-const toHttps = ({ certificate }: Site): object => ({
-  handle: [
-    certificate
-      ? redirect('https://{http.request.host}')
-      : answer(503, 'This domain has no certificate yet.\n'),
-  ],
-});
 
 /** Adds to the line of a request what `requests.ts` counts. Only the answer of a task has `waited`. */
 const logged = (domain: string): object[] =>
@@ -180,29 +170,55 @@ const logged = (domain: string): object[] =>
     waited: '{http.reverse_proxy.upstream.latency_ms}',
   }).map(([key, value]) => ({ handler: 'log_append', key, value }));
 
-const routesOf = (site: Site, setting: Context): object[] => [
-  ...(setting.isRecent ? [{ handle: logged(site.name) }] : []),
-  ...site.routes.flatMap((route) => pathRoutes(site.name, route, setting)),
-];
+/** An entry of the core's list. Both servers match it, and the one with its scheme serves it. */
+interface Entry {
+  match: object[];
+  handle: object[];
+  isPlain: boolean;
+  hasCertificate: boolean;
+}
 
-const stripping = (path: string): object => ({
-  handle: [
-    { handler: 'rewrite', strip_path_prefix: path },
-    { handler: 'headers', request: { set: { 'X-Forwarded-Prefix': [path] } } },
-  ],
-});
+/** The entries take all requests for the name, since those of later sites lack its access rules. */
+function entriesOf(site: Site, sites: Site[], setting: Context): Entry[] {
+  const host = [site.name, `${site.name}.`];
+  const entryOf = (owner: Site, path: string, handlers: object[]): Entry => ({
+    match: [path === '' ? { host } : { host, path: [path, `${path}/*`] }],
+    handle: setting.isRecent ? [...logged(owner.name), ...handlers] : handlers,
+    isPlain: owner.isPlain,
+    hasCertificate: (site.certificate ?? owner.certificate) !== null,
+  });
+  const entries = site.routes.map((route) => {
+    const owner = sites.find(({ name }) => name === route.wildcard) ?? site;
+    return entryOf(owner, route.path, handlersOf(owner.name, route, setting));
+  });
+  return site.routes.some(({ path }) => path === '') ? entries : [...entries, entryOf(site, '', [NOT_FOUND])];
+}
+
+/** Caddy's `strip_path_prefix` also merges slashes, so it only gets the spellings that have to be cleaned first. */
+function stripping(path: string): object[] {
+  const prefix = `(?i)^${path.replace(/[.+]/g, '\\$&')}`;
+  const isLiteral = {
+    ...matching('{http.request.uri}', `${prefix}([/?]|$)`),
+    not: [matching('{http.request.uri.path}', '/\\.\\.?(/|$)')],
+  };
+  const cut = { handler: 'rewrite', path_regexp: [{ find: `${prefix}/?`, replace: '/' }] };
+  return [
+    { group: 'strip', match: [isLiteral], handle: [cut] },
+    { group: 'strip', handle: [{ handler: 'rewrite', strip_path_prefix: path }] },
+    { handle: [{ handler: 'headers', request: { set: { 'X-Forwarded-Prefix': [path] } } }] },
+  ];
+}
 
 /** An operator wants this answer, so it is not counted and raises no alert. */
-const STOPPED = { handle: [{ handler: 'vars', log_skip: true }, UNAVAILABLE] };
+const STOPPED = [{ handler: 'vars', log_skip: true }, UNAVAILABLE];
 
-function pathRoutes(domain: string, route: SiteRoute, setting: Context): object[] {
+function handlersOf(domain: string, route: SiteRoute, setting: Context): object[] {
   const { path, to, options = [] } = route;
-  if ('redirect' in to) return [{ handle: [redirect(to.redirect)] }];
+  if ('redirect' in to) return [redirect(to.redirect)];
   const routes = [
     ...accessRulesOfRoute(route).flatMap((accessRule) => accessRuleRoutes(accessRule, setting)),
-    ...(path !== '' && options.includes('strip-path') ? [stripping(path)] : []),
-    ...('isStopped' in to ? [STOPPED] : upstreamRoutes(to, setting, { domain, path }, options)),
+    ...(path !== '' && options.includes('strip-path') ? stripping(path) : []),
   ];
-  if (path === '') return routes;
-  return [{ match: [{ path: [path, `${path}/*`] }], handle: [{ handler: 'subroute', routes }] }];
+  const last = 'isStopped' in to ? STOPPED : upstreamHandlers(to, setting, { domain, path }, options);
+  return routes.length > 0 ? [subroute(routes), ...last] : last;
 }

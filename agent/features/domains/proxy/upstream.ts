@@ -102,7 +102,7 @@ export const proxyTo = (
     : setting.trusted.length > 0 && { trusted_proxies: setting.trusted }),
 });
 
-export function upstreamRoutes(
+export function upstreamHandlers(
   to: Upstream,
   setting: Context,
   { domain, path }: { domain: string; path: string },
@@ -123,8 +123,6 @@ export function upstreamRoutes(
     ...proxyTo(to, setting, more),
     ...(setting.isRecent && { handle_response: sampling(domain) }),
   };
-  return [
-    { match: [GRPC], handle: [proxyTo(to, setting, grpc)] },
-    { handle: [SECOND, survivingLostHost(proxy)] },
-  ];
+  const grpcRoute = { match: [GRPC], handle: [proxyTo(to, setting, grpc)] };
+  return [SECOND, survivingLostHost(grpcRoute, proxy)];
 }
