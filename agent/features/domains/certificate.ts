@@ -70,6 +70,20 @@ export function readCertificate(name: string, pair: Pair, authority: string | nu
   };
 }
 
+/** Says why clients may reject a stored chain. It is no fault, since they may trust a private CA. */
+export function chainWarnings(name: string, chain: string): string[] {
+  const all = certificatesIn(chain, 'the chain');
+  const leaf = all[0]!;
+  if (leaf.verify(leaf.publicKey))
+    return [
+      `browsers reject a self-signed certificate unless it is installed there: \`shoal domain cert --rm '${name}'\` removes it`,
+    ];
+  if (all.some(({ publicKey }) => leaf.verify(publicKey))) return [];
+  return [
+    `the certificate of ${name} comes without that of its issuer, so clients reject it unless they trust that issuer directly: store the whole chain, such as certbot's fullchain.pem`,
+  ];
+}
+
 const usable = new WeakMap<Pair, boolean>();
 
 /**

@@ -15,6 +15,7 @@ import { tryAddresses } from '../../drivers/network/try-addresses.ts';
 import type { Loop } from '../../loop/loop.ts';
 import type { Images } from '../images/open.ts';
 import { keepOrdering } from './acme/orderer.ts';
+import { obtainInThread } from './acme/thread.ts';
 import { remoteProxy } from './calls.ts';
 import { tryEntry } from './checkup.ts';
 import { REQUESTS_FILE } from './proxy/admin.ts';
@@ -57,13 +58,7 @@ export function openDomains(
   const proxies = () =>
     askHosts(member, hosts(), ASK_MS, { here: async () => proxy.status(), there: remoteProxy });
   const closing = new AbortController();
-  keepOrdering({
-    loop,
-    log,
-    challengeDelayMs,
-    signal: closing.signal,
-    proxies: async () => (await proxies()).map((asked) => ('answer' in asked ? asked.answer : null)),
-  });
+  keepOrdering({ loop, log, challengeDelayMs, signal: closing.signal, proxies, obtain: obtainInThread });
   return {
     ...proxy,
     proxies,

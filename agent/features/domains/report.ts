@@ -8,6 +8,7 @@ import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { hasProxy } from '../../../protocol/membership/verdict/proxies.ts';
 import { hostName, hostState, knownHosts, listedAddress } from '../../../protocol/membership/verdict/view.ts';
+import { waitFaults } from '../../../protocol/network/domains/challenges.ts';
 import { isImageSet, settingsOf } from '../../../protocol/network/domains/documents.ts';
 import { entranceFault } from '../../../protocol/network/domains/entrances.ts';
 import { rangesOf } from '../../../protocol/network/domains/trusted.ts';
@@ -67,6 +68,7 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
     const state = hasFailed ? 'failed' : isAwaited || lacksRecords ? 'waiting' : 'ready';
     const { addresses = [], faults = [], notes = [], failsHttps } = found[at] ?? {};
     const ofTasks = refused.filter(({ name }) => name === domain.name).map(({ fault }) => fault);
+    const ofOrder = loop.read((now) => waitFaults(now, domain.name, asked));
     const hasOwnRecords = domain.records && !['foreign', 'unchecked'].includes(domain.records.state);
     const pointsHere = found[at]?.pointsHere || hasOwnRecords;
     const hosts = serving.map(({ host }) => host);
@@ -77,7 +79,7 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
       addresses,
       ...(pointsHere && { pointsHere }),
       ...(failsHttps && { failsHttps }),
-      faults: [...new Set([...faults, ...domain.faults]), ...ofTasks, ...ofProxies],
+      faults: [...new Set([...faults, ...domain.faults]), ...ofOrder, ...ofTasks, ...ofProxies],
       notes: [...(domain.notes ?? []), ...notes, ...ofImages],
     };
   });

@@ -140,10 +140,10 @@ function renewalAt(state: State, certificate: Certificate, areHostsMissing: bool
   return Math.max(notAfter - (areHostsMissing ? third / 3 : third), at + third);
 }
 
-function pauseAfter({ fault, tries, refusals }: Order, areHostsMissing: boolean): Millis {
+function pauseAfter({ fault, tries, refusals, challenge }: Order, areHostsMissing: boolean): Millis {
   if (fault?.isRefusal)
     return Math.max(areHostsMissing ? HOUR : 0, REFUSAL_PAUSES[refusals - 1] ?? MAX_PAUSE);
-  return tries === 0 ? 0 : BREAK_PAUSE * 2 ** (tries - refusals - 1);
+  return tries === 0 || challenge?.isPostponed ? 0 : BREAK_PAUSE * 2 ** (tries - refusals - 1);
 }
 
 /** A short-lived certificate gets about ten tries in the last third of its lifetime, but at most one an hour. */

@@ -11,9 +11,10 @@ import { backendKey, backendOf, localBackends } from '../overlay/backends.ts';
 import { grantedPrivatePaths, withDroppedPaths } from './access/dropped.ts';
 import { consoleGuard, guardsOf, servesConsole } from './access/guards.ts';
 import { withDomainAccessRules } from './access/sites.ts';
+import { answersAllTokens, isBase64Url, openChallenge } from './challenges.ts';
 import { type Certificate, certificateOf, isImageSet, readDocument, settingsOf } from './documents.ts';
 import { isOrdered } from './orders.ts';
-import { domainsOf, optionsOf, routeFor, routesOfName, type ServiceRoute } from './routes.ts';
+import { type Domain, domainsOf, optionsOf, routeFor, routesOfName, type ServiceRoute } from './routes.ts';
 import { rangesOf } from './trusted.ts';
 import { admitsEverybody } from './visits.ts';
 import { cachedMs, fitnessByAddress, publicAddressesOf, renewingHosts } from './zones/hosts.ts';
@@ -59,6 +60,9 @@ export interface ProxyPlan {
   keptHeaders: string[];
   /** public part of the ACME account; null: the mesh has none yet */
   thumbprint: string | null;
+  /** tokens of the open HTTP challenges */
+  tokens?: string[];
+  answersAllTokens?: boolean;
   /** empty: this host runs no proxy */
   sites: Site[];
   /** the access rules in use that this host can apply, by name */
@@ -80,6 +84,19 @@ function turnDelayOf(state: State): Millis | null {
     .flatMap((zone) => memoryOfZone(state, zone) ?? [])
     .filter((memory) => cachedMs(state, memory, state.self) !== 0);
   return Math.max(0, ...naming.map(({ ttl }) => ttl * 1000 + REMOVAL_MS));
+}
+
+function challengesOf(state: State, domains: readonly Domain[]) {
+  const thumbprint = readDocument(state, 'challenge')?.thumbprint ?? '';
+  const tokens = domains.flatMap((domain) => {
+    const challenge = openChallenge(state, domain.name);
+    return challenge && isOrdered(state, domain) ? challenge.token : [];
+  });
+  return {
+    thumbprint: isBase64Url(thumbprint) ? thumbprint : null,
+    tokens: tokens.filter(isBase64Url),
+    answersAllTokens: answersAllTokens(state),
+  };
 }
 
 /** A rule may have lost its sign-in on the other side of a partition. */
@@ -144,7 +161,6 @@ export function proxyPlan(state: State): ProxyPlan | null {
     else if (value?.ask && asked && !admitsEverybody(state, value.ask))
       rules.set(rule, { ...value, asked: tasksOf(asked, value.ask.port) });
   }
-  const thumbprint = readDocument(state, 'challenge')?.thumbprint ?? '';
   const { image, trustedProxies, keptHeaders } = settingsOf(state);
   return {
     image,
@@ -153,8 +169,7 @@ export function proxyPlan(state: State): ProxyPlan | null {
     isShuttingDown: isShuttingDown(state, state.self),
     trusted: rangesOf(trustedProxies),
     keptHeaders,
-    // Accept only base64url: Caddy would expand placeholders in any other text.
-    thumbprint: /^[\w-]+$/.test(thumbprint) ? thumbprint : null,
+    ...challengesOf(state, domains),
     sites: withDomainAccessRules(
       state,
       domains.map((domain) => ({

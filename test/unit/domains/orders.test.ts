@@ -60,6 +60,7 @@ const tried =
       account: 'a',
       key: 'key',
       url: null,
+      challenge: undefined,
       ...{ fault: null, failingSince: undefined, replaces: undefined },
       ...counts,
       ...more,

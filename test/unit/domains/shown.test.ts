@@ -49,6 +49,7 @@ it('a retry during a rate limit says why the order waits, and until when', () =>
     tries: 1,
     refusals: 0,
     breaks: 0,
+    challenge: undefined,
     limitedUntil: Date.parse('2100-01-02T03:04Z'),
     at: 0,
   });

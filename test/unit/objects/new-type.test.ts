@@ -134,6 +134,7 @@ it('evaluates services again only for a type that wakes them, and not for the st
     breaks: 0,
     at: 0,
     fault: null,
+    challenge: undefined,
     limitedUntil: 0,
     failingSince: undefined,
     replaces: undefined,

@@ -33,7 +33,7 @@ export interface OrderRequest {
 export interface Steps {
   /** stores the address of a new order */
   onOrdered(url: string): Promise<void>;
-  /** adds the value of a DNS challenge to the zone, and waits until name servers give it */
+  /** gives the value of a DNS challenge to the zone, or an HTTP token to the proxies, and waits until it is served */
   publish(value: string): Promise<void>;
   /** removes that value, if the zone has it */
   withdraw(value: string): Promise<void>;
@@ -119,7 +119,9 @@ async function answerChallenges(
     const challenge = challenges.find(({ type }) => type === wanted);
     if (!challenge) throw new Refusal(`the CA offers no ${wanted.toUpperCase()} challenge`);
     if (challenges.some((one) => one.status !== 'pending')) continue;
-    if (wanted === 'dns-01') await publish(await client.getChallengeKeyAuthorization(challenge));
+    await publish(
+      wanted === 'dns-01' ? await client.getChallengeKeyAuthorization(challenge) : challenge.token,
+    );
     // The CA may have finished the challenge since. The order's next status tells the outcome.
     await client.completeChallenge(challenge).catch((error) => {
       if (!(error instanceof Refusal)) throw error;

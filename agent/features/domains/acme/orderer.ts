@@ -8,6 +8,12 @@ import type { State } from '../../../../protocol/base/state.ts';
 import { isExposed } from '../../../../protocol/model/objects/exposed.ts';
 import { MAX_FAULT } from '../../../../protocol/model/objects/types/order.ts';
 import {
+  hasSite,
+  isBase64Url,
+  mayAskAuthority,
+  openChallenge,
+} from '../../../../protocol/network/domains/challenges.ts';
+import {
   changingSettings,
   ONLY,
   type Order,
@@ -30,19 +36,21 @@ import { faultText } from '../../../../protocol/views/queries/domains.ts';
 import { oneLine, oneLineOf, textOf } from '../../../base/system/error-text.ts';
 import type { Log } from '../../../base/system/log.ts';
 import { everySeconds } from '../../../base/system/periodic.ts';
+import { type Asked, answersOf } from '../../../between/calls/ask-hosts.ts';
 import type { Loop } from '../../../loop/loop.ts';
 import { readCertificate } from '../certificate.ts';
 import type { ProxyStatus } from '../proxy/proxy.ts';
 import { challengeOf, propagationMs, publishText, removeText, wayOf } from '../zones/proof.ts';
+import type { Steps } from './authority.ts';
 import { newKey, thumbprintOf } from './keys.ts';
 import { RateLimit, Refusal } from './problem.ts';
-import { obtainInThread } from './thread.ts';
+import type { obtainInThread } from './thread.ts';
 
 const LOOK_MS = 500;
 /** Pause after this host could not store a step, as with a wrong clock. */
 const PROBLEM_MS = 10_000;
-/** Longest wait for proxies that are still starting. */
-const PROXIES_MS = 60_000;
+/** An order waits this long for proxies, and then lets other names go first. */
+const PROXIES_MS = 10_000;
 /** Longest wait for the name servers of a zone. */
 const PUBLISHED_MS = 120_000;
 const MAX_WRITES = 10;
@@ -51,8 +59,9 @@ const PIN_MS = 10_000;
 
 export interface Orderer {
   loop: Pick<Loop, 'read' | 'command'>;
-  /** asks the proxies of all live hosts; null for a host that does not answer */
-  proxies(): Promise<(ProxyStatus | null)[]>;
+  /** asks the proxies of all live hosts */
+  proxies(): Promise<Asked<ProxyStatus>[]>;
+  obtain: typeof obtainInThread;
   /** the agent's setting `--challenge-delay` */
   challengeDelayMs: number;
   log: Log;
@@ -61,6 +70,9 @@ export interface Orderer {
 
 /** The order is no longer this host's: another host has taken over, or an operator has changed something. */
 class Superseded extends Error {}
+
+/** A proxy is late. The try has not failed, and goes on later. */
+class Postponed extends Error {}
 
 /** Looks for work each second, until the signal aborts. */
 export function keepOrdering(orderer: Orderer): void {
@@ -85,19 +97,25 @@ export function keepOrdering(orderer: Orderer): void {
   signal.addEventListener('abort', stopLooking);
 }
 
-async function doWhatIsDue(orderer: Orderer): Promise<void> {
+export async function doWhatIsDue(orderer: Orderer): Promise<void> {
   const [spent] = orderer.loop.read(spentDocuments);
   if (spent) await carryOut(orderer, { command: 'removeFile', kind: spent.kind, name: spent.name });
-  // Proxies answer every challenge of the account, so its key alone would get certificates for all domains.
+  // The CA remembers what an account has proved, so its key alone would get certificates for all domains.
   if (orderer.loop.read(mayReplaceAccount)) await accountKeyOf(orderer);
-  const [name] = orderer.loop.read(dueNames);
-  if (name !== undefined) await orderFor(orderer, name);
+  const { read } = orderer.loop;
+  const due = read(dueNames);
+  const postponed = read((state) => due.filter((name) => openChallenge(state, name)?.isPostponed));
+  const reports = postponed.length > 0 ? await orderer.proxies() : [];
+  for (const name of due) {
+    if (postponed.includes(name) && !read((state) => mayAskAuthority(state, name, reports))) continue;
+    if (!orderer.signal.aborted && read(dueNames).includes(name)) await orderFor(orderer, name);
+  }
 }
 
 /** Stores the tested image as the mesh's image, unless that would replace a proxy (rule E9). */
 async function pinImage(orderer: Orderer): Promise<void> {
   const { read } = orderer.loop;
-  const images = (await orderer.proxies()).map((proxy) => proxy?.image);
+  const images = (await orderer.proxies()).map((one) => ('answer' in one ? one.answer.image : undefined));
   const isSame = images.length > 0 && images.every((image) => image === DEFAULT_PROXY_IMAGE);
   if (isSame && read(mayPinImage))
     await carryOut(
@@ -133,19 +151,17 @@ async function accountKeyOf(orderer: Orderer): Promise<string> {
   return key;
 }
 
-/** Waits until the proxies answer challenges for the name, since the CA may ask any proxy. False if no proxy answers. */
-async function areProxiesReady(
-  { proxies, loop, signal }: Orderer,
-  name: string,
-  account: string,
+/** Returns false if the reports of the proxies do not meet the condition in time. */
+async function waitForProxies(
+  { proxies, signal }: Orderer,
+  isMet: (reports: Asked<ProxyStatus>[]) => boolean,
 ): Promise<boolean> {
-  const isReady = (proxy: ProxyStatus | null): boolean =>
-    proxy?.thumbprint === account && proxy.sites.some((site) => site.name === name);
-  for (const end = performance.now() + PROXIES_MS; ; await sleep(LOOK_MS, undefined, { signal })) {
-    const all = await proxies();
-    if (!loop.read(dueNames).includes(name)) return false;
-    if (performance.now() > end || all.every((one) => isReady(one) || one?.fault)) return all.some(isReady);
+  const end = performance.now() + PROXIES_MS;
+  while (!isMet(await proxies())) {
+    if (performance.now() > end) return false;
+    await sleep(LOOK_MS, undefined, { signal });
   }
+  return true;
 }
 
 const newOrder = (authority: string): Order => ({
@@ -153,6 +169,7 @@ const newOrder = (authority: string): Order => ({
   account: '',
   key: newKey(),
   url: null,
+  challenge: undefined,
   tries: 0,
   refusals: 0,
   breaks: 0,
@@ -170,10 +187,12 @@ export function nextOrder(state: State, name: string): Order {
   return isExposed(state, 'order', name) ? { ...held, key: newKey(), url: null } : held;
 }
 
-/** Returns the order with one more try. Only the account that made an order can continue it. */
+/** Returns the order with one more try, unless a postponed try goes on. Only the account that made an order can continue it. */
 function begun(order: Order, account: string): Order {
   const url = order.account === account ? order.url : null;
-  return { ...order, account, url, tries: order.tries + 1, fault: null };
+  const tries = order.challenge?.isPostponed ? order.tries : order.tries + 1;
+  const challenge = url && order.challenge ? { ...order.challenge, isPostponed: false } : undefined;
+  return { ...order, account, url, challenge, tries, fault: null };
 }
 
 /** Keeps the CA's whole message, which may have the only link that unblocks an account. */
@@ -191,6 +210,27 @@ function failed(before: Order, error: unknown): Order {
   return { ...order, breaks: order.breaks + 1, fault };
 }
 
+function zoneSteps(
+  { challengeDelayMs, log, signal }: Orderer,
+  zone: ReturnType<typeof openZoneOf>,
+  name: string,
+  refusals: number,
+): Pick<Steps, 'publish' | 'withdraw'> {
+  return {
+    async publish(value) {
+      await publishText(zone!, challengeOf(name, value), PUBLISHED_MS, signal);
+      await sleep(propagationMs(challengeDelayMs, refusals), undefined, { signal });
+    },
+    withdraw: (value) =>
+      removeText(zone!, challengeOf(name, value)).catch((error) =>
+        log(
+          'warn',
+          `the challenge record of ${name} could not be removed from its zone: ${oneLineOf(error)}`,
+        ),
+      ),
+  };
+}
+
 async function orderFor(orderer: Orderer, name: string): Promise<void> {
   const { loop, log, signal } = orderer;
   const accountKey = await accountKeyOf(orderer);
@@ -203,9 +243,10 @@ async function orderFor(orderer: Orderer, name: string): Promise<void> {
     return orderFor(orderer, wildcard);
   // While the wildcard's order pauses after a failure, HTTP may still work.
   const way = best === 'wildcard' ? 'http' : best;
-  // The pause keeps the next look from reading the zone again at once.
-  if (way === 'http' && !(await areProxiesReady(orderer, name, account)))
-    return zone ? sleep(PROBLEM_MS, undefined, { signal }) : undefined;
+  const isServed = (reports: Asked<ProxyStatus>[]) =>
+    answersOf(reports).some(({ answer }) => hasSite(answer, name));
+  if (way === 'http' && !((await waitForProxies(orderer, isServed)) && loop.read(dueNames).includes(name)))
+    return;
   const settings = loop.read(settingsOf);
   const held = (): Order | null =>
     loop.read((state) => (isExposed(state, 'order', name) ? null : orderOf(state, name)));
@@ -218,6 +259,20 @@ async function orderFor(orderer: Orderer, name: string): Promise<void> {
   const check = (): void => {
     if (!isCurrent() || loop.read((state) => ordererOf(state, name) !== state.self)) throw new Superseded();
   };
+  const publishToken = async (token: string): Promise<void> => {
+    if (!isBase64Url(token)) throw new Refusal('the token of its challenge is not in base64url');
+    check();
+    const challenge =
+      order.challenge?.token === token ? order.challenge : { token, since: Date.now(), isPostponed: false };
+    if (challenge !== order.challenge) await store({ ...order, challenge });
+    const mayAsk = await waitForProxies(orderer, (reports) =>
+      loop.read((state) => mayAskAuthority(state, name, reports)),
+    );
+    check();
+    if (mayAsk) return;
+    await store({ ...order, challenge: { ...challenge, isPostponed: true } });
+    throw new Postponed();
+  };
   await store(order);
   try {
     const onOrdered = async (url: string): Promise<void> =>
@@ -227,26 +282,17 @@ async function orderFor(orderer: Orderer, name: string): Promise<void> {
       throw new Error(
         `a DNS challenge record would stop a wildcard record in a parent domain from matching: add a DNS record for ${name} itself`,
       );
-    const publish = async (value: string): Promise<void> => {
-      await publishText(zone!, challengeOf(name, value), PUBLISHED_MS, signal);
-      await sleep(propagationMs(orderer.challengeDelayMs, order.refusals), undefined, { signal });
-    };
-    const withdraw = (value: string) =>
-      removeText(zone!, challengeOf(name, value)).catch((error) =>
-        log(
-          'warn',
-          `the challenge record of ${name} could not be removed from its zone: ${oneLineOf(error)}`,
-        ),
-      );
+    const steps = { onOrdered, check, ...zoneSteps(orderer, zone, name, order.refusals) };
+    if (way === 'http') steps.publish = publishToken;
     const proof = { challenge: `${way}-01`, hasZone: zone !== null } as const;
     const request = { name, settings, accountKey, order, ...proof };
-    const chain = await obtainInThread(request, { onOrdered, check, publish, withdraw }, signal);
+    const chain = await orderer.obtain(request, steps, signal);
     check();
     const certificate = readCertificate(name, { chain, key: order.key }, settings.authority);
     await carryOut(orderer, storing('certificate', name, certificate));
     log('info', `${name} has a new certificate from ${certificate.issuer}`);
   } catch (error) {
-    if (signal.aborted || error instanceof Superseded || !isCurrent()) return;
+    if (signal.aborted || error instanceof Superseded || error instanceof Postponed || !isCurrent()) return;
     await store(failed(order, error));
     log('warn', `no new certificate for ${name}: ${faultText(order)}`);
   }

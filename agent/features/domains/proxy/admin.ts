@@ -1,5 +1,5 @@
 /** Caddy's admin API. It listens on a socket in a folder that only root can enter, since it shows the keys of certificates (rule E8). */
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { askHttp } from '../request.ts';
 
@@ -66,6 +66,8 @@ export function prepareFolder(folder: string): void {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   writeFileSync(join(folder, FIRST_CONFIG), configOf('first', {}));
 }
+
+export const hasSocket = (folder: string): boolean => existsSync(join(folder, SOCKET));
 
 const ask = (folder: string, path: string, body?: string) => {
   const headers = { host: 'proxy', 'content-type': 'application/json' };

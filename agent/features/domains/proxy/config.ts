@@ -5,6 +5,7 @@ import { accessRulesOfRoute } from '../../../../protocol/network/domains/access/
 import type { ProxyPlan, Site, SiteRoute } from '../../../../protocol/network/domains/proxy.ts';
 import { accessRuleRoutes } from './access.ts';
 import { answer, ERROR_PAGES, matching, subroute, UNAVAILABLE } from './answers.ts';
+import { challengeRoutes } from './challenge.ts';
 import { type Context, type Setting, upstreamHandlers } from './upstream.ts';
 
 /** Every proxy answers this path with its mesh's id, which shows whether an address leads to this mesh. */
@@ -15,14 +16,11 @@ export const UNTRUSTED_HEADER = 'shoal-untrusted-proxy';
 const HEALTH_PATH = '/.well-known/shoal-health';
 
 /** The part `apps` of Caddy's configuration. */
-export function appsOf(
-  { sites, thumbprint, trusted, rules, keptHeaders, isShuttingDown }: ProxyPlan,
-  given: Setting,
-): object {
+export function appsOf(plan: ProxyPlan, given: Setting): object {
+  const { sites, trusted, rules, keptHeaders, isShuttingDown } = plan;
   const setting = { ...given, trusted, rules, keptHeaders, isRecent: given.dialect !== '2.6' };
   const sorted = sites.toSorted((a, b) => Number(isWildcard(a.name)) - Number(isWildcard(b.name)));
   const secure = sorted.filter(({ certificate }) => certificate !== null);
-  const ordered = sites.filter(({ isOrdered }) => isOrdered).map(({ name }) => name);
   const chains = [...new Map(sites.flatMap(({ certificate: one }) => (one ? [[one.chain, one.key]] : [])))];
   const tagOf = (chain: string | undefined): string[] => [
     `chain${chains.findIndex(([one]) => one === chain)}`,
@@ -34,7 +32,7 @@ export function appsOf(
       handle: [isShuttingDown ? answer(503, 'shutting down\n') : answer(200, 'ok\n')],
     },
     ...ownRoutes(setting),
-    ...(thumbprint !== null && ordered.length > 0 ? [challengeRoute(ordered, thumbprint)] : []),
+    ...challengeRoutes(plan),
   ];
   // One matcher in front saves all other requests four.
   const own = { match: [{ path: ['/.well-known/*'] }], handle: [{ handler: 'subroute', routes: wellKnown }] };
@@ -133,12 +131,6 @@ const serverOf = (
   ...(dialect === '2.11.5' && relaxedLimits(keptHeaders)),
   routes: [...routes, { handle: [NOT_FOUND] }],
   errors: { routes: ERROR_PAGES },
-});
-
-/** The answer to a challenge is its token and the account's thumbprint (RFC 8555), so one route answers all challenges. */
-const challengeRoute = (host: string[], thumbprint: string): object => ({
-  match: [{ host, path_regexp: { name: 'acme', pattern: '^/\\.well-known/acme-challenge/([\\w-]+)$' } }],
-  handle: [answer(200, `{http.regexp.acme.1}.${thumbprint}`)],
 });
 
 /** Matches requests whose client has used HTTPS with a proxy in front. */

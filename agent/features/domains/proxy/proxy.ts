@@ -4,6 +4,9 @@ import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import type { State } from '../../../../protocol/base/state.ts';
 import { sameValue } from '../../../../protocol/base/wire/same.ts';
+import { overloadOf } from '../../../../protocol/membership/verdict/condition.ts';
+import { isEngineGone } from '../../../../protocol/membership/verdict/endpoints.ts';
+import type { ProxyReport } from '../../../../protocol/network/domains/challenges.ts';
 import { type ProxyPlan, type ProxyRule, proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import type { Log } from '../../../base/system/log.ts';
@@ -17,21 +20,16 @@ import { type Place, removeCaddy, runningImage, startCaddy } from './container.t
 import { type Dialect, NEWEST_DIALECT, negotiate } from './dialect.ts';
 import { imageFetcher, lastImage } from './image.ts';
 import { markExact } from './sampling.ts';
+import { isOnlySlow, MAX_SILENCES } from './silence.ts';
 
 /** A change of the rows arrives at the proxy within this time. The first domain of a mesh may take a second. */
 const LOOK_MS = 250;
 /** Caddy is asked this often whether it still runs. */
 const CHECK_MS = 2_000;
-/** A running Caddy is replaced after this many unanswered requests. A single request may fail because of the agent. */
-const MAX_SILENCES = 5;
 /** An access rule may be missing for this time while its change arrives (rule O2). */
 const RULE_MS = 5_000;
 
-export interface ProxyStatus {
-  /** why the proxy does not run as planned, in one line */
-  fault: string | null;
-  /** account whose challenges the proxy answers */
-  thumbprint: string | null;
+export interface ProxyStatus extends ProxyReport {
   /** image that the proxy runs or is about to run */
   image: string | undefined;
   /** domains that Caddy has; `isServed`: false while a domain lacks its certificate; `serial`: of that certificate */
@@ -75,8 +73,9 @@ interface Caddy {
   served?: string | null;
   /** when this host's turn to replace its proxy began */
   turnAt?: number | undefined;
-  /** requests in a row that the admin API has not answered */
+  /** requests in a row that the admin API of the running container has not answered */
   silences: number;
+  isOverloaded(): boolean;
   /** true once an image is on this host; throws if the pull has failed */
   isReady(image: string): Promise<boolean>;
 }
@@ -91,9 +90,11 @@ export function openProxy({ read, post }: Loop, place: Place | null, mesh: strin
     image: undefined,
     wanted: undefined,
     silences: 0,
+    isOverloaded: () => read((state) => overloadOf(state, state.self).length > 0),
     isReady: imageFetcher(place),
   };
   let fault: string | null = null;
+  let cannotStart = false;
   let work: Promise<void> | null = null;
   let seen = '';
   const serveConsole = place && consoleSocket(place.folder, place.api, mesh);
@@ -110,6 +111,7 @@ export function openProxy({ read, post }: Loop, place: Place | null, mesh: strin
       if (oneLineOf(error) !== fault) log('warn', `proxy for domains: ${oneLineOf(error)}`);
       fault = oneLineOf(error);
     }
+    cannotStart = fault !== null && (await isAbsent(place, read));
     const [image, accessRules] = [caddy?.served, caddy ? caddy.locks : plan.locks];
     const isTold = ({ local }: State): boolean =>
       (local.proxyFault === null) === (fault === null) &&
@@ -137,16 +139,7 @@ export function openProxy({ read, post }: Loop, place: Place | null, mesh: strin
     clearInterval(often);
   };
   return {
-    status: () => ({
-      fault,
-      thumbprint: caddy?.loaded?.thumbprint ?? null,
-      image: caddy?.wanted,
-      sites: (caddy?.loaded?.sites ?? []).map(({ name, isPlain, certificate }) => ({
-        name,
-        isServed: isPlain || certificate !== null,
-        serial: certificate?.serial,
-      })),
-    }),
+    status: () => ({ fault, cannotStart, image: caddy?.wanted, ...loadedOf(caddy?.loaded ?? NO_PROXY) }),
     remove: async () => {
       stopLooking();
       await work;
@@ -154,6 +147,25 @@ export function openProxy({ read, post }: Loop, place: Place | null, mesh: strin
     },
     close: stopLooking,
   };
+}
+
+const loadedOf = ({ thumbprint, tokens = [], sites }: ProxyPlan) => ({
+  thumbprint,
+  tokens,
+  sites: sites.map(({ name, isPlain, certificate }) => ({
+    name,
+    isServed: isPlain || certificate !== null,
+    serial: certificate?.serial,
+  })),
+});
+
+/** True if no Caddy runs. An engine that is only slow to answer may still have one. */
+async function isAbsent(place: Place | null, read: Loop['read']): Promise<boolean> {
+  try {
+    return place === null || (await runningImage(place)) === null;
+  } catch {
+    return read((state) => isEngineGone(state, state.self));
+  }
 }
 
 function consoleRuleOf({ sites, rules }: ProxyPlan): string | null {
@@ -178,6 +190,16 @@ const withUsableCertificates = (plan: ProxyPlan): ProxyPlan => ({
   ),
 });
 
+/** If neither Caddy nor the engine answers, nothing shows that the domains are still served. */
+async function isRunning(caddy: Caddy): Promise<boolean> {
+  try {
+    return (await runningImage(caddy.place)) !== null;
+  } catch (error) {
+    if (caddy.silences >= MAX_SILENCES) caddy.loaded = null;
+    throw error;
+  }
+}
+
 async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
   const { place } = caddy;
   if (plan.sites.length === 0) {
@@ -192,10 +214,14 @@ async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
   const image = plan.isImageSet ? plan.image : (caddy.wanted ?? (await lastImage(place)) ?? plan.image);
   caddy.wanted = image;
   const id = await loadedId(place.folder);
-  caddy.silences = id === null ? caddy.silences + 1 : 0;
-  if (id === null && caddy.silences < MAX_SILENCES && (await runningImage(place)) !== null) return;
+  caddy.silences += 1;
+  const isSilent = id === null && (await isRunning(caddy));
+  if (!isSilent) caddy.silences = 0;
+  if (isSilent && caddy.silences < MAX_SILENCES) return;
+  if (isSilent && (await isOnlySlow(place.folder, caddy.silences, caddy.isOverloaded())))
+    throw new Error('Caddy is too slow to take a new configuration: `shoal top` shows the load of its host');
   if (id === null) caddy.loaded = null;
-  if (id === null && (await runningImage(place)) === null) caddy.locks = plan.locks;
+  if (id === null && !isSilent) caddy.locks = plan.locks;
   caddy.image = id === null ? null : (caddy.image ?? (await runningImage(place)));
   // Configure the running Caddy first: the pull of a new image may take long, or fail. One that has never served needs no turn.
   const serves =
@@ -213,9 +239,11 @@ async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
   if (serves && performance.now() < (caddy.turnAt ?? Number.POSITIVE_INFINITY) + (plan.patienceMs ?? 0))
     return;
   caddy.dialect = NEWEST_DIALECT;
+  caddy.silences = 0;
+  // The CA must not be asked while the ports are closed.
+  caddy.loaded &&= { ...caddy.loaded, tokens: [] };
   await startCaddy(place, image);
   caddy.image = image;
-  caddy.silences = 0;
   await configure(caddy, plan, null);
   caddy.served = image;
 }

@@ -24,7 +24,7 @@ import {
 import { ApiError } from '../../../base/api-error.ts';
 import { textOf } from '../../../base/system/error-text.ts';
 import { askedOrder } from '../../../features/domains/acme/retry.ts';
-import { certificatesIn, readCertificate } from '../../../features/domains/certificate.ts';
+import { certificatesIn, chainWarnings, readCertificate } from '../../../features/domains/certificate.ts';
 import { statusesOf } from '../../../features/domains/front-page.ts';
 import type { Domains } from '../../../features/domains/open.ts';
 import { rangeFault } from '../../../features/domains/ranges.ts';
@@ -123,9 +123,7 @@ export const domains = {
     const [name, pair] = [nameIn(request), readBody(certificateBody, request.body)];
     const certificate = checked(() => readCertificate(name, pair, null));
     const answer = await command(request, storing('certificate', name, certificate));
-    const [leaf] = certificatesIn(certificate.chain, 'the chain');
-    const warning = `browsers reject a self-signed certificate unless it is installed there: \`shoal domain cert --rm '${name}'\` removes it`;
-    const warnings = [...(answer.warnings ?? []), ...(leaf?.verify(leaf.publicKey) ? [warning] : [])];
+    const warnings = [...(answer.warnings ?? []), ...chainWarnings(name, certificate.chain)];
     return { ...answer, warnings, data: certificateInfo(certificate) };
   },
   'POST /domains/:name/retry': async (request) => {

@@ -17,6 +17,8 @@ const shape = object({
   key: pem,
   /** address of the order; null: the next try makes a new one */
   url: nullable(url),
+  /** the HTTP challenge of the order at `url`; `isPostponed`: the try goes on once late proxies have loaded the token */
+  challenge: optional(object({ token: text(), since: moment, isPostponed: flag })),
   /** tries that were begun, tries that the CA refused, and tries that were interrupted */
   tries: integer(),
   refusals: integer(),

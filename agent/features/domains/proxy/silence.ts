@@ -1,0 +1,20 @@
+/** Decides whether a running Caddy whose admin API is silent must be replaced. */
+import { askHttp } from '../request.ts';
+import { hasSocket } from './admin.ts';
+
+/** A few unanswered requests mean nothing, since they may fail because of the agent. */
+export const MAX_SILENCES = 5;
+/** This is about ten minutes. A new Caddy would be just as slow, and the ports would be closed meanwhile. */
+const MAX_SLOW_SILENCES = 20;
+const VISIT_MS = 10_000;
+
+/** True if Caddy is likely to answer again: its host is overloaded, or it still answers visitors. */
+export async function isOnlySlow(
+  folder: string,
+  silences: number,
+  isOverloaded: boolean,
+  port = 80,
+): Promise<boolean> {
+  if (silences >= MAX_SLOW_SILENCES || !hasSocket(folder)) return false;
+  return isOverloaded || askHttp({ host: '127.0.0.1', port }, VISIT_MS).then(Boolean, () => false);
+}

@@ -1,0 +1,76 @@
+/** Decides which HTTP challenges the proxies answer, and when the CA may check one (rule E6). */
+
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { levelOf, SINCE_0_6 } from '../../membership/verdict/level.ts';
+import { hasProxy } from '../../membership/verdict/proxies.ts';
+import { presentHosts, ringMembers, sortedNames } from '../../membership/verdict/view.ts';
+import { isOperator } from '../../model/objects/readers.ts';
+import { type Order, readDocument } from './documents.ts';
+import { orderOf } from './orders.ts';
+
+/** After this time the CA is asked anyway, since a late host may not be in DNS. */
+const MAX_WAIT_MINUTES = 10;
+
+/** What a host says of its Caddy. Hosts of 0.5 answer every token, and report neither `tokens` nor `cannotStart`. */
+export interface ProxyReport {
+  /** why the proxy does not run as planned, in one line */
+  fault: string | null;
+  /** no Caddy runs because of that fault */
+  cannotStart: boolean | undefined;
+  /** account whose challenges the proxy answers */
+  thumbprint: string | null;
+  tokens: string[] | undefined;
+  sites: { name: string }[];
+}
+
+type Reports = readonly { host: HostId; answer?: ProxyReport }[];
+
+/** Caddy would expand placeholders and patterns in any other text. */
+export const isBase64Url = (text: string): boolean => /^[\w-]+$/.test(text);
+
+export function openChallenge(state: State, name: string): Order['challenge'] {
+  const order = orderOf(state, name);
+  return order?.url ? order.challenge : undefined;
+}
+
+/** Hosts of 0.5 store no tokens. A failed one counts, since it may only be cut off. */
+export const answersAllTokens = (state: State): boolean =>
+  presentHosts(state).some((host) => levelOf(state, host) < SINCE_0_6.level && isOperator(state, host));
+
+export const hasSite = (proxy: ProxyReport, name: string): boolean =>
+  proxy.sites.some((site) => site.name === name);
+
+function canAnswer(state: State, name: string, proxy: ProxyReport): boolean {
+  const hasToken = proxy.tokens?.includes(openChallenge(state, name)?.token ?? '') ?? true;
+  return (
+    hasToken && hasSite(proxy, name) && proxy.thumbprint === readDocument(state, 'challenge')?.thumbprint
+  );
+}
+
+const cannotStart = (proxy: ProxyReport): boolean =>
+  proxy.cannotStart ?? (proxy.fault !== null && proxy.sites.length === 0);
+
+/** A host without a report is late too, because Caddy serves on while its agent is stalled or down. */
+function lateHosts(state: State, name: string, reports: Reports): HostId[] {
+  const done = reports.filter(
+    ({ answer }) => answer && (canAnswer(state, name, answer) || cannotStart(answer)),
+  );
+  return ringMembers(state).filter((host) => hasProxy(state, host) && !done.some((one) => one.host === host));
+}
+
+export function mayAskAuthority(state: State, name: string, reports: Reports): boolean {
+  if (!reports.some(({ answer }) => answer && canAnswer(state, name, answer))) return false;
+  const waitedMs = state.wall - (openChallenge(state, name)?.since ?? state.wall);
+  return waitedMs >= MAX_WAIT_MINUTES * 60_000 || lateHosts(state, name, reports).length === 0;
+}
+
+/** Names the hosts for which the order of this name waits. */
+export function waitFaults(state: State, name: string, reports: Reports): string[] {
+  const late = openChallenge(state, name)?.isPostponed ? lateHosts(state, name, reports) : [];
+  if (late.length === 0) return [];
+  return [
+    `the certificate order waits up to ${MAX_WAIT_MINUTES} minutes for the proxy of ${fewOf(sortedNames(state, late), 5)} to load the CA's challenge: check \`shoal status\``,
+  ];
+}
