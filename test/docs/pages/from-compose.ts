@@ -11,7 +11,7 @@ export function commandsSection(): string {
     '## Commands',
     '<!-- `npm run docs` writes this section, by test/docs/pages/from-compose.ts. -->',
     `\`shoal compose\` has ${names.slice(0, -1).join(', ')} and ${names.at(-1)}. The differences are:`,
-    DIFFERENCES.map(({ what, reason }) => `* ${what}, ${reason}.`).join('\n'),
+    DIFFERENCES.map(({ says }) => `* ${says}`).join('\n'),
     "**`down` removes more than containers.** You also lose the stack's history, its stored Compose file, and domains that you added with a command. It asks before it removes such a domain, so scripts need `--yes` then too. If you only want a break, use `stop`.",
   ];
   return `${blocks.join('\n\n')}\n\n`;

@@ -2,161 +2,133 @@
  * The intended differences between `shoal compose` and Docker Compose. compose-habits.test.ts fails on any other, and on
  * one that has vanished. `npm run docs` writes the section "Commands" of docs/from-compose.md from this table.
  */
+import { type Definition, type Fact, factOf, type Step } from './steps.ts';
 
-/** A command of a script in scripts/, and what observe.sh sees of it with each program. */
+/** One fact in which the two programs differ after a command. */
 export interface Seen {
-  script: string;
   command: string;
+  /** empty for a fact of the command, such as its exit code */
+  service: string;
+  definition: Definition;
+  fact: Fact;
   compose: string;
   shoal: string;
+  /** this step and those before it, with shoal */
+  step: Step;
+  earlier: Step[];
 }
 
-interface Difference {
-  /** what shoal does, as the first half of a sentence */
-  what: string;
-  /** why, as its second half */
-  reason: string;
-  seen: Seen[];
+export interface Difference {
+  /** the sentence of the manual */
+  says: string;
+  /** the fixed scripts in which it occurs */
+  scripts: string[];
+  /** true if it leaves the two projects in different states */
+  isLasting?: boolean;
+  allows(seen: Seen): boolean;
 }
 
-const refused = (command: string, compose = 'exit 0; app running'): Seen => ({
-  script: 'refused',
-  command,
-  compose,
-  shoal: 'exit 2; app running',
-});
+const is = (seen: Seen, fact: Fact, compose: string, shoal: string): boolean =>
+  seen.fact === fact && seen.compose === compose && seen.shoal === shoal;
 
-const misused = (command: string): Seen => ({
-  script: 'refused',
-  command,
-  compose: 'exit 1, explained; app running',
-  shoal: 'exit 2, explained; app running',
-});
+const has = ({ command }: { command: string }, ...anyOf: string[]): boolean =>
+  anyOf.some((words) => ` ${command} `.includes(` ${words} `));
+
+const deploys = (step: { command: string }): boolean => has(step, 'up', 'scale');
+
+const isJob = (definition?: Definition): boolean => definition?.labels?.ends === 'true';
+
+/** True if shoal has ended with this code, and has started and stopped nothing. */
+function isRefused({ step, earlier, service }: Seen, code: string): boolean {
+  const isAsBefore = factOf(step, 'running', service) === factOf(earlier.at(-1), 'running', service);
+  return factOf(step, 'exit') === code && isAsBefore && factOf(step, 'started', service) === '';
+}
+
+/** True if a read-only project path of the service has changed since a deploy last gave it a container. */
+function hasEditedFiles({ service, definition, earlier }: Seen): boolean {
+  const deployedAt = earlier.findLastIndex((step) => deploys(step) && factOf(step, 'started', service).includes('new'));
+  const paths = (definition.volumes ?? []).flatMap((mount) => /^\.\/([^:]+):.*:ro$/.exec(mount)?.[1] ?? []);
+  const edits = earlier.slice(deployedAt + 1).filter((step) => has(step, 'edit', 'replace'));
+  return edits.some(({ command }) => paths.some((path) => command.includes(path)));
+}
+
+function isReplacedForFiles(seen: Seen): boolean {
+  const { fact, shoal, service, step, earlier } = seen;
+  if (fact === 'started') return deploys(seen) && hasEditedFiles(seen) && shoal === factOf(step, 'running', service).replaceAll('yes', 'new');
+  // Compose's container goes on with the file that was replaced.
+  const sinceReplaced = [...earlier, step].slice(earlier.findLastIndex((one) => has(one, 'replace')));
+  return fact === 'files' && /^(current ?)+$/.test(shoal) && sinceReplaced.some(deploys);
+}
+
+function isFinishedJob(seen: Seen): boolean {
+  const { service, definition, step } = seen;
+  const namesJob = Object.entries(step.services).some(([name, one]) => isJob(one) && has(seen, `restart ${name}`));
+  if (namesJob && is(seen, 'exit', '0', '1')) return true;
+  const hasBindMount = definition.volumes?.some((mount) => mount.startsWith('./'));
+  const runsAgain = deploys(seen) && (has(seen, service) || hasBindMount);
+  return isJob(definition) && is(seen, 'started', 'again', runsAgain ? 'new' : '');
+}
 
 export const DIFFERENCES: readonly Difference[] = [
   {
-    what: '`up -d` waits until the services run',
-    reason: 'so a release that crashes fails your script',
-    seen: [
-      {
-        script: 'up-crash',
-        command: 'COMMAND="exit 3" $COMPOSE up -d >&2',
-        compose: 'exit 0;',
-        shoal: 'exit 1;',
-      },
-    ],
+    says: '`up -d` waits until the services run, so a release that crashes fails your script.',
+    scripts: ['up-crash'],
+    allows: (seen) => has(seen, 'COMMAND="exit 3"') && is(seen, 'exit', '0', '1'),
   },
   {
-    what: 'Ctrl-C only detaches from `up`',
-    reason: "so a cancelled CI job can't stop production",
-    seen: [
-      {
-        script: 'up-attached',
-        command: ': after Ctrl-C',
-        compose: 'exit 0; nothing running',
-        shoal: 'exit 0; worker (new) running',
-      },
-    ],
+    says: '`up` starts the new container first if a service takes requests, so two versions briefly run side by side.',
+    scripts: ['up-order'],
+    allows: (seen) => deploys(seen) && seen.definition.ports !== undefined && is(seen, 'overlap', '', 'yes'),
   },
   {
-    what: '`up` uses newer images unless you pass `--pull missing`',
-    reason: 'because `pull` only checks that they exist',
-    seen: [
-      {
-        script: 'moved-tag',
-        command: '$COMPOSE up -d db',
-        compose: 'exit 0; db, web running',
-        shoal: 'exit 0; db (new), web running',
-      },
-    ],
+    says: '`up` replaces containers whose read-only project files have changed, because programs read their settings at the start.',
+    scripts: ['restart-edited'],
+    allows: isReplacedForFiles,
   },
   {
-    what: '`down -v` asks first and needs `--yes` in scripts',
-    reason: 'because it deletes data on all hosts',
-    seen: [
-      {
-        script: 'down-volumes',
-        command: '$COMPOSE down -v',
-        compose: 'exit 0; nothing running',
-        shoal: 'exit 2; app running',
-      },
-    ],
+    says: '`up` uses newer images unless you pass `--pull missing`, because `pull` only checks that they exist.',
+    scripts: ['moved-tag'],
+    allows: (seen) => has(seen.earlier.at(-1) ?? seen, '--pull missing') && is(seen, 'started', '', 'new'),
   },
   {
-    what: '`restart` refuses if you edited a file that `up` copied to the hosts',
-    reason: "so an outdated checkout can't change production",
-    seen: [
-      {
-        script: 'restart-edited',
-        command: '$COMPOSE restart app',
-        compose: 'exit 0; app (new) running',
-        shoal: 'exit 1; app running',
-      },
-    ],
+    says: 'Only `up` repeats a finished job, in a new container, if you name it, change it or give it a bind mount.',
+    scripts: ['jobs'],
+    allows: isFinishedJob,
   },
   {
-    what: '`restart` creates new containers and each replica has its own volumes',
-    reason: 'since containers may run on any host',
-    seen: [
-      {
-        script: 'restart',
-        command: '$COMPOSE exec -T web ls /tmp',
-        compose: 'exit 0; scratch',
-        shoal: 'exit 0;',
-      },
-      {
-        script: 'up-scale',
-        command: '$COMPOSE exec -T --index 2 db ls /data',
-        compose: 'exit 0; mark',
-        shoal: 'exit 0;',
-      },
-    ],
+    says: "Ctrl-C only detaches from `up`, so a cancelled CI job can't stop production.",
+    scripts: ['up-attached'],
+    allows: (seen) => has(seen, 'interrupt') && is(seen, 'running', '', 'yes'),
   },
   {
-    what: '`run` never updates a dependency and always removes its container',
-    reason: "since it's a one-off",
-    seen: [
-      {
-        script: 'run-dependencies',
-        command: 'DB_RELEASE=2 $COMPOSE run --rm web true',
-        compose: 'exit 0; db (new) running',
-        shoal: 'exit 0; db running',
-      },
-      {
-        script: 'run-dependencies',
-        command: '$COMPOSE run worker true && $COMPOSE ps -a -q worker | wc -l',
-        compose: 'exit 0; 1',
-        shoal: 'exit 0; 0',
-      },
-    ],
+    says: '`down -v` asks first and needs `--yes` in scripts, because it deletes data on all hosts.',
+    scripts: ['down-volumes'],
+    allows: (seen) => seen.command.endsWith('down -v') && isRefused(seen, '2'),
   },
   {
-    what: '`cp` needs a running container',
-    reason: 'so use `run` for stopped services',
-    seen: [
-      {
-        script: 'cp',
-        command: '$COMPOSE cp site/css/main.css db:/data/copied',
-        compose: 'exit 0;',
-        shoal: 'exit 1;',
-      },
-    ],
+    says: 'Each replica has its own volumes, since it may run on any host.',
+    scripts: ['up-scale'],
+    allows: (seen) => has(seen, '--index 2') && has(seen, '/data') && seen.fact === 'output' && seen.shoal === '',
   },
   {
-    what: 'Other commands and some flags, such as `run -v`, are refused before anything changes',
-    reason: 'mostly because they assume a single host',
-    seen: [
-      refused('RELEASE=2 $COMPOSE up -d --no-recreate'),
-      refused('$COMPOSE exec -d app true'),
-      refused('$COMPOSE run --rm -v $PWD:/src app true'),
-      refused('$COMPOSE ps --format json'),
-      refused('$COMPOSE top'),
-      refused('$COMPOSE down --rmi local', 'exit 0; nothing running'),
-    ],
+    says: "`run` never updates a dependency and always removes its container, since it's a one-off.",
+    scripts: ['run-dependencies'],
+    isLasting: true,
+    allows(seen) {
+      const hasRun = seen.earlier.some((step) => factOf(step, 'started', seen.service));
+      const isKept = is(seen, 'started', 'new', '') || is(seen, 'started', 'new', 'again');
+      return has(seen, 'run') && ((hasRun && isKept) || (has(seen, 'ps -a') && is(seen, 'output', '1', '0')));
+    },
   },
   {
-    what: 'A wrong command line exits with code 2',
-    reason: 'so you can tell it from a failure',
-    seen: [misused('$COMPOSE up -d --typo'), misused('$COMPOSE typo'), misused('$COMPOSE exec app')],
+    says: '`cp` needs a running container, so use `run` for stopped services.',
+    scripts: ['cp'],
+    allows: (seen) => has(seen, 'cp') && has(seen.earlier.at(-1) ?? seen, 'stop') && is(seen, 'exit', '0', '1'),
+  },
+  {
+    says: 'Other commands and some flags, such as `exec -d`, are refused with exit code 2, like a wrong command line.',
+    scripts: ['refused'],
+    allows: (seen) =>
+      (seen.step.verb === 'fails' || has(seen, '--no-recreate', 'exec -d', 'top', '--rmi')) && isRefused(seen, '2'),
   },
 ];

@@ -1,26 +1,29 @@
-// Plays the scripts in scripts/ with the real Compose or with shoal, each on a host of its own. observe.sh has their verbs.
-import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
+// Plays scripts with the real Compose or with shoal, each on a host of its own. observe.sh has their verbs.
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { type Bed, prepareImages, raiseBed } from '../../../hosts/bed.ts';
 import { COMPOSE } from '../../../hosts/compose.ts';
 import { registryOf } from '../../../hosts/registry.ts';
 import { cli, freeName, mesh } from '../../../hosts/scenario.ts';
+import { readSteps, type Step } from './steps.ts';
 
 const FOLDER = join(import.meta.dirname, 'scripts');
 const REGISTRY_PORT = 5000;
+/** Each script gets a $PORT of its own to publish. */
+const FIRST_PORT = 8000;
 const MAX_SCRIPT_MS = 240_000;
 
-/** The name of a script is also that of its project, and its first line is its title. */
-export const SCRIPTS = readdirSync(FOLDER).map((file) => ({
-  name: basename(file, '.sh'),
-  title: /^# (.*)/.exec(readFileSync(join(FOLDER, file), 'utf8'))?.[1],
-}));
-
-export interface Step {
-  verb: string;
-  command: string;
-  result: string;
+export interface Script {
+  /** also the name of its project, so a player takes each name only once */
+  name: string;
+  /** its first line is a comment with its title */
+  text: string;
 }
+
+export const SCRIPTS: Script[] = readdirSync(FOLDER).map((file) => ({
+  name: basename(file, '.sh'),
+  text: readFileSync(join(FOLDER, file), 'utf8'),
+}));
 
 export interface Played {
   /** not 0 if the script broke off */
@@ -31,13 +34,8 @@ export interface Played {
 }
 
 export interface Player {
-  play(script: string): Promise<Played>;
+  play(script: Script): Promise<Played>;
   down(): Promise<void>;
-}
-
-function stepOf(line: string): Step {
-  const [verb = '', command = '', ...result] = line.split('\t');
-  return { verb, command, result: result.join('\t').trim() };
 }
 
 /** `remove` ends a project, so that its containers and network do not burden the later scripts. */
@@ -51,13 +49,17 @@ async function playerOn(
   const env = { ...variables, HOME: home, DOCKER_BUILDKIT: '0', REGISTRY_PORT: String(REGISTRY_PORT) };
   await registryOf(bed, REGISTRY_PORT).start();
 
-  async function play(script: string): Promise<Played> {
-    const cwd = join(home, script);
+  let nextPort = FIRST_PORT;
+
+  async function play({ name, text }: Script): Promise<Played> {
+    const cwd = join(home, name);
     mkdirSync(cwd, { recursive: true });
-    const argv = ['bash', join(import.meta.dirname, 'observe.sh'), join(FOLDER, `${script}.sh`)];
-    const { code, stdout, stderr } = await bed.exec(1, argv, { cwd, env, timeoutMs: MAX_SCRIPT_MS });
-    await remove(script);
-    return { code, steps: stdout.split('\n').filter(Boolean).map(stepOf), log: stderr };
+    writeFileSync(`${cwd}.sh`, text);
+    const argv = ['bash', join(import.meta.dirname, 'observe.sh'), `${cwd}.sh`];
+    const options = { cwd, env: { ...env, PORT: String(nextPort++) }, timeoutMs: MAX_SCRIPT_MS };
+    const { code, stdout, stderr } = await bed.exec(1, argv, options);
+    await remove(name);
+    return { code, steps: readSteps(stdout), log: stderr };
   }
   return { play, down: () => bed.down() };
 }

@@ -1,8 +1,10 @@
-# a mounted file is edited, and its service restarted
-echo one >app.conf
-app 'volumes: [./app.conf:/app.conf:ro]'
+# a mounted file is edited or replaced, and its service restarted
+create app.conf
+app 'volumes: [./app.conf:/project/app.conf:ro]'
 does '$COMPOSE up -d'
-echo two >app.conf
+does 'edit app.conf'
 does '$COMPOSE restart app'
-$COMPOSE up -d app
-prints '$COMPOSE exec -T app cat /app.conf'
+does 'replace app.conf'
+does '$COMPOSE restart app'
+does '$COMPOSE up -d'
+prints '$COMPOSE exec -T app cat /project/app.conf'

@@ -1,4 +1,3 @@
 # `up` follows the logs until Ctrl-C
 shop
-prints 'interrupt "worker is up" $COMPOSE up worker; echo $?'
-does ': after Ctrl-C'
+shows 'interrupt "worker is up" $COMPOSE up worker; echo $?'
