@@ -11,6 +11,7 @@ import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import { isStopped, wantedClaims } from './rollout-rows.ts';
 import { specifiedSlots } from './slots.ts';
+import { isProvenHealthy } from './unchecked.ts';
 
 interface Unmet extends Awaited {
   /** the awaited release has failed for good, so only an operator can end the wait */
@@ -58,7 +59,9 @@ function isMet(state: State, claim: ClaimEntry, condition: Condition): boolean {
   if (condition === 'service_completed_successfully') return finished && exitCode === 0;
   if (finished) return condition === 'service_started';
   const isUp =
-    condition === 'service_healthy' ? run === RUN.healthy : run >= RUN.started && container !== null;
+    condition === 'service_healthy'
+      ? run === RUN.healthy && isProvenHealthy(state, claim)
+      : run >= RUN.started && container !== null;
   return isUp && claimStatus(state, claim).counts;
 }
 

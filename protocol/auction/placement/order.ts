@@ -26,12 +26,15 @@ export interface Order {
   standings: Map<string, Standing>;
   /** ids of the services whose next release may wait, each with what it waited for at the last look; undefined: not looked at yet */
   releases: Map<string, ReasonOf<'waits-for'> | null | undefined>;
+  /** by the id of a dependency: from when each of its containers without a health check counts as healthy */
+  healthyAt: Map<string, ReadonlyMap<string, Millis>>;
 }
 
 export const createOrder = (): Order => ({
   dependants: new Map(),
   standings: new Map(),
   releases: new Map(),
+  healthyAt: new Map(),
 });
 
 /** The services of one deploy have all arrived after this time, unless some were removed. */

@@ -20,6 +20,7 @@ import { claimStatus } from '../claims/status.ts';
 import type { Standing } from './order.ts';
 import { wantedClaims } from './rollout-rows.ts';
 import { desiredSlots, publishedClaim, specifiedSlots, viewSlot } from './slots.ts';
+import { isProvenHealthy, watchUnchecked } from './unchecked.ts';
 
 /**
  * Stores a service that was read anew, and records its dependencies. Otherwise it would wait for them for
@@ -38,7 +39,8 @@ export function noteDependencies(
   before: Service | undefined,
   after: Service | undefined,
 ): void {
-  const { dependants } = state.order;
+  const { dependants, healthyAt } = state.order;
+  if (before && !after) healthyAt.delete(before.id);
   if (!sameValue(before?.dependsOn, after?.dependsOn)) {
     const [former, present] = [before, after].map((one) =>
       (one?.dependsOn ?? []).map(({ service }) => service),
@@ -61,6 +63,9 @@ const REMOVED: Standing = {
   isUpdating: false,
 };
 
+const asksHealth = (asked: readonly Dependency[]): boolean =>
+  asked.some(({ condition }) => condition === 'service_healthy');
+
 /**
  * Recomputes which conditions the named service meets. If they have changed, the services that wait for it
  * are evaluated.
@@ -78,6 +83,7 @@ export function refreshStanding(state: State, name: string): void {
   const asked = [...waiting]
     .flatMap((id) => state.services.get(id)?.dependsOn ?? [])
     .filter((one) => one.service === name);
+  if (asksHealth(asked)) watchUnchecked(state, name);
   const standing = service ? standingOf(state, service, asked) : former && REMOVED;
   if (!standing || sameValue(former, standing)) return;
   standings.set(name, standing);
@@ -100,7 +106,11 @@ function standingOf(state: State, service: Service, asked: readonly Dependency[]
     slots.length === 0 ||
     slots.some((slot) => {
       const claim = publishedClaim(state, slot);
-      return claim !== undefined && isOfPresentStart(state, claim);
+      return (
+        claim !== undefined &&
+        isOfPresentStart(state, claim) &&
+        (!asksHealth(asked) || isProvenHealthy(state, claim))
+      );
     });
   return {
     service_started: isHealthy || slots.some((slot) => hasStarted(state, slot)),

@@ -5,6 +5,7 @@
 
 import { unmetOf } from '../../auction/placement/awaited.ts';
 import { hasRun, waitFor } from '../../auction/placement/order.ts';
+import { watchUnchecked } from '../../auction/placement/unchecked.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { readDependsOn } from '../../base/formats/depends-on.ts';
 import { DEPENDS_ON_LABEL, STOPPED_LABEL } from '../../base/formats/labels.ts';
@@ -138,6 +139,8 @@ export function advanceReleases(state: State): void {
       releases.delete(id);
       continue;
     }
+    for (const awaited of next.awaits)
+      if (awaited.condition === 'service_healthy') watchUnchecked(state, awaited.service);
     const unmet = unmetOf(state, next);
     if (!next.spec) noteAwaited(state, id, before, unmet && waitFor(unmet));
     // Rows of a newer command may be on their way to a host that has just started.

@@ -15,6 +15,7 @@ export const copyOf = (state: State): State => ({
   order: {
     standings: new Map(state.order.standings),
     releases: new Map(state.order.releases),
+    healthyAt: new Map(state.order.healthyAt),
     dependants: new Map([...state.order.dependants].map(([name, ids]) => [name, new Set(ids)])),
   },
   openSlots: new Map(state.openSlots),

@@ -274,3 +274,25 @@ it('a service that was removed keeps nobody waiting, even if no agent remembers 
   commandOk(mesh, h1, { command: 'scale', service: 'web', replicas: 2 });
   runUntilTrue(mesh, 70_000, () => tasks(h1).join() === 'web.1 running,web.2 running');
 });
+
+it.each([
+  ['first deploy', 0],
+  ['update', 1],
+])('a dependency without a health check is only healthy once it has stayed up: %s', (_, before) => {
+  const images = (name: string) => (name === 'db:broken' ? { exitMs: 400, exitCode: 1 } : {});
+  const mesh = readyMesh(1, { image: images });
+  const release = (tag: string): void => {
+    const db = serviceSpec('db', 1, { TaskTemplate: { ContainerSpec: { Image: `db:${tag}` } } });
+    const web = after('web', 'db:service_healthy', {
+      TaskTemplate: { ContainerSpec: { Image: `web:${tag}` } },
+    });
+    deploy(mesh, hostOf(mesh, 1), db, web);
+    runFor(mesh, 20_000);
+  };
+  if (before > 0) release('1');
+  release('broken');
+  expect(startsOf(mesh, 'db')).toBeGreaterThan(before);
+  expect(startsOf(mesh, 'web')).toBe(before);
+  release('2');
+  expect(startsOf(mesh, 'web')).toBe(before + 1);
+});
