@@ -13,6 +13,7 @@ import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
 import { followAll } from '../../follow/wait/changes.ts';
 import type { Project } from './project.ts';
+import { hasContainers } from './tasks.ts';
 
 export interface Idle {
   /** the part of the files with the dependencies that the stack lacks */
@@ -26,7 +27,7 @@ export async function findIdle(context: Context, project: Project, name: string)
   const { stack, services, named } = await project.load({ only: [name] });
   const needed = services.map(({ Name }) => Name).filter((one) => !named.includes(one));
   const { data } = await context.call('GET /services', {});
-  const held = data.filter((one) => one.stack === stack && needed.includes(one.name));
+  const held = data.filter((one) => one.stack === stack && needed.includes(one.name) && hasContainers(one));
   const stopped = held.filter((one) => one.stopped).map((one) => one.name);
   const lacking = needed.filter((one) => held.every((other) => other.name !== one));
   if (lacking.length === 0) return stopped.length > 0 ? { missing: null, stopped } : null;

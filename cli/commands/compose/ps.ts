@@ -9,7 +9,7 @@ import { taskTable } from '../../follow/task-table.ts';
 import { containerOf, detailOf, stateOf } from './containers.ts';
 import type { Project } from './project.ts';
 import { SERVICES, type Subcommand, showLines } from './subcommand.ts';
-import { hasExited, isUp, tasksOf } from './tasks.ts';
+import { hasContainers, hasExited, isUp, tasksOf } from './tasks.ts';
 
 interface Options {
   all?: boolean;
@@ -76,7 +76,7 @@ async function list(context: Context, project: Project, named: string[], options
     return all || (quiet || options.services ? isUp(task) : task.state !== 'finished');
   };
   await project.announce();
-  const services = await servicesOf(context, project, named, options);
+  const services = (await servicesOf(context, project, named, options)).filter(hasContainers);
   const envelope = await tasksOf(context, services, all || statuses.includes('exited'));
   const tasks = envelope.data.filter((task) => isShown(task) && !(isJson && isReplaced(task, envelope.data)));
   const withTasks = services.filter(({ id }) => tasks.some(({ serviceId }) => serviceId === id));

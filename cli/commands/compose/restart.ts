@@ -11,6 +11,7 @@ import type { Context } from '../../connection/context.ts';
 import { refuseBesideCompose } from './beside-compose.ts';
 import type { Project } from './project.ts';
 import { NO_GRACE_PERIOD, SERVICES, type Subcommand } from './subcommand.ts';
+import { hasContainers } from './tasks.ts';
 
 interface Options {
   /** false with --no-deps */
@@ -43,10 +44,10 @@ async function restartNamed(
 ): Promise<number> {
   await project.announce();
   await refuseBesideCompose(context, project);
-  const meant = await project.deployed(named);
+  const meant = (await project.deployed(named)).filter(hasContainers);
   if (meant.length === 0) context.tell('note: there is nothing to restart');
   const names = meant.map(({ name }) => name);
-  const others = (await project.deployed()).filter(({ name }) => !names.includes(name));
+  const others = (await project.deployed()).filter((one) => hasContainers(one) && !names.includes(one.name));
   const target = {
     names,
     named: named.length > 0 ? names : [],

@@ -1,5 +1,6 @@
-/** `shoal compose rm [SERVICE...]`: removes the containers of stopped services, so that their next start creates new ones. */
+/** `shoal compose rm [SERVICE...]`: removes the containers of stopped and finished services, so that the next `up` begins anew. */
 
+import type { ServiceInfo, TaskInfo } from '../../../protocol/base/contract/api.ts';
 import { stopAll } from '../../actions/services/stop.ts';
 import { EXIT } from '../../base/failure.ts';
 import { ask } from '../../connection/confirm.ts';
@@ -7,11 +8,18 @@ import { type Context, show } from '../../connection/context.ts';
 import { refuseBesideCompose } from './beside-compose.ts';
 import type { Project } from './project.ts';
 import { SERVICES, type Subcommand, showLines } from './subcommand.ts';
+import { tasksOf } from './tasks.ts';
 
 interface Options {
   force?: boolean;
   yes?: boolean;
   stop?: boolean;
+}
+
+/** Only a task that will not be restarted has an exit code. */
+function hasFinished({ id, schedule }: ServiceInfo, tasks: TaskInfo[]): boolean {
+  const own = tasks.filter(({ serviceId }) => serviceId === id);
+  return !schedule && own.length > 0 && own.every(({ exitCode }) => typeof exitCode === 'number');
 }
 
 async function removeNamed(
@@ -23,13 +31,16 @@ async function removeNamed(
   await project.announce();
   await refuseBesideCompose(context, project);
   const services = await project.deployed(named);
-  const names = services.filter(({ stopped }) => stopped || options.stop).map(({ name }) => name);
+  const { data: tasks } = await tasksOf(context, services);
+  const names = services
+    .filter((one) => one.stopped || options.stop || hasFinished(one, tasks))
+    .map(({ name }) => name);
   if (names.length === 0) {
     context.tell('note: there are no stopped services, so nothing was removed');
     showLines(context, []);
     return EXIT.done;
   }
-  const loss = `removes the containers of ${names.join(', ')}, with their logs and the files outside their volumes`;
+  const loss = `removes the containers of ${names.join(', ')}, with their logs and the files outside their named volumes and bind mounts`;
   if (!options.force && !options.yes && !(await ask(context, loss, `This ${loss}. Continue?`))) {
     context.tell('nothing was removed');
     return EXIT.failed;
@@ -43,7 +54,7 @@ async function removeNamed(
 }
 
 export const rm: Subcommand = {
-  summary: 'remove the containers of stopped services',
+  summary: 'remove the containers of stopped and finished services',
   refused: {
     '-v, --volumes':
       'get new anonymous volumes with `shoal compose up -V`, or delete volumes with `shoal compose down -v`',

@@ -5,7 +5,7 @@ import { startAll } from '../../actions/services/start.ts';
 import type { Context } from '../../connection/context.ts';
 import type { Project } from './project.ts';
 import { SERVICES, type Subcommand, waitTimeoutOption } from './subcommand.ts';
-import { notDeployed } from './tasks.ts';
+import { hasContainers, notDeployed } from './tasks.ts';
 
 interface Options {
   waitTimeout?: number;
@@ -18,7 +18,7 @@ async function startNamed(
   { waitTimeout }: Options,
 ): Promise<number> {
   await project.announce();
-  const services = await project.deployed(named);
+  const services = (await project.deployed(named)).filter(hasContainers);
   const missing = named.filter((name) => !services.map(shortNameOf).includes(name));
   if (services.length === 0 || missing.length > 0) throw notDeployed(project, missing);
   const names = services.map(({ name }) => name);

@@ -24,6 +24,9 @@ export async function tasksOf(
   return { ...envelope, data };
 }
 
+/** As in Compose, only `up` and `run` bring back a service whose containers `rm` has removed. */
+export const hasContainers = ({ hasNoContainers }: ServiceInfo): boolean => !hasNoContainers;
+
 export function notDeployed(project: Project, named: readonly string[]): CommandError {
   const what =
     named.length > 0

@@ -56,6 +56,8 @@ export interface ServiceInfo {
   notListening?: string;
   /** only after `shoal stop`: `stopping` until the live hosts have ended its tasks; `desired` is 0 */
   stopped?: 'stopping' | 'stopped';
+  /** only with `stopped`: `shoal compose rm` has removed its containers */
+  hasNoContainers?: boolean;
   /** only with `stopped`: hosts that do not answer, so that its tasks may run on there */
   mayRunOn?: string[];
   /** only for a service of a clone: the original stack */

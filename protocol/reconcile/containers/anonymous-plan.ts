@@ -31,7 +31,7 @@ export function anonymousPlan(state: State, service: Service, { slot, generation
   return { inherited, mayKeep, ...(isFirst && composeOf(service, slotIndex(slot))) };
 }
 
-/** True if `up -V` has asked for the version that the service has now. Later releases and rollbacks hand volumes over as usual. */
+/** True if `up -V`, or a deploy after `compose rm`, has asked for the version that the service has now. Later releases and rollbacks hand volumes over as usual. */
 function renewsAnonymous({ table }: State, service: Service): boolean {
   const asked = groupRow(table, service.id, RENEWAL_GROUP)?.body.value;
   return asked !== undefined && !service.back && asked === releaseOf({ ...service, next: undefined });

@@ -9,6 +9,7 @@ import { updatedBefore } from '../../auction/placement/standings.ts';
 import { isStopping, silentAtWork } from '../../auction/placement/stopping.ts';
 import type { ServiceDetail, ServiceInfo, TaskInfo } from '../../base/contract/api.ts';
 import { digestOf, withoutDigest } from '../../base/formats/image-name.ts';
+import { hasNoContainers } from '../../base/formats/stop.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isoText, type Millis } from '../../base/time.ts';
@@ -69,6 +70,7 @@ export function serviceInfo(state: State, service: Service): ServiceInfo {
       stopped: isStopping(state, service) ? 'stopping' : 'stopped',
       mayRunOn: silentAtWork(state, service),
     }),
+    ...(hasNoContainers(service.spec) && { hasNoContainers: true }),
     ...shutPortsOf(state, service),
     ...trialInfo(state, service),
     ...notListeningOf(state, service, views),

@@ -127,7 +127,7 @@ describe.skipIf(!available().ok)('the folders of hosts', () => {
     expect(files).toContain('mark\nhush\nrestored\nsecond');
 
     await compose('rm -sf');
-    await compose('start');
+    await compose('up -d');
     await compose('exec -T app test ! -e /mark');
     await compose('stop');
     await sh('docker container prune -f');

@@ -5,6 +5,7 @@ import { formerInSlot, keepsData, wantedClaims } from '../../../auction/placemen
 import { lastingSlots } from '../../../auction/placement/slots.ts';
 import type { DeployResult, Wanted } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { hasNoContainers } from '../../../base/formats/stop.ts';
 import type { Command, Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import type { Hlc } from '../../../base/time.ts';
@@ -46,6 +47,7 @@ export function withRerun(state: State, held: Service | undefined, spec: Service
 
 /** True if a deploy asks for new containers of a service, even if its specification is unchanged. */
 export function isRenewed(state: State, command: Deploy, held: Service, spec: ServiceSpec): boolean {
+  if (hasNoContainers(held.spec)) return true;
   const isNamed = command.named?.includes(spec.Name);
   if (command.renew && (isNamed ?? true)) return true;
   if (command.rerun && isNamed) return hasFinished(state, held);
@@ -106,7 +108,7 @@ function completeResults(state: State, command: Command, answer: unknown): void 
     if (
       isNew &&
       command.command === 'deploy' &&
-      command.renewAnonymous &&
+      (command.renewAnonymous || hasNoContainers(state.services.get(result.id)?.spec)) &&
       command.services.some(({ Name }) => Name === after.ownName)
     )
       writeGroup(state, result.id, RENEWAL_GROUP, result.release);

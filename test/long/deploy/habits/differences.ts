@@ -44,28 +44,49 @@ function isRefused({ step, earlier, service }: Seen, code: string): boolean {
   return factOf(step, 'exit') === code && isAsBefore && factOf(step, 'started', service) === '';
 }
 
-/** True if a read-only project path of the service has changed since a deploy last gave it a container. */
-function hasEditedFiles({ service, definition, earlier }: Seen): boolean {
-  const deployedAt = earlier.findLastIndex((step) => deploys(step) && factOf(step, 'started', service).includes('new'));
-  const paths = (definition.volumes ?? []).flatMap((mount) => /^\.\/([^:]+):.*:ro$/.exec(mount)?.[1] ?? []);
-  const edits = earlier.slice(deployedAt + 1).filter((step) => has(step, 'edit', 'replace'));
-  return edits.some(({ command }) => paths.some((path) => command.includes(path)));
+/** A read-only project path counts with any change, and a writable one only if it is replaced itself. */
+function changes(step: Step, mount: string): boolean {
+  const [, path, mode] = /^\.\/([^:]+):[^:]+:?(.*)$/.exec(mount) ?? [];
+  if (path === undefined) return false;
+  return mode === 'ro'
+    ? has(step, 'edit', 'replace') && step.command.includes(path)
+    : has(step, `replace ${path}`);
+}
+
+/** True if a mounted path of the service has changed since a deploy last gave it a container. */
+function hasChangedFiles({ service, definition, earlier }: Seen): boolean {
+  const deployedAt = earlier.findLastIndex(
+    (step) => deploys(step) && factOf(step, 'started', service).includes('new'),
+  );
+  return earlier
+    .slice(deployedAt + 1)
+    .some((step) => definition.volumes?.some((mount) => changes(step, mount)));
 }
 
 function isReplacedForFiles(seen: Seen): boolean {
-  const { fact, shoal, service, step, earlier } = seen;
-  if (fact === 'started') return deploys(seen) && hasEditedFiles(seen) && shoal === factOf(step, 'running', service).replaceAll('yes', 'new');
+  const { fact, shoal, definition, step, earlier } = seen;
+  if (fact === 'started') return deploys(seen) && hasChangedFiles(seen) && /^(new ?)+$/.test(shoal);
   // Compose's container goes on with the file that was replaced.
-  const sinceReplaced = [...earlier, step].slice(earlier.findLastIndex((one) => has(one, 'replace')));
-  return fact === 'files' && /^(current ?)+$/.test(shoal) && sinceReplaced.some(deploys);
+  const replacedAt = earlier.findLastIndex(
+    (one) => has(one, 'replace') && definition.volumes?.some((mount) => changes(one, mount)),
+  );
+  const isDeployed = replacedAt >= 0 && [...earlier.slice(replacedAt), step].some(deploys);
+  return fact === 'files' && isDeployed && /^(current ?)+$/.test(shoal);
 }
 
 function isFinishedJob(seen: Seen): boolean {
   const { service, definition, step } = seen;
-  const namesJob = Object.entries(step.services).some(([name, one]) => isJob(one) && has(seen, `restart ${name}`));
+  const namesJob = Object.entries(step.services).some(
+    ([name, one]) => isJob(one) && has(seen, `restart ${name}`),
+  );
   if (namesJob && is(seen, 'exit', '0', '1')) return true;
-  const hasBindMount = definition.volumes?.some((mount) => mount.startsWith('./'));
-  const runsAgain = deploys(seen) && (has(seen, service) || hasBindMount);
+  // These flags deploy the job without restarts, so the next `up` may have to change it back.
+  const lastRun = seen.earlier.findLast((one) => factOf(one, 'started', service));
+  const wasAborting =
+    lastRun && has(lastRun, service) && has(lastRun, '--exit-code-from', '--abort-on-container-exit');
+  if (wasAborting && deploys(seen) && is(seen, 'started', 'again', 'new')) return true;
+  const hasBindMount = definition.volumes?.some((mount) => mount.startsWith('./') && !mount.endsWith(':ro'));
+  const runsAgain = deploys(seen) && (has(seen, service) || hasBindMount || hasChangedFiles(seen));
   return isJob(definition) && is(seen, 'started', 'again', runsAgain ? 'new' : '');
 }
 
@@ -81,8 +102,8 @@ export const DIFFERENCES: readonly Difference[] = [
     allows: (seen) => deploys(seen) && seen.definition.ports !== undefined && is(seen, 'overlap', '', 'yes'),
   },
   {
-    says: '`up` replaces containers whose read-only project files have changed, because programs read their settings at the start.',
-    scripts: ['restart-edited'],
+    says: '`up` replaces containers whose read-only project files have changed, or whose mounted file was replaced.',
+    scripts: ['jobs', 'restart-edited', 'up-replaced-file'],
     allows: isReplacedForFiles,
   },
   {
@@ -91,7 +112,7 @@ export const DIFFERENCES: readonly Difference[] = [
     allows: (seen) => has(seen.earlier.at(-1) ?? seen, '--pull missing') && is(seen, 'started', '', 'new'),
   },
   {
-    says: 'Only `up` repeats a finished job, in a new container, if you name it, change it or give it a bind mount.',
+    says: 'Only `up` repeats a finished job, in a new container, if you name it, change it or give it a bind mount. Small read-only project paths only count when they change.',
     scripts: ['jobs'],
     allows: isFinishedJob,
   },
@@ -108,7 +129,8 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     says: 'Each replica has its own volumes, since it may run on any host.',
     scripts: ['up-scale'],
-    allows: (seen) => has(seen, '--index 2') && has(seen, '/data') && seen.fact === 'output' && seen.shoal === '',
+    allows: (seen) =>
+      has(seen, '--index 2') && has(seen, '/data') && seen.fact === 'output' && seen.shoal === '',
   },
   {
     says: "`run` never updates a dependency and always removes its container, since it's a one-off.",
@@ -123,12 +145,14 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     says: '`cp` needs a running container, so use `run` for stopped services.',
     scripts: ['cp'],
-    allows: (seen) => has(seen, 'cp') && has(seen.earlier.at(-1) ?? seen, 'stop') && is(seen, 'exit', '0', '1'),
+    allows: (seen) =>
+      has(seen, 'cp') && has(seen.earlier.at(-1) ?? seen, 'stop') && is(seen, 'exit', '0', '1'),
   },
   {
     says: 'Other commands and some flags, such as `exec -d`, are refused with exit code 2, like a wrong command line.',
     scripts: ['refused'],
     allows: (seen) =>
-      (seen.step.verb === 'fails' || has(seen, '--no-recreate', 'exec -d', 'top', '--rmi')) && isRefused(seen, '2'),
+      (seen.step.verb === 'fails' || has(seen, '--no-recreate', 'exec -d', 'top', '--rmi')) &&
+      isRefused(seen, '2'),
   },
 ];

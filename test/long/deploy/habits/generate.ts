@@ -90,7 +90,8 @@ function nextSteps(pick: Pick, services: Service[], at: number): string[] {
   if (kind === 'worker' && !volume) choices.push([does(`scale ${name}=${pick([0, 2, 2])}`)]);
   // With a second job, the result would depend on which of the two ends first.
   const isOnlyJob = kind === 'job' && (!after || services.filter((one) => one.kind === 'job').length === 1);
-  if (isOnlyJob) choices.push([does(`up ${pick([`--exit-code-from ${name}`, '--abort-on-container-exit'])} ${name}`)]);
+  if (isOnlyJob)
+    choices.push([does(`up ${pick([`--exit-code-from ${name}`, '--abort-on-container-exit'])} ${name}`)]);
   return pick(choices);
 }
 

@@ -24,7 +24,10 @@ function smallerThan({ services, steps }: Sequence): Sequence[] {
 }
 
 /** `sequence` must end with its failing step. */
-export async function shrink(sequence: Sequence, fails: (smaller: Sequence) => Promise<boolean>): Promise<Sequence> {
+export async function shrink(
+  sequence: Sequence,
+  fails: (smaller: Sequence) => Promise<boolean>,
+): Promise<Sequence> {
   const candidates = smallerThan(sequence);
   while (candidates.length > 0) {
     const tried = candidates.splice(0, MAX_TOGETHER);

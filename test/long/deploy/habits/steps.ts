@@ -10,12 +10,9 @@ export type Fact = 'exit' | 'output' | 'explained' | 'running' | 'started' | 'ov
 
 /** The keys of a service in compose.yaml that the differences depend on. */
 export interface Definition {
-  command?: string[];
-  restart?: string;
   labels?: { ends?: string };
   ports?: string[];
   volumes?: string[];
-  depends_on?: Record<string, unknown>;
 }
 
 export interface Step {
@@ -56,7 +53,11 @@ export function readSteps(report: string): Step[] {
     const services = parse(atob(file), { merge: true })?.services ?? {};
     const facts = lines
       .filter(([kind]) => kind === 'fact')
-      .map(([, service = '', fact, ...value]) => ({ service, fact: fact as Fact, value: value.join('\t').trim() }));
+      .map(([, service = '', fact, ...value]) => ({
+        service,
+        fact: fact as Fact,
+        value: value.join('\t').trim(),
+      }));
     const step = { verb, command, services, facts };
     const events = lines.filter(([kind]) => kind === 'event');
     for (const [service, own] of Map.groupBy(events, ([, name = '']) => name)) {
