@@ -63,6 +63,7 @@ it.concurrent.each([
   ['failure', '--abort-on-container-failure', 5],
   ['no-failure', '--abort-on-container-failure good', 0],
   ['cut-off', '--exit-code-from db db good', 143],
+  ['trapped', '--exit-code-from trapping trapping bad', 9],
   ['unknown', '--exit-code-from typo', 2],
   ['detached', '-d --exit-code-from good', 2],
   ['nowhere', '--wait-timeout 1 --exit-code-from lost lost', 1],
@@ -73,7 +74,14 @@ it.concurrent.each([
       profiles: ['x'],
       deploy: { placement: { constraints: ['node.labels.a==b'] } },
     });
-    const compose = project(name, { db, lost, good: running('true'), bad: running('sleep 1; exit 5') });
+    const trapping = running('trap "exit 9" TERM; while :; do sleep 0.1; done', { profiles: ['x'] });
+    const compose = project(name, {
+      db,
+      lost,
+      trapping,
+      good: running('true'),
+      bad: running('sleep 1; exit 5'),
+    });
     const ran = await compose(`up ${flags}`);
     expect(ran.code, ran.err).toBe(code);
   },

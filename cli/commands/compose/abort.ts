@@ -60,9 +60,9 @@ export const runningOnce = (spec: ServiceSpec): ServiceSpec => ({
 
 const hasEnded = ({ isFormer, exitCode }: TaskInfo): boolean => !isFormer && typeof exitCode === 'number';
 
-/** A task that has not ended is about to be stopped, which must not look like a success. */
+/** A task that never ran has no code, which must not look like a success. */
 function codeOf(task: TaskInfo | undefined): number {
-  const code = task?.exitCode ?? exitCodeOf('SIGTERM');
+  const code = task?.exitCode ?? task?.stopCode ?? exitCodeOf('SIGTERM');
   return code < 0 ? EXIT.failed : code;
 }
 
@@ -74,13 +74,13 @@ async function wantedNow(context: Context, specs: ServiceSpec[]): Promise<Wanted
   });
 }
 
-/** Until all services have started, the limits of a deploy apply. After that, they may run for any time. */
+/** Until all services have started, the limits of a deploy apply. After that, they may run for any time. Null: `codeFrom` has not ended yet. */
 async function untilExit(
   context: Context,
   specs: ServiceSpec[],
   abort: Abort,
   signal: AbortSignal,
-): Promise<number> {
+): Promise<number | null> {
   const { names, codeFrom, needsFailure, timeoutMs } = abort;
   const judge = createWait(await wantedNow(context, specs), { timeoutMs, monitorMs: 0 });
   for (let hasStarted = false; ; await sleep(POLL_MS, null, { signal })) {
@@ -96,7 +96,8 @@ async function untilExit(
     const cause = ended.find((task) => !isExpected(task));
     if (cause) {
       context.tell(`aborting, since ${cause.name} has ended: ${oneLine(cause.message ?? cause.state)}`);
-      return codeOf([cause, ...ended].find(({ service }) => !codeFrom || service === codeFrom));
+      const source = [cause, ...ended].find(({ service }) => !codeFrom || service === codeFrom);
+      return source ? codeOf(source) : null;
     }
     const { standings, isOver } = judge(performance.now(), { ...seen, ageOf });
     hasStarted ||= standings.every(({ isDone, isStopped }) => isDone && !isStopped);
@@ -118,5 +119,8 @@ export async function abortOnExit(
 ): Promise<number> {
   const code = await untilExit(context, specs, abort, signal);
   const stopped = await stopAll({ ...context, json: false, say: context.tell }, abort.names, {});
-  return code || stopped;
+  if (code !== null) return code || stopped;
+  const { data } = await context.call('GET /tasks', { query: { service: abort.codeFrom, all: true } });
+  const source = data.find((task) => hasEnded(task) || (!task.isFormer && task.stopCode !== undefined));
+  return codeOf(source) || stopped;
 }

@@ -43,9 +43,10 @@ function healthOf(task: TaskInfo): string {
 
 function statusOf(task: TaskInfo): string {
   const health = healthOf(task).replace('starting', 'health: starting');
+  const code = task.exitCode ?? task.stopCode;
   const texts = {
     running: health ? `Up (${health})` : 'Up',
-    exited: typeof task.exitCode === 'number' ? `Exited (${task.exitCode})` : 'Exited',
+    exited: code === undefined ? 'Exited' : `Exited (${code})`,
     restarting: 'Restarting',
     created: 'Created',
   };
@@ -56,7 +57,7 @@ function statusOf(task: TaskInfo): string {
 export function containerOf(task: TaskInfo, service: ServiceDetail, hasShortId: boolean) {
   const Publishers = isUp(task) ? publishersOf(task, service) : [];
   return {
-    ExitCode: task.exitCode ?? 0,
+    ExitCode: task.exitCode ?? task.stopCode ?? 0,
     Health: healthOf(task),
     Host: task.host ?? '',
     ID: task.containerId?.slice(0, hasShortId ? SHORT_ID_LENGTH : undefined) ?? '',

@@ -129,10 +129,7 @@ export const up: Subcommand = {
         "run new containers without restarts, stop all when one exits, and end with its exit code; an awaited job that succeeds doesn't count",
       )
       .option('--abort-on-container-failure', 'the same, but only for an exit code other than 0')
-      .option(
-        '--exit-code-from <service>',
-        'abort in that way, and end with the exit code of this service, or with 143 if it had to be stopped',
-      )
+      .option('--exit-code-from <service>', 'abort in that way, and end with the exit code of this service')
       .addOption(keepOrphansOption())
       .option('--remove-orphans', 'remove services that the compose files no longer have')
       // Messages of the agent advise the flag of `shoal deploy`.

@@ -145,7 +145,10 @@ function noteEnd(state: State, entry: ClaimEntry): void {
   const isRunning = [...state.local.containers.values()].some(
     (seen) => seen.claim === claim && seen.state === 'running',
   );
-  if (!isRunning) updateClaim(state, entry, { reason: { ...reason, hasEnded: true } });
+  if (isRunning) return;
+  const exitCode = state.local.containers.get(entry.body.container ?? '')?.exitCode;
+  const stopped = reason.kind === 'stopped' && exitCode !== undefined && { exitCode };
+  updateClaim(state, entry, { reason: { ...reason, hasEnded: true }, ...stopped });
 }
 
 /**

@@ -123,6 +123,8 @@ export interface TaskInfo {
   reserved?: Reserved;
   /** restarts since the task got its version, as its restart policy counts them */
   restarts?: number;
+  /** only while its service is stopped: the exit code of its container; absent before 0.6 */
+  stopCode?: number;
   /** only after a stop or a restart in place: a number that rises with each, and whether the task has kept its container */
   resumed?: { turn: number; isKept: boolean };
   /** only after a restart: when and how its last container has ended; `isClean`: with code 0, absent before 0.6 */

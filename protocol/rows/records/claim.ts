@@ -110,7 +110,7 @@ const shape = object({
   ran: flag,
   /** true if the task ended as its restart policy allows: it holds the slot and serves nothing */
   finished: flag,
-  /** the exit code of a finished task */
+  /** the exit code of a finished or stopped task */
   exitCode: optional(integer(-1, 0x7fffffff)),
   /** when a finished task ended; `since` also changes with each boot */
   endedAt: optional(time),

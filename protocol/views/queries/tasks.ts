@@ -131,6 +131,7 @@ function taskInfo(state: State, service: Service, entry: ClaimEntry): TaskInfo {
     ports: body.run >= RUN.started ? [...ports, ...shared] : ports,
     address: body.address,
     exitCode: body.finished ? (body.exitCode ?? -1) : null,
+    ...(body.reason?.kind === 'stopped' && body.exitCode !== undefined && { stopCode: body.exitCode }),
     isFormer: service.next?.spec !== undefined || !isWantedIn(state, service, row.id, row.group),
     hasHealthCheck: body.isChecked === true,
     ...(body.run === RUN.started && body.startLimitMs !== undefined && { startLimitMs: body.startLimitMs }),
