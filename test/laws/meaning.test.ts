@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { OF_RESETS } from '../../protocol/base/formats/word-lists.ts';
+import { lastEdit } from '../../protocol/model/services/last-edit.ts';
 import { backupServices } from '../../protocol/views/queries/backup.ts';
 import { stackConfig } from '../../protocol/views/queries/stacks.ts';
 import { renew } from '../../sim/faults/upgrade.ts';
@@ -86,6 +87,37 @@ it.each([true, false])('`once: %s` decides for both commands, in spite of the br
   deploy('shoal', once(isOn), 1);
   for (const family of ['shoal', 'compose'] as const)
     expect(deploy(family, once(isOn), 1).job).toMatchObject({ starts: isOn ? 0 : 1, notes: [] });
+});
+
+it('a service that has finished runs again once its file says `restart: always`', () => {
+  const { deploy } = openProject(PLAIN);
+  deploy('compose', {}, 1);
+  expect(deploy('compose', { task: { restart: 'always' } }, 1).task.starts).toBeGreaterThan(1);
+});
+
+const ROLLS_BACK = { deploy: { update_config: { failure_action: 'rollback' } } };
+const FOLLOWS = { depends_on: { aa: { condition: 'service_completed_successfully', restart: true } } };
+
+it.each([
+  ['the job', 0, { job: ROLLS_BACK }],
+  ['a follower with root access', 0, { worker: { ...ROLLS_BACK, ...FOLLOWS, privileged: true } }],
+  ['an ordinary follower', 1, { worker: { ...ROLLS_BACK, ...FOLLOWS } }],
+])("if %s may roll back, a deployer's deploy succeeds with %i runs of the job", (_, starts, shape) => {
+  const { deploy } = openProject(PLAIN);
+  deploy('shoal', shape, 1);
+  const { job } = deploy('shoal', shape, 1, CI);
+  expect([job.starts, job.notes.includes('skipped-job')]).toEqual([starts, starts === 0]);
+});
+
+it('storing the defaults of 0.5 is no edit of a service', () => {
+  const project = openProject(PLAIN, OF_0_5);
+  const { deploy, state } = project;
+  const edits = () => [...state().services.values()].map((one) => lastEdit(state().table, one));
+  deploy('shoal', {}, 1);
+  upgrade(project);
+  const before = edits();
+  deploy('shoal', {}, 1);
+  expect(edits()).toEqual(before);
 });
 
 it('a deployer repeats only the stored definition of a job with a bind mount', () => {

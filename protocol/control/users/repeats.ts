@@ -1,5 +1,6 @@
 /** A deployer may run an awaited job again that it may not change, but only with the stored definition (rule C67). */
 
+import type { User } from '../../base/contract/rights.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { asksRollback } from '../../model/services/history.ts';
@@ -7,12 +8,25 @@ import { NEXT_GROUP } from '../../model/services/next-release.ts';
 import { GROUPS, readService, type Service } from '../../model/services/read.ts';
 import type { Row } from '../../rows/records/row.ts';
 import { wantedSpec } from './grants.ts';
+import { whyBarred } from './host-access.ts';
 
 const OF_A_REPEAT: string[] = [GROUPS.task, GROUPS.monitor, NEXT_GROUP];
 
 function definitionOf(service: Service) {
   const spec = wantedSpec(service);
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate: 0 } };
+}
+
+const followersOf = ({ services }: State, { ownName }: Service): Service[] =>
+  [...services.values()].filter(({ dependsOn }) =>
+    dependsOn.some(({ service, restart }) => restart && service === ownName),
+  );
+
+/** False if a failure could roll back a service that this user may not change. */
+export function mayRepeat(state: State, user: User, job: Service): boolean {
+  const due = new Set([job]);
+  for (const held of due) for (const other of followersOf(state, held)) due.add(other);
+  return ![...due].some((held) => asksRollback(held.spec.UpdateConfig) && whyBarred(state, user, held));
 }
 
 /** Leaves out the rows that only repeat these jobs, or restart the services that follow them (rule C26). */
@@ -25,8 +39,7 @@ export function withoutRepeats(state: State, trial: State, jobs: readonly Servic
     // A failed run would bring back a former version.
     if (asksRollback(held.spec.UpdateConfig)) continue;
     repeated.add(held.id);
-    for (const other of state.services.values())
-      if (other.dependsOn.some(({ service, restart }) => restart && service === held.ownName)) due.add(other);
+    for (const other of followersOf(state, held)) due.add(other);
   }
   return rows.filter(({ id, group }) => !repeated.has(id) || !OF_A_REPEAT.includes(group));
 }

@@ -10,6 +10,7 @@ import { entriesOf, latest, type Table } from '../../rows/records/table.ts';
 import { rowSizeFault } from '../../rows/records/write.ts';
 import { isReadable } from './check.ts';
 import { previousVersion, withMade } from './history.ts';
+import { KEPT_GROUP } from './kept-defaults.ts';
 import { ORIGINS_GROUP } from './origins.ts';
 import { PLATFORMS_GROUP } from './platforms.ts';
 import { GROUPS, type Service } from './read.ts';
@@ -31,7 +32,7 @@ interface LastEdit {
 /** Describes the last change by an operator, with whatever client. */
 export function lastEdit(table: Table, { id, spec, back, alike, generation }: Service): LastEdit {
   const rows = entriesOf(table, 'service', id).filter(
-    ({ row }) => ![GROUPS.pin, ORIGINS_GROUP, PLATFORMS_GROUP, RUN_NOW_GROUP].includes(row.group),
+    ({ row }) => ![GROUPS.pin, KEPT_GROUP, ORIGINS_GROUP, PLATFORMS_GROUP, RUN_NOW_GROUP].includes(row.group),
   );
   const stamp = Math.max(...rows.map(({ row }) => row.hlc));
   if (back && back.at >= hlcWall(stamp))

@@ -23,6 +23,7 @@ import type { Step } from '../../guards/change.ts';
 import { addNotes } from '../../notes/findings.ts';
 import { wantedSpec } from '../../users/grants.ts';
 import { whyBarred } from '../../users/host-access.ts';
+import { mayRepeat } from '../../users/repeats.ts';
 
 const hasBindMount = (spec: ServiceSpec): boolean => foldersOf(spec).some(({ path }) => !isSystemPath(path));
 
@@ -51,22 +52,27 @@ function keptOf(state: State, { checkout = {} }: Deploy, held: Service, given: S
   return stillKept(former, given);
 }
 
-/** Says whether a finished service runs again because a bind mount may hold new work. `braked`: it would, but it may destroy data. */
+/**
+ * Says whether a finished service runs again because a bind mount may hold new work. `braked`: it would, but it may destroy data.
+ * `barred`: it would for an admin.
+ */
 export function repeatFor(
   state: State,
   command: Deploy,
   held: Service,
   spec: ServiceSpec,
-): 'yes' | 'no' | 'braked' {
+): 'yes' | 'no' | 'braked' | 'barred' {
   const once = spec.Labels?.[ONCE_LABEL];
   if (once === 'true' || !hasBindMount(spec)) return 'no';
-  const isAdmin = !limited(command.user);
+  const user = limited(command.user);
+  const isAdmin = !user;
   if (command.rerun && isAdmin) return 'yes';
   if (!isAwaitedJob(state, held)) return 'no';
-  if (once === 'false') return 'yes';
+  const due = isAdmin || mayRepeat(state, user, held) ? 'yes' : 'barred';
+  if (once === 'false') return due;
   if (!command.rerun && OF_RESETS.test(actionOf(held))) return 'braked';
   const { runs } = keptOf(state, command, held, spec);
-  return runs === undefined || (runs === 'repeated' && isAdmin) ? 'yes' : 'no';
+  return runs === undefined || (runs === 'repeated' && isAdmin) ? due : 'no';
 }
 
 /** Leaves the label of `shoal compose up` as it is stored, where this deploy may not change how the service restarts. */

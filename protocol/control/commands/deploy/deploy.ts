@@ -39,7 +39,7 @@ import { withDefaultPort } from './default-port.ts';
 import { refuseEarlyOnce, storeKept, withKeptRestart } from './defaults.ts';
 import { withFolders } from './folders.ts';
 import { recordHandovers } from './handovers.ts';
-import { hasLostPath, liveFolderNotes, storeOrigins } from './live-folders.ts';
+import { liveFolderNotes, needsRemount, storeOrigins } from './live-folders.ts';
 import { keptBy, refusePartial, shareAsInFile } from './partial.ts';
 import { settleTag } from './pin.ts';
 import { storePlatforms } from './platforms.ts';
@@ -203,7 +203,7 @@ function asStored(state: State, sent: ServiceSpec, command: Deploy, source: Sour
   };
   if (source.origin !== 'file') return step;
   const last =
-    held && (isRenewed(state, command, held, spec) || hasLostPath(state, command, held, spec))
+    held && (isRenewed(state, command, held, spec) || needsRemount(state, command, held, spec))
       ? renewed(state, held, spec)
       : withRerun(state, held, spec);
   // Docker's clients add the digest to each tag themselves, so only a file has a written image.

@@ -3,6 +3,7 @@
 import { runsToEnd } from '../../../auction/placement/former-runs.ts';
 import type { LiveFolder, ProjectFolder } from '../../../base/contract/local-files.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import type { LivePath } from '../../../base/engine.ts';
 import { withoutDevice } from '../../../base/formats/local-files.ts';
 import { limited } from '../../../base/formats/rights.ts';
 import type { Deploy } from '../../../base/input.ts';
@@ -13,7 +14,7 @@ import { hostName } from '../../../membership/verdict/view.ts';
 import { usesOf } from '../../../model/files/uses.ts';
 import { livePathOf, mountingTasks, originsOf, shows } from '../../../model/objects/files/live-path.ts';
 import { cloneOf } from '../../../model/services/options/clone.ts';
-import { ORIGINS_GROUP, type Origin } from '../../../model/services/origins.ts';
+import { ORIGINS_GROUP, type Origin, storedOrigins } from '../../../model/services/origins.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { rowSizeFault } from '../../../rows/records/write.ts';
@@ -68,14 +69,8 @@ export function storeOrigins(state: State, command: Deploy, id: string, step: St
   writeGroup(state, id, ORIGINS_GROUP, value);
 }
 
-/** True if a container has lost its path, as when the project has moved. It needs a successor even if the files are equal. */
-export function hasLostPath(
-  state: State,
-  { liveFolders = [], user }: Deploy,
-  held: Service,
-  spec: ServiceSpec,
-): boolean {
-  if (limited(user) || runsToEnd(state, held)) return false;
+/** True if a container has lost its path, as when the project has moved. */
+function hasLostPath(state: State, { liveFolders = [] }: Deploy, held: Service, spec: ServiceSpec): boolean {
   const mounted = mountingTasks(state, held).flatMap(({ paths }) => paths);
   return liveFolders.some(({ key, path, inode }) => {
     const use = usesOf(spec).find((one) => keyOf(one) === key);
@@ -83,6 +78,26 @@ export function hasLostPath(
       (live) => live.version === use?.id && !shows(live, { path, inode: withoutDevice(inode) }),
     );
   });
+}
+
+/** True if the deploy switches between a path of this host and its copy, and a container has the other. Those of 0.5 stay. */
+function switchesMount(state: State, command: Deploy, held: Service, spec: ServiceSpec): boolean {
+  const { liveFolders = [], copiedPaths = [] } = command;
+  const before = storedOrigins(state.table, held.id) ?? [];
+  const containers = mountingTasks(state, held).map(({ work }) => state.local.containers.get(work.container));
+  return [...liveFolders, ...copiedPaths].some((named) => {
+    const id = usesOf(spec).find((use) => keyOf(use) === named.key)?.id;
+    const mounts = liveFolders.includes(named);
+    if (!before.some(({ version, isMounted }) => version === id && isMounted !== mounts)) return false;
+    const isPath = ({ version, inode }: LivePath): boolean => version === id && inode !== null;
+    return containers.some((one) => one?.livePaths && one.livePaths.some(isPath) !== mounts);
+  });
+}
+
+/** True if the containers need successors even if the files are equal. */
+export function needsRemount(state: State, command: Deploy, held: Service, spec: ServiceSpec): boolean {
+  if (limited(command.user) || runsToEnd(state, held)) return false;
+  return hasLostPath(state, command, held, spec) || switchesMount(state, command, held, spec);
 }
 
 /** Says when a path that was mounted so far becomes a copy. */

@@ -5,6 +5,7 @@ import { formerInSlot, keepsData, wantedClaims } from '../../../auction/placemen
 import { lastingSlots } from '../../../auction/placement/slots.ts';
 import type { DeployResult, Wanted } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { FINISHES_LABEL } from '../../../base/formats/labels.ts';
 import { hasNoContainers } from '../../../base/formats/stop.ts';
 import type { Command, Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
@@ -45,11 +46,21 @@ export function withRerun(state: State, held: Service | undefined, spec: Service
   return hasFailed || isPutBack ? renewed(state, held, spec) : spec;
 }
 
+/** True if a task has finished for lack of `restart`, and the file now has that key. `always` changes nothing in the task template. */
+function isRevived(state: State, { services }: Deploy, held: Service, spec: ServiceSpec): boolean {
+  if (!held.spec.Labels?.[FINISHES_LABEL] || spec.Labels?.[FINISHES_LABEL]) return false;
+  if (!services.find(({ Name }) => Name === spec.Name)?.TaskTemplate.RestartPolicy) return false;
+  return lastingSlots(state, held).some((slot) =>
+    wantedClaims(state, held, slot).some(({ body }) => body.finished),
+  );
+}
+
 /** True if a deploy asks for new containers of a service, even if its specification is unchanged. */
 export function isRenewed(state: State, command: Deploy, held: Service, spec: ServiceSpec): boolean {
   if (hasNoContainers(held.spec)) return true;
   const isNamed = command.named?.includes(spec.Name);
   if (command.renew && (isNamed ?? true)) return true;
+  if (isRevived(state, command, held, spec)) return true;
   if (command.rerun && isNamed) return hasFinished(state, held);
   return repeatFor(state, command, held, spec) === 'yes' && hasFinished(state, held);
 }
@@ -63,7 +74,14 @@ export function dueJobs(state: State, command: Command): Service[] {
   );
 }
 
-/** Names each job that is not run again, because it seems to seed or reset data. `results` begin with those of `steps`. */
+const WHY_SKIPPED = {
+  braked:
+    'its name or command suggests that it seeds or resets data: write `x-shoal: {once: true}` to confirm that, or `false` to run it in each deploy',
+  barred:
+    'a failure could roll back a service that only an admin may change: have an admin deploy it, or remove `failure_action: rollback` from it and from the services that restart with it',
+};
+
+/** Names each job that is not run again, although its bind mount may hold new work. `results` begin with those of `steps`. */
 export function noteSkippedJobs(
   state: State,
   command: Deploy,
@@ -72,10 +90,12 @@ export function noteSkippedJobs(
 ): void {
   for (const [at, { held, spec }] of steps.entries()) {
     const { service, changed } = results[at]!;
-    if (!held || repeatFor(state, command, held, spec) !== 'braked') continue;
+    if (!held) continue;
+    const repeat = repeatFor(state, command, held, spec);
+    if (repeat === 'yes' || repeat === 'no') continue;
     if (makesVersion(changed) || !hasFinished(state, held)) continue;
     addNotes(results[at], 'skipped-job', [
-      `${service} is not run again for its bind mount, since its name or command suggests that it seeds or resets data: write \`x-shoal: {once: true}\` to confirm that, or \`false\` to run it in each deploy`,
+      `${service} is not run again for its bind mount, since ${WHY_SKIPPED[repeat]}`,
     ]);
   }
 }

@@ -34,11 +34,30 @@ it('a new host takes no replica while the path differs from its copy', () => {
   expect(seen()).toEqual(['new', 'new']);
 });
 
-it('equal files replace no container, whichever command sends them', () => {
+it.each([
+  ['deploy', 'up', 'new'],
+  ['up', 'deploy', 'first'],
+] as const)('after %s, %s decides what a task sees, even with equal files', (first, last, expected) => {
+  const { order, release, change, seen } = pathsMesh(1);
+  order(release(first));
+  order(release(last));
+  change('edit', 'new');
+  expect(seen()).toEqual([expected]);
+});
+
+it('the first origin of a service replaces no container', () => {
+  const { order, release, names } = pathsMesh(1);
+  order(release('laptop'));
+  const before = names();
+  for (const way of ['up', 'up', 'deploy', 'deploy'] as const) order(release(way));
+  expect(names()).toEqual(before);
+});
+
+it('equal files replace no container if the same command or another machine sends them', () => {
   const { order, release, names } = pathsMesh(1);
   order(release('up'));
   const before = names();
-  for (const way of ['up', 'deploy', 'laptop', 'up'] as const) order(release(way));
+  for (const way of ['up', 'laptop', 'up'] as const) order(release(way));
   expect(names()).toEqual(before);
 });
 
