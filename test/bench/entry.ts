@@ -18,6 +18,10 @@ import { shoalWith } from './peers/shoal.ts';
 
 const NAME = 'one.bench.test';
 const TURNS = 3;
+/** Single turns differ by a third, so one sample of a domain's ratio sums up this many. */
+const DOMAIN_TURNS = 14;
+const PORTS = { name: 443, caddy: 8443, haproxy: 9443 };
+const peer = shoalWith('--network', 'vxlan');
 const ONE = `
 services:
   web:
@@ -27,8 +31,26 @@ services:
     deploy: { placement: { constraints: [node.hostname == h2] } }
 `;
 
-export async function entry(bed: Bed, runs: number, figures: Figures): Promise<void> {
-  const [first, peer] = [bed.host(1), shoalWith('--network', 'vxlan')];
+export const entry = (bed: Bed, runs: number, figures: Figures): Promise<void> =>
+  withService(bed, async (task, cert) => {
+    for (let turn = 0; turn < runs * TURNS; turn++) await comparePort(bed, task, figures);
+    for (let run = 0; run < runs; run++) await compareDomain(bed, ['caddy', 'haproxy'], figures);
+    await lostByShoal(bed, cert, figures);
+    await tell(bed.host(1), 'rm', 'crowd_web');
+    await tell(bed.host(1), 'host', 'activate', 'h3');
+    await visitorsAfterLoss(bed, 'one_web', figures);
+    await peer.down(bed);
+    await lostBySwarm(bed, figures);
+  });
+
+/** Only the domain beside Caddy. The spread of the runs shows how steady the ratio is. */
+export const entryDomain = (bed: Bed, runs: number, figures: Figures): Promise<void> =>
+  withService(bed, async () => {
+    for (let run = 0; run < runs; run++) await compareDomain(bed, ['caddy'], figures);
+  });
+
+async function withService(bed: Bed, work: (task: string, cert: string) => Promise<void>): Promise<void> {
+  const first = bed.host(1);
   const dns = await startPublicDns(bed);
   try {
     dns.records.set(NAME, first.address);
@@ -40,13 +62,7 @@ export async function entry(bed: Bed, runs: number, figures: Figures): Promise<v
     await deploy(bed, 1, 'one', ONE);
     const task = (await tasksAt(first))[0]?.address ?? '';
     await startByHand(bed, task, own);
-    for (let turn = 0; turn < runs * TURNS; turn++) await takeTurn(bed, task, figures);
-    await lostByShoal(bed, own.cert, figures);
-    await tell(first, 'rm', 'crowd_web');
-    await tell(first, 'host', 'activate', 'h3');
-    await visitorsAfterLoss(bed, 'one_web', figures);
-    await peer.down(bed);
-    await lostBySwarm(bed, figures);
+    await work(task, own.cert);
   } finally {
     dns.close();
   }
@@ -63,40 +79,46 @@ async function startByHand(bed: Bed, task: string, own: ReturnType<typeof selfSi
   for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text);
   const script = 'cd "$0"; exec >/dev/null 2>&1; HOME=$0 "$1" run & haproxy -f haproxy.cfg &';
   ok(await bed.exec(1, ['sh', '-c', script, dir, CADDY]));
-  for (const port of [443, 8443, 9443])
+  for (const port of Object.values(PORTS))
     await until(`port ${port} answers`, HEAL_MS, () =>
       visit(address, `https://${NAME}:${port}`, { ca: own.cert }).catch(() => null),
     );
 }
 
-async function takeTurn(bed: Bed, task: string, figures: Figures): Promise<void> {
-  const measure = async (way: string, url: string, ...flags: string[]): Promise<number> => {
-    const told = ok(await bed.exec(1, ['wrk', '-t1', '-c16', '-d2', '--latency', ...flags, url]));
-    if (told.includes('Non-2xx')) throw new Error(`${url} answers with errors`);
-    const rate = Number(/Requests\/sec: +([\d.]+)/.exec(told)?.[1]);
-    const [, p99, unit] = /99% +([\d.]+)(\w+)/.exec(told) ?? [];
-    figures.add(way, '1/s', rate);
-    figures.add(`${way}_p99`, 'ms', Number(p99) * (unit === 'us' ? 0.001 : unit === 's' ? 1000 : 1));
-    return rate;
-  };
-  for (const [kind, ...flags] of [['requests'], ['connections', '-H', 'Connection: close']]) {
-    const port = await measure(`${kind}_port`, `http://${NAME}:8080/`, ...flags);
-    figures.add(
-      `${kind}_port_vs_direct`,
-      'ratio',
-      port / (await measure(`${kind}_direct`, `http://${task}/`, ...flags)),
-    );
+async function measure(
+  bed: Bed,
+  figures: Figures,
+  way: string,
+  url: string,
+  flags: string[],
+): Promise<number> {
+  const told = ok(await bed.exec(1, ['wrk', '-t1', '-c16', '--latency', ...flags, url]));
+  if (told.includes('Non-2xx')) throw new Error(`${url} answers with errors`);
+  const rate = Number(/Requests\/sec: +([\d.]+)/.exec(told)?.[1]);
+  const [, p99, unit] = /99% +([\d.]+)(\w+)/.exec(told) ?? [];
+  figures.add(way, '1/s', rate);
+  figures.add(`${way}_p99`, 'ms', Number(p99) * (unit === 'us' ? 0.001 : unit === 's' ? 1000 : 1));
+  return rate;
+}
+
+async function comparePort(bed: Bed, task: string, figures: Figures): Promise<void> {
+  const kinds = { requests: ['-d2'], connections: ['-d2', '-H', 'Connection: close'] };
+  for (const [kind, flags] of Object.entries(kinds)) {
+    const port = await measure(bed, figures, `${kind}_port`, `http://${NAME}:8080/`, flags);
+    const direct = await measure(bed, figures, `${kind}_direct`, `http://${task}/`, flags);
+    figures.add(`${kind}_port_vs_direct`, 'ratio', port / direct);
   }
-  // Steady load is meant, and an agent needs up to two seconds to notice that a domain is busy.
-  const measureWarm = async (way: string, url: string): Promise<number> => {
-    ok(await bed.exec(1, ['wrk', '-t1', '-c16', '-d2', url]));
-    return measure(way, url);
-  };
-  const name = await measureWarm('requests_name', `https://${NAME}/`);
-  for (const [peer, port] of Object.entries({ caddy: 8443, haproxy: 9443 }))
-    figures.add(
-      `requests_name_vs_${peer}`,
-      'ratio',
-      name / (await measureWarm(`requests_${peer}`, `https://${NAME}:${port}/`)),
-    );
+}
+
+async function compareDomain(bed: Bed, others: (keyof typeof PORTS)[], figures: Figures): Promise<void> {
+  const ways = ['name' as const, ...others];
+  const urlOf = (way: keyof typeof PORTS): string => `https://${NAME}:${PORTS[way]}/`;
+  const sums = { name: 0, caddy: 0, haproxy: 0 };
+  // This warms up the task and the proxies.
+  for (const way of ways) ok(await bed.exec(1, ['wrk', '-t1', '-c16', '-d1', urlOf(way)]));
+  for (let turn = 0; turn < DOMAIN_TURNS; turn++) {
+    for (const way of ways) sums[way] += await measure(bed, figures, `requests_${way}`, urlOf(way), ['-d1']);
+    ways.reverse();
+  }
+  for (const other of others) figures.add(`requests_name_vs_${other}`, 'ratio', sums.name / sums[other]);
 }

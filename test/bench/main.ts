@@ -17,7 +17,7 @@ import { DNS_TOOLS } from './dns/servers.ts';
 import { dns, dnsAlone } from './dns.ts';
 import { dockerApi } from './docker-api.ts';
 import { encrypt } from './encrypt.ts';
-import { entry } from './entry.ts';
+import { entry, entryDomain } from './entry.ts';
 import { createFigures, type Figures } from './figures.ts';
 import { idle } from './idle.ts';
 import { loss } from './loss.ts';
@@ -45,6 +45,8 @@ interface Bench {
 
 const NETWORK_TOOLS = { haproxy: 'haproxy', iperf3: 'iperf3', wrk: 'wrk' };
 
+const ENTRY_TOOLS = { caddy: 'caddy', haproxy: 'haproxy', openssl: 'openssl', wrk: 'wrk' };
+
 const BENCHES: Readonly<Record<string, Bench>> = {
   deploy: { run: deploy, hosts: 5 },
   stages: { run: stages, hosts: 5 },
@@ -61,11 +63,8 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   bulk: { run: bulk, hosts: 2, tools: { nc: 'netcat-openbsd' } },
   data: { run: data, large: largeData, hosts: 2, tools: DATA_TOOLS, images: ['postgres'] },
   'docker-api': { run: dockerApi, hosts: 3 },
-  entry: {
-    run: entry,
-    hosts: 3,
-    tools: { caddy: 'caddy', haproxy: 'haproxy', openssl: 'openssl', wrk: 'wrk' },
-  },
+  entry: { run: entry, hosts: 3, tools: ENTRY_TOOLS },
+  'entry-domain': { run: entryDomain, hosts: 2, isExtra: true, tools: ENTRY_TOOLS },
   dns: { run: dns, hosts: 1, tools: DNS_TOOLS },
   'dns-alone': { run: dnsAlone, hosts: 1, isExtra: true, tools: DNS_TOOLS },
 };

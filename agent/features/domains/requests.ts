@@ -1,6 +1,5 @@
 /** Counts the requests in the log of this host's proxy, and tells the core once a second (rule E11). */
 
-import { dirname } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { integer, list, object, text } from '../../../protocol/base/wire/shape.ts';
 import { MAX_PATHS, pathStarts, withoutIds } from '../../../protocol/network/domains/paths.ts';
@@ -9,7 +8,7 @@ import { everySeconds } from '../../base/system/periodic.ts';
 import { NOTHING, question } from '../../between/calls/question.ts';
 import type { Loop } from '../../loop/loop.ts';
 import { logTail } from './proxy/log-tail.ts';
-import { sampler } from './proxy/sampling.ts';
+import { lineWeigher } from './proxy/sampling.ts';
 import { rejectionFinder } from './rejections.ts';
 
 /** `ms`: the sum of the times until each answer began */
@@ -41,11 +40,11 @@ export function add(sums: Map<string, Totals>, { domain, all, failed, ms }: Tota
   sums.set(domain, { domain, all: sum.all + all, failed: sum.failed + failed, ms: sum.ms + ms });
 }
 
-function countPath(count: RequestCount, starts: readonly string[], hasFailed: boolean, weight: number): void {
+function countPath(count: RequestCount, starts: readonly string[], hasFailed: boolean): void {
   count.paths ??= {};
   for (const start of starts) {
     count.paths[start] ??= { good: 0, failed: 0 };
-    count.paths[start][hasFailed ? 'failed' : 'good'] += weight;
+    count.paths[start][hasFailed ? 'failed' : 'good'] += 1;
   }
 }
 
@@ -56,15 +55,18 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
   const working = new Set<string>();
   /** the domains that have been answered well */
   const served = new Set<string>();
-  let counts = new Map<string, RequestCount & { ms: number }>();
+  /** The core tests for significance, so it gets the lines of a fair sample, and no estimates. */
+  let counts = new Map<string, RequestCount>();
+  const estimates = new Map<string, Totals>();
   let recent: (Totals & { at: number })[] = [];
   let isBusy = false;
   const rejects = rejectionFinder();
-  const samples = sampler(dirname(path));
+  const weigh = lineWeigher();
 
   const tail = logTail(path, (line, isOld) => {
     const fields = Object(tryOr(null, () => JSON.parse(line)));
     const { domain, method = 'GET', path: asked, status, waited, duration } = fields;
+    const { weight, isFair } = weigh(fields);
     if (typeof domain !== 'string' || typeof status !== 'number') return;
     const place = domain + withoutIds(String(asked).split('/', 3).join('/'));
     const isOfTask = typeof waited === 'number';
@@ -74,24 +76,24 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     if (isSuccess) served.add(domain);
     if (working.size > MAX_PATHS) working.delete(working.values().next().value ?? '');
     if (isOld) return;
-    const weight = Number(fields.weight) || 1;
-    if (weight > 1) samples.noteSample(domain);
-    const count = counts.get(domain) ?? { ...NO_REQUESTS, ms: 0 };
-    counts.set(domain, count);
     const isRejected = isOfTask && rejects({ domain, method, path: asked, status }, performance.now());
     const isBadStatus = (status >= 500 && !UNSUPPORTED.includes(status)) || isRejected;
     const isError = isOfTask && isBadStatus;
     const isRegression = isError && working.has(place);
-    count.all += weight;
-    count.ms += isOfTask ? waited * weight : Number(duration) * 1_000 || 0;
-    if (status >= 500 || hasHung || (isRejected && !served.has(domain))) count.failed += 1;
-    if (isSuccess || isError) count.taskAnswers += weight;
+    const isFailure = status >= 500 || hasHung || (isRejected && !served.has(domain));
+    const ms = isOfTask ? waited : Number(duration) * 1_000 || 0;
+    add(estimates, { domain, all: weight, failed: isFailure ? weight : 0, ms: ms * weight });
+    if (!isFair) return;
+    const count = counts.get(domain) ?? { ...NO_REQUESTS };
+    counts.set(domain, count);
+    count.all += 1;
+    if (isFailure) count.failed += 1;
+    if (isSuccess || isError) count.taskAnswers += 1;
     if (isError) count.taskErrors += 1;
     if (isRegression) count.regressions += 1;
     if (isRegression && status >= 502 && status <= 504) count.gatewayRegressions += 1;
     const hasFailed = hasHung || isBadStatus;
-    if (isSuccess || hasFailed)
-      countPath(count, pathStarts(String(method), String(asked)), hasFailed, hasFailed ? 1 : weight);
+    if (isSuccess || hasFailed) countPath(count, pathStarts(String(method), String(asked)), hasFailed);
   });
 
   async function tell(): Promise<void> {
@@ -99,14 +101,14 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     isBusy = true;
     // A log that cannot be read leaves a gap, and must not stop the agent.
     await tail.read().catch(() => undefined);
-    await samples.review(counts, performance.now()).catch(() => undefined);
     isBusy = false;
-    if (counts.size === 0) return;
-    const [at, news] = [performance.now(), [...counts]];
+    if (estimates.size === 0) return;
+    const news = [...estimates.values()];
+    recent = [...lately(), ...news.map((one) => ({ ...one, at: performance.now() }))];
+    for (const one of news) add(totals, one);
+    post({ kind: 'requests', counts: Object.fromEntries(counts) });
+    estimates.clear();
     counts = new Map();
-    recent = [...lately(), ...news.map(([domain, { all, failed, ms }]) => ({ at, domain, all, failed, ms }))];
-    for (const [domain, count] of news) add(totals, { domain, ...count });
-    post({ kind: 'requests', counts: Object.fromEntries(news) });
   }
 
   const lately = () => recent.filter(({ at }) => performance.now() - at < MINUTE_MS);

@@ -3,7 +3,8 @@
 import type { PathCount } from './paths.ts';
 
 /**
- * The requests of about one second. `all` and `failed` are what visitors saw, and tell whether a domain is failing.
+ * The requests of about one second, or under load a fair sample of them.
+ * `all` and `failed` are what visitors saw, and tell whether a domain is failing.
  * The other four count only what tasks answered, and judge an update. Each of those is a subset of the one before it.
  */
 export interface RequestCount {

@@ -1,9 +1,10 @@
 // The agent counts the requests of a real Caddy: exactly at low rates, and from a sample under load (rule E11).
-import { readdirSync, readFileSync } from 'node:fs';
+import { Agent, get } from 'node:http';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { REQUESTS_FILE } from '../../../agent/features/domains/proxy/admin.ts';
-import { markExact } from '../../../agent/features/domains/proxy/sampling.ts';
 import { countRequests } from '../../../agent/features/domains/requests.ts';
 import type { Event } from '../../../protocol/base/input.ts';
 import { sumOf } from '../../../protocol/network/domains/paths.ts';
@@ -14,23 +15,30 @@ import { startProxy, startTask } from './loopback.ts';
 async function startCounting() {
   const { to } = await startTask(({ url, socket }, response) => {
     if (url === '/drop') socket.destroy();
-    else if (url !== '/hang') response.writeHead(url === '/error' ? 500 : 200).end('page');
+    else response.writeHead(url === '/error' ? 500 : 200).end('page');
   });
-  const { ask, folder } = await startProxy(CADDY, '2.8', [
+  const { ask, port, folder } = await startProxy(CADDY, '2.8', [
     { path: '/stopped', to: { isStopped: true } },
     { path: '', to },
   ]);
   const posted: Event[] = [];
-  const agent = { looks: 0, isReading: true };
-  const isServing = (): boolean => ++agent.looks > 0 && agent.isReading;
+  let looks = 0;
+  const isServing = (): boolean => ++looks > 0;
   const requests = countRequests(join(folder, REQUESTS_FILE), (event) => void posted.push(event), isServing);
   onTestFinished(requests.close);
-  await expect.poll(() => agent.looks).toBeGreaterThan(1);
+  await expect.poll(() => looks).toBeGreaterThan(1);
   const countOf = (path: string) =>
     sumOf(
       posted.flatMap((event) => (event.kind === 'requests' && event.counts['app.test']?.paths?.[path]) || []),
     );
-  return { ask, folder, agent, requests, countOf };
+  const agent = new Agent({ keepAlive: true, maxSockets: 16 });
+  onTestFinished(() => agent.destroy());
+  const send = (path: string) =>
+    new Promise((resolve, reject) => {
+      const options = { host: '127.0.0.1', port, path, agent, headers: { host: 'app.test' } };
+      get(options, (answer) => answer.resume().on('end', resolve)).on('error', reject);
+    });
+  return { ask, send, requests, countOf };
 }
 
 describe.skipIf(!ready.ok)('the count of requests', () => {
@@ -43,27 +51,30 @@ describe.skipIf(!ready.ok)('the count of requests', () => {
     expect(countOf('POST /api/shop/orders')).toEqual({ good: 1, failed: 0 });
   });
 
-  it('has every failure of a busy domain, estimates the rest from few lines, and becomes exact again', async () => {
-    const { ask, folder, agent, requests, countOf } = await startCounting();
-    agent.isReading = false;
-    await markExact(folder, []);
-    const hung = ask('/hang', {}, 10_000).catch(() => null);
-    const paths = ['/error', '/drop', ...Array<string>(100).fill('/')];
-    for (let round = 0; round < 30; round++) {
-      const answers = await Promise.all(paths.map((path) => ask(path)));
-      expect(answers.filter(({ text }) => text === 'page')).toHaveLength(101);
-    }
-    await hung;
-    agent.isReading = true;
-    await expect.poll(requests.totals).toMatchObject([{ failed: 61 }]);
-    const { good } = countOf('GET /');
-    // This allows for more than five standard deviations.
-    expect(Math.abs(good - 3_000)).toBeLessThan(1_200);
-    expect(requests.totals()).toMatchObject([{ all: good + 61 }]);
-    expect(readFileSync(join(folder, REQUESTS_FILE), 'utf8').split('\n').length).toBeLessThan(400);
-
-    await expect.poll(() => readdirSync(folder).join()).toContain('exact-');
-    await ask('/rare');
-    await expect.poll(() => countOf('GET /rare')).toEqual({ good: 1, failed: 0 });
-  });
+  it.each([
+    ['steady', 0],
+    ['bursty', 1_500],
+  ])(
+    'is within three percent under %s load, has every failure, and becomes exact again',
+    async (_, maxPauseMs) => {
+      const { send, requests, countOf } = await startCounting();
+      const burst = fc.tuple(fc.integer({ min: 100, max: 1_000 }), fc.nat(maxPauseMs));
+      const bursts = fc.sample(burst, { numRuns: 6, unbiased: true });
+      let sent = 0;
+      for (const [size, pauseMs] of bursts) {
+        await Promise.all(
+          Array.from({ length: size }, (_, index) => send(index < size - 1 ? '/' : '/error')),
+        );
+        sent += size;
+        await pause(pauseMs);
+      }
+      // The logger's window ends meanwhile.
+      await pause(1_500);
+      await send('/rare');
+      await expect.poll(() => countOf('GET /rare')).toEqual({ good: 1, failed: 0 });
+      const { all, failed } = requests.totals()[0]!;
+      expect(Math.abs(all / sent - 1)).toBeLessThan(0.03);
+      expect(failed).toBe(bursts.length);
+    },
+  );
 });

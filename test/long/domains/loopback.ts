@@ -10,7 +10,6 @@ import { expect, onTestFinished } from 'vitest';
 import { configOf, FOLDER_INSIDE } from '../../../agent/features/domains/proxy/admin.ts';
 import { appsOf } from '../../../agent/features/domains/proxy/config.ts';
 import type { Dialect } from '../../../agent/features/domains/proxy/dialect.ts';
-import { markExact } from '../../../agent/features/domains/proxy/sampling.ts';
 import { askHttp } from '../../../agent/features/domains/request.ts';
 import type { ProxyPlan, SiteRoute } from '../../../protocol/network/domains/proxy.ts';
 
@@ -49,7 +48,6 @@ export async function startProxy(
     ...more,
   };
   const folder = mkdtempSync(join(tmpdir(), 'caddy-'));
-  await markExact(folder, ['app.test']);
   const [{ port }, { port: tlsPort }] = await Promise.all([absentTask(), absentTask()]);
   const config = configOf('test', appsOf(plan, { mesh: 'm', dialect }))
     .replaceAll(`${FOLDER_INSIDE}/`, `${folder}/`)

@@ -1,38 +1,43 @@
-/** When the proxy logs only a sample of a domain's good requests (rule E11). */
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
-import { markExact, sampler } from '../../../agent/features/domains/proxy/sampling.ts';
-import { NO_REQUESTS, type RequestCount } from '../../../protocol/network/domains/requests.ts';
+/** What the agent concludes from a sampled log (rule E11). test/long/domains/counting.test.ts has the real logger. */
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { lineWeigher, SAMPLING, timeKey } from '../../../agent/features/domains/proxy/sampling.ts';
+import { hash32 } from '../../../protocol/base/random.ts';
 
-const BUSY = { all: 2_000, paths: { 'GET /': { good: 1_980, failed: 20 } } };
-
-/** Returns a function that plays one second of a domain, and tells how many of two domains are then sampled. */
-async function twoDomains() {
-  const folder = mkdtempSync(join(tmpdir(), 'sampling-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  await markExact(folder, ['*.a.test', 'quiet.test']);
-  const { review } = sampler(folder);
-  return async (second: number, count?: Partial<RequestCount>): Promise<number> => {
-    await review(new Map(count ? [['*.a.test', { ...NO_REQUESTS, ...count }]] : []), second * 1_000);
-    return 2 - readdirSync(folder).length;
-  };
+/** Plays these numbers of requests for half a second each. A tenth of them fail, and Caddy is reloaded now and then. */
+function play(loads: number[]) {
+  const weigh = lineWeigher();
+  const counters = new Map<string, { end: number; count: number }>();
+  const sums = { sent: 0, counted: 0, fair: 0, fairErrors: 0 };
+  for (const [turn, load] of loads.entries())
+    for (let index = 0; index < load; index++) {
+      sums.sent += 1;
+      const at = (turn + index / load) / 2;
+      const status = hash32(`request ${sums.sent}`) % 10 === 0 ? 500 : 200;
+      const key = timeKey(String(Math.floor(turn / 7)));
+      const known = counters.get(key + status);
+      const counter = known && at < known.end ? known : { end: at + 1, count: 0 };
+      counters.set(key + status, counter);
+      counter.count += 1;
+      if (Math.max(0, counter.count - SAMPLING.first) % SAMPLING.thereafter !== 0) continue;
+      const { weight, isFair } = weigh({ [key]: at, status });
+      sums.counted += weight;
+      sums.fair += Number(isFair);
+      sums.fairErrors += Number(isFair && status === 500);
+    }
+  return sums;
 }
 
-it('samples only the busy domain, and only while it is busy', async () => {
-  const sampledAfter = await twoDomains();
-  expect(await sampledAfter(1, BUSY)).toBe(1);
-  expect(await sampledAfter(2, { all: 100 })).toBe(0);
-  expect(await sampledAfter(3, BUSY)).toBe(1);
-  expect(await sampledAfter(4)).toBe(0);
+it('counts within 3%, and judges by a sample that has the true share of errors', () => {
+  const load = fc.oneof(fc.constant(0), fc.nat(200), fc.nat(3_000));
+  const law = fc.property(fc.array(load, { minLength: 30, maxLength: 30 }), (loads) => {
+    const { sent, counted, fair, fairErrors } = play(loads);
+    expect(Math.abs(counted / sent - 1)).toBeLessThan(0.03);
+    expect(Math.abs(fairErrors / fair - 0.1)).toBeLessThan(0.04);
+  });
+  fc.assert(law, { numRuns: 10, unbiased: true, endOnFailure: true });
 });
 
-it('counts exactly for a minute after a rarely used path has failed', async () => {
-  const sampledAfter = await twoDomains();
-  const paths = { ...BUSY.paths, 'GET /rare': { good: 0, failed: 1 } };
-  expect(await sampledAfter(1, BUSY)).toBe(1);
-  expect(await sampledAfter(2, { ...BUSY, paths })).toBe(0);
-  expect(await sampledAfter(61, BUSY)).toBe(0);
-  expect(await sampledAfter(62, BUSY)).toBe(1);
+it('is exact below 200 requests a second', () => {
+  expect(play(Array(20).fill(99))).toMatchObject({ counted: 1_980, fair: 1_980 });
 });

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { askHttp } from '../request.ts';
+import { SAMPLING, timeKey } from './sampling.ts';
 
 /** path of that folder inside the container */
 export const FOLDER_INSIDE = '/shoal';
@@ -17,8 +18,9 @@ const PROXYING = 'http.handlers.reverse_proxy';
 export const REQUESTS_FILE = 'requests.log';
 
 /** One short line for each request: no client, no header, and of the path only its first three parts (rule E11). */
-const REQUEST_LOG = {
+const requestLog = (id: string): object => ({
   include: [ACCESS],
+  sampling: SAMPLING,
   writer: {
     output: 'file',
     filename: `${FOLDER_INSIDE}/${REQUESTS_FILE}`,
@@ -28,10 +30,10 @@ const REQUEST_LOG = {
   },
   encoder: {
     format: 'filter',
-    wrap: { format: 'json', time_key: '', level_key: '', name_key: '', message_key: '' },
+    wrap: { format: 'json', time_key: timeKey(id), level_key: '', name_key: '', message_key: '' },
     fields: {
       ...Object.fromEntries(
-        ['request', 'resp_headers', 'user_id', 'bytes_read', 'size', 'uuid'].map((key) => [
+        ['request', 'resp_headers', 'user_id', 'bytes_read', 'size'].map((key) => [
           key,
           { filter: 'delete' },
         ]),
@@ -39,6 +41,13 @@ const REQUEST_LOG = {
       path: { filter: 'regexp', regexp: '(?s)^(/?[^/]{0,40}(/[^/]{0,40}){0,2}).*', value: '$1' },
     },
   },
+});
+
+/** Caddy prepares each request for all of its logs, before it knows which of them write a line. */
+const WITHOUT_REQUEST = {
+  format: 'filter',
+  wrap: { format: 'json' },
+  fields: { request: { filter: 'delete' } },
 };
 
 /** `id` names the configuration, so that a later agent recognises it. */
@@ -51,10 +60,10 @@ export const configOf = (id: string, apps: object): string =>
     },
     logging: {
       logs: {
-        default: { level: 'WARN', exclude: ['admin', ACCESS, ERRORS, PROXYING] },
+        default: { level: 'WARN', exclude: ['admin', ACCESS, ERRORS, PROXYING], encoder: WITHOUT_REQUEST },
         // Caddy gives this level to an error for which it has a page.
         errors: { level: 'DEBUG', include: [ERRORS] },
-        requests: REQUEST_LOG,
+        requests: requestLog(id),
       },
     },
     apps,

@@ -181,7 +181,7 @@ function entriesOf(site: Site, sites: Site[], setting: Context): Entry[] {
   });
   const entries = site.routes.map((route) => {
     const owner = sites.find(({ name }) => name === route.wildcard) ?? site;
-    return entryOf(owner, route.path, handlersOf(owner.name, route, setting));
+    return entryOf(owner, route.path, handlersOf(route, setting));
   });
   return site.routes.some(({ path }) => path === '') ? entries : [...entries, entryOf(site, '', [NOT_FOUND])];
 }
@@ -204,13 +204,13 @@ function stripping(path: string): object[] {
 /** An operator wants this answer, so it is not counted and raises no alert. */
 const STOPPED = [{ handler: 'vars', log_skip: true }, UNAVAILABLE];
 
-function handlersOf(domain: string, route: SiteRoute, setting: Context): object[] {
+function handlersOf(route: SiteRoute, setting: Context): object[] {
   const { path, to, options = [] } = route;
   if ('redirect' in to) return [redirect(to.redirect)];
   const routes = [
     ...accessRulesOfRoute(route).flatMap((accessRule) => accessRuleRoutes(accessRule, setting)),
     ...(path !== '' && options.includes('strip-path') ? stripping(path) : []),
   ];
-  const last = 'isStopped' in to ? STOPPED : upstreamHandlers(to, setting, { domain, path }, options);
+  const last = 'isStopped' in to ? STOPPED : upstreamHandlers(to, setting, path, options);
   return routes.length > 0 ? [subroute(routes), ...last] : last;
 }

@@ -19,7 +19,6 @@ import { consoleSocket } from './console.ts';
 import { type Place, removeCaddy, runningImage, startCaddy } from './container.ts';
 import { type Dialect, NEWEST_DIALECT, negotiate } from './dialect.ts';
 import { imageFetcher, lastImage } from './image.ts';
-import { markExact } from './sampling.ts';
 import { isOnlySlow, MAX_SILENCES } from './silence.ts';
 
 /** A change of the rows arrives at the proxy within this time. The first domain of a mesh may take a second. */
@@ -255,9 +254,6 @@ async function configure(caddy: Caddy, plan: ProxyPlan, present: string | null):
     const apps = appsOf(plan, { mesh, dialect });
     const id = hash('sha256', JSON.stringify(apps));
     if (id === present) return;
-    const domains = plan.sites.map(({ name }) => name);
-    // A disk that fails must not keep the domains from being served.
-    await markExact(place.folder, domains).catch(() => undefined);
     await load(place.folder, id, apps);
   });
   caddy.loaded = plan;

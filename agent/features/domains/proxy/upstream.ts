@@ -7,7 +7,6 @@ import { BACKEND_PORTS, GRPC_PORTS } from '../../../../protocol/network/overlay/
 import { CONSOLE_SOCKET, FOLDER_INSIDE } from './admin.ts';
 import { survivingLostHost } from './answers.ts';
 import type { Dialect } from './dialect.ts';
-import { sampling } from './sampling.ts';
 
 export interface Setting {
   mesh: string;
@@ -105,7 +104,7 @@ export const proxyTo = (
 export function upstreamHandlers(
   to: Upstream,
   setting: Context,
-  { domain, path }: { domain: string; path: string },
+  path: string,
   options: ProxyOption[],
 ): object[] {
   const isTls = options.includes('https-task');
@@ -119,10 +118,6 @@ export function upstreamHandlers(
     cookie: options.includes('sticky') ? `shoal_${hash32(path).toString(36)}` : undefined,
   };
   const grpc = { ...more, isGrpc: true, transport: { ...transport, versions: isTls ? ['2'] : ['h2c', '2'] } };
-  const proxy = {
-    ...proxyTo(to, setting, more),
-    ...(setting.isRecent && { handle_response: sampling(domain) }),
-  };
   const grpcRoute = { match: [GRPC], handle: [proxyTo(to, setting, grpc)] };
-  return [SECOND, survivingLostHost(grpcRoute, proxy)];
+  return [SECOND, survivingLostHost(grpcRoute, proxyTo(to, setting, more))];
 }

@@ -84,3 +84,18 @@ it.each(['service', 'domain'])(
     expect(rulesOfRoot()).toEqual(['sso']);
   },
 );
+
+it.each(['a.b.test/admin', '*.b.test/admin'])(
+  "the dropped path %s does not fall to a wildcard's open route",
+  (path) => {
+    const { tell, plan } = privatePathOfOpenSite();
+    tell(deploying('all', [spec('all_web', {}, { Labels: { 'shoal.host': '*.b.test, a.b.test/x' } })]));
+    tell(deploying('shop', [{ ...OFFICE, Labels: { ...OFFICE.Labels, 'shoal.host': path } }]));
+    expect(tell(deploying('shop', [spec('shop_db')], { prune: true }), CI)).toBe('');
+    expect(plan().sites.find(({ name }) => name === 'a.b.test')?.routes).toMatchObject([
+      { path: '/admin', to: { isStopped: true } },
+      { path: '/x' },
+      { path: '', wildcard: '*.b.test' },
+    ]);
+  },
+);
