@@ -17,8 +17,10 @@ type Flags = Partial<
   passwordStdin?: boolean;
 };
 
-const accessRuleName = ({ name, isDomain, except }: AccessRuleInfo): string =>
-  isDomain && except.length > 0 ? `${name} (except ${except.join(' ')})` : name;
+function accessRuleName({ name, isDomain, only, except }: AccessRuleInfo): string {
+  if (only) return `${name} (only ${only.join(' ')})`;
+  return isDomain && except.length > 0 ? `${name} (except ${except.join(' ')})` : name;
+}
 
 function ruleTable({ rules, locks }: AccessInfo, style: Style): string {
   const rows = rules.map(({ name, allow, users, ask }) => [

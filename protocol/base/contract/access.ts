@@ -42,6 +42,8 @@ export interface AccessRuleInfo {
   rule: string;
   /** the paths that stay open */
   except: string[];
+  /** the paths that need the rule; absent if all do */
+  only?: string[];
   /** the hosts whose proxies may still serve it without the rule, or by a former one; `state`: that of the host */
   unconfirmed: { host: string; state: string }[];
   /** why the rule admits nobody, or can be got round */

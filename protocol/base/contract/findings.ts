@@ -83,6 +83,7 @@ export type NoteKind =
   | 'no-run'
   | 'no-virtual-ip'
   | 'open-domain'
+  | 'open-path'
   | 'open-port'
   | 'opened-path'
   | 'other-site'

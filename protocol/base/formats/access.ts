@@ -11,6 +11,8 @@ export interface AccessRule {
   rule: string;
   /** the paths that stay open; `/hooks/*` stands for all below `/hooks/` */
   except: string[];
+  /** the paths that need the rule, with all below them; absent: all paths */
+  only?: string[];
 }
 
 /** One part of an open path. It has no `..`, `;`, `%` or `\`, which applications read in different ways. */
@@ -21,17 +23,38 @@ const wordsOf = (text: string): string[] => text.split(/[\s,]+/).filter((word) =
 
 export function readAccessRule(text: string): AccessRule | { why: string } {
   const [rule = '', ...rest] = wordsOf(text);
-  if (!FILE_NAME.test(rule) || (rest.length > 0 && (rest[0] !== 'except' || rule === PUBLIC)))
-    return { why: `write the name of a rule, as in 'staff' or 'staff, except /api/health', or '${PUBLIC}'` };
-  const except = rest.filter((word) => word !== 'except');
-  const wrong = except.find((path) => !OPEN_PATH.test(path));
-  if (wrong === undefined) return { rule, except };
-  return {
-    why: `'${wrong.slice(0, 100)}': write a path such as /api/health or /hooks/*, of letters, digits and . _ ~ @ + = -`,
-  };
+  const isScoped = rule !== PUBLIC && (rest[0] === 'only' || rest[0] === 'except');
+  if (!FILE_NAME.test(rule) || (rest.length > 0 && !isScoped))
+    return {
+      why: `write the name of a rule, as in 'staff', 'staff, only /admin' or 'staff, except /api/health', or '${PUBLIC}'`,
+    };
+  const exceptAt = rest.includes('except') ? rest.indexOf('except') : rest.length;
+  const only = rest.slice(0, exceptAt).filter((word) => word !== 'only');
+  const except = rest.slice(exceptAt).filter((word) => word !== 'except');
+  if (except.includes('only')) return { why: "write 'only' and its paths before 'except'" };
+  const wrong = [...only, ...except].find((path) => !OPEN_PATH.test(path));
+  if (wrong !== undefined)
+    return {
+      why: `'${wrong.slice(0, 100)}': write a path such as /api/health or /hooks/*, of letters, digits and . _ ~ @ + = -`,
+    };
+  if (exceptAt === 0) return { rule, except };
+  if (only.length === 0 || only.includes('/'))
+    return { why: "write a path such as /admin after 'only', or omit 'only' to protect all paths" };
+  return { rule, except, only: only.map((path) => path.replace(/\/\*?$/, '')) };
 }
 
-export const textOfAccessRule = ({ rule, except }: AccessRule): string => [rule, ...except].join(', except ');
+export function textOfAccessRule({ rule, only = [], except }: AccessRule): string {
+  return [[rule, ...only].join(', only '), ...except].join(', except ');
+}
+
+/** Matches the decoded paths that `only` covers, if letter case is ignored. Some applications take `İ` and `ı` for `i`. */
+export function patternOfOnly(only: readonly string[]): string {
+  const starts = only.map((path) => path.replace(/[.+]/g, '\\$&').replace(/i/gi, '[iİı]'));
+  return `^(?:${starts.join('|')})(?:[^\\w-]|$)`;
+}
+
+export const isWithinOnly = ({ only }: AccessRule, path: string): boolean =>
+  !only || new RegExp(patternOfOnly(only), 'i').test(path);
 
 export const writtenLabel = ({ Labels, TaskTemplate }: ServiceSpec, key: string): string | undefined =>
   Labels?.[key] ?? TaskTemplate.ContainerSpec.Labels?.[key];
@@ -52,11 +75,12 @@ export const accessRuleText = (spec: ServiceSpec): string | undefined =>
   storedAccessRule(spec) ?? unlessPublic(writtenLabel(spec, ACCESS_LABEL));
 
 /** A text that cannot be read stands for a rule that is missing. */
-export function accessRuleOf(spec: ServiceSpec): AccessRule | undefined {
-  const text = accessRuleText(spec);
+export function accessRuleIn(text: string | undefined): AccessRule | undefined {
   const accessRule = text === undefined ? undefined : readAccessRule(text);
   return accessRule && 'why' in accessRule ? { rule: '?', except: [] } : accessRule;
 }
+
+export const accessRuleOf = (spec: ServiceSpec): AccessRule | undefined => accessRuleIn(accessRuleText(spec));
 
 export const PROXY_OPTIONS = ['sticky', 'strip-path', 'https-task'] as const;
 export type ProxyOption = (typeof PROXY_OPTIONS)[number];

@@ -60,7 +60,7 @@ export const isExclusive = ({ kind }: Grant): boolean => kind === 'port' || kind
 
 /** True if this text of `shoal.access` leaves a domain or some of its paths open. */
 export const isOpening = (access: string | undefined): boolean =>
-  access !== undefined && (unlessPublic(access) === undefined || /[\s,]except[\s,]/.test(access));
+  access !== undefined && (unlessPublic(access) === undefined || /[\s,](?:except|only)[\s,]/.test(access));
 
 export function covers(held: Grant, needed: Grant): boolean {
   if (held.kind !== needed.kind) return false;

@@ -22,7 +22,7 @@ import { listVolumes } from '../../views/queries/volumes.ts';
 import { copyOf } from '../commands/copy-state.ts';
 import { carryOut } from '../commands/execute.ts';
 import { readOnlyRefusal } from '../commands/state.ts';
-import { newOpenPath } from '../guards/access-rules.ts';
+import { isTakenSilently, openedPaths } from '../guards/opened-paths.ts';
 import { firstOf, heldAs } from '../users/asked.ts';
 import { refuseReturn } from '../users/changes.ts';
 import { refusal, refuseService } from '../users/host-access.ts';
@@ -99,8 +99,9 @@ function refuseDown(
 
 function refuseReopening(after: State, deployer: User, specs: ServiceSpec[]): Failure | null {
   const services = specs.map((spec) => ({ held: undefined, spec }));
-  const [path] = specs.flatMap((spec) => newOpenPath(after, { origin: 'file', services }, spec) ?? []);
-  return path ? refusal(deployer, `open ${path} beside the private paths of that domain`) : null;
+  const change = { origin: 'file', services } as const;
+  const opened = openedPaths(after, change).find((one) => isTakenSilently(after, change, one));
+  return opened ? refusal(deployer, `open ${opened.path} below a private path of that domain`) : null;
 }
 
 /** Replaces the advice of a deployer's refusal, which concerns a deploy. */

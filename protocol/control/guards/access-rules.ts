@@ -10,39 +10,53 @@ import {
   optionsFault,
   PUBLIC,
   readAccessRule,
-  unlessPublic,
+  textOfAccessRule,
   writtenLabel,
 } from '../../base/formats/access.ts';
-import { baseName } from '../../base/formats/grants.ts';
 import { ACCESS_LABEL, DOMAINS_LABEL, ONE_OFF_LABEL, OPTIONS_LABEL } from '../../base/formats/labels.ts';
 import { type Route, routeKey } from '../../base/formats/route.ts';
-import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
 import { nearest } from '../../base/text/nearest.ts';
+import { refuseUntilUpgraded, SINCE_0_6 } from '../../membership/verdict/level.ts';
 import { misfitOf, policyOf } from '../../network/domains/access/fit.ts';
-import {
-  domainAccessRulesOf,
-  hasDomainRule,
-  openBesidePrivate,
-  servedRoutes,
-} from '../../network/domains/access/names.ts';
+import { domainAccessRulesOf, hasDomainRule, servedRoutes } from '../../network/domains/access/names.ts';
 import { accessRuleFault, findRule } from '../../network/domains/access/rules.ts';
 import { consoleOf, givenOptions, routesOf } from '../../network/domains/routes.ts';
-import { servicesUsing, storedGrants } from '../../views/queries/grants.ts';
-import { type Change, faultsOfEach, type Guard, type Step, untouchedBy } from './change.ts';
-import { openedPaths } from './opened-paths.ts';
+import { faultsOfEach, type Guard, type Step } from './change.ts';
+import { fallsWithinStack, isTakenSilently, openedPaths } from './opened-paths.ts';
 
 export const accessRules: Guard = (state, change) => [
   ...faultsOfServices(state, change),
-  ...openedPaths(state, change)
-    .filter(({ isSameStack }) => isSameStack)
-    .map(({ path, heir }) =>
-      failure(
-        'BAD_SPEC',
-        `${path} is private, but ${heir} would now answer it for everybody: deploy the service that protects it too; to open it, an admin adds it to the label ${DOMAINS_LABEL} of ${heir}, with \`${ACCESS_LABEL}: ${PUBLIC}\``,
-      ),
+  ...openingFaults(state, change),
+  ...change.services
+    .filter(({ spec }) => accessRuleOf(spec)?.only)
+    .flatMap(
+      ({ spec }) =>
+        refuseUntilUpgraded(state, SINCE_0_6, `service ${spec.Name}: 'only' in an access rule`) ?? [],
     ),
 ];
+
+/** The opened paths that are not refused here get a note. */
+const openingFaults: Guard = (state, change) =>
+  openedPaths(state, change).flatMap((opened) => {
+    const { path, former, heir } = opened;
+    const service = heir.spec.Name;
+    const isCaused = former.spec !== undefined || change.services.some(({ spec }) => spec === heir.spec);
+    if (isCaused && fallsWithinStack(state, opened))
+      return failure(
+        'BAD_SPEC',
+        `${path} is private, but ${service} would now answer it for everybody: deploy the service that protects it too, or name the path after 'only' in the label ${ACCESS_LABEL} of ${service}; to open it, an admin adds it to the label ${DOMAINS_LABEL} of ${service}, with \`${ACCESS_LABEL}: ${PUBLIC}\``,
+      );
+    if (!former.lock || !isTakenSilently(state, change, opened)) return [];
+    const advice =
+      change.origin === 'label'
+        ? `--access: add it with a rule, or write --access ${PUBLIC}`
+        : `the label \`${ACCESS_LABEL}: ${textOfAccessRule(former.lock)}\`: add that label, or as an admin write \`${ACCESS_LABEL}: ${PUBLIC}\``;
+    return {
+      ...failure('BAD_SPEC', `service ${service}: ${path} would lose its access rule without ${advice}`),
+      service,
+    };
+  });
 
 const faultsOfServices: Guard = (state, change) =>
   faultsOfEach(change, (step) => {
@@ -53,14 +67,7 @@ const faultsOfServices: Guard = (state, change) =>
     if (text !== undefined) return [...common, ruleFault(state, spec, text)];
     // `shoal expose` drops a rule only if it is asked to.
     const isMeant = change.origin === 'label' || accessOf(spec) !== undefined;
-    return isMeant
-      ? common
-      : [
-          ...common,
-          openingFault(state, change, step) ?? reopeningFault(state, spec),
-          openPathFault(state, change, spec),
-          openNameFault(state, step),
-        ];
+    return isMeant ? common : [...common, lostRuleFault(state, step), openNameFault(state, step)];
   });
 
 function domainFaults(state: State, spec: ServiceSpec): (string | null)[] {
@@ -71,34 +78,9 @@ function domainFaults(state: State, spec: ServiceSpec): (string | null)[] {
   });
 }
 
-/** True if the stack has had this route without a rule, and no admin has taken it away since. */
-const isGrantedOpen = (state: State, { Labels }: ServiceSpec, key: string): boolean =>
-  storedGrants(state)
-    .filter(({ kind, stack }) => kind === 'domain' && stack === Labels?.[STACK_LABEL])
-    .some((one) => baseName(one) === key && unlessPublic(one.access) === undefined && !one.isByHand);
-
-/** Finds a path that would be newly open on a name whose other paths are private. */
-export function newOpenPath(state: State, change: Change, spec: ServiceSpec): string | undefined {
-  if (routesOf(spec).length === 0) return undefined;
-  const after = [...untouchedBy(state, change), ...change.services].map((one) => one.spec);
-  const isOpenNow = (key: string): boolean =>
-    [...state.services.values()].some(
-      (one) => accessRuleText(one.spec) === undefined && servedRoutes(one.spec).map(routeKey).includes(key),
-    );
-  return openBesidePrivate(state, spec, after)
-    .map(routeKey)
-    .find((key) => !isOpenNow(key) && !isGrantedOpen(state, spec, key));
-}
-
-function openPathFault(state: State, change: Change, spec: ServiceSpec): string | null {
-  const path = newOpenPath(state, change, spec);
-  if (path === undefined) return null;
-  return `${path} would be open, although other paths of that domain are private: name a rule in the label ${ACCESS_LABEL}, or write \`${ACCESS_LABEL}: ${PUBLIC}\``;
-}
-
 /** Finds a domain without a rule for a service that has been private through the rules of its domains. */
 export function newOpenName(state: State, { held, spec }: Step): string | undefined {
-  if (!held || accessRuleText(spec) !== undefined || accessOf(spec) !== undefined) return undefined;
+  if (!held) return undefined;
   const isOpen = ({ name }: Route): boolean => !hasDomainRule(state, name);
   const before = servedRoutes(held.spec);
   if (before.length === 0 || before.some(isOpen)) return undefined;
@@ -134,40 +116,12 @@ function ruleFault(state: State, spec: ServiceSpec, text: string): string | null
   return typeof rule === 'string' ? rule : accessRuleFault(rule, spec);
 }
 
-const protectedRoutes = (specs: readonly ServiceSpec[]): string[] =>
-  specs.filter((spec) => accessRuleText(spec) !== undefined).flatMap((spec) => routesOf(spec).map(routeKey));
-
-/** Finds a route that has a rule now, in this service or another, and would have none after the change. */
-function openingFault(state: State, change: Change, { held, spec }: Step): string | null {
-  const own = routesOf(spec).map(routeKey);
-  const wasProtected = held !== undefined && accessRuleText(held.spec) !== undefined;
-  if (own.length === 0 && !wasProtected) return null;
-  const keepsItsRule = (route: Route): boolean => {
-    const holder = [...state.services.values()].find((one) =>
-      routesOf(one.spec).map(routeKey).includes(routeKey(route)),
-    );
-    return [holder, held].every((one) =>
-      hasDomainRule(state, route.name, one && accessRuleOf(one.spec)?.rule),
-    );
-  };
-  if (own.length > 0 && routesOf(spec).every(keepsItsRule)) return null;
-  const before = protectedRoutes([...state.services.values()].map((one) => one.spec));
-  const after = protectedRoutes([...untouchedBy(state, change), ...change.services].map((one) => one.spec));
-  const route = own.find((key) => before.includes(key) && !after.includes(key));
-  if (route === undefined && !wasProtected) return null;
-  return `${route ?? 'it'} would lose its access rule: name one in the label ${ACCESS_LABEL}, or write \`${ACCESS_LABEL}: ${PUBLIC}\``;
-}
-
-/** Finds a route that had a rule when a deployer dropped it. Its grant remembers that rule. */
-function reopeningFault(state: State, spec: ServiceSpec): string | null {
-  const dropped = storedGrants(state).filter(
-    (one) => unlessPublic(one.access) !== undefined && servicesUsing(state, one).length === 0,
-  );
-  const grant = dropped.find((one) =>
-    routesOf(spec).some(
-      (route) => routeKey(route) === baseName(one) && !hasDomainRule(state, route.name, one.access),
-    ),
-  );
-  if (!grant) return null;
-  return `${baseName(grant)} would lose its access rule without the label \`${ACCESS_LABEL}: ${grant.access}\`: add that label, or as an admin write \`${ACCESS_LABEL}: ${PUBLIC}\``;
+/** A service may only leave its rule out if each of its names has that rule too. */
+function lostRuleFault(state: State, { held, spec }: Step): string | null {
+  const rule = held && accessRuleOf(held.spec)?.rule;
+  if (rule === undefined) return null;
+  const routes = routesOf(spec);
+  const open = routes.find(({ name }) => !hasDomainRule(state, name, rule));
+  if (routes.length > 0 && !open) return null;
+  return `${open ? routeKey(open) : 'it'} would lose its access rule: name one in the label ${ACCESS_LABEL}, or write \`${ACCESS_LABEL}: ${PUBLIC}\``;
 }

@@ -123,6 +123,9 @@ export function untouchedBy(state: State, { services, removed = [] }: Change): S
   return [...state.services.values()].filter((one) => !names.has(one.ownName) && !removed.includes(one));
 }
 
+export const specsAfterChange = (state: State, change: Change): ServiceSpec[] =>
+  [...untouchedBy(state, change), ...change.services].map(({ spec }) => spec);
+
 /** Makes the change that leaves the same services as they are. Its faults are the old ones, which block nothing. */
 export function unchanged({ origin, stack, services }: Change): Change {
   const steps = services.flatMap(({ held, part }) => {

@@ -1,53 +1,116 @@
-/** Finds private paths that lose their route, so that an open service would get their requests (rule E17). */
+/** Compares where requests lead before and after a change, to find what is private now and would be open (rule E17). */
 
-import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { accessRuleText, unlessPublic } from '../../base/formats/access.ts';
+import { accessOf, accessRuleIn, unlessPublic } from '../../base/formats/access.ts';
 import { baseName } from '../../base/formats/grants.ts';
-import { routeKey } from '../../base/formats/route.ts';
-import { STACK_LABEL } from '../../base/formats/spec.ts';
+import { isWildcard, routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
-import { hasDomainRule, servedRoutes } from '../../network/domains/access/names.ts';
-import { routesOf } from '../../network/domains/routes.ts';
+import { exposedAsPublic, hasDomainRule, openBesidePrivate } from '../../network/domains/access/names.ts';
+import { isOpenAt, type RuledRoute, ruledRoutes } from '../../network/domains/access/ruled-routes.ts';
+import { protects } from '../../network/domains/access/sites.ts';
+import { routeFor, routesIn, routesOf } from '../../network/domains/routes.ts';
+import { wildcardOver } from '../../network/domains/zones/records.ts';
 import { storedGrants } from '../../views/queries/grants.ts';
-import { type Change, untouchedBy } from './change.ts';
+import { type Change, specsAfterChange } from './change.ts';
 
-/** `path` includes the domain. `heir` is the service that would get its requests; in the same stack, it may well have the same pages. */
-export type OpenedPath = { stack: string | null; path: string; heir: string; isSameStack: boolean };
+/** Without `spec`, a deployer has dropped the route, and only its grant remembers the rule. */
+type FormerRoute = Omit<RuledRoute, 'spec'> & Partial<RuledRoute>;
 
-function privatePaths(state: State, { services, removed = [] }: Change) {
-  const changed = [...removed, ...services.flatMap(({ held }) => held ?? [])];
-  const served = changed
-    .filter(({ spec }) => accessRuleText(spec) !== undefined)
-    .flatMap(({ spec, stack }) =>
-      servedRoutes(spec).map((route) => ({ stack, path: routeKey(route), isDropped: false })),
+export interface OpenedPath {
+  /** includes the domain */
+  path: string;
+  former: FormerRoute;
+  /** the route that would get the requests */
+  heir: RuledRoute;
+  /** Proxies answer 503 in place of the heir while the former route is granted. */
+  canStayClosed: boolean;
+}
+
+function droppedRoutes(state: State, served: readonly RuledRoute[]): FormerRoute[] {
+  const keys = new Set(served.map(routeKey));
+  return storedGrants(state)
+    .filter((grant) => unlessPublic(grant.access) !== undefined && !keys.has(baseName(grant)))
+    .flatMap(({ name, stack, access }) =>
+      routesIn(name).map((route) => ({ ...route, stack, lock: accessRuleIn(access) })),
     );
-  // Once a deployer has dropped a path, only its grant remembers that it was private.
-  const stacks = services.map(({ spec }) => spec.Labels?.[STACK_LABEL]);
-  const granted = storedGrants(state)
-    .filter((grant) => stacks.includes(grant.stack) && unlessPublic(grant.access) !== undefined)
-    .map((grant) => ({ stack: grant.stack, path: baseName(grant), isDropped: true }));
-  return [...served, ...granted];
 }
 
-const routeFor = (specs: readonly ServiceSpec[], path: string) =>
-  specs
-    .flatMap((spec) => routesOf(spec).map((route) => ({ ...route, spec })))
-    .filter((route) => `${path}/`.startsWith(`${routeKey(route)}/`))
-    .sort((a, b) => b.path.length - a.path.length)[0];
-
-/** Returns the open service that gets the requests of a path without a route of its own. */
-export function openHeirOf(state: State, specs: readonly ServiceSpec[], path: string): ServiceSpec | null {
-  const route = routeFor(specs, path);
-  if (!route || routeKey(route) === path || route.redirect !== null) return null;
-  return accessRuleText(route.spec) === undefined && !hasDomainRule(state, route.name) ? route.spec : null;
-}
-
-export function openedPaths(state: State, change: Change): OpenedPath[] {
-  const after = [...untouchedBy(state, change), ...change.services].map(({ spec }) => spec);
-  return privatePaths(state, change).flatMap(({ stack, path, isDropped }) => {
-    const heir = openHeirOf(state, after, path);
-    if (!heir) return [];
-    const isSameStack = heir.Labels?.[STACK_LABEL] === stack;
-    return isSameStack || !isDropped ? { stack, path, heir: heir.Name, isSameStack } : [];
+/** Access can only change at a path that a route or its `only` names. Other names than these are not looked at. */
+function placesUnder(names: readonly string[], all: readonly FormerRoute[]) {
+  const isConcerned = (name: string): boolean => names.includes(name) || names.includes(wildcardOver(name));
+  return [...new Set(all.map(({ name }) => name))].filter(isConcerned).flatMap((name) => {
+    const routes = all.filter((route) => [name, wildcardOver(name)].includes(route.name));
+    const paths = routes.flatMap(({ path, lock }) => [path, ...(lock?.only ?? [])]);
+    return [...new Set(paths)].sort().map((path) => ({ name, path }));
   });
+}
+
+function namesIn({ services, removed = [] }: Change): string[] {
+  const held = services.flatMap((step) => step.held ?? []);
+  return [...services, ...held, ...removed].flatMap(({ spec }) => routesOf(spec).map(({ name }) => name));
+}
+
+export function openedPaths(state: State, change: Change, names = namesIn(change)): OpenedPath[] {
+  if (names.length === 0) return [];
+  const served = ruledRoutes([...state.services.values()].map(({ spec }) => spec));
+  const before: FormerRoute[] = [...served, ...droppedRoutes(state, served)];
+  if (before.every(({ lock }) => !lock)) return [];
+  const after = ruledRoutes(specsAfterChange(state, change));
+  return placesUnder(names, [...before, ...after]).flatMap(({ name, path }) => {
+    const present = routeFor(served, name, path);
+    const heir = routeFor(after, name, path);
+    const isOpened = (route: FormerRoute | undefined): boolean => {
+      // Another rule on the name does not make up for the rule that this very route had.
+      const needed = route && heir && routeKey(route) === routeKey(heir) ? route.lock?.rule : undefined;
+      return [path, `${path}/*`].some(
+        (one) => protects(route?.lock, one) && isOpenAt(state, heir, name, one, needed),
+      );
+    };
+    const former = [routeFor(before, name, path), present].find(isOpened);
+    if (!former || !heir || ![former.name, heir.name].includes(name)) return [];
+    const isClosed = (route: RuledRoute, all: RuledRoute[]): boolean =>
+      route.path.length < former.path.length &&
+      (route.name === former.name || (isWildcard(route.name) && all.some((one) => one.name === name)));
+    const wasOpen =
+      !former.spec && present && !isClosed(present, served) && isOpenAt(state, present, name, path);
+    if (wasOpen && present.name === heir.name) return [];
+    const opened = { path: routeKey({ name, path }), former, heir, canStayClosed: isClosed(heir, after) };
+    return saysPublic(change, opened) ? [] : opened;
+  });
+}
+
+/** `public` speaks for the routes that its service names, but not for a path that falls to it from another service. */
+function saysPublic({ origin, services }: Change, { path, former, heir }: OpenedPath): boolean {
+  if (heir.lock || services.every(({ spec }) => spec !== heir.spec)) return false;
+  const isWritten = accessOf(heir.spec) !== undefined;
+  // `shoal domain add` drops a rule only if it is asked to.
+  if (former.spec?.Name === heir.spec.Name) return isWritten || origin === 'label';
+  return routeKey(heir) === path && (isWritten || exposedAsPublic(heir.spec).includes(path));
+}
+
+/** True if the path falls to a shorter route of the same name, and neither that name nor all of that route has a rule. */
+export function fallsToOpenRoute(state: State, { former, heir }: OpenedPath): boolean {
+  const isShorter = heir.name === former.name && heir.path.length < former.path.length;
+  return isShorter && (!heir.lock || heir.lock.only !== undefined) && !hasDomainRule(state, heir.name);
+}
+
+/** Another service of the same stack may well have the same pages. */
+export const fallsWithinStack = (state: State, opened: OpenedPath): boolean =>
+  fallsToOpenRoute(state, opened) && opened.heir.stack !== null && opened.heir.stack === opened.former.stack;
+
+/** True if the stack has had this route without a rule, and no admin has taken it away since. */
+const isGrantedOpen = (state: State, route: RuledRoute): boolean =>
+  storedGrants(state)
+    .filter(({ kind, stack, isByHand }) => kind === 'domain' && stack === route.stack && !isByHand)
+    .some((one) => baseName(one) === routeKey(route) && unlessPublic(one.access) === undefined);
+
+/** True if a route that says nothing about access takes the place of a private one, or a part of it. */
+export function isTakenSilently(state: State, change: Change, { former, heir }: OpenedPath): boolean {
+  if (heir.lock || accessOf(heir.spec) !== undefined) return false;
+  if (heir.name !== former.name || heir.path.length < former.path.length) return false;
+  if (routeKey(heir) === routeKey(former) && change.origin !== 'label')
+    return !hasDomainRule(state, heir.name, former.lock?.rule);
+  if (exposedAsPublic(heir.spec).includes(routeKey(heir)) || isGrantedOpen(state, heir)) return false;
+  return openBesidePrivate(state, heir.spec, specsAfterChange(state, change))
+    .map(routeKey)
+    .includes(routeKey(heir));
 }

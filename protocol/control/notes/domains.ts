@@ -1,15 +1,17 @@
 /** Says where the domains of a service may not work as its author expects. */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { accessOf, accessRuleText, labelKeysOf } from '../../base/formats/access.ts';
-import { DEFAULT_PORT_LABEL } from '../../base/formats/labels.ts';
+import { accessOf, accessRuleOf, accessRuleText, labelKeysOf } from '../../base/formats/access.ts';
+import { ACCESS_LABEL, DEFAULT_PORT_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
 import { type Route, routeKey, routeText } from '../../base/formats/route.ts';
 import { mayServeHttp } from '../../base/formats/web-port.ts';
 import type { State } from '../../base/state.ts';
 import { openPortNotes, stillPrivateNotes } from '../../network/domains/access/notes.ts';
+import { bypassedPaths } from '../../network/domains/access/ruled-routes.ts';
 import { defaultPort, givenRoutes, routesOf } from '../../network/domains/routes.ts';
 import { deepNameNotes } from '../../network/domains/zones/deep-names.ts';
-import { type Change, type Step, untouchedBy } from '../guards/change.ts';
+import { newOpenName } from '../guards/access-rules.ts';
+import { type Change, type Step, specsAfterChange, untouchedBy } from '../guards/change.ts';
 
 export const withoutPort = (spec: ServiceSpec): Route | undefined =>
   givenRoutes(spec).find(({ port, redirect }) => port === null && !redirect);
@@ -58,6 +60,25 @@ export function newDeepNameNotes(state: State, { held, spec }: Step): string[] {
 
 export const domainRuleNotes = (state: State, spec: ServiceSpec): string[] =>
   stillPrivateNotes(state, spec, accessOf(spec));
+
+/** Names the addresses at which strangers reach what is private under another name. */
+export function openPathNotes(state: State, change: Change): string[] {
+  const changed = change.services.map(({ spec }) => spec);
+  const ofPaths = bypassedPaths(state, specsAfterChange(state, change))
+    .filter(({ spec, closed }) => changed.includes(spec) || changed.includes(closed.spec))
+    .map(
+      ({ open, spec, closed, rule }) =>
+        `anyone can visit ${open}, although ${routeKey(closed)} is private: give ${spec.Name} the label \`${ACCESS_LABEL}: ${rule}, only ${closed.path}\`, or add that address to its ${DOMAINS_LABEL} if it should be open`,
+    );
+  const ofNames = change.services
+    .filter(({ spec }) => accessRuleOf(spec)?.only)
+    .flatMap((step) => newOpenName(state, step) ?? [])
+    .map(
+      (name) =>
+        `anyone can visit ${name} outside the paths of 'only', although its service was private so far: \`shoal access set RULE --domain '${name}'\` protects all paths`,
+    );
+  return [...new Set([...ofPaths, ...ofNames])];
+}
 
 export function publishedPortNotes(state: State, change: Change): string[] {
   const deployed = change.services.map(({ spec }) => spec);

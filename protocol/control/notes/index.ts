@@ -10,6 +10,7 @@ import {
   defaultPortNotes,
   domainRuleNotes,
   newDeepNameNotes,
+  openPathNotes,
   publishedPortNotes,
   routeNotes,
 } from './domains.ts';
@@ -82,6 +83,7 @@ export const NOTES: Record<NoteKind, [Level] | [Level, Origin[], Moment, Find]> 
   'other-writer':        [NOTE, DEPLOYS,   'written', ofStep(writerNotes)],
   'backup':              [ONCE, AUTHORED,  'before',  ofAll(backupNotes)],
   'open-port':           [ONCE, AUTHORED,  'before',  ofAll(publishedPortNotes)],
+  'open-path':           [NOTE, DEPLOYS,   'before',  ofAll(openPathNotes)],
   'ended-rule':          [NOTE],
   'opened-path':         [NOTE],
   'no-metrics':          [NOTE, DEPLOYS,   'before',  ofAll(metricsNotes)],

@@ -1,7 +1,8 @@
-/** Says what becomes of private paths that lose their route (rule E17). */
+/** Says what becomes of private paths that lose their route or their rule (rule E17). */
 
 import type { Finding } from '../../base/contract/findings.ts';
 import { baseName } from '../../base/formats/grants.ts';
+import { routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import type { OpenedPath } from '../guards/opened-paths.ts';
 import { findingsOf } from '../notes/findings.ts';
@@ -13,12 +14,14 @@ export function openedPathNotes(
   opened: readonly OpenedPath[],
   isByDeployer: boolean,
 ): Finding[] {
-  const findings = opened.flatMap(({ stack, path, heir }) => {
-    const staysClosed =
-      isByDeployer && stack !== null && ownGrants(state, stack).map(baseName).includes(path);
+  // A path that was dropped earlier, and stays closed, is no news.
+  const changed = opened.filter(({ former, canStayClosed }) => former.spec || !canStayClosed);
+  const findings = changed.flatMap(({ path, former, heir, canStayClosed }) => {
+    const grants = isByDeployer && former.stack !== null ? ownGrants(state, former.stack) : [];
+    const staysClosed = canStayClosed && grants.map(baseName).includes(routeKey(former));
     const text = staysClosed
       ? `${path} answers with status 503 until it is deployed again`
-      : `${heir} now answers ${path} for everybody`;
+      : `${heir.spec.Name} now answers ${path} for everybody`;
     return findingsOf('opened-path', { type: 'domain', name: path }, [text]);
   });
   return [...new Map(findings.map((finding) => [finding.text, finding])).values()];

@@ -4,9 +4,9 @@ import { isOneOff } from '../../auction/placement/one-off.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { Grant } from '../../base/contract/users.ts';
-import { accessRuleOf, accessRuleText, writtenLabel } from '../../base/formats/access.ts';
+import { accessRuleText, writtenLabel } from '../../base/formats/access.ts';
 import { readDependsOn } from '../../base/formats/depends-on.ts';
-import { baseName, grantText } from '../../base/formats/grants.ts';
+import { baseName, grantText, isOpening } from '../../base/formats/grants.ts';
 import { ACCESS_LABEL, DEPENDS_ON_LABEL, EXTERNAL_LABEL } from '../../base/formats/labels.ts';
 import { isWildcard } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
@@ -159,9 +159,8 @@ function ownsDomain(place: Place, spec: ServiceSpec, name: string): boolean {
 
 /** Only an admin leaves paths open, or writes `public`. */
 function openings(spec: ServiceSpec): string[] {
-  const written = writtenLabel(spec, ACCESS_LABEL);
-  const isOpen = accessRuleOf(spec)?.except.length ?? written !== undefined;
-  return isOpen ? [`\`${ACCESS_LABEL}: ${accessRuleText(spec) ?? written}\``] : [];
+  const text = accessRuleText(spec) ?? writtenLabel(spec, ACCESS_LABEL);
+  return isOpening(text) ? [`\`${ACCESS_LABEL}: ${text}\``] : [];
 }
 
 const foreignFiles = (place: Place, spec: ServiceSpec): Grant[] =>

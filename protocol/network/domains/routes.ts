@@ -52,7 +52,7 @@ export const writtenLabels = ({ Labels, TaskTemplate }: ServiceSpec): string[] =
   [Labels?.[DOMAINS_LABEL], TaskTemplate.ContainerSpec.Labels?.[DOMAINS_LABEL]].flatMap((text) => text ?? []);
 
 /** Older versions have stored any text in these labels, so an unreadable one counts as empty. */
-function routesIn(label: string | undefined): Route[] {
+export function routesIn(label: string | undefined): Route[] {
   const routes = label ? readRoutes(label) : [];
   return 'why' in routes ? [] : routes;
 }

@@ -3,7 +3,7 @@
 import { misplacedTasks } from '../../auction/placement/misplaced.ts';
 import { desiredSlots, runningClaims } from '../../auction/placement/slots.ts';
 import { taskName } from '../../auction/placement/task-name.ts';
-import { ACCESS_LABEL } from '../../base/formats/labels.ts';
+import { ACCESS_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
 import { isPublic } from '../../base/formats/public-address.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
@@ -108,9 +108,9 @@ export const RISKS: Record<string, Kind> = {
   'busy-host': busyHost,
   'open-path': {
     subjects: openPaths,
-    text: (paths) => `anyone can visit ${paths}, although other parts of the domain are private`,
+    text: (paths) => `anyone can visit ${paths}, although other parts of the site are private`,
     fix: ([path = '']) =>
-      `if that is intended, add the label ${ACCESS_LABEL}: public, or else make the whole domain private with shoal access set RULE --domain '${path.split('/')[0]}'`,
+      `if that is intended, list the address in ${DOMAINS_LABEL} and write ${ACCESS_LABEL}: public; otherwise protect a path with ${ACCESS_LABEL}: RULE, only /PATH, or the whole domain with shoal access set RULE --domain '${path.split('/')[0]}'`,
   },
   'scattered-data': scatteredData,
   'split-stack': splitStack,

@@ -5,6 +5,7 @@ import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
 import { exposedAsPublic, openBesidePrivate } from '../../network/domains/access/names.ts';
 import { openUnderUsers } from '../../network/domains/access/notes.ts';
+import { bypassedPaths } from '../../network/domains/access/ruled-routes.ts';
 
 export function openPaths(state: State, services: readonly Service[]): string[] {
   const all = [...state.services.values()].map(({ spec }) => spec);
@@ -13,5 +14,6 @@ export function openPaths(state: State, services: readonly Service[]): string[] 
     const open = [...openBesidePrivate(state, spec, all), ...ofUsers].map(routeKey);
     return open.filter((key) => !exposedAsPublic(spec).includes(key));
   });
-  return [...new Set(paths)];
+  const bypassed = bypassedPaths(state, all).filter(({ spec }) => services.some((one) => one.spec === spec));
+  return [...new Set([...paths, ...bypassed.map(({ open }) => open)])];
 }

@@ -299,6 +299,14 @@ describe.skipIf(!ready.ok)('an access rule', () => {
     });
     await shoal('access', 'set', 'inner', '--rm-domain', '*.preview.test');
     await expect.poll(() => statusOf('/'), { timeout: HEAL_MS }).toBe(200);
+    await deploy(
+      bed,
+      1,
+      'preview',
+      preview.replace('labels: {', 'labels: { shoal.access: "inner, only /admin",'),
+    );
+    await expect.poll(() => statusOf('/'), { timeout: HEAL_MS }).toBe(200);
+    expect(await statusOf('/%61dmin/')).toBe(403);
   });
 
   it('admits nobody after a restore without keys', async () => {

@@ -11,6 +11,14 @@ it.each(['staff, except /a /b/*', ' staff except /a, except /b/*\r\n', 'staff,ex
   },
 );
 
+it('`only` takes paths, which `except` may follow', () => {
+  const read = readAccessRule('staff, only /a/ /b/*, only /c, except /a/up');
+  expect(read).toEqual({ rule: 'staff', only: ['/a', '/b', '/c'], except: ['/a/up'] });
+  for (const rest of ['only', 'only /', 'only a', 'only /a|b', 'only except /a', 'except /a only /b'])
+    expect(readAccessRule(`staff, ${rest}`), rest).toHaveProperty('why');
+  expect(readAccessRule('public, only /a')).toHaveProperty('why');
+});
+
 it('no open path has a letter that Caddy or an application would interpret', () => {
   const path = fc.string({ unit: fc.constantFrom(...'//aa..*;%\\{}(|$?#'), maxLength: 8 });
   fc.assert(

@@ -1,6 +1,7 @@
 /** Translates an access rule into Caddy's handlers, so that it holds while the agent is away (rule E19). */
 
-import { type AccessRule, SEGMENT } from '../../../../protocol/base/formats/access.ts';
+import { type AccessRule, patternOfOnly, SEGMENT } from '../../../../protocol/base/formats/access.ts';
+import type { AppliedRule } from '../../../../protocol/network/domains/access/sites.ts';
 import type { ProxyRule } from '../../../../protocol/network/domains/proxy.ts';
 import { askedHost } from '../../../../protocol/network/domains/visits.ts';
 import { answer } from './answers.ts';
@@ -8,8 +9,8 @@ import { type Context, proxyTo, SECOND } from './upstream.ts';
 
 const CLOSED = { handle: [answer(503, 'This host cannot apply the access rule for this domain.\n')] };
 
-export function accessRuleRoutes({ rule: name, except }: AccessRule, setting: Context): object[] {
-  const rule = setting.rules.get(name);
+export function accessRuleRoutes(applied: AppliedRule, setting: Context): object[] {
+  const rule = setting.rules.get(applied.rule);
   const isBehindProxy = setting.trusted.length > 0;
   if (!rule || (rule.allow.length > 0 && isBehindProxy && !setting.isRecent)) return [CLOSED];
   const stranger = { not: [{ [isBehindProxy ? 'client_ip' : 'remote_ip']: { ranges: rule.allow } }] };
@@ -26,13 +27,42 @@ export function accessRuleRoutes({ rule: name, except }: AccessRule, setting: Co
   ];
   // PHP and others read `Remote_User` and `Remote.User` as `Remote-User`.
   const forged = { handler: 'headers', request: { delete: [...rule.headers, '*_*', '*.*'] } };
+  const isWhole = !applied.only && applied.except.length === 0;
   return [
     ...(rule.headers.length > 0 ? [{ handle: [forged] }] : []),
+    ...(isWhole || setting.isRecent ? [] : [{ handle: [PLACEHOLDERS_AS_VARIABLES] }]),
     {
-      ...(except.length > 0 && { match: [{ not: [openPaths(except)] }] }),
+      ...(!isWhole && { match: [applied, applied.also ?? []].flat().flatMap(privatePaths) }),
       handle: [{ handler: 'subroute', routes }],
     },
   ];
+}
+
+/** `vars_regexp` of Caddy 2.6 reads no placeholders, so it gets variables with the same names. */
+const PLACEHOLDERS_AS_VARIABLES = {
+  handler: 'vars',
+  '\\{http.request.uri\\}': '{http.request.uri}',
+  '\\{http.request.uri.path\\}': '{http.request.uri.path}',
+};
+
+/** Applications read these decoded paths in different ways, so any of them may lead to a private path. */
+const AMBIGUOUS = [
+  '^(?:[^/]|$)',
+  '//',
+  String.raw`/\.[. ]*(?:/|$)`,
+  String.raw`[\\;\x00-\x1f\x7f]`,
+  String.raw`%(?:u|[\da-f])[\da-f]`,
+];
+
+/** Some versions of Caddy expand placeholders in the text that they compare, and would read `/{/../admin/}` as `/`. */
+const HAS_BRACE = { vars_regexp: { '{http.request.uri}': { pattern: '(?i)^[^?]*%7B' } } };
+
+/** A request needs the rule if it meets one of these matchers. Caddy's own path matchers would clean the path first. */
+function privatePaths({ only, except }: AccessRule): object[] {
+  const unlessOpen = except.length > 0 ? { not: [openPaths(except)] } : {};
+  if (!only) return [unlessOpen];
+  const pattern = `(?i)${[patternOfOnly(only), ...AMBIGUOUS].join('|')}`;
+  return [HAS_BRACE, { ...unlessOpen, vars_regexp: { '{http.request.uri.path}': { pattern } } }];
 }
 
 /** Compares the path as it was sent. Caddy's own matchers decode and shorten it first. */

@@ -3,7 +3,7 @@
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Grant, GrantChange } from '../../../base/contract/users.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { accessOf, unlessPublic } from '../../../base/formats/access.ts';
+import { accessOf } from '../../../base/formats/access.ts';
 import {
   AUTO_PORT,
   baseName,
@@ -16,6 +16,7 @@ import {
 } from '../../../base/formats/grants.ts';
 import { ACCESS_LABEL } from '../../../base/formats/labels.ts';
 import { hasStack, matchesStack } from '../../../base/formats/rights.ts';
+import { routeKey } from '../../../base/formats/route.ts';
 import { stackFault } from '../../../base/formats/stack-name.ts';
 import type { State } from '../../../base/state.ts';
 import { fewOf } from '../../../base/text/few-of.ts';
@@ -28,7 +29,7 @@ import { isFailure } from '../../../model/services/find.ts';
 import { hasDomainRule } from '../../../network/domains/access/names.ts';
 import { consoleOf } from '../../../network/domains/routes.ts';
 import { servicesUsing, storedGrants } from '../../../views/queries/grants.ts';
-import { openHeirOf } from '../../guards/opened-paths.ts';
+import { fallsToOpenRoute, openedPaths } from '../../guards/opened-paths.ts';
 import {
   barredHolder,
   listGrants,
@@ -133,12 +134,14 @@ export function grant(state: State, stack: string, typed: readonly Grant[]): Gra
 
 /** Only its grant keeps a dropped private path closed (rule E17). Returns notes on the paths that open, or a refusal. */
 function openedBy(state: State, ended: readonly Grant[]): string[] | Failure {
-  const specs = [...state.services.values()].map(({ spec }) => spec);
+  const keys = ended.filter(({ kind }) => kind === 'domain').map(baseName);
+  const names = keys.map((key) => key.replace(/\/.*/, ''));
   const notes: string[] = [];
-  for (const path of ended.filter(({ access }) => unlessPublic(access) !== undefined).map(baseName)) {
-    const heir = openHeirOf(state, specs, path);
-    if (!heir) continue;
-    if (accessOf(heir) === undefined)
+  for (const opened of openedPaths(state, { origin: 'remove', services: [] }, names)) {
+    if (!keys.includes(routeKey(opened.former))) continue;
+    const { path } = opened;
+    const heir = opened.heir.spec;
+    if (fallsToOpenRoute(state, opened) && accessOf(heir) === undefined)
       return failure(
         'BAD_REQUEST',
         `${path} is private, but without its grant ${heir.Name} would answer it for everybody: if you want that, first deploy ${heir.Name} with \`${ACCESS_LABEL}: public\``,

@@ -3,7 +3,14 @@
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { PUBLIC, readOptions, unlessPublic, writtenLabel } from '../../../base/formats/access.ts';
+import {
+  accessOf,
+  accessRuleText,
+  PUBLIC,
+  readOptions,
+  unlessPublic,
+  writtenLabel,
+} from '../../../base/formats/access.ts';
 import {
   ACCESS_LABEL,
   ACCESS_RULE_LABEL,
@@ -21,9 +28,10 @@ import { exposedAsPublic, hasDomainRule } from '../../../network/domains/access/
 import { stillPrivateNotes } from '../../../network/domains/access/notes.ts';
 import { domainsOf, exposedRoutes, writtenRoutes } from '../../../network/domains/routes.ts';
 import { applyChange } from '../../change/apply.ts';
-import { newOpenName, newOpenPath } from '../../guards/access-rules.ts';
+import { newOpenName } from '../../guards/access-rules.ts';
 import type { Change } from '../../guards/change.ts';
 import { openedPaths } from '../../guards/opened-paths.ts';
+import { openPathNotes } from '../../notes/domains.ts';
 import { findingsOf, type Noted, noted, subjectOf } from '../../notes/findings.ts';
 import { openedPathNotes } from '../../users/opened-path-notes.ts';
 import { withDefaultPort } from '../deploy/default-port.ts';
@@ -93,20 +101,16 @@ export function expose(
   const spec = withDefaultPort(service.spec, withAccess(service.spec, routed, access));
   const part = unlessPublic(access) === undefined ? 'labels' : 'lock';
   const change = { origin: 'label', services: [{ held: service, spec, part }] } as const;
-  const open = access === undefined && newOpenPath(state, change, spec);
-  if (open)
-    return failure(
-      'BAD_REQUEST',
-      `${open} would be open, although other paths of that domain are private: add --access with a rule, or --access public`,
-      'access-rules',
-    );
-  const openName = access === undefined && newOpenName(state, { held: service, spec });
+  const isUnsaid = (access ?? accessRuleText(spec) ?? accessOf(spec)) === undefined;
+  const openName = isUnsaid && newOpenName(state, { held: service, spec });
   if (openName)
     return failure(
       'BAD_REQUEST',
       `${service.name} is private now, but ${openName} has no access rule: first run \`shoal access set RULE --domain '${openName}'\`, or deploy the service with the label \`${ACCESS_LABEL}: ${PUBLIC}\``,
       'access-rules',
     );
+  const opened = openedPathNotes(state, openedPaths(state, change), false);
+  const bypassed = openPathNotes(state, change);
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
   const note = `the compose file also sets a domain for ${service.name}: write \`${ACCESS_LABEL}: ${access}\` there too, so that the domain is private wherever you deploy that file`;
@@ -115,6 +119,8 @@ export function expose(
     writtenRoutes(spec).some((route) => !hasDomainRule(state, route.name));
   const subject = subjectOf(service.name);
   const findings = [
+    ...opened,
+    ...findingsOf('open-path', subject, bypassed),
     ...findingsOf('rule-not-in-file', subject, isOfFile ? [note] : []),
     ...findingsOf('still-private', subject, stillPrivateNotes(state, spec, access)),
   ];

@@ -13,7 +13,7 @@ import { endingAccessRules, keepAccessRules } from '../../../network/domains/acc
 import { exposedDomains } from '../../../network/domains/routes.ts';
 import { volumesLeftBy, volumesOutside } from '../../../views/queries/volumes.ts';
 import { applyChange } from '../../change/apply.ts';
-import { openedPaths } from '../../guards/opened-paths.ts';
+import { fallsWithinStack, openedPaths } from '../../guards/opened-paths.ts';
 import { findingsOf, noted } from '../../notes/findings.ts';
 import { refusal } from '../../users/host-access.ts';
 import { openedPathNotes } from '../../users/opened-path-notes.ts';
@@ -50,12 +50,12 @@ function remove(state: State, services: Service[], user: User | undefined): Remo
   const change = { origin: 'remove', services: [], removed: services } as const;
   const deployer = limited(user);
   const opened = openedPaths(state, change);
-  const first = opened.find(({ isSameStack }) => isSameStack);
+  const first = opened.find((one) => one.former.spec && fallsWithinStack(state, one));
   if (deployer && first)
     return refusal(
       deployer,
-      `remove the private path ${first.path}, since ${first.heir} would then answer it for everybody`,
-      `remove ${first.heir} first, or ask an admin`,
+      `remove the private path ${first.path}, since ${first.heir.spec.Name} would then answer it for everybody`,
+      `remove ${first.heir.spec.Name} first, or ask an admin`,
     );
   const ofPaths = openedPathNotes(state, opened, Boolean(deployer));
   // After a deployer's removal, the stack's grants keep the rule.

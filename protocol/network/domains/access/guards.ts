@@ -126,7 +126,7 @@ function servesNothing(state: State, host: HostId, guard: Guard): boolean {
 }
 
 export function accessRuleInfo(state: State, guard: Guard): AccessRuleInfo {
-  const { name, rule, except, service, mark, ofDomain } = guard;
+  const { name, rule, except, only, service, mark, ofDomain } = guard;
   const open = servicesBehind(state, guard).flatMap((one) => hostsWithBypass(state, guard, one));
   // Without a domain no proxy runs that could confirm anything.
   const isAwaited = !ofDomain || domainsOf(state).length > 0;
@@ -148,6 +148,7 @@ export function accessRuleInfo(state: State, guard: Guard): AccessRuleInfo {
     }),
     rule,
     except,
+    ...(only && { only }),
     unconfirmed,
     fault,
   };

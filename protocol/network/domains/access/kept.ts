@@ -39,16 +39,17 @@ export function endingAccessRules(
     others.some(({ spec }) => routesUnder(name, spec).length > 0);
   return protectedByHand(service)
     .filter(({ name }) => !hasDomainRule(state, name))
-    .map((route) => ({ route, lock: accessRule, canStay: !isShared(route.name) }));
+    .map((route) => ({ route, lock: accessRule, canStay: !accessRule.only && !isShared(route.name) }));
 }
 
 /** Attaches the rules to their names, and returns a note for each name. */
 export function keepAccessRules(state: State, ending: readonly EndingAccessRule[]): string[] {
-  const notes = ending.map(({ route: { name }, lock: { rule, except }, canStay }) => {
+  const notes = ending.map(({ route: { name }, lock, canStay }) => {
+    const { rule, except } = lock;
     const isKept = canStay && !put(state, domainRule, name, { rule, except });
     return isKept
       ? `${name} stays private: \`shoal access set ${rule} --rm-domain '${name}'\` removes its access rule`
-      : `the next deploy serves ${name} to everybody, unless you add the label \`${ACCESS_LABEL}: ${textOfAccessRule({ rule, except })}\` to the compose file`;
+      : `the next deploy serves ${name} to everybody, unless you add the label \`${ACCESS_LABEL}: ${textOfAccessRule(lock)}\` to the compose file`;
   });
   return [...new Set(notes)];
 }

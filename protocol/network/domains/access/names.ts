@@ -4,7 +4,9 @@ import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import {
   type AccessRule,
   accessOf,
+  accessRuleOf,
   accessRuleText,
+  isWithinOnly,
   PUBLIC,
   readOptions,
 } from '../../../base/formats/access.ts';
@@ -65,12 +67,16 @@ export const domainAccessRulesOf = (state: State, spec: ServiceSpec): DomainAcce
 export const isPrivate = (state: State, spec: ServiceSpec): boolean =>
   accessRuleText(spec) !== undefined || domainAccessRulesOf(state, spec).length > 0;
 
-/** Lists the routes that are open without saying so, on a name where one of `all` has a rule. */
+/** Lists the routes that are open without saying so, on a name where one of `all` has a rule. A rule with `only` counts for its paths. */
 export function openBesidePrivate(state: State, spec: ServiceSpec, all: readonly ServiceSpec[]): Route[] {
   const own = servedRoutes(spec);
   if (own.length === 0 || accessRuleText(spec) !== undefined || accessOf(spec) !== undefined) return [];
-  const covered = all.filter((one) => accessRuleText(one) !== undefined).flatMap(servedRoutes);
-  return own.filter(({ name }) => covered.some((one) => one.name === name) && !hasDomainRule(state, name));
+  const isCovered = ({ name, path }: Route): boolean =>
+    all.some((other) => {
+      const lock = accessRuleOf(other);
+      return lock && isWithinOnly(lock, path) && servedRoutes(other).some((one) => one.name === name);
+    });
+  return own.filter((route) => isCovered(route) && !hasDomainRule(state, route.name));
 }
 
 /** Lists the routes of `shoal domain add --access public`. They are marked by an option, which proxies of all releases ignore. */

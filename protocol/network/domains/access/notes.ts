@@ -2,7 +2,13 @@
 
 import type { RuleChange } from '../../../base/contract/access.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { accessOf, accessRuleText, PUBLIC, readAccessRule } from '../../../base/formats/access.ts';
+import {
+  accessOf,
+  accessRuleOf,
+  accessRuleText,
+  PUBLIC,
+  readAccessRule,
+} from '../../../base/formats/access.ts';
 import { cleanName, routeKey } from '../../../base/formats/route.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { State } from '../../../base/state.ts';
@@ -24,7 +30,9 @@ export function stillPrivateNotes(state: State, spec: ServiceSpec, written: stri
   const own = readAccessRule(written ?? '');
   if ('why' in own) return [];
   return domainAccessRulesOf(state, spec)
-    .filter(({ except }) => own.rule === PUBLIC || own.except.some((path) => !except.includes(path)))
+    .filter(
+      ({ except }) => own.rule === PUBLIC || own.only || own.except.some((path) => !except.includes(path)),
+    )
     .map(
       ({ domain, rule }) =>
         `the access rule ${rule} of ${domain} still covers ${spec.Name}: an admin can open a path with \`shoal access set ${rule} --domain '${domain}' --except PATH\``,
@@ -76,7 +84,7 @@ export function openedNotes(state: State, { domains = [], removeDomains = [] }: 
   const all = [...domainAccessRules(state).map(({ domain }) => domain), ...domains.map(cleanName)];
   const kept = all.filter((domain) => !removed.includes(domain));
   const opened = [...state.services.values()]
-    .filter(({ spec }) => accessRuleText(spec) === undefined)
+    .filter(({ spec }) => accessRuleText(spec) === undefined || accessRuleOf(spec)?.only)
     .flatMap(({ spec }) => removed.flatMap((domain) => routesUnder(domain, spec)))
     .filter(({ name }) => !kept.some((domain) => covers(domain, name)))
     .map(routeKey);

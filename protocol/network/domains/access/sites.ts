@@ -1,6 +1,6 @@
 /** Puts the rules of names in front of a proxy's routes (rule E22). */
 
-import type { AccessRule } from '../../../base/formats/access.ts';
+import { type AccessRule, isWithinOnly } from '../../../base/formats/access.ts';
 import type { State } from '../../../base/state.ts';
 import type { Site, SiteRoute } from '../proxy.ts';
 import { wildcardOver } from '../zones/records.ts';
@@ -21,14 +21,29 @@ export function withDomainAccessRules(state: State, sites: Site[]): Site[] {
   });
 }
 
-export const leavesOpen = ({ except }: AccessRule, path: string): boolean =>
+const leavesOpen = ({ except }: AccessRule, path: string): boolean =>
   except.some((open) => open === path || (open.endsWith('/*') && `${path}/`.startsWith(open.slice(0, -1))));
 
+export const protects = (accessRule: AccessRule | undefined, path: string): boolean =>
+  accessRule !== undefined && isWithinOnly(accessRule, path) && !leavesOpen(accessRule, path);
+
+/** With `strip-path`, the paths of `only` count both as visitors write them and as tasks get them. */
+export function ownRuleOf({ path, lock, options }: Omit<SiteRoute, 'to'>): AccessRule | undefined {
+  if (!lock?.only || !options?.includes('strip-path')) return lock;
+  return { ...lock, only: lock.only.flatMap((one) => [one, path + one]) };
+}
+
+/** `also`: a second use of the same rule. A request needs the rule if either use covers it. */
+export type AppliedRule = AccessRule & { also?: AccessRule };
+
 /** Lists each rule of a route once, since the check of a password removes it from the request. */
-export function accessRulesOfRoute({ lock, domainLocks: ofName = [] }: SiteRoute): AccessRule[] {
+export function accessRulesOfRoute(route: SiteRoute): AppliedRule[] {
+  const lock = ownRuleOf(route);
+  const ofName = route.domainLocks ?? [];
   if (!lock) return ofName;
   const same = ofName.find(({ rule }) => rule === lock.rule);
   if (!same) return [...ofName, lock];
+  if (lock.only) return ofName.map((one) => (one === same ? { ...same, also: lock } : one));
   const paths = [...new Set([...same.except, ...lock.except])];
   const except = paths.filter((path) => leavesOpen(same, path) && leavesOpen(lock, path));
   return ofName.map((one) => (one === same ? { rule: lock.rule, except } : one));

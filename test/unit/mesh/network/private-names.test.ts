@@ -132,11 +132,11 @@ it('a deploy that only changes a domain does not let a rollback undo the release
   expect(held('shop_web')?.spec.TaskTemplate.ContainerSpec.Image).toBe('web:2');
 });
 
-it('a new open path beside private ones must say so, and an old one becomes a risk', () => {
+it('a new open path below a private one must say so, and an old one becomes a risk', () => {
   const { deploy, tell, state } = withRules();
   deploy(site('shop_old', 'a.test/old'));
   expect(deploy(site('shop_web', 'a.test', 'office'), site('shop_old', 'a.test/old'))).toBe('');
-  expect(deploy(site('shop_api', 'a.test/api'))).toContain('a.test/api would be open');
+  expect(deploy(site('shop_api', 'a.test/api'))).toMatch(ofKind('access-rules', 'a.test/api'));
   expect(tell({ command: 'expose', service: 'shop_old', routes: readRoutes('a.test/new') as [] })).toContain(
     '--access public',
   );
@@ -162,17 +162,20 @@ it('a deployer brings back an open path beside private ones, but a bare grant op
   expect(down()).not.toContain('could not undo');
   expect(tell({ command: 'removeServices', services: ['shop_web', 'shop_admin'] }, CI)).toBe('');
   expect(tell(deploying('shop', [web, admin]), CI)).toBe('');
-  expect(tell({ command: 'grant', stack: 'shop', grants: [{ kind: 'domain', name: 'a.test/api' }] })).toBe(
-    '',
-  );
-  expect(tell(deploying('shop', [site('shop_api', 'a.test/api')]), CI)).toContain('would be open');
+  const name = 'a.test/admin/api';
+  expect(tell({ command: 'grant', stack: 'shop', grants: [{ kind: 'domain', name }] })).toBe('');
+  expect(tell(deploying('shop', [site('shop_api', name)]), CI)).toMatch(ofKind('access-rules', name));
 });
 
 it("a deployer's `down` is refused if `up` could not bring back a path or a rule", () => {
-  const { set, deploy, tell, down } = withRules();
+  const { set, deploy, tell, down, state } = withRules();
   tell(deploying('shop', [site('shop_web', 'a.preview.test')]), CI);
   tell(deploying('shop', [site('shop_admin', 'a.preview.test/admin', 'office')]), CI);
-  expect(down()).toContain('open a.preview.test beside');
+  expect(down()).not.toContain('could not undo');
+  tell(deploying('shop', [site('shop_api', 'b.preview.test/api')]), CI);
+  tell(deploying('shop', [site('shop_all', 'b.preview.test', 'office')]), CI);
+  const plan = planDown(state(), 'shop', { services: ['shop_api'] }, CI);
+  expect(JSON.stringify(plan)).toContain('open b.preview.test/api');
   deploy(site('shop_web', 'a.test'));
   tell({ command: 'expose', service: 'shop_web', routes: [], access: 'staff' });
   set('office', { domains: ['a.test'] });
