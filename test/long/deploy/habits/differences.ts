@@ -117,7 +117,7 @@ export const DIFFERENCES: readonly Difference[] = [
     allows: isFinishedJob,
   },
   {
-    says: "Ctrl-C only detaches from `up`, so a cancelled CI job can't stop production.",
+    says: 'Ctrl-C only detaches from `up`, and stops nothing.',
     scripts: ['up-attached'],
     allows: (seen) => has(seen, 'interrupt') && is(seen, 'running', '', 'yes'),
   },
@@ -127,13 +127,13 @@ export const DIFFERENCES: readonly Difference[] = [
     allows: (seen) => seen.command.endsWith('down -v') && isRefused(seen, '2'),
   },
   {
-    says: 'Each replica has its own volumes, since it may run on any host.',
+    says: 'Each replica has its own volumes.',
     scripts: ['up-scale'],
     allows: (seen) =>
       has(seen, '--index 2') && has(seen, '/data') && seen.fact === 'output' && seen.shoal === '',
   },
   {
-    says: "`run` never updates a dependency and always removes its container, since it's a one-off.",
+    says: '`run` never updates a dependency and always removes its container.',
     scripts: ['run-dependencies'],
     isLasting: true,
     allows(seen) {
@@ -143,13 +143,13 @@ export const DIFFERENCES: readonly Difference[] = [
     },
   },
   {
-    says: '`cp` needs a running container, so use `run` for stopped services.',
+    says: '`cp` needs a running container.',
     scripts: ['cp'],
     allows: (seen) =>
       has(seen, 'cp') && has(seen.earlier.at(-1) ?? seen, 'stop') && is(seen, 'exit', '0', '1'),
   },
   {
-    says: 'Other commands and some flags, such as `exec -d`, are refused with exit code 2, like a wrong command line.',
+    says: 'Other commands and some flags are refused with exit code 2, like a wrong command line.',
     scripts: ['refused'],
     allows: (seen) =>
       (seen.step.verb === 'fails' || has(seen, '--no-recreate', 'exec -d', 'top', '--rmi')) &&
