@@ -22,9 +22,11 @@ const VISIT_MS = 4_000;
 const MAX_ADDRESSES = 16;
 const NAMES_AT_ONCE = 10;
 
+const admits = (status = 0): boolean => status >= 200 && status < 300;
+
 /** Asks as the proxy does, for a stranger and a path that nobody has opened on purpose. */
-export async function trySignIn({ ask, endpoints, names }: SignInTarget): Promise<Fault> {
-  async function statusAt(endpoint: string, name: string): Promise<number | undefined> {
+export async function trySignIn({ ask, endpoints, names, paths }: SignInTarget): Promise<Fault> {
+  async function statusAt(endpoint: string, name: string, uri: string): Promise<number | undefined> {
     const [host, port] = endpoint.split(':');
     const headers = {
       host: askedHost(ask),
@@ -32,18 +34,24 @@ export async function trySignIn({ ask, endpoints, names }: SignInTarget): Promis
       'x-forwarded-host': name.replace('*', 'any-name'),
       'x-forwarded-method': 'GET',
       'x-forwarded-proto': 'https',
-      'x-forwarded-uri': '/shoal-access-check',
+      'x-forwarded-uri': uri,
     };
     const answer = await askHttp({ host, port, path: ask.path || '/', headers }, SIGN_IN_MS).catch(
       () => null,
     );
     return answer?.status;
   }
+  // The service's own policy may name a private path itself, or only what lies below it.
+  async function statusOfName(endpoint: string, name: string): Promise<number | undefined> {
+    const path = paths?.find((one) => one.name === name)?.path ?? '';
+    const status = await statusAt(endpoint, name, `${path}/shoal-access-check`);
+    return path !== '' && admits(status) ? statusAt(endpoint, name, path) : status;
+  }
   const visited = names.length > 0 ? names : [MADE_UP_NAME];
   const statuses = await Promise.all(
-    endpoints.flatMap((endpoint) => visited.map((name) => statusAt(endpoint, name))),
+    endpoints.flatMap((endpoint) => visited.map((name) => statusOfName(endpoint, name))),
   );
-  const admitting = statuses.find((status = 0) => status >= 200 && status < 300);
+  const admitting = statuses.find(admits);
   if (admitting === undefined) return statuses.some(Boolean) ? null : undefined;
   return `${askText(ask)} answers a request without a session with status ${admitting}, which admits everybody: give --ask the path that checks sessions, such as /api/authz/forward-auth for Authelia or /outpost.goauthentik.io/auth/caddy for Authentik`;
 }

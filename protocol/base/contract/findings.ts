@@ -27,6 +27,7 @@ export type GuardKind =
   | 'data-apart'
   | 'domains'
   | 'drills'
+  | 'early-rule'
   | 'encryption'
   | 'expiry-settings'
   | 'folders'

@@ -1,4 +1,5 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { accessOf, accessRuleOf, isWithinOnly, textOfAccessRule } from '../../base/formats/access.ts';
 import {
   ACCESS_LABEL,
   ACCESS_RULE_LABEL,
@@ -6,6 +7,7 @@ import {
   EXPOSED_OPTIONS_LABEL,
 } from '../../base/formats/labels.ts';
 import { withLabels } from '../../model/services/write.ts';
+import { leavesOpen, protects } from '../../network/domains/access/sites.ts';
 
 /** Keeps what `shoal expose` has set in a specification that comes from a file. */
 export function withExposed({ Labels = {} }: ServiceSpec, given: ServiceSpec): ServiceSpec {
@@ -26,3 +28,19 @@ export const withAccessRuleOf = (
         [ACCESS_LABEL]: Labels[ACCESS_LABEL],
       })
     : spec;
+
+/** Gives the running release the rule of one that waits. What its `only` would open stays private until it is in place. */
+export function withAwaitedRule(held: ServiceSpec, next: ServiceSpec): ServiceSpec {
+  const spec = withAccessRuleOf(next, held);
+  const [before, after] = [accessRuleOf(held), accessRuleOf(next)];
+  if (!before || !after?.only || before.only?.every((path) => isWithinOnly(after, path))) return spec;
+  const { rule, only } = after;
+  const staysOpen = (open: string): boolean =>
+    !protects(after, open) && !only.some((path) => leavesOpen({ rule, except: [open] }, path));
+  const text = textOfAccessRule({
+    rule,
+    only: before.only && [...new Set([...only, ...before.only])],
+    except: before.except.filter(staysOpen),
+  });
+  return withLabels(spec, { [ACCESS_RULE_LABEL]: text, [ACCESS_LABEL]: accessOf(next) && text });
+}

@@ -32,7 +32,7 @@ import { isOfSource, sourcesOf } from '../../model/volumes/of-slot.ts';
 import { writingAsOf } from '../../rows/records/write.ts';
 import { tellRows } from '../../views/events/rows.ts';
 import { chooseHomes } from './homes.ts';
-import { withAccessRuleOf, withExposed } from './labels.ts';
+import { withAccessRuleOf, withAwaitedRule, withExposed } from './labels.ts';
 import { groupsToWrite, writeChanges, writeLabels, writeMode } from './spec-rows.ts';
 
 /** The services whose containers one deploy renews, by name, and the stamp at which it began. */
@@ -96,7 +96,7 @@ export function writeRelease(
     found: Object.fromEntries(own),
     ...callerOf(state),
   } satisfies NextValue);
-  writeLabels(state, held.id, withAccessRuleOf(spec, held.spec));
+  writeLabels(state, held.id, withAwaitedRule(held.spec, spec));
   // Like an access rule, scaling waits for nothing: further tasks start in the present release.
   if (spec.Mode && groups.includes(GROUPS.mode) && modeOf(spec) === modeOf(held.spec))
     writeMode(state, held.id, spec.Mode);

@@ -28,13 +28,16 @@ import { fallsWithinStack, isTakenSilently, openedPaths } from './opened-paths.t
 export const accessRules: Guard = (state, change) => [
   ...faultsOfServices(state, change),
   ...openingFaults(state, change),
-  ...change.services
-    .filter(({ spec }) => accessRuleOf(spec)?.only)
-    .flatMap(
-      ({ spec }) =>
-        refuseUntilUpgraded(state, SINCE_0_6, `service ${spec.Name}: 'only' in an access rule`) ?? [],
-    ),
 ];
+
+/** Hosts of 0.5 cannot read `only`, and answer 503 for all paths of the service. */
+export const earlyRules: Guard = (state, { services }) =>
+  services
+    .filter(({ spec }) => accessRuleOf(spec)?.only)
+    .flatMap(({ spec: { Name: service } }) => {
+      const fault = refuseUntilUpgraded(state, SINCE_0_6, `service ${service}: 'only' in an access rule`);
+      return fault ? { ...fault, service } : [];
+    });
 
 /** The opened paths that are not refused here get a note. */
 const openingFaults: Guard = (state, change) =>

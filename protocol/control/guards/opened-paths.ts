@@ -6,7 +6,7 @@ import { isWildcard, routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { exposedAsPublic, hasDomainRule, openBesidePrivate } from '../../network/domains/access/names.ts';
 import { isOpenAt, type RuledRoute, ruledRoutes } from '../../network/domains/access/ruled-routes.ts';
-import { protects } from '../../network/domains/access/sites.ts';
+import { ownRuleOf, protects } from '../../network/domains/access/sites.ts';
 import { routeFor, routesIn, routesOf } from '../../network/domains/routes.ts';
 import { wildcardOver } from '../../network/domains/zones/records.ts';
 import { storedGrants } from '../../views/queries/grants.ts';
@@ -30,7 +30,11 @@ function droppedRoutes(state: State, served: readonly RuledRoute[]): FormerRoute
   return storedGrants(state)
     .filter((grant) => unlessPublic(grant.access) !== undefined && !keys.has(baseName(grant)))
     .flatMap(({ name, stack, access }) =>
-      routesIn(name).map((route) => ({ ...route, stack, lock: accessRuleIn(access) })),
+      routesIn(name).map((route) => ({
+        ...route,
+        stack,
+        lock: ownRuleOf({ path: route.path, lock: accessRuleIn(access) }),
+      })),
     );
 }
 
@@ -94,8 +98,11 @@ export function fallsToOpenRoute(state: State, { former, heir }: OpenedPath): bo
 }
 
 /** Another service of the same stack may well have the same pages. */
-export const fallsWithinStack = (state: State, opened: OpenedPath): boolean =>
-  fallsToOpenRoute(state, opened) && opened.heir.stack !== null && opened.heir.stack === opened.former.stack;
+export function fallsWithinStack(state: State, opened: OpenedPath): boolean {
+  const { former, heir } = opened;
+  const isOther = heir.spec.Name !== former.spec?.Name;
+  return isOther && fallsToOpenRoute(state, opened) && heir.stack !== null && heir.stack === former.stack;
+}
 
 /** True if the stack has had this route without a rule, and no admin has taken it away since. */
 const isGrantedOpen = (state: State, route: RuledRoute): boolean =>
@@ -110,6 +117,7 @@ export function isTakenSilently(state: State, change: Change, { former, heir }: 
   if (routeKey(heir) === routeKey(former) && change.origin !== 'label')
     return !hasDomainRule(state, heir.name, former.lock?.rule);
   if (exposedAsPublic(heir.spec).includes(routeKey(heir)) || isGrantedOpen(state, heir)) return false;
+  if (former.lock?.only) return true;
   return openBesidePrivate(state, heir.spec, specsAfterChange(state, change))
     .map(routeKey)
     .includes(routeKey(heir));

@@ -1,7 +1,7 @@
 /** Says where the domains of a service may not work as its author expects. */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { accessOf, accessRuleOf, accessRuleText, labelKeysOf } from '../../base/formats/access.ts';
+import { accessOf, accessRuleOf, labelKeysOf } from '../../base/formats/access.ts';
 import { ACCESS_LABEL, DEFAULT_PORT_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
 import { type Route, routeKey, routeText } from '../../base/formats/route.ts';
 import { mayServeHttp } from '../../base/formats/web-port.ts';
@@ -46,9 +46,11 @@ export function accessRuleNotes(_state: State, spec: ServiceSpec): string[] {
   const label = labelKeysOf(spec).find((key) =>
     /^traefik\..*\.(basicauth|forwardauth|ip(allow|white)list)\./i.test(key),
   );
-  return label && accessRuleText(spec) === undefined && routesOf(spec).length > 0
+  const lock = accessRuleOf(spec);
+  const where = lock?.only ? ` outside ${lock.only.join(' ')}` : '';
+  return label && (!lock || lock.only) && routesOf(spec).length > 0
     ? [
-        `the domains of ${spec.Name} are open to everybody, since shoal's proxy does not apply ${label}: see \`shoal access\``,
+        `the domains of ${spec.Name} are open to everybody${where}, since shoal's proxy does not apply ${label}: see \`shoal access\``,
       ]
     : [];
 }

@@ -1,6 +1,6 @@
 /** Derives the configuration of this host's proxy. */
 
-import { type AccessRule, accessRuleOf, type ProxyOption } from '../../base/formats/access.ts';
+import type { AccessRule, ProxyOption } from '../../base/formats/access.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';
@@ -10,7 +10,7 @@ import { idOfName, isAtStop } from '../../model/services/read.ts';
 import { backendKey, backendOf, localBackends } from '../overlay/backends.ts';
 import { grantedPrivatePaths, withDroppedPaths } from './access/dropped.ts';
 import { consoleGuard, guardsOf, servesConsole } from './access/guards.ts';
-import { withDomainAccessRules } from './access/sites.ts';
+import { serviceRuleAt, withDomainAccessRules } from './access/sites.ts';
 import { answersAllTokens, isBase64Url, openChallenge } from './challenges.ts';
 import { type Certificate, certificateOf, isImageSet, readDocument, settingsOf } from './documents.ts';
 import { isOrdered } from './orders.ts';
@@ -147,7 +147,7 @@ export function proxyPlan(state: State): ProxyPlan | null {
     return {
       path,
       to: isAtStop(service) ? { isStopped: true } : tasksOf(service.id, port, options.includes('sticky')),
-      lock: accessRuleOf(service.spec),
+      lock: serviceRuleAt(service.spec, route),
       options,
     };
   };

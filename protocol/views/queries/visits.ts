@@ -7,8 +7,8 @@ import { list } from '../../model/objects/store.ts';
 import { access } from '../../model/objects/types/access.ts';
 import { serviceNamed } from '../../model/services/find.ts';
 import { backendsIn } from '../../network/dns/entries.ts';
-import { guardsOf } from '../../network/domains/access/guards.ts';
-import { servedRoutes } from '../../network/domains/access/names.ts';
+import { type Guard, guardsOf } from '../../network/domains/access/guards.ts';
+import { ruledRoutes } from '../../network/domains/access/ruled-routes.ts';
 import { certificateOf } from '../../network/domains/documents.ts';
 import { takesVisitors } from '../../network/domains/entrances.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
@@ -26,6 +26,8 @@ export interface SignInTarget {
   endpoints: string[];
   /** some of the names that it protects */
   names: string[];
+  /** a private path for each name that it protects only in part */
+  paths?: { name: string; path: string }[];
 }
 
 export interface NameTarget {
@@ -42,20 +44,33 @@ export interface Vantage {
   others: string[];
 }
 
+/** The path is empty if the rule has no `only`. */
+function placesBehind({ name, service }: Guard): { name: string; path: string }[] {
+  if (!service) return [{ name, path: '' }];
+  return ruledRoutes([service.spec])
+    .filter(({ redirect }) => redirect === null)
+    .map(({ name, path, lock }) => ({
+      name,
+      path: lock?.only?.find((one) => `${one}/`.startsWith(`${path}/`)) ?? '',
+    }));
+}
+
 export function signInTarget(state: State, ask: Ask, rule: string, more: string[] = []): SignInTarget {
   const service = serviceNamed(state, ask.service);
   const zone = service && state.zone.services.get(service.id);
   const backends = service && zone ? backendsIn(state, service, zone, [ask.port]) : [];
   const endpoints = backends.find(({ port }) => port === ask.port)?.to ?? [];
-  const names = guardsOf(state)
+  const places = guardsOf(state)
     .filter((guard) => guard.rule === rule)
-    .flatMap((guard) =>
-      guard.service ? servedRoutes(guard.service.spec).map(({ name }) => name) : guard.name,
-    );
+    .flatMap(placesBehind);
+  const names = [...new Set([...more, ...places.map(({ name }) => name)])].slice(0, MAX_TRIED);
+  const whole = [...more, ...places.filter(({ path }) => path === '').map(({ name }) => name)];
+  const paths = places.filter(({ name }) => names.includes(name) && !whole.includes(name));
   return {
     ask,
     endpoints: endpoints.slice(0, MAX_TRIED),
-    names: [...new Set([...more, ...names])].slice(0, MAX_TRIED),
+    names,
+    ...(paths.length > 0 && { paths }),
   };
 }
 

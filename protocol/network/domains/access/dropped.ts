@@ -6,7 +6,7 @@ import type { State } from '../../../base/state.ts';
 import { list } from '../../../model/objects/store.ts';
 import { stackGrants } from '../../../model/objects/types/stack-grants.ts';
 import type { SiteRoute } from '../proxy.ts';
-import { protects } from './sites.ts';
+import { ownRuleOf, protects } from './sites.ts';
 
 /** Each includes its domain. */
 export const grantedPrivatePaths = (state: State): string[] =>
@@ -20,7 +20,7 @@ export function withDroppedPaths(domain: string, routes: SiteRoute[], granted: s
   function fallsToOpenRoute(path: string): boolean {
     const heir = routes.find((route) => `${path}/`.startsWith(`${route.path.toLowerCase()}/`));
     if (!heir || heir.path.length === path.length || 'redirect' in heir.to) return false;
-    return !protects(heir.lock, path);
+    return !protects(ownRuleOf(heir), path);
   }
   const closed = granted
     .filter((one) => one.startsWith(`${domain}/`))

@@ -1,13 +1,13 @@
 /** Tells which paths of a set of services are open to strangers (rule E17). */
 
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { type AccessRule, accessRuleOf } from '../../../base/formats/access.ts';
+import type { AccessRule } from '../../../base/formats/access.ts';
 import { type Route, routeKey } from '../../../base/formats/route.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { State } from '../../../base/state.ts';
-import { optionsOf, routeFor, routesOf } from '../routes.ts';
+import { routeFor, routesOf } from '../routes.ts';
 import { accessRulesOver, domainAccessRules, servedRoutes } from './names.ts';
-import { ownRuleOf, protects } from './sites.ts';
+import { ownRuleOf, protects, serviceRuleAt } from './sites.ts';
 
 export interface RuledRoute extends Route {
   spec: ServiceSpec;
@@ -21,11 +21,7 @@ export const ruledRoutes = (specs: readonly ServiceSpec[]): RuledRoute[] =>
     .toSorted((a, b) => (a.Name < b.Name ? -1 : 1))
     .flatMap((spec) =>
       routesOf(spec).map((route) => {
-        const lock = ownRuleOf({
-          path: route.path,
-          lock: accessRuleOf(spec),
-          options: optionsOf(spec, route),
-        });
+        const lock = ownRuleOf({ path: route.path, lock: serviceRuleAt(spec, route) });
         return { ...route, spec, stack: spec.Labels?.[STACK_LABEL] ?? null, lock };
       }),
     );

@@ -4,7 +4,7 @@ import type { AccessInfo, RuleChange } from '../../../base/contract/access.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { PUBLIC } from '../../../base/formats/access.ts';
+import { accessRuleOf, PUBLIC } from '../../../base/formats/access.ts';
 import { isPortText } from '../../../base/formats/route.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
@@ -61,7 +61,7 @@ export function findRule(state: State, name: string): Rule | string {
 
 /** Returns why a rule does not suit a service, or null. */
 export function accessRuleFault(rule: Rule, spec: ServiceSpec): string | null {
-  if (rule.ask?.service === spec.Name)
+  if (rule.ask?.service === spec.Name && !accessRuleOf(spec)?.only)
     return 'its access rule checks visitors with this same service (--ask), so nobody could sign in: remove the rule from this service';
   const plain = signsIn(rule) && routesOf(spec).find(({ isPlain, redirect }) => isPlain && redirect === null);
   return plain

@@ -1,8 +1,11 @@
 /** Puts the rules of names in front of a proxy's routes (rule E22). */
 
-import { type AccessRule, isWithinOnly } from '../../../base/formats/access.ts';
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { type AccessRule, accessRuleOf, isWithinOnly } from '../../../base/formats/access.ts';
+import type { Route } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
 import type { Site, SiteRoute } from '../proxy.ts';
+import { optionsOf, routesOf } from '../routes.ts';
 import { wildcardOver } from '../zones/records.ts';
 import { accessRulesOver, domainAccessRules } from './names.ts';
 
@@ -21,15 +24,30 @@ export function withDomainAccessRules(state: State, sites: Site[]): Site[] {
   });
 }
 
-const leavesOpen = ({ except }: AccessRule, path: string): boolean =>
+export const leavesOpen = ({ except }: AccessRule, path: string): boolean =>
   except.some((open) => open === path || (open.endsWith('/*') && `${path}/`.startsWith(open.slice(0, -1))));
 
 export const protects = (accessRule: AccessRule | undefined, path: string): boolean =>
   accessRule !== undefined && isWithinOnly(accessRule, path) && !leavesOpen(accessRule, path);
 
-/** With `strip-path`, the paths of `only` count both as visitors write them and as tasks get them. */
-export function ownRuleOf({ path, lock, options }: Omit<SiteRoute, 'to'>): AccessRule | undefined {
-  if (!lock?.only || !options?.includes('strip-path')) return lock;
+/** Adds the paths of `only` as tasks get them after `strip-path`, since other routes to the same port lead to those pages too. */
+export function serviceRuleAt(spec: ServiceSpec, { port }: Route): AccessRule | undefined {
+  const lock = accessRuleOf(spec);
+  if (!lock?.only) return lock;
+  const stripping = routesOf(spec).filter(
+    (route) => route.port === port && optionsOf(spec, route).includes('strip-path'),
+  );
+  const stripped = lock.only.flatMap((one) =>
+    stripping
+      .filter(({ path }) => one.toLowerCase().startsWith(`${path.toLowerCase()}/`))
+      .map(({ path }) => one.slice(path.length)),
+  );
+  return { ...lock, only: [...new Set([...lock.only, ...stripped])] };
+}
+
+/** The paths of `only` also count from the route's path. That holds without `strip-path` too, which a deployer or a rollback can drop. */
+export function ownRuleOf({ path, lock }: Pick<SiteRoute, 'path' | 'lock'>): AccessRule | undefined {
+  if (!lock?.only || path === '') return lock;
   return { ...lock, only: lock.only.flatMap((one) => [one, path + one]) };
 }
 

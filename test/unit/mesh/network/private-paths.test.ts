@@ -1,20 +1,29 @@
 /** `only` makes paths private, and nothing private becomes open without a word (rule E17). */
 
-import { expect, it } from 'vitest';
-import { accessOf } from '../../../../protocol/base/formats/access.ts';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { expect, it, onTestFinished } from 'vitest';
+import { visitSignIn } from '../../../../agent/features/domains/visit.ts';
+import { accessOf, accessRuleText } from '../../../../protocol/base/formats/access.ts';
+import { DEPENDS_ON_LABEL, OPTIONS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { readRoutes } from '../../../../protocol/base/formats/route.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { copyOf } from '../../../../protocol/control/commands/copy-state.ts';
 import { carryOut } from '../../../../protocol/control/commands/execute.ts';
 import { hostBody } from '../../../../protocol/membership/verdict/view.ts';
+import { withLabels } from '../../../../protocol/model/services/write.ts';
 import { listAccess } from '../../../../protocol/network/domains/access/rules.ts';
+import { accessRulesOfRoute, protects } from '../../../../protocol/network/domains/access/sites.ts';
 import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
 import { domainsOf } from '../../../../protocol/network/domains/routes.ts';
 import { listDomains } from '../../../../protocol/views/queries/domains.ts';
+import { signInTargets } from '../../../../protocol/views/queries/visits.ts';
 import { listRisks } from '../../../../protocol/views/risks/index.ts';
+import { runFor, runUntilTrue } from '../../../../sim/mesh/mesh.ts';
 import { ofKind } from '../findings.ts';
-import { CI, deploying, usersMesh } from '../users.ts';
+import { CI, deploying, spec, usersMesh } from '../users.ts';
 import { NAMES, PATHS, routeChanges, STAFF, site } from './route-changes.ts';
 
 const ONLY = 'staff, only /admin';
@@ -134,4 +143,92 @@ it('`only` is refused beside a host of 0.5', () => {
   Object.assign(hostBody(state(), state(2).self)!, { level: 10 });
   expect(answer(shop('a.test', ONLY))).toContain('NOT_ALLOWED');
   expect(answer(shop('a.test', 'staff'))).not.toContain('NOT_ALLOWED');
+  const restore = deploying('shop', [site('shop_web', 'a.test', ONLY)], { exact: true });
+  expect(answer(restore)).toMatch(/"created".*"early-rule"/);
+});
+
+function isPrivateAt(state: State, name: string, path: string): boolean {
+  const { routes } = proxyPlan(state)!.sites.find((one) => one.name === name)!;
+  const route = routes.find((one) => path.startsWith(one.path))!;
+  return accessRulesOfRoute(route).some((one) => protects(one, path));
+}
+
+const stripped = (host: string, access: string) =>
+  deploying('shop', [withLabels(site('shop_web', host, access), { [OPTIONS_LABEL]: 'strip-path' })]);
+
+it('a deployer does not open a path by dropping `strip-path`', () => {
+  const { tell, state } = withStaff();
+  expect([tell(stripped('a.test/app', ONLY)), tell(shop('a.test/app', ONLY), CI)]).toEqual(['', '']);
+  expect(isPrivateAt(state(), 'a.test', '/app/admin')).toBe(true);
+});
+
+it('a path that is written with a stripped prefix is private under the other names too', () => {
+  const { tell, state } = withStaff();
+  tell(stripped('a.test/app, b.test, c.test/v2', 'staff, only /app/admin'));
+  expect(isPrivateAt(state(), 'b.test', '/admin')).toBe(true);
+  expect(isPrivateAt(state(), 'c.test', '/v2/admin')).toBe(true);
+  expect(isPrivateAt(state(), 'b.test', '/shop')).toBe(false);
+});
+
+it('a service with `only` can drop one of its routes', () => {
+  const { tell } = withStaff();
+  expect([tell(stripped('a.test, a.test/app', ONLY)), tell(stripped('a.test', ONLY))]).toEqual(['', '']);
+});
+
+it.each([
+  ['a.preview.test', 'staff, only /app/admin', 'a.preview.test/app'],
+  ['a.preview.test/app', ONLY, 'a.preview.test/app/admin'],
+])('an open route takes no private path from %s with %s', (host, access, taken) => {
+  const { tell } = withStaff();
+  tell(stripped(host, access));
+  for (const user of [CI, undefined])
+    expect(tell(deploying('shop', [site('shop_api', taken)]), user)).toMatch(ofKind('access-rules'));
+  expect(tell(deploying('shop', [site('shop_api', taken, 'public')]))).toBe('');
+});
+
+it.each([
+  ['staff', 'staff'],
+  ['staff, except /health /admin/*', 'staff, except /health'],
+  ['staff, only /old', 'staff, only /admin, only /old'],
+  [undefined, ONLY],
+])('a release that waits opens no path of the running one, which has %s', (before, meanwhile) => {
+  const { tell, held, mesh } = withStaff();
+  function release(Image: string, access?: string) {
+    const { Labels } = withLabels(site('shop_web', 'a.test', access), {
+      [DEPENDS_ON_LABEL]: 'shop_db:service_healthy',
+    });
+    return tell(deploying('shop', [spec('shop_db', { Image }), spec('shop_web', { Image }, { Labels })]));
+  }
+  expect(release('web:1', before)).toBe('');
+  runFor(mesh, 30_000);
+  release('web:slow-20', ONLY);
+  expect(held('shop_web')?.next?.spec).toBeDefined();
+  expect(accessRuleText(held('shop_web')!.spec)).toBe(meanwhile);
+  runUntilTrue(mesh, 90_000, () => !held('shop_web')?.next?.spec);
+  expect(accessRuleText(held('shop_web')!.spec)).toBe(ONLY);
+});
+
+it('`only` does not silence the note on the protection of Traefik', () => {
+  const labels = { 'traefik.http.middlewares.a.basicauth.users': 'a:b' };
+  const web = withLabels(site('shop_web', 'a.test', ONLY), labels);
+  expect(withStaff().answer(deploying('shop', [web]))).toContain('"ignored-protection"');
+});
+
+it('a sign-in service is tried at a private path, and may have such paths itself', async () => {
+  const { tell, state } = withStaff();
+  const ask = { service: 'shop_auth', port: 80, path: '/check' };
+  tell({ ...STAFF, value: { allow: [], users: [], ask, headers: [] } } as Command);
+  tell(shop('a.test/app', ONLY));
+  let refused = /^$/;
+  const server = createServer(({ headers }, response) =>
+    response.writeHead(refused.test(String(headers['x-forwarded-uri'])) ? 401 : 200).end(),
+  ).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const endpoints = [`127.0.0.1:${(server.address() as AddressInfo).port}`];
+  const visit = () => visitSignIn({ ...signInTargets(state())[0]!, endpoints });
+  expect(await visit()).toMatchObject({ isForAnyName: true });
+  for (refused of [/^\/app\/admin$/, /^\/app\/admin\//]) expect((await visit()).fault).toBeNull();
+  expect(tell(deploying('shop', [site('shop_auth', 'b.test', ONLY)]))).toBe('');
+  expect(tell(deploying('shop', [site('shop_auth', 'b.test', 'staff')]))).toMatch(ofKind('access-rules'));
 });
