@@ -8,7 +8,7 @@ import { hasProxy } from '../../membership/verdict/proxies.ts';
 import { presentHosts, ringMembers, sortedNames } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { type Order, readDocument } from './documents.ts';
-import { orderOf } from './orders.ts';
+import { hearsNoOrderer, orderOf } from './orders.ts';
 
 /** After this time the CA is asked anyway, since a late host may not be in DNS. */
 const MAX_WAIT_MINUTES = 10;
@@ -35,8 +35,9 @@ export function openChallenge(state: State, name: string): Order['challenge'] {
   return order?.url ? order.challenge : undefined;
 }
 
-/** Hosts of 0.5 store no tokens. A failed one counts, since it may only be cut off. */
+/** True if this host cannot know the tokens: it is cut off, or a host of 0.5 may order, which stores none. */
 export const answersAllTokens = (state: State): boolean =>
+  hearsNoOrderer(state) ||
   presentHosts(state).some((host) => levelOf(state, host) < SINCE_0_6.level && isOperator(state, host));
 
 export const hasSite = (proxy: ProxyReport, name: string): boolean =>

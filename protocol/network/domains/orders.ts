@@ -57,6 +57,10 @@ const orderers = (state: State): HostId[] =>
 /** True if a host is missing that could order on the other side of a partition. */
 const isCut = (state: State): boolean => ableHosts(state).some((host) => !isPresent(state, host));
 
+/** True if other hosts could order, and this host hears none of them. */
+export const hearsNoOrderer = (state: State): boolean =>
+  isCut(state) && orderers(state).every((host) => host === state.self);
+
 /** Returns the open order for a domain at the configured CA. */
 export function orderOf(state: State, name: string): Order | null {
   const order = readDocument(state, 'order', name);

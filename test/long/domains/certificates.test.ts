@@ -125,6 +125,20 @@ describe.skipIf(!ready.ok)('the certificate of a domain', () => {
     });
   });
 
+  it('can be proved by a proxy whose agent is down, which otherwise passes on unknown tokens', async () => {
+    const { bed } = world;
+    addRecord('down.test');
+    await expose('down.test');
+    await untilReady(bed, 'down.test');
+    const challenge = () => visit(bed.host(2).address, 'http://down.test/.well-known/acme-challenge/new');
+    const isPassedOn = async () => (await challenge()).status === 308;
+    await until('an unknown token is an ordinary request', HEAL_MS, isPassedOn);
+    await bed.stopAgent(2);
+    expect(await challenge()).toMatchObject({ status: 200, text: expect.stringMatching(/^new\.[\w-]{43}$/) });
+    await bed.startAgent(2);
+    await until('the agent decides again', HEAL_MS, isPassedOn);
+  });
+
   it('is fetched by another host if the one that ordered dies, and the last host orders alone', async () => {
     const { bed, authority, dns } = world;
     authority.disturb = (step) => step === 'finalize';

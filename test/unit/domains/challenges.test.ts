@@ -12,7 +12,7 @@ import { certificateOf } from '../../../protocol/network/domains/documents.ts';
 import { orderOf } from '../../../protocol/network/domains/orders.ts';
 import { type ProxyPlan, proxyPlan } from '../../../protocol/network/domains/proxy.ts';
 import { cutPower, stallMain } from '../../../sim/machine/host.ts';
-import { deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
+import { deploy, runFor, serviceSpec, split, stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';
 
 const ca = { placed: [] as string[], asked: [] as string[], visit(_token: string) {} };
@@ -141,6 +141,13 @@ it.each([
   [{}, false],
   [{ older: ['h2'] }, true],
   [{ older: ['h2'], workers: ['h2'] }, false],
-])('proxies answer all tokens only while a host of 0.5 can order: %j', (options, expected) => {
+])('proxies answer all tokens while a host of 0.5 can order: %j', (options, expected) => {
   expect(proxyPlan(stateOf(hostOf(readyMesh(2, options), 1)))?.answersAllTokens).toBe(expected);
+});
+
+it('a proxy that is cut off answers all tokens, since the other hosts renew without it', () => {
+  const mesh = readyMesh(3);
+  split(mesh, mesh.hosts.slice(0, 2), mesh.hosts.slice(2));
+  runFor(mesh, 60_000);
+  expect(mesh.hosts.map((host) => proxyPlan(stateOf(host))?.answersAllTokens)).toEqual([false, false, true]);
 });

@@ -45,6 +45,8 @@ const LOST_WITH_HOST = {
 
 const failing = (status_code: number | string): object => ({ handler: 'error', status_code, error: MESSAGE });
 
+export const SAME_ERROR = failing(STATUS);
+
 /** Wraps a `reverse_proxy`, so that a GET whose host was lost gets one more try. The route `first` may take a request instead. */
 export const survivingLostHost = (first: object, proxy: object): object => ({
   handler: 'subroute',
@@ -54,7 +56,7 @@ export const survivingLostHost = (first: object, proxy: object): object => ({
       { match: [LOST_WITH_HOST], handle: [proxy] },
       // Caddy 2.6 passes on only the status, and not the message.
       { match: [REACHED_NO_TASK], handle: [failing(503)] },
-      { handle: [failing(STATUS)] },
+      { handle: [SAME_ERROR] },
     ],
   },
 });

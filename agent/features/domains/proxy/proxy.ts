@@ -14,6 +14,7 @@ import { everySeconds } from '../../../base/system/periodic.ts';
 import type { Loop } from '../../../loop/loop.ts';
 import { isUsable } from '../certificate.ts';
 import { load, loadedId } from './admin.ts';
+import { challengeSocket } from './challenge.ts';
 import { appsOf } from './config.ts';
 import { consoleSocket } from './console.ts';
 import { type Place, removeCaddy, runningImage, startCaddy } from './container.ts';
@@ -79,28 +80,32 @@ interface Caddy {
   isReady(image: string): Promise<boolean>;
 }
 
+const newCaddy = (place: Place, mesh: string, read: Loop['read']): Caddy => ({
+  place,
+  mesh,
+  dialect: NEWEST_DIALECT,
+  loaded: null,
+  image: undefined,
+  wanted: undefined,
+  silences: 0,
+  isOverloaded: () => read((state) => overloadOf(state, state.self).length > 0),
+  isReady: imageFetcher(place),
+});
+
 /** `place`: null if this host has no Docker engine of its own. */
 export function openProxy({ read, post }: Loop, place: Place | null, mesh: string, log: Log): HostProxy {
-  const caddy: Caddy | null = place && {
-    place,
-    mesh,
-    dialect: NEWEST_DIALECT,
-    loaded: null,
-    image: undefined,
-    wanted: undefined,
-    silences: 0,
-    isOverloaded: () => read((state) => overloadOf(state, state.self).length > 0),
-    isReady: imageFetcher(place),
-  };
+  const caddy = place && newCaddy(place, mesh, read);
   let fault: string | null = null;
   let cannotStart = false;
   let work: Promise<void> | null = null;
   let seen = '';
   const serveConsole = place && consoleSocket(place.folder, place.api, mesh);
+  const serveTokens = place && challengeSocket(place.folder);
   const withRules = ruleKeeper();
 
   const bringNow = async (plan: ProxyPlan): Promise<void> => {
     try {
+      serveTokens?.(plan);
       if (caddy) await bring(caddy, plan);
       else if (plan.sites.length > 0)
         throw new Error('a proxy needs a Docker engine on the same machine as its agent');
@@ -135,6 +140,7 @@ export function openProxy({ read, post }: Loop, place: Place | null, mesh: strin
   const stopLooking = (): void => {
     stopSeconds();
     serveConsole?.(null);
+    serveTokens?.(NO_PROXY);
     clearInterval(often);
   };
   return {
