@@ -24,12 +24,12 @@ export const DEFAULTS = {
   deploy: {
     awaitsOld,
     rerun: {
-      what: "Runs a finished job again if you name it, or if it has a bind mount and you're an admin, even if no service waits for it or it seems to seed data.",
+      what: "Runs a finished job again if you name it, or if it has a bind mount that isn't copied and you're an admin, even if no service waits for it or it seems to seed data. A small read-only project path only counts when its content changes.",
       shoal: false,
       compose: true,
     },
     letsFinish: {
-      what: "Doesn't restart a service without `restart` or a `deploy` section after it exits with code 0.",
+      what: "Doesn't restart a service without `restart` or a `deploy` section after it exits with code 0. Later deploys of either kind keep that, until the file asks for restarts.",
       shoal: false,
       compose: true,
     },

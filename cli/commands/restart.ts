@@ -3,23 +3,16 @@
  * one is ready, unless the two must not run side by side.
  */
 
-import type { ServiceInfo } from '../../protocol/base/contract/api.ts';
 import { defaultsOf } from '../actions/defaults.ts';
-import { editedHere } from '../actions/deploy/edited-files.ts';
 import { restartAll } from '../actions/services/restart.ts';
+import { checkoutHere } from '../actions/services/restart-checks.ts';
 import type { Context } from '../connection/context.ts';
 import { type WaitOptions, withWaitOptions } from '../follow/wait/settle.ts';
 import { type CommandModule, NAMES } from './command.ts';
 
 async function restart(context: Context, names: string[], options: WaitOptions): Promise<number> {
   const { data: scope } = await context.call('GET /services', {});
-  const findEdited = (services: ServiceInfo[]) =>
-    editedHere(
-      context,
-      services.map(({ name }) => name),
-    );
-  const command = (words: string, stack: string): string => `shoal compose -p ${stack} ${words}`;
-  const target = { names, named: names, scope, findEdited, command };
+  const target = { names, named: names, scope, ...checkoutHere(context) };
   return restartAll(context, target, { ...defaultsOf('shoal', 'restart'), ...options });
 }
 

@@ -1,3 +1,4 @@
+import { checkoutHere } from '../actions/services/restart-checks.ts';
 import { startAll } from '../actions/services/start.ts';
 import { type ReleaseOptions, withScaleOptions } from '../follow/wait/settle.ts';
 import { type CommandModule, STACKS } from './command.ts';
@@ -11,6 +12,6 @@ export const define: CommandModule['define'] = (command, act) => {
   withScaleOptions(command)
     .argument('<names...>', STACKS)
     .action((names: string[], options: ReleaseOptions) =>
-      act((context) => startAll(context, names, options)),
+      act((context) => startAll(context, names, options, checkoutHere(context))),
     );
 };

@@ -5,6 +5,7 @@ import type { VolumeInfo } from '../../protocol/base/contract/api.ts';
 import { isFolder } from '../../protocol/base/formats/folder.ts';
 import { isSetAside } from '../../protocol/base/formats/standby.ts';
 import { bytes } from '../../protocol/base/text/bytes.ts';
+import { fewOf } from '../../protocol/base/text/few-of.ts';
 import { copyText, pauseWarning, secondText, standbyLines } from '../../protocol/base/words/volume-info.ts';
 import { untilTasksRun, withRestartOptions } from '../actions/copy/restored.ts';
 import { backupVolume, type MoveOptions, moveVolume } from '../actions/copy/volume.ts';
@@ -48,6 +49,15 @@ const partialRows = ({ name, services, partialMoves = [] }: VolumeInfo, isMeasur
     return [name, host, services.join(', '), '', ...(isMeasured ? [''] : []), state];
   });
 
+/** True for a path that nothing mounts any more, as after `compose run -v`. Its record stays, so that the next task finds its files. */
+const isIdlePath = ({ name, services, copies, standby, partialMoves = [] }: VolumeInfo): boolean =>
+  isFolder(name) &&
+  !isSetAside(name) &&
+  !standby &&
+  services.length + partialMoves.length === 0 &&
+  copies.length === 1 &&
+  copies[0]?.state === 'alive';
+
 const list = async (context: Context, isMeasured: boolean): Promise<void> => {
   const query = { sizes: isMeasured };
   const envelope = await context.call('GET /volumes', {
@@ -55,7 +65,9 @@ const list = async (context: Context, isMeasured: boolean): Promise<void> => {
     ...(isMeasured && { deadlineMs: MEASURE_MS }),
   });
   const head = ['volume', 'host', 'service', 'since', ...(isMeasured ? ['size'] : []), 'state'];
-  show(context, envelope, (volumes) =>
+  const idle = isMeasured ? [] : envelope.data.filter(isIdlePath);
+  const volumes = envelope.data.filter((one) => !idle.includes(one));
+  show(context, envelope, () =>
     volumes.length === 0
       ? 'no service has a volume yet'
       : table(
@@ -67,6 +79,9 @@ const list = async (context: Context, isMeasured: boolean): Promise<void> => {
         ),
   );
   if (context.json) return;
+  const paths = idle.map(({ name }) => name);
+  if (paths.length > 0)
+    context.tell(`note: no service mounts ${fewOf(paths, 2)} any more: --size lists such paths too`);
   for (const volume of envelope.data) {
     const { name, standby } = volume;
     const warning = pauseWarning(volume);

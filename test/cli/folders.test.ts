@@ -26,5 +26,5 @@ it('a service writes to ./data', async () => {
     `stopped tracking ${data} on solo: the files stay there`,
   );
   expect(existsSync(data)).toBe(true);
-  expect((await on(host, 'volume', 'ls')).out).not.toContain(data);
+  expect((await on(host, 'volume', 'ls', '--json')).out).not.toContain(data);
 });

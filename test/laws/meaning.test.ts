@@ -50,6 +50,15 @@ describe.each(SEEDS)('with seed %i', (seed) => {
       ]);
     });
 
+    it('a service that has finished never loops, until its file says `restart: always`', () => {
+      const { deploy } = openProject(names);
+      deploy('compose', { ...shape, task: {} }, 1);
+      for (const task of [shape.task, { command: 'other' }])
+        expect(deploy(family, { ...shape, task }, 1).task.starts).toBeLessThan(2);
+      const task = { command: 'other', restart: 'always' };
+      expect(deploy(family, { ...shape, task }, 1).task.starts).toBeGreaterThan(1);
+    });
+
     it('a stack of 0.5 does after the upgrade what it does without it', () => {
       const [old, upgraded] = [openProject(names, OF_0_5), openProject(names, OF_0_5)];
       for (const { deploy } of [old, upgraded]) deploy(family, shape, 1);
@@ -87,12 +96,6 @@ it.each([true, false])('`once: %s` decides for both commands, in spite of the br
   deploy('shoal', once(isOn), 1);
   for (const family of ['shoal', 'compose'] as const)
     expect(deploy(family, once(isOn), 1).job).toMatchObject({ starts: isOn ? 0 : 1, notes: [] });
-});
-
-it('a service that has finished runs again once its file says `restart: always`', () => {
-  const { deploy } = openProject(PLAIN);
-  deploy('compose', {}, 1);
-  expect(deploy('compose', { task: { restart: 'always' } }, 1).task.starts).toBeGreaterThan(1);
 });
 
 const ROLLS_BACK = { deploy: { update_config: { failure_action: 'rollback' } } };

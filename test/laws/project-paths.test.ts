@@ -4,8 +4,9 @@
  */
 
 import { expect, it } from 'vitest';
+import type { Deploy } from '../../protocol/base/input.ts';
 import { hash32 } from '../../protocol/base/random.ts';
-import { addHost } from '../../sim/mesh/mesh.ts';
+import { addHost, runFor } from '../../sim/mesh/mesh.ts';
 import { pathsMesh } from '../unit/mesh/reconcile/project-paths.ts';
 
 const STEPS = [
@@ -52,4 +53,30 @@ it.each(seeds)('no task sees outdated files in silence: seed %i', (seed) => {
     expect(shop.seen(), story).toHaveLength(replicas);
     expect(shop.seen(), story).not.toContain('empty');
   }
+});
+
+it.each(seeds)('one replica gets the real path in spite of load, and the others spread: seed %i', (seed) => {
+  const hosts = 2 + (seed % 2);
+  const replicas = 1 + (hash32(`${seed} replicas`) % hosts);
+  const shop = pathsMesh(hosts, replicas);
+  shop.mesh.hosts[0]!.agent?.loop.post({ kind: 'load', cpuMille: 600, memoryMille: 600 });
+  shop.change('edit', 'loaded');
+  for (const text of ['second', 'third']) {
+    shop.order(shop.release('up'));
+    shop.change('edit', text);
+    expect(shop.seen().filter((seen) => seen === text)).toHaveLength(1);
+  }
+});
+
+it('a new host takes no single replica away from its real path', () => {
+  const shop = pathsMesh(1);
+  for (const name of ['a', 'b', 'c']) {
+    const release = shop.release('up', 'first', `shop_${name}`) as Deploy;
+    release.services[0]!.TaskTemplate.ContainerSpec.Args = [name];
+    shop.order(release);
+  }
+  addHost(shop.mesh);
+  runFor(shop.mesh, 900_000);
+  shop.change('edit', 'second');
+  expect(shop.seen()).toEqual(['second', 'second', 'second']);
 });

@@ -3,28 +3,34 @@ import type { ServiceInfo, TaskInfo } from '../../../protocol/base/contract/api.
 import { badRequest, CommandError } from '../../base/failure.ts';
 import { isRestartable } from '../../base/words/restarting.ts';
 import type { Context } from '../../connection/context.ts';
-import { type EditedFile, sendingAdvice, UP_ALONE } from '../deploy/edited-files.ts';
+import { type EditedFile, editedHere, sendingAdvice, UP_ALONE } from '../deploy/edited-files.ts';
 import { shortNameOf } from './stacks.ts';
 
 /** The compose files that the command line has chosen. */
 export interface Checkout {
-  findEdited(services: ServiceInfo[]): Promise<EditedFile[]>;
+  /** `services`: their full names */
+  findEdited(services: string[]): Promise<EditedFile[]>;
   /** Writes `shoal compose FLAGS WORDS` for a message about this stack. */
   command(words: string, stack: string): string;
 }
+
+export const checkoutHere = (context: Context): Checkout => ({
+  findEdited: (services) => editedHere(context, services),
+  command: (words, stack) => `shoal compose -p ${stack} ${words}`,
+});
 
 /** Sending the files instead would let a stale checkout change production. */
 export async function checkEdited(
   context: Context,
   checkout: Checkout,
-  services: ServiceInfo[],
+  services: string[],
   refuses: boolean,
 ): Promise<void> {
   const edited = await checkout.findEdited(services).catch((error) => {
     if (!(error instanceof CommandError)) throw error;
     // A restart needs no secret files, so a project that cannot be loaded gets only a note.
     context.tell(
-      `note: a restart does not send edited files, and shoal could not check for any: ${error.message}`,
+      `note: a start or restart does not send edited files, and shoal could not check for any: ${error.message}`,
     );
     return [];
   });
@@ -38,7 +44,7 @@ export async function checkEdited(
   }
   for (const file of edited)
     context.tell(
-      `note: ${file.path} differs from the copy that ${file.service} has, and a restart keeps that copy: ${adviceFor([file])}`,
+      `note: ${file.path} differs from the copy that ${file.service} has, and a start or restart keeps that copy: ${adviceFor([file])}`,
     );
 }
 

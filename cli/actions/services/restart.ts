@@ -91,7 +91,8 @@ export async function restartAll(context: Context, target: Target, options: Rest
     const message = `no task of ${names.join(', ')} is running: \`shoal ps ${names.join(' ')}\` shows their states`;
     throw new CommandError({ code: 'NOT_RUNNING', message });
   }
-  await checkEdited(context, target, services, options.refusesEdited);
+  const meant = services.map(({ name }) => name);
+  await checkEdited(context, target, meant, options.refusesEdited);
   if (options.refusesIdle) checkIdle(context, target, target.named, services, tasks.data);
   if (options.detach)
     return restartDetached(context, tasks.data.filter(isRestartable), options.keepsContainers);

@@ -73,7 +73,7 @@ async function list(context: Context, project: Project, named: string[], options
       return statuses.some((one) => (one === 'running' ? isUp(task) : hasExited(task)));
     if (isJson) return all || ['running', 'restarting'].includes(stateOf(task));
     // A script takes each name or id for a running container. The table also shows the tasks that should run and don't.
-    return all || (quiet || options.services ? isUp(task) : task.state !== 'finished');
+    return all || (quiet || options.services ? isUp(task) : stateOf(task) !== 'exited');
   };
   await project.announce();
   const services = (await servicesOf(context, project, named, options)).filter(hasContainers);

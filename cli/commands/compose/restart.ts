@@ -1,14 +1,11 @@
 /** `shoal compose restart [SERVICE...]`: restarts running services in the order of `depends_on`, and starts stopped ones. */
 
-import type { ServiceInfo } from '../../../protocol/base/contract/api.ts';
 import { DEFAULT_TIMEOUT_MS } from '../../../protocol/base/wait/waiting.ts';
 import { defaultsOf } from '../../actions/defaults.ts';
-import { type EditedFile, findEditedFiles } from '../../actions/deploy/edited-files.ts';
 import { restartAll } from '../../actions/services/restart.ts';
-import { shortNameOf } from '../../actions/services/stacks.ts';
-import { CommandError } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';
 import { refuseBesideCompose } from './beside-compose.ts';
+import { checkoutOf } from './checkout.ts';
 import type { Project } from './project.ts';
 import { NO_GRACE_PERIOD, SERVICES, type Subcommand } from './subcommand.ts';
 import { hasContainers } from './tasks.ts';
@@ -16,24 +13,6 @@ import { hasContainers } from './tasks.ts';
 interface Options {
   /** false with --no-deps */
   deps?: boolean;
-}
-
-async function editedFiles(
-  context: Context,
-  project: Project,
-  services: ServiceInfo[],
-): Promise<EditedFile[]> {
-  try {
-    const inFiles = services.map(shortNameOf).filter((name) => project.outline().services.has(name));
-    if (inFiles.length === 0) return [];
-    const loaded = await project.load({ only: inFiles, withoutDependencies: true });
-    const names = services.map(({ name }) => name);
-    return await findEditedFiles(context, loaded, names);
-  } catch (error) {
-    const hasNoFile = project.isByName && error instanceof CommandError && error.code === 'NOT_FOUND';
-    if (hasNoFile) return [];
-    throw error;
-  }
 }
 
 async function restartNamed(
@@ -52,8 +31,7 @@ async function restartNamed(
     names,
     named: named.length > 0 ? names : [],
     scope: [...meant, ...others],
-    findEdited: (services: ServiceInfo[]) => editedFiles(context, project, services),
-    command: project.command,
+    ...checkoutOf(context, project),
   };
   const options = { ...defaultsOf('compose', 'restart'), timeout: DEFAULT_TIMEOUT_MS };
   if (deps === false) options.restartsDependants = false;

@@ -5,6 +5,7 @@ import { shortNameOf } from '../../actions/services/stacks.ts';
 import { startAll } from '../../actions/services/start.ts';
 import { CommandError } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';
+import { checkoutOf } from './checkout.ts';
 import { detailOf } from './containers.ts';
 import type { Project } from './project.ts';
 import { SERVICES, type Subcommand, waitTimeoutOption } from './subcommand.ts';
@@ -39,7 +40,7 @@ async function startNamed(
     throw new CommandError({ code: 'NOT_RUNNING', message });
   }
   const names = services.map(({ name }) => name);
-  return startAll(context, names, { timeout: waitTimeout });
+  return startAll(context, names, { timeout: waitTimeout }, checkoutOf(context, project));
 }
 
 export const start: Subcommand = {

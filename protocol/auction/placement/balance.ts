@@ -61,6 +61,7 @@ export function gainOf(
     const [high, low] = [replicas(from), replicas(to)];
     return isFinalMove(high, low, others().map(replicas)) ? 2 - low / high : 0;
   }
+  if (source === item.pathsOn) return 0;
   // A host with more replicas gives first. Otherwise it would have to refill this host afterwards.
   const besideTarget = hosts.filter((host) => zoneOf(host, item.spreadOver) === zoneOf(to, item.spreadOver));
   if (besideTarget.some((host) => replicas(host) > replicas(from))) return 0;

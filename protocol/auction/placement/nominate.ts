@@ -9,6 +9,7 @@ import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotIndex, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { atSite } from '../../base/words/sites.ts';
+import { hostWithPaths } from '../../model/objects/files/live-path.ts';
 import { slotsWith } from '../../model/services/groups.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import type { Bid } from '../../rows/records/claim.ts';
@@ -103,6 +104,7 @@ function itemAmong(
 ): Item {
   const item = withFollowers(state, itemOf(service, slot));
   item.keptOn = keptClaim(state, service, slot)?.row.origin;
+  item.pathsOn = hostWithPaths(state, service);
   if (hasReservations(item)) item.packing = packingOf(candidates);
   if (site !== null) item.site = siteOfSlot(state, service, slot, site);
   return item;

@@ -48,8 +48,14 @@ const well: Entry = {
   measures: () => [(host) => Number(host.strain.length > 0)],
 };
 
+const paths: Entry = {
+  name: 'paths',
+  advantage: 'the project paths that the task mounts',
+  measures: ({ pathsOn }) => (pathsOn ? [({ host }) => Number(host !== pathsOn)] : []),
+};
+
 /** The first entry in which two hosts differ decides. If they differ in none, their scores do. */
-export const ORDER: readonly Entry[] = [container, memory, zones, replicas, alike, well];
+export const ORDER: readonly Entry[] = [container, memory, zones, replicas, alike, well, paths];
 /** The entries that make a service even. Only they move running tasks at any time (rule C65). */
 export const SPREAD: readonly Entry[] = [zones, replicas];
 

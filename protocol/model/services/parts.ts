@@ -55,3 +55,7 @@ export const sharedPortsOf = (spec: Pick<ServiceSpec, 'EndpointSpec'>): PortConf
   (spec.EndpointSpec?.Ports ?? []).filter((port) => port.PublishMode !== 'host');
 
 export const UPDATE_GROUP = 'UpdateConfig';
+
+/** True if the specification itself asks for a restart after any exit, as `restart: always` does. */
+export const saysAlways = ({ TaskTemplate: { RestartPolicy } }: ServiceSpec): boolean =>
+  Boolean(RestartPolicy) && (RestartPolicy?.Condition ?? 'any') === 'any';

@@ -28,6 +28,7 @@ import type { State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { confirmedSiteOf } from '../../membership/verdict/sites.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
+import { hostWithPaths } from '../../model/objects/files/live-path.ts';
 import type { Service } from '../../model/services/read.ts';
 import { promisedAddress } from '../../network/overlay/address.ts';
 import { RUN } from '../../rows/records/claim.ts';
@@ -238,7 +239,11 @@ function movesOf(state: State, { service, claims, evensOut }: Movable, hosts: Ca
     if (isCrashing) pauseMoves(state, service, host, 'failed');
   }
   const { newcomers } = state.local.rebalancing.arrivals;
-  const item = { ...itemOf(service, claim.row.id), kin: kinOf(state, service) };
+  const item = {
+    ...itemOf(service, claim.row.id),
+    kin: kinOf(state, service),
+    pathsOn: hostWithPaths(state, service),
+  };
   const among = hostsFor(state, service, hosts);
   const measures = measuresOf(item, among, SPREAD);
   return among

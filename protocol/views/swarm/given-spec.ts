@@ -6,6 +6,7 @@ import {
   DEFAULT_PORT_LABEL,
   ENCRYPTED_LABEL,
   EXTERNAL_LABEL,
+  FINISHES_LABEL,
   INTERNAL_OPTION,
   LISTENS_LABEL,
   NETWORK_LABEL,
@@ -20,7 +21,7 @@ import { attachmentsOf } from '../../model/services/attachments.ts';
 import { checkSpec } from '../../model/services/check.ts';
 import { chosenPortsOf, withoutChosenPorts, withPorts } from '../../model/services/chosen-ports.ts';
 import { isFailure } from '../../model/services/find.ts';
-import { isObject, portsOf } from '../../model/services/parts.ts';
+import { isObject, portsOf, saysAlways } from '../../model/services/parts.ts';
 import { meaningOf } from './go-json.ts';
 import { BUILT_IN, findNetwork } from './networks.ts';
 import { withNewerKeys } from './newer-keys.ts';
@@ -143,7 +144,8 @@ const UNSAID = [EXTERNAL_LABEL, DEFAULT_PORT_LABEL, LISTENS_LABEL, SELINUX_LABEL
 
 function withUnsaidLabels(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
   const isOfFile = given.Labels?.[IMAGE_LABEL] !== undefined && given.TaskTemplate['Runtime'] === undefined;
-  const kept = Object.entries(held.Labels ?? {}).filter(([key]) => UNSAID.includes(key));
+  const unsaid = saysAlways(given) ? UNSAID : [...UNSAID, FINISHES_LABEL];
+  const kept = Object.entries(held.Labels ?? {}).filter(([key]) => unsaid.includes(key));
   return isOfFile ? { ...given, Labels: { ...Object.fromEntries(kept), ...given.Labels } } : given;
 }
 

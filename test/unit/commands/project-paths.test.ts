@@ -68,3 +68,35 @@ it('a folder under `configs:` is always a copy', () => {
   writeFileSync(at('large'), Buffer.alloc(2_000_000));
   expect(load).toThrow('configs.all.file');
 });
+
+it.each([
+  ['compose start', 'woken'],
+  ['start roused', 'roused'],
+])('`%s` names an outdated copy, but not a mounted path', async (line, name) => {
+  const { run, at } = project(name);
+  for (const deploy of ['compose up -d', 'deploy']) {
+    await run(deploy);
+    await run('compose stop');
+    writeFileSync(at('b.txt'), deploy);
+    const { err } = await run(line);
+    expect(err.includes('./backups'), err).toBe(deploy === 'deploy');
+  }
+});
+
+it('one note names the service whose mounted paths become copies', async () => {
+  const { run, at } = project('turned', { volumes: ['./backups/a:/a:ro', './backups/b:/b:ro'] });
+  for (const name of ['a', 'b']) writeFileSync(at(name), name);
+  await run('compose up -d');
+  const notes = (await run('deploy')).err.match(/.*compose up.*/g);
+  expect(notes).toEqual([expect.stringContaining('turned_web')]);
+});
+
+it('a writable path has a row in `volume ls` only while a service uses it', async () => {
+  const { run, at } = project('written', { volumes: ['./backups:/out'] });
+  await run('compose up -d');
+  expect((await run('volume ls')).out).toContain(at(''));
+  await run('compose down');
+  const { out, err } = await run('volume ls');
+  expect([out, err].map((text) => text.includes(at('')))).toEqual([false, true]);
+  expect((await run('volume ls --json')).out).toContain(at(''));
+});

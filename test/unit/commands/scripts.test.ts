@@ -52,6 +52,8 @@ it('shows ports, health and exit codes as Compose does', async () => {
   const up = { Health: 'healthy', Publishers: expect.arrayContaining([publisher]) };
   expect(objectsIn(await run('ps --format json'))).toMatchObject([up]);
   expect(objectsIn(await run('ps -a --format json'))).toMatchObject([up, { State: 'exited', ExitCode: 3 }]);
+  expect((await run('ps')).out).not.toContain('shop_web.2');
+  expect((await run('ps -a')).out).toContain('shop_web.2');
   expect((await run('port web 80')).out).toBe('0.0.0.0:8080\n');
   expect((await run('port web 90')).out).toBe('[::1]:90\n');
   expect((await run('port --protocol udp web 53')).out).toBe('127.0.0.1:5353\n');

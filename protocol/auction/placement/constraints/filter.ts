@@ -94,6 +94,8 @@ export interface Item {
   near?: HostId | null;
   /** the host that has the task's stopped container (rule C70) */
   keptOn?: HostId | undefined;
+  /** the host on which the task mounts its project paths instead of copies (rule D6) */
+  pathsOn?: HostId | undefined;
   /** the site whose hosts come first; if it is binding, no other host may take the task (rules C61, C62) */
   site?: { name: string; isBinding: boolean } | undefined;
   /** constraint expressions as written, `node.labels.disk==ssd` */

@@ -15,6 +15,7 @@ import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { meshLevel, refuseUntilUpgraded, SINCE_0_6 } from '../../../membership/verdict/level.ts';
 import { formerDefaults, KEPT_GROUP, keptTexts, stillKept } from '../../../model/services/kept-defaults.ts';
+import { saysAlways } from '../../../model/services/parts.ts';
 import { isJob, type Service, shortName } from '../../../model/services/read.ts';
 import { withLabels, writeGroup } from '../../../model/services/write.ts';
 import { foldersOf } from '../../../model/volumes/folders.ts';
@@ -75,7 +76,10 @@ export function repeatFor(
   return runs === undefined || (runs === 'repeated' && isAdmin) ? due : 'no';
 }
 
-/** Leaves the label of `shoal compose up` as it is stored, where this deploy may not change how the service restarts. */
+/**
+ * Leaves the label of `shoal compose up` as it is stored, where this deploy may not change how the service restarts.
+ * A file must ask for restarts to remove it, or a finished import would begin to loop.
+ */
 export function withKeptRestart(
   state: State,
   command: Deploy,
@@ -85,7 +89,8 @@ export function withKeptRestart(
   const stored = held && wantedSpec(held).Labels?.[FINISHES_LABEL];
   if (stored === given.Labels?.[FINISHES_LABEL]) return given;
   const isTooNew = isMixed(state) || (held && !command.exact && keptOf(state, command, held, given).restart);
-  const isKept = (stored === undefined && isTooNew) || isBarred(state, command, held);
+  const isUnsaid = !command.exact && !command.edit && !saysAlways(given);
+  const isKept = (stored === undefined ? isTooNew : isUnsaid) || isBarred(state, command, held);
   return isKept ? withLabels(given, { [FINISHES_LABEL]: stored }) : given;
 }
 

@@ -107,10 +107,10 @@ export function liveFolderNotes(state: State, command: Deploy, step: Step): stri
     isMounted ? name : [],
   );
   const copied = usesOf(step.spec).flatMap(({ name }) => (mounted.includes(name) ? [] : name));
-  return before
-    .filter(({ name, isMounted }) => isMounted && copied.includes(name))
-    .map(
-      ({ path, host }) =>
-        `its new containers get a copy, and no longer see changes to ${path} on ${hostName(state, host)}: \`shoal compose up\` on that host mounts it again`,
-    );
+  const lost = before.filter(({ name, isMounted }) => isMounted && copied.includes(name));
+  // The deploy lists the copied paths. Without them here, the command line prints one note for all services.
+  return [...new Set(lost.map(({ host }) => hostName(state, host)))].map(
+    (host) =>
+      `${step.spec.Name}: new containers get a copy of the read-only project paths, and no longer see changes on ${host}: \`shoal compose up\` on that host mounts the paths again`,
+  );
 }

@@ -5,6 +5,7 @@ import type { LivePath } from '../../../base/engine.ts';
 import { ONE_OFF_LABEL } from '../../../base/formats/labels.ts';
 import { slotService } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
+import { meshLevel, SINCE_0_6 } from '../../../membership/verdict/level.ts';
 import type { Table } from '../../../rows/records/table.ts';
 import { usesOf } from '../../files/uses.ts';
 import { cloneOf } from '../../services/options/clone.ts';
@@ -22,17 +23,22 @@ const olderOrigins = (table: Table, spec: ServiceSpec): (Origin & LivePath)[] =>
 export const originsOf = (table: Table, { id, spec }: Service): Origin[] =>
   usesOf(spec).length === 0 ? [] : (storedOrigins(table, id) ?? olderOrigins(table, spec));
 
-/** Returns the path that a new container of the service mounts for this version of a file. */
-export function livePathOf(
-  { table, self, services }: State,
-  service: Service,
-  id: string,
-): string | undefined {
+function mountedOrigins({ table, services }: State, service: Service): Origin[] {
   // A command of `shoal run` sees what its service sees.
   const isOneOff = service.spec.Labels?.[ONE_OFF_LABEL] !== undefined;
   const owners = isOneOff ? [...services.values()].filter(({ stack }) => stack === service.stack) : [service];
-  const origins = owners.flatMap((one) => originsOf(table, one));
-  return origins.find(({ version, host, isMounted }) => isMounted && version === id && host === self)?.path;
+  return owners.flatMap((one) => originsOf(table, one)).filter(({ isMounted }) => isMounted);
+}
+
+/** Returns the path that a new container of the service mounts for this version of a file. */
+export const livePathOf = (state: State, service: Service, id: string): string | undefined =>
+  mountedOrigins(state, service).find(({ version, host }) => version === id && host === state.self)?.path;
+
+/** Returns the host that placement prefers for its real paths. All hosts must agree on that, and those of 0.5 prefer none. */
+export function hostWithPaths(state: State, service: Service): string | undefined {
+  const isUsed = ({ version }: Origin): boolean => usesOf(service.spec).some(({ id }) => id === version);
+  const origin = mountedOrigins(state, service).find(isUsed);
+  return origin && meshLevel(state) >= SINCE_0_6.level ? origin.host : undefined;
 }
 
 /** Lists the running tasks of a service on this host, each with the paths that it was to mount. */

@@ -45,7 +45,7 @@ let ids = 0;
 
 export function addContainer(
   dockerd: Dockerd,
-  plan: Pick<ContainerPlan, 'name' | 'claim' | 'labels' | 'volumes'>,
+  plan: Pick<ContainerPlan, 'name' | 'claim' | 'labels' | 'volumes' | 'files'>,
 ) {
   const { name, claim, labels, volumes = [] } = plan;
   for (const { name: volume, mayCreate } of volumes)
@@ -60,6 +60,10 @@ export function addContainer(
     health: 'none',
     ports: [],
   };
+  if (plan.files)
+    seen.livePaths = plan.files.flatMap(({ version, livePath: path }) =>
+      path ? { version, path, inode: '' } : [],
+    );
   const container = { seen, labels, volumes: volumes.map((one) => one.name) };
   dockerd.containers.set(name, container);
   dockerd.onStart(container);
