@@ -52,15 +52,15 @@ async function rollbackStack(context: Context, stack: string, options: Options):
   const { services, ...done } = answer.data;
   const envelope = { ...answer, data: { ...done, services: services.map(({ result }) => result) } };
   if (!context.json)
-    for (const { service, why } of done.stays) context.tell(`note: ${service} stays: ${oneLine(why)}`);
+    for (const { service, why } of done.stays) context.tell(`note: ${service}: ${oneLine(why)}`);
   if (services.length > 0) return followAll(context, services, options, envelope);
-  const message = `deploy ${plan.deploy.number} of ${stack} has no container changes left to roll back: \`shoal history ${stack}\` lists what it changed, which you can undo by deploying the previous compose file`;
+  const message = `deploy ${plan.deploy.number} of ${stack} has nothing left to roll back: \`shoal history ${stack}\` lists what it changed, which you can undo by deploying the previous compose file`;
   throw new CommandError({ code: 'BAD_REQUEST', message });
 }
 
 export const examples: CommandModule['examples'] = [
   ['shoal rollback shop', 'undo the last deploy of a stack'],
-  ['shoal rollback shop_web', 'return to the image, environment and ports before the last change'],
+  ['shoal rollback shop_web', 'return to the image, environment, ports and domains before the last change'],
   ['shoal rollback shop_web --to 3', 'return to a version that `shoal history shop_web` lists'],
 ];
 

@@ -28,8 +28,8 @@ export interface StackDeploy {
 /** The plan for a rollback of the last deploy. */
 export interface StackRollback {
   deploy: StackDeploy;
-  /** dependants first. `to`: the number of its version; null: a release that still waits is dropped. `changes`: in words. */
-  returns: { service: string; to: number | null; changes: string[] }[];
+  /** dependants first. `to`: the number of its version; null: a release that still waits is dropped. `changes`: in words. `keepsContainers`: only other settings go back. */
+  returns: { service: string; to: number | null; changes: string[]; keepsContainers?: true }[];
   /** what the deploy has changed and a rollback leaves, each with the reason */
   stays: { service: string; why: string }[];
   /** the services of `returns` that write a volume, and would get another image or other mounts */
@@ -110,7 +110,7 @@ export interface StackRoutes {
   'GET /stacks/:stack/history': { out: StackDeploy[] };
   /** Answers what a rollback of the stack would do. */
   'GET /stacks/:stack/rollback': { out: StackRollback };
-  /** Takes back the containers of the stack's last deploy. `deploy`: the number of the deploy that the client has read. Without `force` it is refused if `asks` names a service. */
+  /** Takes back the stack's last deploy. `deploy`: the number of the deploy that the client has read. Without `force` it is refused if `asks` names a service. */
   'POST /stacks/:stack/rollback': {
     query: Monitor;
     body: { deploy?: number; force?: boolean };

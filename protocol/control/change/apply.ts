@@ -32,7 +32,7 @@ export function applyChange(state: State, change: Change): Applied | Failure {
   if (isFailure(checked)) return checked;
   const addNotesOf = prepareNotes(state, change);
   change.files?.write();
-  if (isWhole(change)) endAutoUpdates(state, change);
+  if (isWhole(change) || change.origin === 'rollback') endAutoUpdates(state, change);
   for (const { id } of change.removed ?? []) removeService(state, id);
   // Docker's clients give one service at a time, and a backup has no order.
   const renewal =

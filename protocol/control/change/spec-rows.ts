@@ -1,11 +1,14 @@
 /** Writes specifications. Only the field groups that differ are written, so that concurrent changes of other groups survive (rule R2). */
 
-import { updateFailures } from '../../auction/placement/rollout-rows.ts';
+import { updateFailures, wantedClaims } from '../../auction/placement/rollout-rows.ts';
+import { lastingSlots } from '../../auction/placement/slots.ts';
 import type { ServiceMode, ServiceSpec } from '../../base/contract/spec.ts';
+import { accessRuleText } from '../../base/formats/access.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import {
   asksRollback,
+  type Ending,
   formerRow,
   goneBack,
   isOnlyForced,
@@ -15,7 +18,16 @@ import {
 } from '../../model/services/history.ts';
 import { withNeeds } from '../../model/services/needs.ts';
 import { isPrivateGroup } from '../../model/services/private.ts';
-import { GROUPS, hostPortsOf, pinnedTask, type Service, stampOf } from '../../model/services/read.ts';
+import {
+  GROUPS,
+  hostPortsOf,
+  isJob,
+  pinnedTask,
+  readService,
+  type Service,
+  stampOf,
+} from '../../model/services/read.ts';
+import { releaseSettings } from '../../model/services/release-settings.ts';
 import { configGroupOf } from '../../model/services/update-policy.ts';
 import { groupsOf, newId, writeGroup } from '../../model/services/write.ts';
 import { isLabelGroup } from '../../rows/records/label.ts';
@@ -57,10 +69,24 @@ function isFailing(state: State, id: string): boolean {
   );
 }
 
+function endingOf(state: State, id: string): Ending {
+  const service = readService(state.table, id);
+  if (!service) return {};
+  const { spec, schedule } = service;
+  const claims = lastingSlots(state, service).flatMap((slot) => wantedClaims(state, service, slot));
+  const hasEnded = claims.length > 0 && claims.every(({ body }) => body.finished && body.exitCode === 0);
+  return {
+    wasFailing: isFailing(state, id),
+    hadFinished: !schedule && (isJob(spec) || hasEnded),
+    settings: releaseSettings(spec),
+    accessRule: accessRuleText(spec),
+  };
+}
+
 /** Writes only the groups that differ, and returns their names. */
 export function writeChanges(state: State, id: string, spec: ServiceSpec): string[] {
   const before = madeOf(state.table, id);
-  const former = before && formerRow(state, id, isFailing(state, id));
+  const former = before && formerRow(state, id, endingOf(state, id));
   const groups = differing(state, id, spec);
   for (const [group, value] of groups) writeGroup(state, id, group, value ?? null);
   const changed = groups.map(([group]) => group);

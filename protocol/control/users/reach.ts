@@ -2,6 +2,7 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { STAYS_OUT } from '../../base/formats/auto-update.ts';
+import { labelsOfClass } from '../../base/formats/label-classes.ts';
 import * as label from '../../base/formats/labels.ts';
 import { IMAGE_LABEL, namesIn, STACK_LABEL } from '../../base/formats/spec.ts';
 import { OPTIONS, optionsIn } from '../../model/services/options/index.ts';
@@ -15,15 +16,6 @@ interface Setting {
   what: string;
   value?: unknown;
 }
-
-/** These labels protect data. A deployer may give them to a further service as they are, and neither change nor drop them. */
-const PROTECTING = [
-  label.BACKUP_LABEL,
-  label.STANDBY_LABEL,
-  label.FENCED_LABEL,
-  label.MAX_PAUSE_LABEL,
-  label.DRILL_LABEL,
-];
 
 /** Any other label of shoal counts as `host`. */
 const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
@@ -60,7 +52,7 @@ const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
       label.READS_FOLDERS_LABEL,
     ],
     ...[
-      ...PROTECTING,
+      ...labelsOfClass('data-protection'),
       ...OPTIONS.map(({ key }) => namesIn(key).find((name) => name.startsWith(label.LABEL_PREFIX))),
     ],
   ],
@@ -119,11 +111,13 @@ export const protectionOf = (specs: readonly ServiceSpec[]) =>
   specs
     .filter(({ Labels }) => Labels?.[label.ONE_OFF_LABEL] === undefined)
     .flatMap((spec) =>
-      PROTECTING.filter((key) => spec.Labels?.[key] !== undefined).flatMap((key) =>
-        [null, ...(isGlobal(spec) ? [] : sourcesOf(spec))].map((volume) => ({
-          key,
-          value: spec.Labels?.[key],
-          volume,
-        })),
-      ),
+      labelsOfClass('data-protection')
+        .filter((key) => spec.Labels?.[key] !== undefined)
+        .flatMap((key) =>
+          [null, ...(isGlobal(spec) ? [] : sourcesOf(spec))].map((volume) => ({
+            key,
+            value: spec.Labels?.[key],
+            volume,
+          })),
+        ),
     );

@@ -1,5 +1,5 @@
 /**
- * Former versions of a service, that is, of its container settings. The last ten are kept, each in its own
+ * Former versions of a service, each with its container settings. The last ten are kept, each in its own
  * field group. `rollback --to` returns to one of them, and containers of an equal version need no replacement
  * (rule C23).
  */
@@ -28,6 +28,7 @@ import { changesOfMade, type Made } from './changes.ts';
 import { isReadable } from './check.ts';
 import { withNeeds, withoutNeeds } from './needs.ts';
 import { pinnedTask, sharedPortsOf, UPDATE_GROUP } from './parts.ts';
+import type { Settings } from './release-settings.ts';
 
 const KEPT = 10;
 const GROUP = 'Former.';
@@ -54,17 +55,28 @@ const shape = object({
   hostPorts: list(plain),
   shared: optional(list(plain)),
   wasFailing: optional(flag),
+  hadFinished: optional(flag),
+  settings: optional(plain),
+  accessRule: optional(text(100_000)),
 });
 
-interface Version extends Made {
+/** How the service was when another version replaced this one. Hosts of 0.5 store only `wasFailing`. */
+export interface Ending {
+  /** No problem offers a version that was failing as the way back. */
+  wasFailing?: boolean | undefined;
+  /** true if it was a job, or its task had ended well and for good */
+  hadFinished?: boolean | undefined;
+  settings?: Settings | undefined;
+  accessRule?: string | undefined;
+}
+
+export interface Version extends Made, Ending {
   number: number;
   at: number | null;
   by: string | null;
   generations: Generation[];
   /** why the service has rolled back from this version automatically */
   failed?: string;
-  /** true if it was failing when another version replaced it, so that no problem offers it as the way back */
-  wasFailing?: boolean | undefined;
 }
 
 /** Former versions, oldest first. Members may write anything, so unreadable values are skipped. */
@@ -214,7 +226,7 @@ export const isOnlyForced = (a: Made, b: Made): boolean =>
 export function formerRow(
   state: State,
   id: string,
-  wasFailing: boolean,
+  ending: Ending,
 ): { group: string; value: unknown } | null {
   const current = versionsOf(state, id).at(-1);
   if (!current) return null;
@@ -223,11 +235,11 @@ export function formerRow(
   const free = GROUPS.find((group) => !kept.some((version) => version.group === group));
   const group = same?.group ?? free ?? kept[0]?.group ?? GROUP;
   const generations = [...alikeGenerations(state.table, id), ...current.generations].slice(-MAX_GENERATIONS);
-  const value: Version = { ...current, task: withNeeds(current.task), generations };
-  if (wasFailing) value.wasFailing = true;
-  return rowSizeFault(state.config.tunables, group, { writes: Number.MAX_SAFE_INTEGER, value })
-    ? null
-    : { group, value };
+  const whole: Version = { ...current, ...ending, task: withNeeds(current.task), generations };
+  const fits = (value: Version): boolean =>
+    !rowSizeFault(state.config.tunables, group, { writes: Number.MAX_SAFE_INTEGER, value });
+  const value = [whole, { ...whole, settings: undefined, accessRule: undefined }].find(fits);
+  return value ? { group, value } : null;
 }
 
 /** Older generations whose containers are made exactly as wanted now. These containers need not be replaced. */
@@ -251,7 +263,7 @@ const hasGoneBack =
     entriesOf(table, 'rollout', id).some(({ body }) => generations.includes(body.back?.from ?? ''));
 
 /** The version with this number, for a rollback; null if it is no longer kept. */
-export const versionNumbered = (state: State, id: string, number: number): Made | null =>
+export const versionNumbered = (state: State, id: string, number: number): Version | null =>
   versionsOf(state, id).find((version) => version.number === number) ?? null;
 
 /** The number under which `historyOf` lists the version of each generation. */

@@ -6,6 +6,7 @@ import { read } from '../../model/objects/store.ts';
 import { stackDeploys } from '../../model/objects/types/stack-deploys.ts';
 import { isSameMade, versionsOf } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
+import { isUndone } from '../queries/stacks.ts';
 import { shoal } from './finding.ts';
 
 const NEW_MS = 24 * 3_600_000;
@@ -26,7 +27,9 @@ export function rollbackOffer(state: State, service: Service): string | null {
   const former = versionsOf(state, id);
   const current = former.pop();
   if (!current) return null;
-  const good = former.findLast((one) => !one.wasFailing && !one.failed && !isSameMade(one, current));
+  const good = former
+    .filter((one) => !one.hadFinished && !isUndone(state, service, one.number))
+    .findLast((one) => !one.wasFailing && !one.failed && !isSameMade(one, current));
   if (!good) return null;
   if (good !== former.at(-1))
     return `\`${shoal('rollback', name, '--to', String(good.number))}\` goes back to the last version without problems`;

@@ -33,6 +33,12 @@ export const deployInfo = ({ number, at, by, caller, services }: StoredDeploy): 
 export const stackHistory = (state: State, stack: string): StackDeploy[] =>
   (read(state, stackDeploys, stack) ?? []).map(deployInfo).reverse();
 
+/** True if a rollback of the service's stack has left the version with this number. */
+export function isUndone(state: State, { id, stack }: Service, number: number): boolean {
+  const deploys = stack === null ? null : read(state, stackDeploys, stack);
+  return deploys?.some(({ undone }) => undone?.[id] === number) ?? false;
+}
+
 export function stackDetail(state: State, name: string): StackDetail {
   const members = membersOf(state, name);
   const isMember = (service: string): boolean => members.some((one) => one.name === service);

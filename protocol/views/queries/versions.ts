@@ -12,6 +12,7 @@ import { differencesOf } from '../../model/services/differences.ts';
 import { historyOf, versionsOf, withMade } from '../../model/services/history.ts';
 import { isJob } from '../../model/services/parts.ts';
 import type { Service } from '../../model/services/read.ts';
+import { withSettings } from '../../model/services/release-settings.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
 import { anonymousOf, startsFirst } from '../../model/volumes/anonymous.ts';
 import { sourcesOf } from '../../model/volumes/of-slot.ts';
@@ -28,7 +29,7 @@ export function detailedHistory(state: State, service: Service, right: Right): V
   return historyOf(state, service.id).map((info) => {
     const at = versions.findIndex(({ number }) => number === info.number);
     const [before, made] = [versions[at - 1], versions[at]!];
-    const spec = info.current ? service.spec : withMade(service.spec, made);
+    const spec = info.current ? service.spec : withSettings(withMade(service.spec, made), made.settings);
     // `RollbackConfig` applies to a service that is like a former generation.
     const then = { ...service, spec, alike: info.current ? [] : [service.generation] };
     const details = {

@@ -11,7 +11,10 @@ const COMMON: Labels = {
   role: '`manager` or `worker`, for constraints on `node.role`. Every host has a role until some host has it as this label.',
 };
 
-const SOURCE = readFileSync(new URL('../../../protocol/base/formats/labels.ts', import.meta.url), 'utf8');
+const SOURCE = ['labels', 'service-labels']
+  .map((name) => readFileSync(new URL(`../../../protocol/base/formats/${name}.ts`, import.meta.url), 'utf8'))
+  .map((text) => text.slice(text.indexOf('\n// ## ')))
+  .join('');
 const LABEL = /^\/\*\*(.*?)\*\/\nexport const \w+ = '(.*?)';/gms;
 
 /** Returns the labels under a heading of the source, each with its comment. */

@@ -3,6 +3,8 @@ import { type Source, sourceOf } from '../source.ts';
 import { lineOf, scripts } from '../tree.ts';
 
 const HOME = 'protocol/base/formats/labels.ts';
+/** `HOME` exports these too. */
+const OF_SERVICES = 'protocol/base/formats/service-labels.ts';
 /** Matches `shoal.` at the start of a word or after `Labels.`, but not in a path or a host name. */
 const LABEL = /(?<=[Ll]abels\.|[^\w/.-])shoal\.(?=[\w$'`])[\w.-]*/g;
 /** The mesh's domain, a domain in examples, and the name of a container that never exists. */
@@ -11,7 +13,9 @@ const NO_LABELS = new Set(['shoal.internal', 'shoal.example.org', 'shoal.nobody'
 export const labels: Rule = {
   name: `all labels shoal.* stand in ${HOME}`,
   check: (tree) => {
-    const others = scripts(tree, 'agent', 'cli', 'protocol').filter(([path]) => path !== HOME);
+    const others = scripts(tree, 'agent', 'cli', 'protocol').filter(
+      ([path]) => path !== HOME && path !== OF_SERVICES,
+    );
     return { faults: others.flatMap(([path, text]) => faultsIn(sourceOf(path, text))), seen: others.length };
   },
   plants: [

@@ -29,7 +29,7 @@ export function StackRollback({ stack, onClose }: { stack: string; onClose: () =
         <>
           <p>
             Deploy {plan.deploy.number} was made <Age at={plan.deploy.at} />.{' '}
-            {plan.returns.length === 0 && 'It has no container changes left to roll back.'}
+            {plan.returns.length === 0 && 'It has nothing left to roll back.'}
           </p>
           <Facts
             facts={[
@@ -39,7 +39,7 @@ export function StackRollback({ stack, onClose }: { stack: string; onClose: () =
               ]),
               ...[...Map.groupBy(plan.stays, ({ service }) => service)].map(
                 ([service, all]): [string, string] => [
-                  `${service} stays`,
+                  `Note on ${service}`,
                   all.map(({ why }) => why).join('; '),
                 ],
               ),

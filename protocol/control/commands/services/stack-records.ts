@@ -2,26 +2,29 @@
 
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
+import { accessRuleText } from '../../../base/formats/access.ts';
 import { limited } from '../../../base/formats/rights.ts';
 import { IMAGE_LABEL } from '../../../base/formats/spec.ts';
 import type { Command } from '../../../base/input.ts';
 import { hashText } from '../../../base/random.ts';
 import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
+import { restOf } from '../../../base/words/older.ts';
 import { hostName } from '../../../membership/verdict/view.ts';
 import { put, read, remove } from '../../../model/objects/store.ts';
 import { type StoredDeploy, stackDeploys } from '../../../model/objects/types/stack-deploys.ts';
 import { stackFile } from '../../../model/objects/types/stack-file.ts';
 import { listChanges, type Made } from '../../../model/services/changes.ts';
 import { findStack, isFailure } from '../../../model/services/find.ts';
-import { isOnlyForced, versionsOf } from '../../../model/services/history.ts';
+import { isOnlyForced, versionsOf, withMade } from '../../../model/services/history.ts';
 import { isObject } from '../../../model/services/parts.ts';
 import { hostPortsOf, portsOf, readService, type Service } from '../../../model/services/read.ts';
+import { changedSettings, releaseSettings, withSettings } from '../../../model/services/release-settings.ts';
 import { membersOf, stackConfig } from '../../../views/queries/stacks.ts';
 
 const KEPT = 10;
 
-const numberOf = (state: State, id: string): number => versionsOf(state, id).at(-1)?.number ?? 0;
+export const numberOf = (state: State, id: string): number => versionsOf(state, id).at(-1)?.number ?? 0;
 
 const onlyStarts = ({ result, changeList = [] }: DeployResult): boolean =>
   result === 'unchanged' || (changeList.length === 1 && changeList[0]?.kind === 'started');
@@ -40,12 +43,41 @@ export function deployRecorder(state: State, command: Command): (answer: unknown
     const before = former.size > 0 ? (read(state, stackDeploys, stack) ?? []) : [];
     const about = { at: Math.floor(state.wall), by: hostName(state, state.self), caller };
     const sum = sumOf(state, answer as DeployResult[]);
-    const all = [...before, { number: (before.at(-1)?.number ?? 0) + 1, ...about, sum, services }].slice(
-      -KEPT,
-    );
-    while (all.length > 0 && put(state, stackDeploys, stack, all)) all.shift();
-    if (all.length === 0) remove(state, stackDeploys, stack);
+    const all = [
+      ...before,
+      { number: (before.at(-1)?.number ?? 0) + 1, ...about, sum, undone: undefined, services },
+    ].slice(-KEPT);
+    putDeploys(state, stack, all);
   };
+}
+
+/** Only the last file can be rolled back, so only its tries keep the earlier settings. A full row loses its oldest deploys. */
+function putDeploys(state: State, stack: string, deploys: readonly StoredDeploy[]): void {
+  const brief = deploys.map((one) => ({
+    ...one,
+    services: one.services.map((entry) => ({ ...entry, earlier: undefined })),
+  }));
+  const whole = deploys.map((one, at) => (one.sum === deploys.at(-1)?.sum ? one : brief[at]!));
+  for (const all of [whole, brief])
+    for (const at of all.keys()) if (put(state, stackDeploys, stack, all.slice(at)) === null) return;
+  remove(state, stackDeploys, stack);
+}
+
+/** The same file makes these changes after `shoal scale` or `shoal stop`. */
+const BY_COMMANDS = ['replicas', 'started'];
+
+const renews = ({ services }: StoredDeploy): boolean => services.some(({ versions }) => versions);
+
+/** A deploy that has changed only settings, such as a domain, is of another file although its containers are the same. */
+const onlyEdits = (deploy: StoredDeploy): boolean =>
+  !renews(deploy) && deploy.services.flatMap(restOf).some(({ kind }) => !BY_COMMANDS.includes(kind));
+
+/** A deploy that is repeated after a failure touches only the services that have failed, so all tries of the last file count as one. */
+export function lastTries(state: State, stack: string): StoredDeploy[] {
+  const deploys = read(state, stackDeploys, stack) ?? [];
+  const alike = deploys.slice(deploys.findLastIndex(({ sum }) => sum !== deploys.at(-1)?.sum) + 1);
+  const editAt = alike.findLastIndex(onlyEdits);
+  return editAt > alike.findLastIndex(renews) ? alike.slice(editAt) : alike.filter((one) => !onlyEdits(one));
 }
 
 /** Equal for deploys that ask for the same containers, with the digests of their images and the versions of their files. */
@@ -58,7 +90,7 @@ function sumOf({ table }: State, results: readonly DeployResult[]): string {
   return hashOf(made);
 }
 
-/** Covers what a rollback leaves too. The label with the image's name is left out, since it keeps the later value. */
+/** Covers what a rollback leaves too. The label with the image's name is left out, since it may keep the later value. */
 function settingsSum({ table }: State, held: Service): string {
   const service = readService(table, held.id) ?? held;
   const spec = service.next?.spec ?? service.spec;
@@ -95,6 +127,7 @@ function entryOf(
     rest: [],
     restKinds: undefined,
     versions: undefined,
+    earlier: undefined,
   };
   const after = readService(state.table, id);
   if (!former || !after) return [entry];
@@ -107,11 +140,22 @@ function entryOf(
   const versions = [number, after.next?.spec ? number + 1 : numberOf(state, id)];
   const rest = inBrief(others.map(({ text }) => text));
   const restKinds = others.slice(0, rest.length).map(({ kind }) => kind);
-  return [{ ...entry, rest, restKinds, versions: isRenewed ? versions : undefined }];
+  const returned = withSettings(withMade(wanted, madeBy(held.spec)), releaseSettings(held.spec));
+  const kept = listChanges(held.spec, returned).filter(({ kind }) => kind !== 'started');
+  const earlier = {
+    settings: changedSettings(held.spec, wanted),
+    accessRule: accessRuleText(held.spec),
+    wasBack: held.back !== undefined,
+    kept: inBrief(kept.map(({ text }) => text)),
+  };
+  return [{ ...entry, rest, restKinds, earlier, versions: isRenewed ? versions : undefined }];
 }
 
-const lastSum = (state: State, stack: string): string | undefined =>
-  read(state, stackDeploys, stack)?.at(-1)?.sum;
+/** Equal for all tries of the last file. */
+function lastSum(state: State, stack: string): string | undefined {
+  const [first] = lastTries(state, stack);
+  return first && onlyEdits(first) ? `${first.sum}.${first.number}` : first?.sum;
+}
 
 /** Keeps the file of the deploy before as well, if both fit into one row. All tries of one file count as one deploy. */
 function putFile(state: State, stack: string, text: string, deployer: string | undefined) {
@@ -133,8 +177,16 @@ function putFile(state: State, stack: string, text: string, deployer: string | u
   return fault && put(state, stackFile, stack, file);
 }
 
-/** Call this after a rollback of the stack. The file stays if the deploy that was taken back has stored none. */
-export function restoreFormerFile(state: State, stack: string): void {
+/** Call this after a rollback of the stack, with the versions that it leaves. */
+export function recordRollback(state: State, stack: string, undone: Record<string, number>): void {
+  const deploys = read(state, stackDeploys, stack) ?? [];
+  const last = deploys.at(-1);
+  restoreFormerFile(state, stack);
+  if (last) putDeploys(state, stack, deploys.with(-1, { ...last, undone: { ...last.undone, ...undone } }));
+}
+
+/** The file stays if the deploy that was taken back has stored none. */
+function restoreFormerFile(state: State, stack: string): void {
   const held = read(state, stackFile, stack);
   if (!held?.former || held.sum !== lastSum(state, stack)) return;
   const { services, sums } = held.former;

@@ -1,32 +1,38 @@
-/** Takes back the containers of a stack's last deploy (rule C51). */
+/** Takes back a stack's last deploy (rule C51). */
 
 import { hasRun } from '../../../auction/placement/order.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Wanted } from '../../../base/contract/results.ts';
+import type { User } from '../../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import type { StackRollback } from '../../../base/contract/stacks.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { checkOf } from '../../../base/formats/check.ts';
+import { FINISHES_LABEL } from '../../../base/formats/labels.ts';
+import { IMAGE_LABEL } from '../../../base/formats/spec.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { restOf } from '../../../base/words/older.ts';
 import { runsToEnd } from '../../../model/autoupdate/sets.ts';
-import { read } from '../../../model/objects/store.ts';
-import { type StoredDeploy, stackDeploys } from '../../../model/objects/types/stack-deploys.ts';
+import type { StoredDeploy } from '../../../model/objects/types/stack-deploys.ts';
 import { changesOf } from '../../../model/services/changes.ts';
 import { findStack, isFailure } from '../../../model/services/find.ts';
-import { versionNumbered, versionsOf, withMade } from '../../../model/services/history.ts';
+import { versionNumbered, withMade } from '../../../model/services/history.ts';
 import type { Awaited } from '../../../model/services/next-release.ts';
 import { isAtStop, portsOf, readService, type Service } from '../../../model/services/read.ts';
+import { releaseSettings } from '../../../model/services/release-settings.ts';
+import { withLabels } from '../../../model/services/write.ts';
 import { anonymousOf } from '../../../model/volumes/anonymous.ts';
 import { writesData } from '../../../model/volumes/of-slot.ts';
+import { labelGroup } from '../../../rows/records/label.ts';
 import { entriesOf } from '../../../rows/records/table.ts';
 import { deployInfo, membersOf } from '../../../views/queries/stacks.ts';
 import { applyChange, withRestarted } from '../../change/apply.ts';
 import { DROPPED } from '../../change/release.ts';
 import { refuseLostFiles } from '../../guards/lost-files.ts';
-import { restoreFormerFile } from './stack-records.ts';
+import { type Earlier, earlierReleases } from './earlier-release.ts';
+import { lastTries, numberOf, recordRollback } from './stack-records.ts';
 import { tellRollback } from './update.ts';
 
 type Touched = StoredDeploy['services'][number];
@@ -38,21 +44,22 @@ interface Step {
   spec: ServiceSpec | null;
 }
 
-/** The same file makes these changes after `shoal scale` or `shoal stop`. */
-const BY_COMMANDS = ['replicas', 'started'];
+/** What becomes of one service. `why`: the reason that its containers stay, although the deploy has changed them. */
+interface Fate {
+  why?: string | undefined;
+  earlier?: Earlier & { to: number };
+  dropped?: Service;
+}
 
-/** A deploy that is repeated after a failure touches only the services that have failed, so all tries of one file count as one. */
-function touchedBy(deploys: readonly StoredDeploy[]): Touched[] {
-  const last = deploys.at(-1)?.services ?? [];
-  // A deploy that has changed only settings, such as a domain, is of another file although its containers are the same.
-  const isEdited = last.some((one) => restOf(one).some(({ kind }) => !BY_COMMANDS.includes(kind)));
-  if (isEdited && last.every(({ versions }) => !versions)) return [...last];
-  const tries = deploys.slice(deploys.findLastIndex(({ sum }) => sum !== deploys.at(-1)?.sum) + 1);
+function touchedBy(tries: readonly StoredDeploy[]): Touched[] {
   const touched = new Map<string, Touched>();
   for (const one of tries.flatMap(({ services }) => services)) {
-    const before = touched.get(one.id);
-    const { rest, restKinds } = before ?? one;
-    if (!before || one.versions) touched.set(one.id, { ...one, rest, restKinds });
+    const before = touched.get(one.id) ?? one;
+    const { rest, restKinds } = before;
+    const settings = { ...one.earlier?.settings, ...before.earlier?.settings };
+    const isAnew = one.versions && !one.earlier?.wasBack;
+    const earlier = isAnew ? one.earlier : before.earlier && { ...before.earlier, settings };
+    touched.set(one.id, { ...(one.versions ? one : before), rest, restKinds, earlier });
   }
   return [...touched.values()];
 }
@@ -68,26 +75,68 @@ export function runsOnce({ table }: State, service: Service, all: readonly Servi
   return !schedule && (hasEnded || runsToEnd(service, all));
 }
 
-/** Returns the reason if the containers stay as they are, and null if the deploy has left them alone. */
-function stepOf(state: State, { id, result, versions }: Touched, all: Service[]): Step | string | null {
-  const service = state.services.get(id);
-  if (!service) return 'it was removed';
-  if (result === 'created') return 'its containers have no previous version';
-  const [before, after = 0] = versions ?? [];
-  if (before === undefined) return null;
-  const now = versionsOf(state, id).at(-1)?.number ?? 0;
-  if (now === before && service.next?.spec) return { service, to: null, spec: null };
-  if (service.back) return 'it was rolled back automatically';
+function fateOf(state: State, { id, result, versions, earlier }: Touched, all: Service[]): Fate {
+  const held = state.services.get(id);
+  if (!held) return { why: 'it was removed' };
+  if (result === 'created') return { why: 'its containers have no previous version' };
+  const changed = earlier?.settings ?? {};
+  if (!versions && Object.keys(changed).length === 0) return {};
+  const now = numberOf(state, id);
+  const [before = now, after = now] = versions ?? [];
+  if (isGoingBack(state, held)) return { why: 'it is being rolled back already' };
+  if (now === before && held.next?.spec) return { dropped: held };
+  const returning = (spec: ServiceSpec, to: number, settings = changed) => ({
+    held,
+    to,
+    spec: { ...spec, Name: held.ownName },
+    settings: earlier && { ...releaseSettings(held.spec), ...settings },
+    accessRule: earlier?.accessRule,
+  });
   const made = versionNumbered(state, id, before);
-  const spec = made && withMade(service.spec, made);
-  if (spec && changesOf(service.spec, spec).length === 0) return 'it already has its previous version';
-  if (now > after) return 'it was changed again after this deploy';
-  if (runsOnce(state, service, all)) return 'a job keeps its version, so that it does not run again';
-  if (!spec) return 'its previous version is no longer kept';
-  return (
-    refuseLostFiles(state, spec)?.message ?? { service, to: before, spec: { ...spec, Name: service.ownName } }
-  );
+  const spec = made && withMade(held.spec, made);
+  const isThere = spec && changesOf(held.spec, spec).length === 0;
+  if (versions && (held.back || isThere)) {
+    const why = held.back ? 'it was rolled back automatically' : 'it already has its previous version';
+    // The automatic rollback of a later update has returned to the containers of this deploy.
+    return made && !sameValue(made.task, held.spec.TaskTemplate)
+      ? { why }
+      : { why, earlier: returning(held.spec, now) };
+  }
+  if (now > after) return { why: 'it was changed again after this deploy' };
+  if (made?.hadFinished || runsOnce(state, held, all)) {
+    // If the deploy has made it restart after each run, only that is taken back.
+    const key = labelGroup(FINISHES_LABEL);
+    const why = 'a job keeps its version, so that it does not run again';
+    return changed[key] ? { why, earlier: returning(held.spec, now, { [key]: changed[key] }) } : { why };
+  }
+  if (!versions) return { earlier: returning(held.spec, now) };
+  if (!spec) return { why: 'its previous version is no longer kept' };
+  const why = refuseLostFiles(state, spec)?.message;
+  return why ? { why } : { earlier: returning(spec, before) };
 }
+
+/** True if the release that waits comes from a rollback of the stack. */
+export function isGoingBack(state: State, { id, stack, next }: Service): boolean {
+  if (!next?.spec || stack === null) return false;
+  return lastTries(state, stack).at(-1)?.undone?.[id] === numberOf(state, id);
+}
+
+/** Lists the changes besides the containers that a rollback leaves. */
+function keptChanges(touched: Touched, { dropped, earlier }: Fate): string[] {
+  if (earlier && touched.earlier) return touched.earlier.kept;
+  // A release that waits has changed nothing yet but the replicas.
+  const kept = restOf(touched).filter(({ kind }) => (dropped ? kind === 'replicas' : kind !== 'started'));
+  return kept.map(({ text }) => text);
+}
+
+/** The label with the image's name is not worth a rollback of its own. */
+function differs({ spec: present }: Service, spec: ServiceSpec): boolean {
+  const labelled = withLabels(spec, { [IMAGE_LABEL]: present.Labels?.[IMAGE_LABEL] });
+  return changesOf(present, labelled).length > 0;
+}
+
+const renews = (state: State, { service, to }: Step): boolean =>
+  to !== null && to !== numberOf(state, service.id);
 
 /** Counts the services that depend on this one, also through others. It has more of them than each of its dependants. */
 function dependantsOf(service: Service, all: readonly Service[]): number {
@@ -107,10 +156,10 @@ function isRisky(state: State, { service, spec }: Step): boolean {
   return !sameValue(now, then) && (hasData || writesData({ spec }));
 }
 
-function planOf(state: State, stack: string): { steps: Step[]; plan: StackRollback } | Failure {
+function planOf(state: State, stack: string, user?: User): { steps: Step[]; plan: StackRollback } | Failure {
   const found = findStack(state, stack);
   if (isFailure(found)) return found;
-  const deploys = read(state, stackDeploys, stack) ?? [];
+  const deploys = lastTries(state, stack);
   const last = deploys.at(-1);
   if (!last)
     return failure(
@@ -119,17 +168,22 @@ function planOf(state: State, stack: string): { steps: Step[]; plan: StackRollba
     );
   const all = membersOf(state, stack);
   const steps: Step[] = [];
-  const stays = touchedBy(deploys).flatMap((touched) => {
-    const step = stepOf(state, touched, all);
-    if (step !== null && typeof step === 'object') steps.push(step);
-    // A release that waits has changed nothing yet but the replicas.
-    const isDropped = typeof step === 'object' && step?.spec === null;
-    const rest = restOf(touched).filter(
-      ({ kind }) => kind !== 'started' && (!isDropped || kind === 'replicas'),
-    );
+  const fates = touchedBy(deploys).map((touched) => ({ touched, ...fateOf(state, touched, all) }));
+  const releases = earlierReleases(
+    state,
+    fates.flatMap(({ earlier }) => earlier ?? []),
+    user,
+  );
+  const stays = fates.flatMap((fate) => {
+    const { touched, why, earlier, dropped } = fate;
+    const release = releases.find(({ held }) => held.id === touched.id);
+    if (dropped) steps.push({ service: dropped, to: null, spec: null });
+    if (earlier && release && differs(release.held, release.spec))
+      steps.push({ service: release.held, to: earlier.to, spec: release.spec });
     const whys = [
-      ...(typeof step === 'string' ? [step] : []),
-      ...rest.map((one) => `this change is not rolled back: ${one.text}`),
+      ...(why ? [why] : []),
+      ...(release?.kept ?? []),
+      ...keptChanges(touched, fate).map((text) => `this change is not rolled back: ${text}`),
     ];
     return whys.map((why) => ({ service: touched.service, why }));
   });
@@ -138,6 +192,7 @@ function planOf(state: State, stack: string): { steps: Step[]; plan: StackRollba
     service: service.name,
     to,
     changes: spec ? changesOf(service.spec, spec) : [DROPPED],
+    ...(to === numberOf(state, service.id) && { keepsContainers: true as const }),
   }));
   const asks = steps.flatMap((step) => (isRisky(state, step) ? step.service.name : []));
   return { steps, plan: { deploy: deployInfo(last), returns, stays, asks } };
@@ -155,7 +210,7 @@ export function planRollback(state: State, stack: string): StackRollback | Failu
 function awaitedBy(state: State, { service }: Step, steps: readonly Step[]): Awaited[] {
   const runs = (one: Service): boolean => !isAtStop(one) && hasRun(state, one);
   return steps
-    .filter(({ service: other, spec }) => spec !== null && runs(service) && runs(other))
+    .filter((step) => renews(state, step) && runs(service) && runs(step.service))
     .filter((step) => step.service.dependsOn.some((one) => one.service === service.ownName && !one.restart))
     .map(({ service: { ownName } }) => ({
       service: ownName,
@@ -167,9 +222,9 @@ function awaitedBy(state: State, { service }: Step, steps: readonly Step[]): Awa
 
 export function rollbackStack(
   state: State,
-  { stack, deploy, force }: Extract<Command, { command: 'rollbackStack' }>,
+  { stack, deploy, force, user }: Extract<Command, { command: 'rollbackStack' }>,
 ): (StackRollback & { services: Wanted[] }) | Failure {
-  const planned = planOf(state, stack);
+  const planned = planOf(state, stack, user);
   if (isFailure(planned)) return planned;
   const { steps, plan } = planned;
   if (deploy !== undefined && deploy !== plan.deploy.number)
@@ -183,6 +238,9 @@ export function rollbackStack(
       `${plan.asks.join(', ')} would get a different image or different mounts for the same data: set \`force\` in the request to confirm that`,
     );
   const members = [...state.services.values()];
+  const left = steps
+    .filter((step) => renews(state, step))
+    .map(({ service: { id } }) => [id, numberOf(state, id)]);
   const applied = applyChange(state, {
     origin: 'rollback',
     services: steps.map((step) => {
@@ -195,7 +253,7 @@ export function rollbackStack(
   });
   if (isFailure(applied)) return applied;
   for (const [at, { spec }] of steps.entries()) if (spec) tellRollback(state, applied.results[at]!);
-  if (steps.length > 0) restoreFormerFile(state, stack);
+  if (steps.length > 0) recordRollback(state, stack, Object.fromEntries(left));
   const services = withRestarted(applied).flatMap((result) => {
     const after = readService(state.table, result.id);
     return after ? { result, spec: after.next?.spec ?? after.spec } : [];

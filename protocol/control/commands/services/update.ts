@@ -1,4 +1,4 @@
-/** Updates and scales one service, and rolls its containers back to an earlier version. */
+/** Updates and scales one service. */
 
 import { runsToEnd } from '../../../auction/placement/former-runs.ts';
 import type { DeployResult } from '../../../base/contract/api.ts';
@@ -13,12 +13,8 @@ import { failure } from '../../../base/failures/errors.ts';
 import { BUILT_ID_LABEL } from '../../../base/formats/labels.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { restOf } from '../../../base/words/older.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
-import { read } from '../../../model/objects/store.ts';
-import { stackDeploys } from '../../../model/objects/types/stack-deploys.ts';
 import { findService, isFailure } from '../../../model/services/find.ts';
-import { historyOf, previousVersion, versionNumbered, withMade } from '../../../model/services/history.ts';
 import { isGlobal, readService, type Service, scaledTo } from '../../../model/services/read.ts';
 import { writeUpdate } from '../../../reconcile/containers/rollout.ts';
 import { serviceInfo } from '../../../views/queries/services.ts';
@@ -88,7 +84,7 @@ export function scaleService(
 }
 
 /** Returns the result of a change to one service, with a note on the restarted dependants. */
-function resultOf({ results, restarted }: Applied): DeployResult {
+export function resultOf({ results, restarted }: Applied): DeployResult {
   const result = results[0]!;
   const names = restarted.map(({ service }) => service);
   if (names.length > 0)
@@ -99,7 +95,7 @@ function resultOf({ results, restarted }: Applied): DeployResult {
 }
 
 /** Refuses a change by a client that has read another version than the present one (rule R4). */
-const staleRefusal = ({ name, version }: Service, read: number | undefined): Failure | null =>
+export const staleRefusal = ({ name, version }: Service, read: number | undefined): Failure | null =>
   read === undefined || read === version
     ? null
     : failure(
@@ -112,58 +108,9 @@ const scalingRefusal = (service: Service): Failure | null =>
     ? failure('BAD_REQUEST', `${service.name} runs once on every host (mode global): it cannot be scaled`)
     : null;
 
-/**
- * Returns a service to the version before its last change, or to version `to` of its history. A second rollback undoes the
- * first one, which is then the last change.
- */
-export function rollbackService(
-  state: State,
-  { service: name, to, version }: Extract<Command, { command: 'rollback' }>,
-): DeployResult | Failure {
-  const service = findService(state, name);
-  if (isFailure(service)) return service;
-  const stale = staleRefusal(service, version);
-  if (stale) return stale;
-  // The last change is the release that still waits.
-  if (to === undefined && service.next?.spec) {
-    const dropped = applyChange(state, {
-      origin: 'rollback',
-      services: [{ held: service, spec: service.spec, part: 'drop' }],
-    });
-    return isFailure(dropped) ? dropped : resultOf(dropped);
-  }
-  const made =
-    to === undefined ? previousVersion(state.table, service.id) : versionNumbered(state, service.id, to);
-  if (!made) return failure('BAD_REQUEST', `${service.name} has no ${missing(state, service, to)}`);
-  const spec = withMade(service.spec, made);
-  const applied = applyChange(state, { origin: 'rollback', services: [{ held: service, spec }] });
-  if (isFailure(applied)) return applied;
-  const result = resultOf(applied);
-  addNotes(result, 'kept-domains', domainNotes(state, service));
-  if (result.result !== 'unchanged') tellRollback(state, result);
-  return result;
-}
-
-/** Labels of the service belong to no version, so a domain that the last deploy has dropped there does not return. */
-function domainNotes(state: State, { id, name, stack }: Service): string[] {
-  const deploys = (stack === null ? null : read(state, stackDeploys, stack)) ?? [];
-  const last = deploys.flatMap(({ services }) => services).findLast((one) => one.id === id);
-  if (!last || !restOf(last).some(({ kind }) => kind === 'domains')) return [];
-  return [
-    `the last deploy changed the domains of ${name}, which are not rolled back: deploy the previous file for that`,
-  ];
-}
-
 export function tellRollback(state: State, { service, id, changes }: DeployResult): void {
   const cause = changes?.join(', ') || null;
   happened(state, { kind: 'service.rolled-back', service, serviceId: id, host: null, by: state.self, cause });
-}
-
-function missing(state: State, { id }: Service, to: number | undefined): string {
-  if (to === undefined)
-    return 'earlier version: its image and container settings have not changed since it was created';
-  const numbers = historyOf(state, id).map(({ number }) => number);
-  return `version ${to}: its history has ${numbers.join(', ')}`;
 }
 
 function changedSpec(spec: ServiceSpec, change: ServiceChange): ServiceSpec {

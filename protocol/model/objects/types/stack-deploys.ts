@@ -1,5 +1,16 @@
 /** The last deploys of a stack that have changed something, the oldest first, under the stack's name (rule C51). */
-import { integer, list, nullable, object, oneOf, optional, text } from '../../../base/wire/shape.ts';
+import {
+  dictionary,
+  flag,
+  integer,
+  list,
+  nullable,
+  object,
+  oneOf,
+  optional,
+  plain,
+  text,
+} from '../../../base/wire/shape.ts';
 import { type ObjectType, PLAIN_NAMES } from '../type.ts';
 import { moment } from './shapes.ts';
 
@@ -10,6 +21,8 @@ const deploy = object({
   caller: nullable(text(300)),
   /** equal for deploys that ask for the same containers */
   sum: text(40),
+  /** after a rollback of this deploy: the number of the version that it has left, by the id of the service */
+  undone: optional(dictionary(integer())),
   services: list(
     object({
       id: text(80),
@@ -22,6 +35,18 @@ const deploy = object({
       rest: list(text(300)),
       /** the kind of each entry of `rest`; hosts of 0.5 write none */
       restKinds: optional(list(text(40))),
+      /** how the service was before the deploy; hosts of 0.5 write none, and it is left out if the row is full */
+      earlier: optional(
+        object({
+          /** only those that the deploy has changed */
+          settings: plain,
+          accessRule: optional(text(100_000)),
+          /** true if it had rolled back automatically, and so had the settings of the failed deploy */
+          wasBack: flag,
+          /** the entries of `rest` that a rollback keeps */
+          kept: list(text(300)),
+        }),
+      ),
     }),
   ),
 });

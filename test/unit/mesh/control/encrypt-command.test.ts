@@ -152,3 +152,17 @@ it('encrypted networks need the setting, and keep it on', () => {
     expect.stringContaining('network back asks for encryption'),
   );
 });
+
+it('a rollback to a version that demands encryption is refused while that is off', () => {
+  const mesh = meshOf('works');
+  const plain = { ...serviceSpec('db', 1), TaskTemplate: { ContainerSpec: { Image: 'db:plain' } } };
+  const deploys = [DEPLOY, { ...DEPLOY, services: [plain] }].map((one) => ({ ...one, stack: 'shop' }));
+  for (const step of [turn(true), ...deploys, turn(false)]) {
+    expect(refusal(mesh, step)).toBeNull();
+    runFor(mesh, 20_000);
+  }
+  const ofDeploy = refusal(mesh, deploys[0]!);
+  expect(ofDeploy).toContain('encrypt');
+  expect(refusal(mesh, { command: 'rollbackStack', stack: 'shop' })).toBe(ofDeploy);
+  expect(refusal(mesh, { command: 'rollback', service: 'db' })).toBe(ofDeploy);
+});

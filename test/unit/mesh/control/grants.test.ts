@@ -162,11 +162,15 @@ it('a deployer hears of what it drops for good', () => {
   expect(JSON.stringify(results)).toContain('shop_web loses the label shoal.metrics, which only an admin');
 });
 
-it('a rollback says that a dropped domain does not return', () => {
-  const { must, state } = scene(web(KEY, DOMAIN));
+it.each([
+  { command: 'rollback', service: 'shop_web' },
+  { command: 'rollbackStack', stack: 'shop' },
+] as const)("a deployer's $command returns a dropped domain, but nothing that needs an admin", (rollback) => {
+  const { must, held } = scene(web(KEY, { Labels: { ...DOMAIN.Labels, 'shoal.metrics': 'true' } }));
   must(shop(web()), CI);
-  const result = carryOut(copyOf(state()), { command: 'rollback', service: 'shop_web', user: CI });
-  expect(JSON.stringify(result)).toContain('the domains of shop_web, which are not rolled back');
+  must(rollback, CI);
+  expect(held('shop_web')?.spec).toMatchObject(DOMAIN);
+  expect(held('shop_web')?.spec.Labels?.['shoal.metrics']).toBeUndefined();
 });
 
 it('a granted volume may exist on a host already', () => {

@@ -1,0 +1,57 @@
+/** Says for each label of a service whether it belongs to the release or to its protection (rule C51). */
+
+import * as label from './service-labels.ts';
+import { STACK_LABEL } from './spec.ts';
+
+/**
+ * Only `release` goes back with a version. `data-protection` is the part of the protection that a deployer may give to a further
+ * service as it is, and neither change nor drop. `state` is no setting: it records what a command has made of the service.
+ */
+type LabelClass = 'release' | 'protection' | 'data-protection' | 'state';
+type ServiceLabel = (typeof label)[keyof typeof label] | typeof STACK_LABEL;
+
+const CLASSES: Record<ServiceLabel, LabelClass> = {
+  [label.DOMAINS_LABEL]: 'release',
+  [label.OPTIONS_LABEL]: 'release',
+  [label.DEFAULT_PORT_LABEL]: 'release',
+  [label.LISTENS_LABEL]: 'release',
+  [label.OTHER_WRITERS_LABEL]: 'release',
+  [label.SELINUX_LABEL]: 'release',
+  [label.METRICS_LABEL]: 'release',
+  [label.ONCE_LABEL]: 'release',
+  [label.FINISHES_LABEL]: 'release',
+  [label.REBALANCE_LABEL]: 'release',
+  [label.UNHEALTHY_LABEL]: 'release',
+  [label.WATCH_REQUESTS_LABEL]: 'release',
+  [label.UPDATE_LABEL]: 'release',
+  [label.SHARED_FOLDERS_LABEL]: 'release',
+  [label.READS_FOLDERS_LABEL]: 'release',
+  [label.MOUNT_POINTS_LABEL]: 'release',
+  [label.DEPENDS_ON_LABEL]: 'release',
+  [label.PULL_POLICY_LABEL]: 'release',
+  [label.EXTERNAL_LABEL]: 'release',
+  [label.CHOSEN_PORTS_LABEL]: 'release',
+  [label.ATTACHABLE_LABEL]: 'release',
+  [label.ENCRYPTED_LABEL]: 'release',
+  [label.BACKUP_LABEL]: 'data-protection',
+  [label.STANDBY_LABEL]: 'data-protection',
+  [label.FENCED_LABEL]: 'data-protection',
+  [label.MAX_PAUSE_LABEL]: 'data-protection',
+  [label.DRILL_LABEL]: 'data-protection',
+  [label.ACCESS_LABEL]: 'protection',
+  [label.ACCESS_RULE_LABEL]: 'protection',
+  [label.EXPOSED_LABEL]: 'protection',
+  [label.EXPOSED_OPTIONS_LABEL]: 'protection',
+  [label.STACK_SITE_LABEL]: 'protection',
+  [label.STOPPED_LABEL]: 'state',
+  [label.ONE_OFF_LABEL]: 'state',
+  [label.ADMIN_RUN_LABEL]: 'state',
+  [STACK_LABEL]: 'state',
+};
+
+/** The labels of users and of other tools belong to the release. */
+export const classOfLabel = (key: string): LabelClass =>
+  Object.hasOwn(CLASSES, key) ? CLASSES[key as ServiceLabel] : 'release';
+
+export const labelsOfClass = (wanted: LabelClass): string[] =>
+  Object.keys(CLASSES).filter((key) => classOfLabel(key) === wanted);

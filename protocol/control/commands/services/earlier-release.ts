@@ -1,0 +1,106 @@
+/** Makes the specifications that a rollback writes, for a service as for a stack (rule C51). */
+
+import type { User } from '../../../base/contract/rights.ts';
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { accessRuleText } from '../../../base/formats/access.ts';
+import {
+  CHOSEN_PORTS_LABEL,
+  DEPENDS_ON_LABEL,
+  DOMAINS_LABEL,
+  OPTIONS_LABEL,
+} from '../../../base/formats/labels.ts';
+import { limited } from '../../../base/formats/rights.ts';
+import { routeKey } from '../../../base/formats/route.ts';
+import type { State } from '../../../base/state.ts';
+import { changesOf } from '../../../model/services/changes.ts';
+import { differing } from '../../../model/services/compare.ts';
+import { isFailure, serviceNamed } from '../../../model/services/find.ts';
+import type { Ending } from '../../../model/services/history.ts';
+import type { Service } from '../../../model/services/read.ts';
+import { releaseSettings, type Settings, withSettings } from '../../../model/services/release-settings.ts';
+import { withLabels } from '../../../model/services/write.ts';
+import { routesOf } from '../../../network/domains/routes.ts';
+import { labelGroup } from '../../../rows/records/label.ts';
+import { checkChange } from '../../guards/index.ts';
+import { ungranted } from '../../users/obstacles.ts';
+
+/** `spec` has the containers to go back to, and the present settings. */
+export interface Earlier extends Pick<Ending, 'settings' | 'accessRule'> {
+  held: Service;
+  spec: ServiceSpec;
+}
+
+/** `kept` says which settings cannot go back, and why. */
+interface Returned {
+  held: Service;
+  spec: ServiceSpec;
+  kept: string[];
+}
+
+const ADDRESSES = ['Ports', ...[DOMAINS_LABEL, OPTIONS_LABEL, CHOSEN_PORTS_LABEL].map(labelGroup)];
+
+/** A rollback is wanted in an emergency, so it keeps the present domains and ports if only the earlier ones are refused. */
+export function earlierReleases(
+  state: State,
+  wanted: readonly Earlier[],
+  user: User | undefined,
+): Returned[] {
+  const all = wanted.map((one) => withinRights(state, one, user));
+  const services = all.map((one) => wholeRelease(state, one));
+  const checked = checkChange(state, { origin: 'rollback', services });
+  return isFailure(checked) ? all.map((one) => atPresentAddresses(state, one, checked.message)) : services;
+}
+
+/** Leaves out the settings that a deployer may not bring back, so that it can still return the rest. */
+function withinRights(state: State, earlier: Earlier, caller: User | undefined): Earlier & Returned {
+  const { held, spec } = earlier;
+  const user = limited(caller);
+  if (!user || !earlier.settings) return { ...earlier, kept: [] };
+  const place = { state, user, stack: held.stack ?? '', created: [] };
+  const obstacles = (settings: Settings): number =>
+    ungranted(place, held, specOf(state, { ...earlier, settings })).length;
+  if (obstacles(earlier.settings) === 0) return { ...earlier, kept: [] };
+  const settings = releaseSettings(spec);
+  for (const { key, after } of differing(settings, earlier.settings))
+    if (obstacles({ ...settings, [key]: after }) <= obstacles(settings)) settings[key] = after;
+  const left = changesOf(specOf(state, { ...earlier, settings }), specOf(state, earlier));
+  return { ...earlier, settings, kept: left.map((text) => `only an admin may roll this back: ${text}`) };
+}
+
+/** The present access rule stays, so a domain that was behind another one must not come back. */
+function wholeRelease(state: State, earlier: Earlier & Returned): Returned {
+  const { held, accessRule } = earlier;
+  const spec = specOf(state, earlier);
+  const served = routesOf(earlier.spec).map(routeKey);
+  const added = routesOf(spec)
+    .map(routeKey)
+    .find((key) => !served.includes(key));
+  if (added && accessRule !== undefined && accessRule !== accessRuleText(spec))
+    return atPresentAddresses(
+      state,
+      earlier,
+      `${added} had another access rule: deploy the earlier file to get both back`,
+    );
+  return { held, spec, kept: earlier.kept };
+}
+
+function atPresentAddresses(state: State, earlier: Earlier & Returned, why: string): Returned {
+  const present = releaseSettings(earlier.spec);
+  const addresses = Object.fromEntries(ADDRESSES.map((key) => [key, present[key]]));
+  const spec = specOf(state, { ...earlier, settings: { ...(earlier.settings ?? present), ...addresses } });
+  const differs = changesOf(spec, specOf(state, earlier)).length > 0;
+  return {
+    held: earlier.held,
+    spec,
+    kept: differs ? [...earlier.kept, `its domains and ports are not rolled back (${why})`] : earlier.kept,
+  };
+}
+
+/** A rollback adds no service, so it brings back no dependency on one that was removed. */
+function specOf(state: State, { spec, settings }: Earlier): ServiceSpec {
+  const whole = withSettings(spec, settings);
+  const dependencies = whole.Labels?.[DEPENDS_ON_LABEL];
+  if (!dependencies || dependencies === spec.Labels?.[DEPENDS_ON_LABEL]) return whole;
+  const left = dependencies.split(',').filter((one) => serviceNamed(state, one.split(':')[0]!.trim()));
+  return withLabels(whole, { [DEPENDS_ON_LABEL]: left.join(',') || undefined });
+}

@@ -1,0 +1,132 @@
+/** Rolls one service back to an earlier version (rules C23, C51). */
+
+import { runsToEnd } from '../../../auction/placement/former-runs.ts';
+import type { DeployResult } from '../../../base/contract/api.ts';
+import type { Failure } from '../../../base/contract/errors.ts';
+import type { User } from '../../../base/contract/rights.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import type { Command } from '../../../base/input.ts';
+import type { State } from '../../../base/state.ts';
+import { findService, isFailure } from '../../../model/services/find.ts';
+import {
+  historyOf,
+  isRollback,
+  isSameMade,
+  previousVersion,
+  type Version,
+  versionNumbered,
+  versionsOf,
+  withMade,
+} from '../../../model/services/history.ts';
+import type { Service } from '../../../model/services/read.ts';
+import { isUndone } from '../../../views/queries/stacks.ts';
+import { applyChange } from '../../change/apply.ts';
+import { addNotes } from '../../notes/findings.ts';
+import { earlierReleases } from './earlier-release.ts';
+import { isGoingBack, runsOnce } from './stack-rollback.ts';
+import { resultOf, staleRefusal, tellRollback } from './update.ts';
+
+/**
+ * Returns a service to the version before its last change, or to version `to` of its history. A second rollback undoes the
+ * first one, which is then the last change.
+ */
+export function rollbackService(
+  state: State,
+  { service: name, to, version, user }: Extract<Command, { command: 'rollback' }>,
+): DeployResult | Failure {
+  const service = findService(state, name);
+  if (isFailure(service)) return service;
+  const stale = staleRefusal(service, version);
+  if (stale) return stale;
+  if (to === undefined && isGoingBack(state, service))
+    return failure(
+      'BAD_REQUEST',
+      `${service.name} is being rolled back with its stack: wait for that, or choose a version with --to`,
+    );
+  // The last change is the release that still waits.
+  if (to === undefined && service.next?.spec) {
+    const dropped = applyChange(state, {
+      origin: 'rollback',
+      services: [{ held: service, spec: service.spec, part: 'drop' }],
+    });
+    return isFailure(dropped) ? dropped : resultOf(dropped);
+  }
+  const made = to === undefined ? versionBefore(state, service) : versionNumbered(state, service.id, to);
+  if (!made) return failure('BAD_REQUEST', `${service.name} has no ${missing(state, service, to)}`);
+  const refusal = to === undefined ? refuseSurprise(state, service, made) : null;
+  if (refusal) return refusal;
+  const goesForward = to === undefined && !service.back && isRollback(state.table, service);
+  const result = returnTo(state, service, made, user);
+  if (goesForward && !isFailure(result))
+    addNotes(result, 'rolls-forward', [
+      `${service.name} goes forward to version ${made.number} again, since its last change was a return to an earlier version`,
+    ]);
+  return result;
+}
+
+function versionBefore(state: State, { id }: Service): Version | undefined {
+  const previous = previousVersion(state.table, id);
+  if (!previous) return undefined;
+  const versions = versionsOf(state, id);
+  return versions.findLast((one) => isSameMade(one, previous)) ?? versions.at(-1);
+}
+
+/** Refuses the versions that only `--to` may bring back. */
+function refuseSurprise(state: State, service: Service, { number, hadFinished }: Version): Failure | null {
+  const { name } = service;
+  const named = `\`shoal rollback ${name} --to ${number}\``;
+  if (isUndone(state, service, number))
+    return failure(
+      'BAD_REQUEST',
+      `${name} was rolled back with its stack already: choose an older version from \`shoal history ${name}\`, or go forward again with ${named}`,
+    );
+  if (hadFinished || runsToEnd(state, service))
+    return failure(
+      'BAD_REQUEST',
+      `a rollback would run the previous version of the job ${name} again, on the present data: if you want that, run ${named}`,
+    );
+  return null;
+}
+
+function returnTo(
+  state: State,
+  held: Service,
+  version: Version,
+  user: User | undefined,
+): DeployResult | Failure {
+  const { settings, accessRule, number, failed } = version;
+  const services = earlierReleases(
+    state,
+    [{ held, spec: withMade(held.spec, version), settings, accessRule }],
+    user,
+  );
+  const all = [...state.services.values()];
+  const applied = applyChange(state, {
+    origin: 'rollback',
+    services,
+    spares: (one) => runsOnce(state, one, all),
+  });
+  if (isFailure(applied)) return applied;
+  const result = resultOf(applied);
+  if (result.result === 'unchanged') return result;
+  const kept = services.flatMap((one) => one.kept);
+  // After an automatic rollback, the service still has the settings of the failed version.
+  if (!settings && failed === undefined)
+    kept.push(
+      `only its containers are rolled back, since the domains and labels of version ${number} are not recorded`,
+    );
+  addNotes(
+    result,
+    'kept-settings',
+    kept.map((why) => `${held.name}: ${why}`),
+  );
+  tellRollback(state, result);
+  return result;
+}
+
+function missing(state: State, { id }: Service, to: number | undefined): string {
+  if (to === undefined)
+    return 'earlier version: its image and container settings have not changed since it was created';
+  const numbers = historyOf(state, id).map(({ number }) => number);
+  return `version ${to}: its history has ${numbers.join(', ')}`;
+}

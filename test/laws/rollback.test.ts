@@ -1,0 +1,126 @@
+/** A rollback equals deploying the earlier file, apart from what it keeps (rule C51). */
+
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import type { Command } from '../../protocol/base/input.ts';
+import { copyOf } from '../../protocol/control/commands/copy-state.ts';
+import { carryOut } from '../../protocol/control/commands/execute.ts';
+import { changesOf } from '../../protocol/model/services/changes.ts';
+import { stackConfig } from '../../protocol/views/queries/stacks.ts';
+import { runFor } from '../../sim/mesh/mesh.ts';
+import { STAFF } from '../unit/mesh/network/route-changes.ts';
+import { starts } from '../unit/mesh/scenario.ts';
+import { deploying, spec, usersMesh } from '../unit/mesh/users.ts';
+import { draw, SEEDS } from './projects.ts';
+
+const OF_STACK: Command = { command: 'rollbackStack', stack: 'shop' };
+const OF_WEB = { command: 'rollback', service: 'shop_web' } as const;
+
+function shop() {
+  const world = usersMesh(1);
+  const must = (command: Command, thenMs = 20_000): void => {
+    expect(world.tell(command)).toBe('');
+    runFor(world.mesh, thenMs);
+  };
+  const deploy = (...services: ServiceSpec[]) => must(deploying('shop', services, { prune: true }));
+  const stored = () => world.held('shop_web')!.spec;
+  must(STAFF, 0);
+  return { ...world, must, deploy, stored };
+}
+
+const web = (Image: string, Labels = {}, rest = {}) => spec('shop_web', { Image }, { Labels, ...rest });
+
+const labels = {
+  'shoal.proxy-options': fc.constant('sticky'),
+  'shoal.rebalance': fc.constantFrom('true', 'false'),
+  'shoal.default-port': fc.constantFrom('80', '3000'),
+  'shoal.depends-on': fc.constant('shop_db:service_started'),
+  team: fc.constantFrom('red', 'blue'),
+};
+const drawnFile = fc.record({
+  labels: fc.record(labels, { requiredKeys: [] }),
+  ports: fc.subarray([5001, 5002]),
+  UpdateConfig: fc.constantFrom(undefined, { Parallelism: 2 }, { FailureAction: 'rollback' }),
+  replicas: fc.integer({ min: 1, max: 2 }),
+  access: fc.constantFrom('public', 'staff'),
+});
+type Drawn = typeof drawnFile extends fc.Arbitrary<infer T> ? T : never;
+
+function fileOf(image: string, host: string, release: Drawn, kept: Drawn): ServiceSpec[] {
+  const Labels = { ...release.labels, 'shoal.host': host, 'shoal.access': kept.access };
+  const Ports = release.ports.map((port) => ({ TargetPort: port, PublishedPort: port, Protocol: 'udp' }));
+  const Mode = { Replicated: { Replicas: kept.replicas } };
+  const { UpdateConfig } = release;
+  return [
+    web(image, Labels, { Mode, EndpointSpec: { Ports }, ...(UpdateConfig && { UpdateConfig }) }),
+    spec('shop_db'),
+  ];
+}
+
+describe.each(SEEDS)('with seed %i', (seed) => {
+  it.each([
+    ['a stack', OF_STACK, 'web:2', 1],
+    ['only settings', OF_STACK, 'web:1', 1],
+    ['a repeated failure', OF_STACK, 'web:fail-1', 2],
+    ['a service', OF_WEB, 'web:2', 1],
+    ['two versions', { ...OF_WEB, to: 1 }, 'web:2', 1],
+  ])('the rollback of %s equals a deploy of the earlier file', (what, rollback, image, tries) => {
+    const [earlier, later] = draw(fc.tuple(drawnFile, drawnFile), seed * 100 + what.length);
+    const { deploy, must, stored, state } = shop();
+    deploy(...fileOf('web:1', 'a.test', earlier, { ...earlier, access: 'public' }));
+    must({ command: 'storeStackFile', stack: 'shop', text: 'earlier' }, 0);
+    for (let at = 0; at < tries; at++) deploy(...fileOf(image, 'b.test', later, later));
+    must({ command: 'storeStackFile', stack: 'shop', text: 'later' }, 0);
+    if ('to' in rollback) deploy(...fileOf('web:3', 'c.test', later, later));
+    must(rollback);
+    if (rollback === OF_STACK) {
+      const again = copyOf(state());
+      again.gossip.outbox.clear();
+      carryOut(again, OF_STACK as never);
+      expect([again.gossip.outbox.size, stackConfig(again, 'shop').text]).toEqual([0, 'earlier']);
+    }
+    const returned = stored();
+    deploy(...fileOf('web:1', 'a.test', earlier, later));
+    expect(changesOf(returned, stored())).toEqual([]);
+  });
+});
+
+it("a service's rollback does not undo its stack's, but undoes its own", () => {
+  const { deploy, must, tell, stored } = shop();
+  for (const team of ['good', 'bad']) deploy(web(`web:${team}`, { team }));
+  must(OF_STACK);
+  expect(tell(OF_WEB)).toContain('--to 2');
+  const teams = [{ ...OF_WEB, to: 2 }, OF_WEB, OF_WEB].map((command) => {
+    must(command);
+    return stored().Labels?.['team'];
+  });
+  expect(teams).toEqual(['bad', 'good', 'bad']);
+});
+
+it('a rollback runs no service that had finished, and ends its loop', () => {
+  const { deploy, must, tell, stored, mesh } = shop();
+  deploy(web('import:ok-1', { 'shoal.finishes': 'true' }));
+  deploy(web('import:ok-2'));
+  const refusal = tell(OF_WEB);
+  must(OF_STACK, 60_000);
+  const before = starts(mesh);
+  runFor(mesh, 120_000);
+  expect([stored().TaskTemplate.ContainerSpec.Image, starts(mesh)]).toEqual(['import:ok-2', before]);
+  expect(refusal).toContain('--to 1');
+});
+
+describe.each([OF_STACK, OF_WEB])('$command', (rollback) => {
+  it.each([
+    ['was private', 'staff', []],
+    ['is taken', 'public', [spec('shop_new', {}, { Labels: { 'shoal.host': 'a.test' } })]],
+  ])('goes on without a pruned dependency, and a domain that %s', (_why, access, added) => {
+    const { deploy, must, stored } = shop();
+    const dependency = { 'shoal.depends-on': 'shop_db:service_started' };
+    deploy(web('web:1', { 'shoal.host': 'a.test', 'shoal.access': access, ...dependency }), spec('shop_db'));
+    deploy(web('web:2', { 'shoal.host': 'b.test', 'shoal.access': 'public' }), ...added);
+    const before = stored();
+    must(rollback);
+    expect(changesOf(before, stored())).toEqual(['image web:2 -> web:1']);
+  });
+});
