@@ -11,7 +11,6 @@ import { untilRoundMs } from './base/time.ts';
 import { isFloodTimer } from './gossip/spread.ts';
 import { isUnsettled } from './membership/verdict/doubtful.ts';
 import { isServiceRow } from './model/services/rows.ts';
-import { SERVER_ERRORS } from './network/domains/visits.ts';
 
 /**
  * The core goes idle after this time without news. Waits that must be exact are shorter, or have timers of
@@ -34,8 +33,7 @@ export function planTick(state: State): void {
 export function noteNews(state: State, input: Input): void {
   if (isOfTasks(input)) return;
   const hasActed = state.out.effects.some(
-    (effect) =>
-      effect.kind !== 'timer' && effect.kind !== 'heartbeat' && !isOfLease(effect) && !isPageRequest(effect),
+    (effect) => effect.kind !== 'timer' && effect.kind !== 'heartbeat' && !isOfLease(effect),
   );
   if (hasActed || !isRoutine(state, input)) endRest(state);
 }
@@ -70,10 +68,6 @@ function isOfTasks(input: Input): boolean {
 /** Leases are renewed also in a mesh at rest. */
 const isOfLease = (one: Input | Effect): boolean =>
   'message' in one && (one.message.type === 'lease' || one.message.type === 'granted');
-
-/** Front pages are requested also in a mesh at rest. */
-const isPageRequest = (effect: Effect): boolean =>
-  effect.kind === 'duty' && effect.type === SERVER_ERRORS.type;
 
 function isRoutine(state: State, input: Input): boolean {
   switch (input.kind) {

@@ -11,15 +11,13 @@ import type { TrialAction } from '../../protocol/control/duties/types/repository
 import type { VisitAction } from '../../protocol/control/duties/types/visit.ts';
 import type { Question } from '../../protocol/control/whatif/trial.ts';
 import { withLinks } from '../../protocol/network/domains/access/console.ts';
-import type { FrontPage } from '../../protocol/views/queries/front-pages.ts';
 import { oneLineOf } from '../base/system/error-text.ts';
 import { noAnswer, within } from '../base/waiting.ts';
 import type { BackingUp } from '../data/backups/request.ts';
 import type { Cloning } from '../data/clone/steps.ts';
 import type { Keeping } from '../data/standby/open.ts';
 import { askWhatIf, type Supposing } from '../data/standby/whatif.ts';
-import { statusesOf } from '../features/domains/front-page.ts';
-import { actOnVisit, visitPages } from '../features/domains/visit.ts';
+import { actOnVisit } from '../features/domains/visit.ts';
 import { checkTag } from '../features/images/check-tag.ts';
 import type { Drivers } from '../loop/loop.ts';
 
@@ -54,8 +52,6 @@ const ACTS: Record<string, Act> = {
     result: await askWhatIf(member, questions, { isForAlert: true }),
   }),
   visit: async (_, action: VisitAction) => ({ ok: true, result: await actOnVisit(action) }),
-  'front-page': async (_, pages: FrontPage[]) => ({ ok: true, result: await visitPages(pages) }),
-  'server-errors': async (_, pages: FrontPage[]) => ({ ok: true, result: await statusesOf(pages) }),
   standby: async (member, action: StandbyAction) => ({
     ok: true,
     result: await (await import('../data/standby/act.ts')).act(member, action),

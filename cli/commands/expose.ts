@@ -91,7 +91,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .argument('[domains...]', "[http://]NAME[:PORT][/PATH], or 'FROM -> TO' for a redirect")
     .option(
       '--port <port>',
-      'port of the containers (default: the first one in `ports`, else the first one in `expose`, else 80)',
+      'port of the containers (default: the first one in `ports`, else the first one in `expose`, else the only one that they listen on, else 80)',
     )
     .option('--path <path>', 'only requests for this path and those below it')
     .option('--www', 'redirect www.NAME to NAME')

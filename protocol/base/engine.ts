@@ -3,6 +3,7 @@
  */
 
 import type { Healthcheck } from './contract/spec.ts';
+import type { Probed } from './formats/probed.ts';
 import type { Relabel } from './formats/selinux.ts';
 import type { Millis } from './time.ts';
 
@@ -237,6 +238,10 @@ export interface ObservedContainer {
   healthcheck?: Healthcheck;
   /** content of its label `shoal.check` (rule C31) */
   check?: string;
+  /** content of its label `shoal.check-origins` */
+  checkOrigins?: string;
+  /** its answers at the front pages of its service (rule E24) */
+  probed?: Probed;
   /** it has no health check, and refuses connections at the ports of its service (rule C32) */
   isNotListening?: true;
   /** the TCP ports that it listens on, except on loopback; absent: this host cannot tell (rule C57) */

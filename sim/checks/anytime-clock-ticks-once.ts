@@ -29,9 +29,7 @@ export const clockTicksOnce: Check = {
     begun(mesh).flatMap(({ host, state }) => {
       const { now: at } = mesh.world;
       const restsAfter = state.pace.isResting ? state.pace.newsAt : null;
-      // Requests for front pages take tokens too, also while the core is idle.
-      const token = state.nextToken - (host.agent?.process.pageRequests ?? 0);
-      const anew = { at, token, seq: state.meta.seq, restsAfter };
+      const anew = { at, token: state.nextToken, seq: state.meta.seq, restsAfter };
       const before = recall(memory).get(state);
       // A bid that waits for a better one sets timers of its own, and so does each task that has just begun
       // to serve again.

@@ -19,8 +19,6 @@ export interface Process {
   nextTick: { at: Millis } | null;
   /** see HeartbeatFeed */
   startsGiven: number | undefined;
-  /** how often the core has asked for the statuses of front pages */
-  pageRequests: number;
   zone: { services: Map<string, ZoneService>; hosts: readonly ZoneHost[]; flat: readonly Block[] };
   /** the targets of ports and domains that this agent has programmed into the kernel */
   ports: Pick<NetworkPlan, 'entries' | 'backends'>;
@@ -38,7 +36,6 @@ export const createProcess = (): Process => ({
   frozen: null,
   nextTick: null,
   startsGiven: undefined,
-  pageRequests: 0,
   zone: { services: new Map(), hosts: [], flat: [] },
   ports: {},
   around: (run) => run(),

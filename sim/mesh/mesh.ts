@@ -83,11 +83,6 @@ export function createMesh(options: MeshOptions): Mesh {
     retired: new Map(),
   };
   world.outside.acts['visit'] = () => ({ ok: true, result: [] });
-  world.outside.acts['front-page'] = () => ({ ok: true, result: [] });
-  world.outside.acts['server-errors'] = ({ agent }) => {
-    if (agent) agent.process.pageRequests += 1;
-    return { ok: true, result: [] };
-  };
   world.outside.acts['standby'] = (host, action) => doStandbyAction(mesh, host, action);
   for (let i = 1; i <= options.hosts; i++) addHost(mesh);
   return mesh;

@@ -1,6 +1,7 @@
 import type { ClaimId, ContainerPlan, ObservedContainer } from '../../../protocol/base/engine.ts';
 import {
   CHECK_LABEL,
+  CHECK_ORIGINS_LABEL,
   CLAIM_LABEL,
   CONTAINER_LABEL,
   HOST_LABEL,
@@ -38,9 +39,11 @@ export const areInherited = (labels: Labels, ofImage: Labels): boolean =>
 export const factsOf = ({
   [JOINED_LABEL]: joined,
   [CHECK_LABEL]: check,
-}: Labels): Pick<ObservedContainer, 'joined' | 'check'> => ({
+  [CHECK_ORIGINS_LABEL]: checkOrigins,
+}: Labels): Pick<ObservedContainer, 'joined' | 'check' | 'checkOrigins'> => ({
   ...(joined !== undefined && { joined }),
   ...(check !== undefined && { check }),
+  ...(checkOrigins !== undefined && { checkOrigins }),
 });
 
 export const claimOf = (labels: Labels): ClaimId => labels[CLAIM_LABEL] ?? '';

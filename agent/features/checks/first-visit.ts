@@ -1,24 +1,24 @@
 /** Visits a new version's container by its domains, which a health check at `localhost` does not prove (rule C57). */
 
 import { IF_INTENDED } from '../../../protocol/base/formats/check.ts';
+import { flawText, works } from '../../../protocol/base/formats/probed.ts';
 import type { FirstVisit } from '../../../protocol/views/queries/first-visit.ts';
 import type { FrontPage } from '../../../protocol/views/queries/front-pages.ts';
 import type { SignInTarget } from '../../../protocol/views/queries/visits.ts';
 import { delay } from '../../base/waiting.ts';
-import { askPage, flawOf, works } from '../domains/front-page.ts';
+import { judgePage } from '../domains/front-page.ts';
 import { visitSignIn } from '../domains/visit.ts';
+import { MIN_REJECTIONS } from './page-watch.ts';
 
 const AFTER_FAULT_MS = 5_000;
-const TRIES = 4;
 const AGAIN_MS = 1_000;
 
 /** Only a change counts, since servers for WebSockets or S3 answer 400 in every version. */
 async function pageFault(address: string, page: FrontPage): Promise<string | null> {
-  const answer = await askPage(`${address}:${page.port}`, page);
-  const flaw = answer && flawOf(answer, page);
-  if (!flaw) return null;
-  const before = await Promise.all(page.serving.map((endpoint) => works(endpoint, page)));
-  return before.includes(true) ? `${page.url} ${flaw}, unlike the running version` : null;
+  const answer = await judgePage(`${address}:${page.port}`, page, true);
+  if (!answer.flaw) return null;
+  const before = await Promise.all(page.serving.map((endpoint) => judgePage(endpoint, page, false)));
+  return before.some(works) ? `${flawText(page.url, answer)}, unlike the running version` : null;
 }
 
 async function signInFault(address: string, target: SignInTarget): Promise<string | null> {
@@ -47,7 +47,7 @@ export async function visitUntilWell(
     const fault = await firstVisitFault(visit());
     if (signal.aborted) return;
     if (fault === null) return tell(null);
-    if (tries === TRIES) tell(`${fault} ${IF_INTENDED}`);
-    await delay(tries < TRIES ? AGAIN_MS : AFTER_FAULT_MS, signal, false);
+    if (tries === MIN_REJECTIONS) tell(`${fault} ${IF_INTENDED}`);
+    await delay(tries < MIN_REJECTIONS ? AGAIN_MS : AFTER_FAULT_MS, signal, false);
   }
 }

@@ -1,13 +1,14 @@
 /** Asks a container by HTTP whether it is well (rule C31), or waits until it listens (rule C32). */
 
-import { get } from 'node:http';
 import type { ObservedContainer } from '../../../protocol/base/engine.ts';
 import { readCheck } from '../../../protocol/base/formats/check.ts';
 import { HTTP_PORT } from '../../../protocol/base/formats/route.ts';
 import { fromNanos } from '../../../protocol/base/time.ts';
 import type { Checked } from '../../../protocol/views/queries/checks.ts';
-import { backOff, delay, MAX_TIMER_MS } from '../../base/waiting.ts';
+import { directTarget } from '../../../protocol/views/queries/front-pages.ts';
+import { backOff, delay } from '../../base/waiting.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
+import { probe } from '../domains/probe.ts';
 
 export type Finding = Partial<Pick<ObservedContainer, 'health' | 'probe' | 'isNotListening'>>;
 
@@ -69,7 +70,7 @@ async function keepChecking(
   do {
     const where = checked();
     if (!where || isPaused()) continue;
-    const fault = await faultOf(where.address, port ?? HTTP_PORT, path, timeoutMs);
+    const fault = await faultOf(where, port ?? HTTP_PORT, path, timeoutMs);
     failures = fault === null || isStarting() || isPaused() ? 0 : failures + 1;
     if (fault === null && health !== 'healthy') {
       health = 'healthy';
@@ -83,18 +84,25 @@ async function keepChecking(
   );
 }
 
-/** Returns null for a status from 200 to 399. The name is `localhost`, which servers with a list of allowed names mostly take. */
-function faultOf(host: string | null, port: number, path: string, ms: number): Promise<string | null> {
+/**
+ * Returns null for a status from 200 to 399. After a refusal or a loop it tries the next domain, and at last `localhost`
+ * without the proxy's headers, since some health paths are closed to visitors.
+ */
+async function faultOf(
+  { address, targets }: Checked,
+  port: number,
+  path: string,
+  ms: number,
+): Promise<string | null> {
   const asked = `GET ${path} at port ${port}`;
-  if (host === null) return Promise.resolve(`${asked}: the container has no address`);
-  const headers = { host: `localhost:${port}`, 'user-agent': 'shoal-check' };
-  const signal = AbortSignal.timeout(Math.min(Math.ceil(ms), MAX_TIMER_MS));
-  return new Promise((resolve) => {
-    get({ host, port, path, headers, agent: false, signal }, (answer) => {
-      const { statusCode: status = 0 } = answer.on('error', () => undefined).resume();
-      resolve(status < 400 ? null : `${asked} answered ${status}`);
-    }).on('error', ({ message }) =>
-      resolve(`${asked}: ${signal.aborted ? `no answer within ${ms / 1000} s` : message}`),
-    );
-  });
+  if (address === null) return `${asked}: the container has no address`;
+  let refusal: string | null = null;
+  for (const target of [...targets, directTarget(`localhost:${port}`, path)]) {
+    const { status, flaw, error } = await probe(`${address}:${port}`, target, ms);
+    if (error !== undefined) return refusal ?? `${asked}: ${error}`;
+    if (status >= 500) return `${asked} answered ${status}`;
+    if (status < 400 && !flaw) return null;
+    refusal ??= flaw ? `${asked} redirected in a loop` : `${asked} answered ${status}`;
+  }
+  return refusal;
 }

@@ -1,10 +1,16 @@
-/** Wraps an engine, and adds to its reports what the agent itself finds out about running containers (rules C31, C32, C57). */
+/** Wraps an engine, and adds to its reports what the agent itself finds out about running containers (rules C31, C32, C57, E24). */
+
 import type { EngineEvent, ObservedContainer } from '../../../protocol/base/engine.ts';
+import type { State } from '../../../protocol/base/state.ts';
+import { sameValue } from '../../../protocol/base/wire/same.ts';
 import { checkedOf } from '../../../protocol/views/queries/checks.ts';
 import { type FirstVisit, firstVisitOf } from '../../../protocol/views/queries/first-visit.ts';
+import { knownProbes, probePlanner } from '../../../protocol/views/queries/probed.ts';
+import { everySeconds } from '../../base/system/periodic.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { Loop } from '../../loop/loop.ts';
 import { visitUntilWell } from './first-visit.ts';
+import { type PageWatch, probeIfDue } from './page-watch.ts';
 import { type Ports, watchPorts } from './ports.ts';
 import { type Finding, type Subject, watchOf } from './watches.ts';
 
@@ -21,15 +27,23 @@ interface Watched {
   listening?: Ports;
   /** present until the container of a new version has passed its first visit */
   visit?: Visit;
+  pages?: PageWatch;
+  /** the state of the core for which its probes were last planned */
+  plannedAt?: string;
   stop: AbortController;
 }
 
 /** A container with two checks is as well as the worse one says. */
 const RANKS = ['none', 'healthy', 'starting', 'unhealthy'];
 
-function withFindings({ seen, found, listening }: Watched): ObservedContainer {
+function withFindings({ seen, found, listening, pages }: Watched): ObservedContainer {
   const isOutranked = found.health && RANKS.indexOf(found.health) < RANKS.indexOf(seen.health);
-  return { ...seen, ...(!isOutranked && found), ...(listening && { listening }) };
+  return {
+    ...seen,
+    ...(!isOutranked && found),
+    ...(listening && { listening }),
+    ...(pages && { probed: pages.probed }),
+  };
 }
 
 /** A container does not look ready before it has passed its first visit, which begins here. */
@@ -64,47 +78,82 @@ function planVisit(one: Watched, read: () => FirstVisit | null, changed: () => v
   one.visit = visit;
 }
 
-/** `core.read` is null until the loop runs. */
-export function withChecks(engine: Engine, core: { read: Loop['read'] | null }): Engine {
+/** The returned function probes the front pages that are due. It computes nothing while the mesh is at rest. */
+function pageProber(watched: Map<string, Watched>, changed: (one: Watched) => void): (state: State) => void {
+  return (state) => {
+    const now = performance.now();
+    const mark = `${state.table.changes} ${state.pace.newsAt}`;
+    const planOf = probePlanner(state);
+    for (const one of watched.values()) {
+      const { pages } = one;
+      if (!pages || pages.isBusy || (one.plannedAt === mark && now < pages.dueAt)) continue;
+      one.plannedAt = mark;
+      const plan = planOf(one.seen);
+      const known = pages.probed;
+      void probeIfDue(pages, plan, now).then(() => sameValue(known, pages.probed) || changed(one));
+    }
+  };
+}
+
+/** `read` is null until the loop runs. */
+interface Core {
+  read: Loop['read'] | null;
+}
+
+function begin(
+  engine: Engine,
+  core: Core,
+  seen: ObservedContainer,
+  changed: (one: Watched) => void,
+): Watched {
+  const one: Watched = { seen, found: {}, stop: new AbortController() };
+  const subject: Subject = {
+    container: seen,
+    checked: () => core.read?.((state) => checkedOf(state, one.seen)) ?? null,
+    isPaused: () => one.seen.isPaused === true || engine.isFrozen?.(seen.id) === true,
+    signal: one.stop.signal,
+    tell(found) {
+      one.found = found;
+      changed(one);
+    },
+  };
+  if (core.read) one.pages = { ...core.read((state) => knownProbes(state, seen)), dueAt: 0 };
+  one.found = watchOf(subject);
+  const readVisit = () => core.read?.((state) => firstVisitOf(state, one.seen)) ?? null;
+  planVisit(one, readVisit, () => changed(one));
+  if (engine.listening) {
+    one.listening = subject.checked()?.listened ?? [];
+    void watchPorts(subject, engine.listening, one.listening, (ports) => {
+      one.listening = ports;
+      changed(one);
+    });
+  }
+  return one;
+}
+
+export function withChecks(engine: Engine, core: Core): Engine {
   const watched = new Map<string, Watched>();
   let report: (event: EngineEvent) => void = () => undefined;
+
+  const probePages = pageProber(watched, changed);
+  const stopProbing = everySeconds(1, () => core.read?.(probePages));
+
+  function changed(one: Watched): void {
+    if (!one.stop.signal.aborted) report({ event: 'changed', container: shown(one) });
+  }
 
   function forget(name: string): void {
     watched.get(name)?.stop.abort();
     watched.delete(name);
   }
 
-  function begin(seen: ObservedContainer): Watched {
-    const one: Watched = { seen, found: {}, stop: new AbortController() };
-    const subject: Subject = {
-      container: seen,
-      checked: () => core.read?.((state) => checkedOf(state, one.seen)) ?? null,
-      isPaused: () => one.seen.isPaused === true || engine.isFrozen?.(seen.id) === true,
-      signal: one.stop.signal,
-      tell(found) {
-        if (one.stop.signal.aborted) return;
-        one.found = found;
-        report({ event: 'changed', container: shown(one) });
-      },
-    };
-    one.found = watchOf(subject);
-    const readVisit = () => core.read?.((state) => firstVisitOf(state, one.seen)) ?? null;
-    planVisit(one, readVisit, () => report({ event: 'changed', container: shown(one) }));
-    if (engine.listening) {
-      one.listening = subject.checked()?.listened ?? [];
-      void watchPorts(subject, engine.listening, one.listening, (ports) => {
-        one.listening = ports;
-        report({ event: 'changed', container: shown(one) });
-      });
-    }
-    watched.set(seen.name, one);
-    return one;
-  }
-
   function mark(seen: ObservedContainer): ObservedContainer {
     if (watched.get(seen.name)?.seen.id !== seen.id || seen.state !== 'running') forget(seen.name);
     if (seen.state !== 'running') return seen;
-    return shown(Object.assign(watched.get(seen.name) ?? begin(seen), { seen }));
+    const one = watched.get(seen.name) ?? begin(engine, core, seen, changed);
+    watched.set(seen.name, one);
+    one.seen = seen;
+    return shown(one);
   }
 
   function marked(event: EngineEvent): EngineEvent {
@@ -124,6 +173,7 @@ export function withChecks(engine: Engine, core: { read: Loop['read'] | null }):
       engine.start((event) => to(marked(event)));
     },
     close() {
+      stopProbing();
       for (const name of watched.keys()) forget(name);
       return engine.close();
     },

@@ -4,8 +4,9 @@ import { once } from 'node:events';
 import { connect } from 'node:tls';
 import { mayServeHttp } from '../../../protocol/base/formats/web-port.ts';
 import type { EntryTargets } from '../../../protocol/views/queries/entry.ts';
-import { type Probe, probeTcp } from '../../drivers/mesh/probe.ts';
-import { askHttp } from './request.ts';
+import { directTarget } from '../../../protocol/views/queries/front-pages.ts';
+import { probeTcp } from '../../drivers/mesh/probe.ts';
+import { probe } from './probe.ts';
 
 const TRY_MS = 3_000;
 const QUICK_MS = 1_000;
@@ -39,9 +40,8 @@ export async function tryEntry({
 
 /** Only the status of a server's own failure is a fault, since the port may have another protocol, or nothing at `/`. */
 async function tryHttp({ address }: Target, port: number): Promise<string[]> {
-  const { status = 0 } = await askHttp({ host: address, port, method: 'GET' }, QUICK_MS).catch(() => ({
-    status: 0,
-  }));
+  const endpoint = `${address}:${port}`;
+  const { status } = await probe(endpoint, directTarget(endpoint), QUICK_MS);
   return [500, 502, 503, 504].includes(status) ? [`port ${port} answers GET / with status ${status}`] : [];
 }
 
@@ -85,29 +85,10 @@ async function tryCertificate(
   }
 }
 
-function probeTask({ endpoint }: Backend, ms: number): Promise<Probe> {
+/** A refused connection shows that the task is reachable. The report on its domain names the closed port. */
+async function tryBackend({ service, endpoint }: Backend): Promise<string[]> {
   const [address = '', port] = endpoint.split(':');
-  return probeTcp(address, Number(port), ms);
-}
-
-/** A refused connection shows that the task is reachable. `refusedPorts` reports the refusal. */
-const tryBackend = async (backend: Backend): Promise<string[]> =>
-  ['open', 'refused'].includes(await probeTask(backend, TRY_MS))
-    ? []
-    : [
-        `the task of ${backend.service} at ${backend.endpoint} does not answer: check the firewall of its host`,
-      ];
-
-/**
- * Finds domains that point to a port on which their service does not listen. This is fast enough to run for every
- * report on domains.
- */
-export async function refusedPorts({ backends }: EntryTargets): Promise<{ name: string; fault: string }[]> {
-  const outcomes = await Promise.all(backends.map((backend) => probeTask(backend, QUICK_MS)));
-  return backends
-    .filter((_, at) => outcomes[at] === 'refused')
-    .map(({ name, service, port }) => ({
-      name,
-      fault: `${service} does not listen on 0.0.0.0:${port}: add the service's port after the domain, as in ${name}:3000`,
-    }));
+  const outcome = await probeTcp(address, Number(port), TRY_MS);
+  if (outcome === 'open' || outcome === 'refused') return [];
+  return [`the task of ${service} at ${endpoint} does not answer: check the firewall of its host`];
 }

@@ -11,6 +11,7 @@ import { hostName, hostState, knownHosts, listedAddress } from '../../../protoco
 import { waitFaults } from '../../../protocol/network/domains/challenges.ts';
 import { isImageSet, settingsOf } from '../../../protocol/network/domains/documents.ts';
 import { entranceFault } from '../../../protocol/network/domains/entrances.ts';
+import { domainsOf } from '../../../protocol/network/domains/routes.ts';
 import { rangesOf } from '../../../protocol/network/domains/trusted.ts';
 import {
   proxyHosts,
@@ -18,20 +19,19 @@ import {
   renewingHosts,
 } from '../../../protocol/network/domains/zones/hosts.ts';
 import { listDomains } from '../../../protocol/views/queries/domains.ts';
-import { entryTargets } from '../../../protocol/views/queries/entry.ts';
+import { domainStanding } from '../../../protocol/views/release/front-page.ts';
 import type { Core } from '../../loop/core.ts';
-import { refusedPorts } from './checkup.ts';
 import type { Domains } from './open.ts';
 import { lookUpName, type Surroundings } from './public-dns.ts';
 
 export async function reportDomains({ loop, domains }: Core & { domains: Domains }): Promise<DomainInfo[]> {
   const known = loop.read(listDomains);
   if (known.length === 0) return [];
+  const standings = loop.read((state) => domainsOf(state).map((one) => domainStanding(state, one)));
   const around = loop.read(surroundingsOf);
   const published = loop.read((state) => proxyHosts(state).flatMap((host) => publicAddressesOf(state, host)));
-  const [asked, refused, ...found] = await Promise.all([
+  const [asked, ...found] = await Promise.all([
     domains.proxies(),
-    refusedPorts(loop.read(entryTargets)),
     ...known.map((domain) => lookUp(domain, around, published)),
   ]);
   const proxies = asked
@@ -65,9 +65,9 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
       ['unchecked', 'empty'].includes(domain.records?.state ?? '') && domain.records?.pointsTo.length === 0;
     const hasFailed =
       isStuck || isCutOff || (lacksRecords && published.length === 0) || (!isAwaited && serving.length === 0);
-    const state = hasFailed ? 'failed' : isAwaited || lacksRecords ? 'waiting' : 'ready';
+    const isServed = !hasFailed && !isAwaited && !lacksRecords;
+    const state = hasFailed ? 'failed' : isServed ? standings[at]! : 'waiting';
     const { addresses = [], faults = [], notes = [], failsHttps } = found[at] ?? {};
-    const ofTasks = refused.filter(({ name }) => name === domain.name).map(({ fault }) => fault);
     const ofOrder = loop.read((now) => waitFaults(now, domain.name, asked));
     const hasOwnRecords = domain.records && !['foreign', 'unchecked'].includes(domain.records.state);
     const pointsHere = found[at]?.pointsHere || hasOwnRecords;
@@ -75,11 +75,12 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
     return {
       ...domain,
       state,
+      isServed,
       hosts,
       addresses,
       ...(pointsHere && { pointsHere }),
       ...(failsHttps && { failsHttps }),
-      faults: [...new Set([...faults, ...domain.faults]), ...ofOrder, ...ofTasks, ...ofProxies],
+      faults: [...new Set([...faults, ...domain.faults]), ...ofOrder, ...ofProxies],
       notes: [...(domain.notes ?? []), ...notes, ...ofImages],
     };
   });

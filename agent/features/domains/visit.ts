@@ -6,10 +6,11 @@ import { fewOf } from '../../../protocol/base/text/few-of.ts';
 import type { VisitAction, VisitResult } from '../../../protocol/control/duties/types/visit.ts';
 import { CLOUDFLARE } from '../../../protocol/network/domains/trusted.ts';
 import { askedHost, askText } from '../../../protocol/network/domains/visits.ts';
-import type { FrontPage } from '../../../protocol/views/queries/front-pages.ts';
+import { errorText, type FrontPage, rejectionText } from '../../../protocol/views/queries/front-pages.ts';
 import type { NameTarget, SignInTarget, Timeout, Vantage } from '../../../protocol/views/queries/visits.ts';
-import { MADE_UP_NAME, servedPageFault } from './front-page.ts';
+import { judgePage, PORT_ANSWER_MS } from './front-page.ts';
 import { type Answers, httpsFault, NO_ROUTE } from './in-front.ts';
+import { MADE_UP_NAME, MADE_UP_VISITOR, probe } from './probe.ts';
 import { addressesOf, askForMesh } from './public-dns.ts';
 import { isIn } from './ranges.ts';
 import { askHttp } from './request.ts';
@@ -30,7 +31,7 @@ export async function trySignIn({ ask, endpoints, names, paths }: SignInTarget):
     const [host, port] = endpoint.split(':');
     const headers = {
       host: askedHost(ask),
-      'x-forwarded-for': '192.0.2.1',
+      'x-forwarded-for': MADE_UP_VISITOR,
       'x-forwarded-host': name.replace('*', 'any-name'),
       'x-forwarded-method': 'GET',
       'x-forwarded-proto': 'https',
@@ -152,7 +153,17 @@ async function tryEach<T extends { name: string }>(
 }
 
 export const visitPages = (pages: readonly FrontPage[]): Promise<VisitResult> =>
-  tryEach(pages, async (page) => ({ fault: await servedPageFault(page) }));
+  tryEach(pages, async (page) => {
+    const answer = await judgePage(page.serving[0] ?? '', page, false);
+    return { fault: rejectionText(page.service, page, answer) };
+  });
+
+/** Only status 500 counts in single answers, since 502 and 503 are usual while a backend starts, or during maintenance. */
+export async function serverErrorsOf(pages: readonly FrontPage[]): Promise<string[]> {
+  const answers = await Promise.all(pages.map((page) => probe(page.serving[0] ?? '', page, PORT_ANSWER_MS)));
+  const failing = pages.filter((_, at) => answers[at]?.status === 500);
+  return [...new Set(failing.map((page) => errorText(page.service, page, 500)))];
+}
 
 export function actOnVisit(action: VisitAction): Promise<VisitResult> {
   if ('signIns' in action) return Promise.all(action.signIns.map(visitSignIn));

@@ -23,14 +23,26 @@ export const ownClaim = (
   { slot, generation }: { slot: Slot; generation: Generation },
 ): ClaimEntry | undefined => entryOf(state.table, 'claim', slot, generation, state.self);
 
+/** These may become known later. That is no change of the task, so `since` stays. */
+const FACTS: (keyof Claim)[] = [
+  'imageId',
+  'digests',
+  'hostname',
+  'isJob',
+  'isChecked',
+  'isNotListening',
+  'listening',
+  'probed',
+  'placed',
+  'oomAt',
+];
+const NO_FACTS = Object.fromEntries(FACTS.map((key) => [key, undefined]));
+
 /** Writes the claim if anything in it has changed. */
 export function updateClaim(state: State, { row, body }: ClaimEntry, patch: Partial<Claim>): void {
   const next = fitted({ ...body, ...patch });
   if (sameValue(next, body)) return;
-  // These facts may become known later. That is no change of the task, so `since` stays.
-  const { imageId, digests, hostname, isJob, isChecked, isNotListening, listening, placed, oomAt } = body;
-  const facts = { imageId, digests, hostname, isJob, isChecked, isNotListening, listening, placed, oomAt };
-  const since = sameValue({ ...next, ...facts }, { ...body, ...facts }) ? body.since : state.wall;
+  const since = sameValue({ ...next, ...NO_FACTS }, { ...body, ...NO_FACTS }) ? body.since : state.wall;
   writeClaim(state, row.id, row.group, { ...next, since });
 }
 

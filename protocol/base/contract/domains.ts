@@ -57,8 +57,10 @@ export interface CertificateInfo {
 
 export interface DomainInfo {
   name: string;
-  /** ready: proxies serve the name; waiting: for proxies or the certificate; failed: `faults` says why */
+  /** ready: proxies serve the name, and it has no problem; waiting: for proxies, the certificate or a task's first answer; failed: `faults` says why */
   state: 'ready' | 'waiting' | 'failed';
+  /** the proxies and the certificate are ready, whatever the tasks answer; absent in answers of agents before 0.6 */
+  isServed?: boolean;
   isPlain: boolean;
   /** tasks: how many take requests now; access: as in the label `shoal.access`, and absent for a public route. The console has one route, whose service is empty. */
   routes: {

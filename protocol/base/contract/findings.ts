@@ -66,6 +66,7 @@ export type NoteKind =
   | 'ended-rule'
   | 'expires'
   | 'former-copy'
+  | 'found-port'
   | 'host-ports'
   | 'ignored-files'
   | 'ignored-option'

@@ -31,6 +31,8 @@ export const ATTACH_LABEL = 'shoal.attach'; // rule D13
 export const ENGINE_SOCKET_LABEL = 'shoal.engine-socket';
 /** `x-shoal: {check: ...}`: port and path, such as `8080/healthz` */
 export const CHECK_LABEL = 'shoal.check'; // rule C31
+/** the domains by which the check asks, such as `https://shop.example.com` */
+export const CHECK_ORIGINS_LABEL = 'shoal.check-origins'; // rule C31
 /** `x-shoal: {socket: ...}`: `read-only` */
 export const SOCKET_LABEL = 'shoal.socket';
 /** `privileged`: `true` or `false` */

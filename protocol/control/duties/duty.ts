@@ -34,8 +34,6 @@ export interface Duty<
   changesServices?: boolean;
   /** True if hosts that hear each other but exchange no rows each do it for their own side (rule V30). */
   isForEachSide?: boolean;
-  /** True if the first able host does it. Nearly every mesh has such a duty, so choosing its host must not need a pass over all hosts. */
-  isForFirstHost?: boolean;
   /** Lists the things that this duty is done for. Called each second on every operator host, so it must be cheap. */
   subjects(state: State): readonly About[];
   /** Narrows the operator hosts that may do it, such as to those with a key. */

@@ -23,7 +23,6 @@ export const doesDuties = (state: State, host: HostId): boolean =>
 export function hostOfDuty(state: State, duty: AnyDuty, subject: Subject): HostId | undefined {
   const isAble = (host: HostId): boolean =>
     doesDuties(state, host) && (duty.isAble?.(state, subject, host) ?? true);
-  if (duty.isForFirstHost) return liveHosts(state).find(isAble);
   const [last] = turnsOf(state.table, duty.type, subject);
   const failure = last?.body.failure;
   // A host that gets no rows would never learn that it is next, so the larger side chooses among its own (rule V30).

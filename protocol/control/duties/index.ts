@@ -7,13 +7,11 @@ import { delivery } from './types/delivery.ts';
 import { drill } from './types/drill.ts';
 import { drillRemains } from './types/drill-remains.ts';
 import { expiry } from './types/expiry.ts';
-import { frontPage } from './types/front-page.ts';
 import { imageCheck } from './types/image-check.ts';
 import { imageReturn } from './types/image-return.ts';
 import { publicDns } from './types/public-dns.ts';
 import { repository } from './types/repository.ts';
 import { room } from './types/room.ts';
-import { serverErrors } from './types/server-errors.ts';
 import { visit } from './types/visit.ts';
 
 // biome-ignore format: one line for each duty
@@ -30,6 +28,4 @@ export const DUTIES: AnyDuty[] = [
   publicDns,
   expiry,
   visit,
-  frontPage,
-  serverErrors,
 ];

@@ -67,6 +67,7 @@ export const NOTES: Record<NoteKind, [Level] | [Level, Origin[], Moment, Find]> 
   'unlikely-port':       [ONCE, DEPLOYS,   'before',  ofSpec(defaultPortNotes)],
   'ignored-protection':  [ONCE, DEPLOYS,   'before',  ofSpec(accessRuleNotes)],
   'open-domain':         [NOTE, DEPLOYS,   'before',  ofSpec(userRuleNotes)],
+  'found-port':          [NOTE],
   'rule-not-in-file':    [NOTE],
   'still-private':       [ONCE, DEPLOYS,   'before',  ofSpec(domainRuleNotes)],
   'deep-name':           [NOTE, DEPLOYS,   'before',  ofStep(newDeepNameNotes)],

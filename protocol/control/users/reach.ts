@@ -23,6 +23,7 @@ const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
     ...[
       label.ATTACH_LABEL,
       label.CHECK_LABEL,
+      label.CHECK_ORIGINS_LABEL,
       label.DEFAULT_PORT_LABEL,
       label.LISTENS_LABEL,
       label.ENCRYPTED_LABEL,

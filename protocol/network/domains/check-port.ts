@@ -1,13 +1,33 @@
-/** Gives a check without a port that of the service's domain (rule C31). */
+/** Gives a check the port and the names of the service's domains (rule C31). */
+
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { checkOf, readCheck } from '../../base/formats/check.ts';
-import { CHECK_LABEL } from '../../base/formats/labels.ts';
-import { defaultPort, routedPorts } from './routes.ts';
+import { CHECK_LABEL, CHECK_ORIGINS_LABEL } from '../../base/formats/labels.ts';
+import { isWildcard, type Route } from '../../base/formats/route.ts';
+import { defaultPort, routedPorts, routesOf } from './routes.ts';
 
-/** A container keeps the port of its check. Otherwise a release with another port would make all old tasks unhealthy. A clone keeps it too, since it has no domain. */
+const MAX_ORIGINS = 3;
+
+export const originOf = ({ isPlain, name }: Route): string => `${isPlain ? 'http' : 'https'}://${name}`;
+
+/** Lists the routes that lead to the tasks by a known name. */
+export const visitedRoutes = (spec: ServiceSpec) =>
+  routesOf(spec).filter(({ redirect, name }) => redirect === null && !isWildcard(name));
+
+/**
+ * A container keeps the port and the names of its check. Otherwise a release with others would make all old tasks unhealthy.
+ * A clone keeps them too, since it has no domain.
+ */
 export function checkLabel(spec: ServiceSpec): Record<string, string> {
   const check = readCheck(checkOf(spec) ?? '');
-  return check
-    ? { [CHECK_LABEL]: `${check.port ?? routedPorts(spec)[0] ?? defaultPort(spec)}${check.path}` }
-    : {};
+  if (!check) return {};
+  const port = check.port ?? routedPorts(spec)[0] ?? defaultPort(spec);
+  const labels: Record<string, string> = { [CHECK_LABEL]: `${port}${check.path}` };
+  const origins = new Set(
+    visitedRoutes(spec)
+      .filter((route) => route.port === port)
+      .map(originOf),
+  );
+  if (origins.size > 0) labels[CHECK_ORIGINS_LABEL] = [...origins].slice(0, MAX_ORIGINS).join(' ');
+  return labels;
 }

@@ -5,7 +5,7 @@ import type { State } from '../../base/state.ts';
 import { type Check, flag, list, object, optional, text } from '../../base/wire/shape.ts';
 import { strainText } from '../../base/words/strain.ts';
 import { overloadOf } from '../../membership/verdict/condition.ts';
-import { hostName } from '../../membership/verdict/view.ts';
+import { hostName, hostState } from '../../membership/verdict/view.ts';
 import type { Rule } from '../../model/objects/types/access.ts';
 import { type Remembered, readDuty } from '../../rows/records/duty.ts';
 
@@ -33,39 +33,39 @@ const shape = object({ faults: list(faultShape, MAX_VISIT_FAULTS) });
 export type VisitMemory = ReturnType<typeof shape>;
 
 export const VISIT: Remembered<VisitMemory> = { type: 'visit', shape };
-export const FRONT_PAGE: Remembered<VisitMemory> = { type: 'front-page', shape };
-/** Its faults are named by the id of their service. */
-export const SERVER_ERRORS: Remembered<VisitMemory> = { type: 'server-errors', shape };
-export const PAGES = { name: 'pages', id: '' } as const;
 
-type Visited = 'domains' | 'sign-in' | 'pages';
+type Visited = 'domains' | 'sign-in';
 
-function faultsOf(state: State, subject: Visited, name: string, duty = VISIT) {
-  const memory = readDuty(state.table, duty, { name: subject, id: '' })?.memory;
-  return memory?.faults.filter((one) => one.name === name) ?? [];
-}
+const allFaults = (state: State, subject: Visited): Fault[] =>
+  readDuty(state.table, VISIT, { name: subject, id: '' })?.memory?.faults ?? [];
+
+const faultsOf = (state: State, subject: Visited, name: string): Fault[] =>
+  allFaults(state, subject).filter((one) => one.name === name);
 
 export const visitFault = (state: State, subject: Visited, name: string): string | null =>
   faultsOf(state, subject, name)[0]?.fault ?? null;
 
-/** Returns the hosts at which requests for a domain time out, if the strain of each one explains that. */
+/** Returns the hosts at which requests for a domain time out, if all of them are alive and nothing else went wrong. */
 export function overloadedFor(state: State, name: string): HostId[] {
   const hosts = faultsOf(state, 'domains', name)[0]?.lateHosts ?? [];
-  return hosts.every((host) => overloadOf(state, host).length > 0) ? hosts : [];
+  return hosts.every((host) => hostState(state, host) === 'alive') ? hosts : [];
 }
 
-export const overloadText = (state: State, host: HostId): string =>
-  `${hostName(state, host)} is ${strainText(overloadOf(state, host))}`;
+export function overloadText(state: State, host: HostId): string {
+  const strain = overloadOf(state, host);
+  if (strain.length > 0) return `${hostName(state, host)} is ${strainText(strain)}`;
+  return `${hostName(state, host)} may be overloaded, or a firewall may drop TCP 80 or 443`;
+}
 
-/** Says why visitors do not reach a domain, or why its application turns them away. */
+export const hasTimeouts = (state: State): boolean =>
+  allFaults(state, 'domains').some(({ lateHosts }) => lateHosts);
+
+/** Says why visitors do not reach the proxies of a domain. */
 export function domainVisitFault(state: State, name: string): string | null {
   const [overloaded] = overloadedFor(state, name);
   if (overloaded) return `requests time out, and ${overloadText(state, overloaded)}`;
-  return visitFault(state, 'domains', name) ?? faultsOf(state, 'domains', name, FRONT_PAGE)[0]?.fault ?? null;
+  return visitFault(state, 'domains', name);
 }
-
-export const serverErrorOf = (state: State, serviceId: string): string | null =>
-  faultsOf(state, PAGES.name, serviceId, SERVER_ERRORS)[0]?.fault ?? null;
 
 /** A service that admits strangers only at some names may do so on purpose, and still protects the others. */
 export const admitsEverybody = (state: State, ask: Ask): boolean =>

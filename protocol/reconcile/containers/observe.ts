@@ -171,6 +171,7 @@ function onRunning(
     isNotListening: isRollbackStarting(state, service, work.slot, seen) || seen.isNotListening,
     listening: seen.listening?.length ? seen.listening.slice(0, MAX_LISTENING) : undefined,
     hasNoPorts: seen.listening?.length === 0 || undefined,
+    probed: seen.probed,
     startLimitMs: healthy || failure ? undefined : startLimitMs(state, service, entry.body, seen),
     imageId: seen.image?.id,
     digests: digestOf(entry.body.image) === null ? seen.image?.digests : undefined,

@@ -4,6 +4,7 @@
  */
 
 import type { PortPlan } from '../../base/engine.ts';
+import { probedShape } from '../../base/formats/probed.ts';
 import { failedCheck, portList, reasonCheck } from '../../base/reasons/reason.ts';
 import { slotService } from '../../base/slot.ts';
 import { LAST_DATE_MS } from '../../base/time.ts';
@@ -146,6 +147,8 @@ const shape = object({
   listening: optional(portList),
   /** set since 0.6 if the container is known to listen on no such port (rule C58) */
   hasNoPorts: optional(flag),
+  /** set since 0.6: the container's answers at the front pages of its service (rule E24) */
+  probed: optional(probedShape),
   /** the ports of the task that this one replaces, until this one is healthy (rule C57) */
   listenedBefore: optional(portList),
   /** while the container starts: how long its host lets it take */
@@ -208,6 +211,7 @@ type Facts =
   | 'isNotListening'
   | 'listening'
   | 'hasNoPorts'
+  | 'probed'
   | 'listenedBefore'
   | 'startLimitMs'
   | 'placed'

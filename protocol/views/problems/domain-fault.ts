@@ -6,6 +6,7 @@ import { entranceFault } from '../../network/domains/entrances.ts';
 import type { Domain } from '../../network/domains/routes.ts';
 import { domainVisitFault, overloadedFor } from '../../network/domains/visits.ts';
 import { lostRouteFaults, routeFaults } from '../queries/domains.ts';
+import { rejectionOf } from '../queries/probed.ts';
 import { serviceReport } from '../queries/services.ts';
 import { type Check, shoal } from './finding.ts';
 import { isLate, missingTasks } from './late.ts';
@@ -30,10 +31,12 @@ export const domainFault: Check<Domain> = (state, domain) => {
   };
 };
 
-export const domainUnreachable: Check<Domain> = (state, { name }) => {
-  const cause = entranceFault(state) ?? domainVisitFault(state, name);
+export const domainUnreachable: Check<Domain> = (state, domain) => {
+  const { name } = domain;
   // `proxyOverloaded` names all domains of such a host at once.
-  if (cause === null || overloadedFor(state, name).length > 0) return null;
+  const ofVisit = overloadedFor(state, name).length > 0 ? null : domainVisitFault(state, name);
+  const cause = entranceFault(state) ?? rejectionOf(state, domain) ?? ofVisit;
+  if (cause === null) return null;
   return {
     kind: 'domain-fault',
     severity: 'critical',

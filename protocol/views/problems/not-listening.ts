@@ -1,5 +1,6 @@
-/** Tasks without a check run, and have long refused connections at the ports of their service (rule C32). */
+/** Tasks have long refused connections at the ports of their service. That is critical once it leaves a domain dead (rule C32). */
 
+import { closedPorts } from '../queries/closed-ports.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, shoal } from './finding.ts';
 import { withWayBack } from './way-back.ts';
@@ -9,7 +10,7 @@ export const notListening: Check<ServiceReport> = (state, { service, info }) =>
     ? null
     : {
         kind: 'not-listening',
-        severity: 'warning',
+        severity: closedPorts(state, service).some(({ isLasting }) => isLasting) ? 'critical' : 'warning',
         text: `${info.name} is running, but does not answer`,
         cause: info.notListening,
         done: withWayBack(state, service, null),

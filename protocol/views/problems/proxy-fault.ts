@@ -6,11 +6,11 @@ import { overloadOf } from '../../membership/verdict/condition.ts';
 import { isEngineGone } from '../../membership/verdict/endpoints.ts';
 import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
-import { overloadedFor, overloadText } from '../../network/domains/visits.ts';
+import { hasTimeouts, overloadedFor, overloadText } from '../../network/domains/visits.ts';
 import { type Check, shoal } from './finding.ts';
 
 export const proxyOverloaded: Check<HostId> = (state, host) => {
-  if (overloadOf(state, host).length === 0) return null;
+  if (!hasTimeouts(state)) return null;
   const names = domainsOf(state)
     .map(({ name }) => name)
     .filter((name) => overloadedFor(state, name).includes(host));

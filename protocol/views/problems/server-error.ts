@@ -6,8 +6,8 @@ import { IF_INTENDED } from '../../base/formats/check.ts';
 import type { State } from '../../base/state.ts';
 import { isAtStop, releaseOf, type Service } from '../../model/services/read.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
-import { serverErrorOf } from '../../network/domains/visits.ts';
-import { hasPages } from '../queries/front-pages.ts';
+import { errorText } from '../queries/front-pages.ts';
+import { probeResults } from '../queries/probed.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
 import { latestRelease } from '../trial/failing-path.ts';
 import { type Check, shoal } from './finding.ts';
@@ -34,8 +34,8 @@ function likelyCause(state: State, stack: readonly Service[]): string | null {
 }
 
 export const serverError: Check<ServiceReport> = (state, { service, info }) => {
-  const error = serverErrorOf(state, service.id);
-  if (error === null || info.running === 0 || !hasPages(service)) return null;
+  const failed = probeResults(state, service).find(({ answer }) => answer.flaw === 'server-error');
+  if (!failed) return null;
   const stack = stackMates(state, service).filter((one) => !runsToEnd(state, one));
   // These are still starting or have problems of their own, and one outage should not raise two alerts.
   if (stack.some((one) => isDown(state, one)) || hasFailingDomain(state, service)) return null;
@@ -43,7 +43,7 @@ export const serverError: Check<ServiceReport> = (state, { service, info }) => {
     kind: 'server-error',
     severity: 'critical',
     text: `${info.name} is running, but its front page fails`,
-    cause: `${error} ${IF_INTENDED}`,
+    cause: `${errorText(info.name, failed.page, failed.answer.status)} ${IF_INTENDED}`,
     done: likelyCause(state, stack),
     command: shoal('logs', service.stack === null ? service.name : `stack:${service.stack}`),
   };

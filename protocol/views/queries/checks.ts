@@ -7,6 +7,7 @@ import { taskName } from '../../auction/placement/task-name.ts';
 import type { ServiceInfo } from '../../base/contract/api.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
+import { readCheck } from '../../base/formats/check.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
@@ -15,6 +16,8 @@ import { type Service, sharedPortsOf } from '../../model/services/read.ts';
 import { routedPorts } from '../../network/domains/routes.ts';
 import { namedPorts } from '../../reconcile/containers/listening.ts';
 import { RUN } from '../../rows/records/claim.ts';
+import { closedPorts } from './closed-ports.ts';
+import { domainPages, type Target, withRoutes } from './front-pages.ts';
 
 export interface Checked {
   /** null: not known yet */
@@ -29,6 +32,8 @@ export interface Checked {
   namedPorts: number[];
   /** an update waits until it listens */
   mustListen: boolean;
+  /** the requests of its check, one for each domain */
+  targets: Target[];
 }
 
 /** Returns null if this host does not know the container's service. */
@@ -45,7 +50,20 @@ export function checkedOf(state: State, container: ObservedContainer): Checked |
     listened: body?.listening,
     namedPorts: [...new Set(namedPorts(spec).map(({ first }) => first))],
     mustListen: held?.listenedBefore !== undefined,
+    targets: checkTargets(state, spec, container),
   };
+}
+
+function checkTargets(state: State, spec: ServiceSpec, container: ObservedContainer): Target[] {
+  const check = readCheck(container.check ?? '');
+  if (!check || !container.checkOrigins) return [];
+  const pages = withRoutes(state, domainPages(spec)).filter(({ port }) => port === check.port);
+  return container.checkOrigins.split(' ').map((origin) => {
+    const [, name = ''] = origin.split('://');
+    const page = pages.find((one) => one.name === name);
+    const { route = { path: '', stripped: '', isTls: false }, routes = [] } = page ?? {};
+    return { url: `${origin}${route.stripped}${check.path}`, path: check.path, name, route, routes };
+  });
 }
 
 function awaitedPorts(spec: ServiceSpec): number[] {
@@ -57,9 +75,11 @@ function awaitedPorts(spec: ServiceSpec): number[] {
 /** Names the tasks for which no update would wait any longer. */
 export function notListeningOf(
   state: State,
-  { spec }: Service,
-  views: readonly SlotView[],
+  service: Service,
+  views: SlotView[],
 ): Pick<ServiceInfo, 'notListening'> {
+  const closed = closedPorts(state, service, views).find(({ isLasting }) => isLasting);
+  if (closed) return { notListening: closed.text };
   const tasks = views.flatMap(({ slot, holder }) =>
     holder?.body.isNotListening &&
     holder.body.run === RUN.healthy &&
@@ -67,7 +87,7 @@ export function notListeningOf(
       ? taskName(state, slot)
       : [],
   );
-  const ports = awaitedPorts(spec);
+  const ports = awaitedPorts(service.spec);
   if (tasks.length === 0 || ports.length === 0) return {};
   const notListening = `nothing is listening on port ${ports.join(' or ')} of ${fewOf(tasks, 3)}: check the port, and that the program listens on 0.0.0.0`;
   return { notListening };

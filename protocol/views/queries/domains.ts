@@ -3,7 +3,7 @@
 import type { CertificateInfo } from '../../base/contract/domains.ts';
 import type { KnownDomain } from '../../base/contract/state.ts';
 import { accessRuleText, textOfAccessRule } from '../../base/formats/access.ts';
-import { isWildcard } from '../../base/formats/route.ts';
+import { isWildcard, routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { shellWord } from '../../base/text/shell-word.ts';
 import { isoText, LAST_DATE_MS, type Millis } from '../../base/time.ts';
@@ -27,6 +27,8 @@ import { type Domain, domainsOf, type ServiceRoute } from '../../network/domains
 import { domainVisitFault } from '../../network/domains/visits.ts';
 import { zoneOf } from '../../network/domains/zones/zone.ts';
 import { backendOf } from '../../network/overlay/backends.ts';
+import { closedPorts } from './closed-ports.ts';
+import { rejectionOf } from './probed.ts';
 import { serviceInfo } from './services.ts';
 import { recordsOf } from './zones.ts';
 
@@ -78,7 +80,7 @@ function describe(state: State, domain: Domain): KnownDomain {
   const order = orderOf(state, orderedName(state, name));
   const { records, faults, notes } = recordsOf(state, name);
   const isRefused = order !== null && (order.fault?.isRefusal || order.limitedUntil > state.wall);
-  const ofVisit = entranceFault(state) ?? domainVisitFault(state, name);
+  const ofVisit = entranceFault(state) ?? rejectionOf(state, domain) ?? domainVisitFault(state, name);
   const isExpected = orderer !== undefined && !isRefused;
   return {
     name,
@@ -94,6 +96,7 @@ function describe(state: State, domain: Domain): KnownDomain {
     faults: [
       ...tlsFaults(state, domain),
       ...routes.flatMap((route) => routeFaults(state, route)),
+      ...routes.flatMap((route) => closedPortFault(state, route) ?? []),
       ...lostRouteFaults(domain),
       ...faults,
       ...(ofVisit === null ? [] : [ofVisit]),
@@ -112,6 +115,9 @@ export const lostRouteFaults = ({ name, lost }: Domain): string[] =>
     ({ service, path }) =>
       `${service.name} gets no requests for ${name}${path}, since an older service has the same domain: remove the domain from one of them`,
   );
+
+const closedPortFault = (state: State, route: ServiceRoute): string | undefined =>
+  closedPorts(state, route.service).find((one) => routeKey(one.route) === routeKey(route))?.text;
 
 const tasksOf = (state: State, { service, port, redirect }: ServiceRoute): number =>
   redirect === null ? (backendOf(state, service.id, port)?.to.length ?? 0) : 0;

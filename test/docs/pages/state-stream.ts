@@ -13,7 +13,7 @@ const PROBLEMS: Record<ProblemKind, string> = {
   'server-error':
     'The front page of a service, at a domain or a published web port, answers with status 500, or with 502 for half a minute.',
   'not-listening':
-    'A task without a check has refused connections at the ports of its service since its start, 45 s ago or more.',
+    'A task without a check has refused connections at the ports of its service since its start, 45 s ago or more, or a task does not listen on the port of a domain.',
   'outdated-files':
     'A path that `shoal compose up` has mounted has changed on its host, and a task does not see that.',
   'out-of-memory':

@@ -12,14 +12,14 @@ import { cli, mesh } from '../../hosts/scenario.ts';
 let bed: Bed;
 
 /** Deploys a server whose front page has the status that the shell command `status` prints. */
-function deploy(stack: string, status: string, more: object = {}) {
+function deploy(stack: string, status: string, more: object = {}, port = 80) {
   const script = String.raw`mkdir /tmp/cgi-bin
 cat >/tmp/cgi-bin/index.cgi <<'END'
 #!/bin/sh
 printf "Status: $(${status}) Answer\r\nContent-Type: text/plain\r\n\r\n"
 END
 chmod +x /tmp/cgi-bin/index.cgi
-exec httpd -f -h /tmp`;
+exec httpd -f -p ${port} -h /tmp`;
   const command = ['sh', '-c', script.replaceAll('$', '$$$$')];
   const file = join(bed.host(1).dir, `${stack}.yml`);
   writeFileSync(
@@ -98,6 +98,22 @@ describe.skipIf(!ready.ok)('a release fails before it gets visitors', () => {
     expect((await deploy('links', 'echo 500', more)).err).toContain(warning);
     expect((await deploy('links', 'echo 404', more)).err).not.toContain('status 500');
     await expect.poll(status).toMatchObject({ code: 0 });
+  });
+
+  it('and a new domain finds its port, where the check then asks by its name', async () => {
+    const status = '[ $HTTP_HOST = port.test ] && echo 200 || echo 400';
+    const add = (route: string) => cli(bed.host(2), 'domain', 'add', 'port_web', route);
+    expect(await deploy('port', status, {}, 3000)).toMatchObject({ code: 0 });
+    expect(await add('http://port.test')).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('port_web:3000'),
+    });
+    expect(await statusAt('port.test')).toBe(200);
+    expect(await deploy('port', status, { 'x-shoal': { check: '/' } }, 3000)).toMatchObject({ code: 0 });
+    expect(await deploy('port', 'echo 404', {}, 3000)).toMatchObject({
+      code: 0,
+      err: expect.stringContaining('answered 200, and now answers 404'),
+    });
   });
 
   it('if a sign-in service admits everybody', async () => {

@@ -188,7 +188,7 @@ describe.skipIf(!ready.ok)('a domain', () => {
       `h3.* 80/tcp .*busybox.*${pid}`,
       'h1, h3.* 443 .*h2',
       'h1, h3.* 8080 .*h2',
-      'wrong.test.*shop_api.*:81',
+      'wrong.test.*port 81 of shop_api',
       'wrong.test.*DNS',
       `www.shop.test.*${outsideOf(bed)}`,
     ].map((names) => expect.stringMatching(names));

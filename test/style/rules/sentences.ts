@@ -14,7 +14,6 @@ const FOREIGN: string[] = [
   'agent/drivers/mesh/dial-address.ts',
   'agent/drivers/network/',
   'agent/drivers/notify/mail.ts',
-  'agent/features/domains/front-page.ts',
   'agent/features/domains/zones/rfc2136.ts',
   'agent/loop/store.ts',
   'agent/startup/settings.ts',

@@ -5,11 +5,18 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { firstVisitFault } from '../../../agent/features/checks/first-visit.ts';
-import { servedPageFault, statusesOf } from '../../../agent/features/domains/front-page.ts';
+import { serverErrorsOf, visitPages } from '../../../agent/features/domains/visit.ts';
 
 const address = '127.0.0.1';
 const url = 'https://a.test/';
-const page = { service: 'web', name: 'a.test', url, path: '/' };
+const page = {
+  service: 'web',
+  name: 'a.test',
+  url,
+  path: '/',
+  route: { path: '', stripped: '', isTls: false },
+  routes: [{ name: 'a.test', path: '' }],
+};
 
 /** Gives this answer at any name, except for status 200 at those in `allowed`. */
 async function serving(status: number, headers = {}, text = '', allowed = ['localhost']): Promise<number> {
@@ -24,9 +31,7 @@ async function serving(status: number, headers = {}, text = '', allowed = ['loca
 it.each([
   ['a rejected name', 200, 400, {}, 'status 400'],
   ['a rejected name of an API', 404, 400, {}, 'status 400'],
-  ['a loop', 200, 307, { location: url }, 'redirects to itself'],
-  ['a redirect that sets a cookie', 200, 302, { location: url, 'set-cookie': 'a=1' }, null],
-  ['a new login page', 200, 302, { location: `${url}login` }, null],
+  ['a loop', 200, 307, { location: url }, 'redirects in a loop'],
   ['a server that always answers 400', 400, 400, {}, null],
   ['another library for WebSockets', 426, 400, {}, null],
   ['a fix', 400, 200, {}, null],
@@ -40,17 +45,15 @@ it.each([
 
 it.each([
   ['a name that works as localhost', 400, {}, '', ['localhost'], 'add a.test'],
-  ['Django', 400, {}, '<h1>Bad Request (400)</h1>', [], 'add a.test'],
-  ['Starlette', 400, {}, 'Invalid host header', [], 'add a.test'],
-  ['Rails', 403, {}, 'Blocked hosts: a.test', [], 'add a.test'],
+  ['a misdirected request', 421, {}, '', [], 'add a.test'],
+  ['a name that is forbidden, unlike localhost', 403, {}, '', ['localhost'], 'add a.test'],
   ['a loop', 301, { location: url }, '', ['localhost'], 'X-Forwarded-Proto'],
   ['a server for WebSockets', 400, {}, 'Bad Request', [], null],
   ['a gateway in front of one', 400, {}, '', ['localhost', 'any-name.invalid'], null],
-  ['a private page', 403, {}, 'Forbidden', ['localhost'], null],
-  ['an article about the error', 200, {}, 'Invalid host header', ['localhost'], null],
+  ['a private page', 403, {}, 'Forbidden', [], null],
 ])('judges %s in a first deploy', async (_, status, headers, text, allowed, fault) => {
   const port = await serving(status, headers, text, allowed);
-  expect(await servedPageFault({ ...page, port, serving: [`${address}:${port}`] })).toEqual(
+  expect((await visitPages([{ ...page, port, serving: [`${address}:${port}`] }]))[0]?.fault).toEqual(
     fault && expect.stringContaining(fault),
   );
 });
@@ -67,5 +70,5 @@ it('reads the status of each page', async () => {
     port,
     serving: [`${address}:${port}`],
   }));
-  expect(await statusesOf(pages)).toEqual([500, 404]);
+  expect(await serverErrorsOf(pages)).toEqual([expect.stringContaining(`${pages[0]?.port} with status 500`)]);
 });

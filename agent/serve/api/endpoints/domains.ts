@@ -16,20 +16,15 @@ import { changingSettings, settingsOf, storing } from '../../../../protocol/netw
 import { orderedName } from '../../../../protocol/network/domains/orders.ts';
 import { isNamedRange } from '../../../../protocol/network/domains/trusted.ts';
 import { certificateInfo } from '../../../../protocol/views/queries/domains.ts';
-import {
-  pagesByDomain,
-  pagesWithPorts,
-  serverErrorsIn,
-} from '../../../../protocol/views/queries/front-pages.ts';
+import { pagesByDomain, pagesWithPorts } from '../../../../protocol/views/queries/front-pages.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { textOf } from '../../../base/system/error-text.ts';
 import { askedOrder } from '../../../features/domains/acme/retry.ts';
 import { certificatesIn, chainWarnings, readCertificate } from '../../../features/domains/certificate.ts';
-import { statusesOf } from '../../../features/domains/front-page.ts';
 import type { Domains } from '../../../features/domains/open.ts';
 import { rangeFault } from '../../../features/domains/ranges.ts';
 import { reportDomains } from '../../../features/domains/report.ts';
-import { visitPages } from '../../../features/domains/visit.ts';
+import { serverErrorsOf, visitPages } from '../../../features/domains/visit.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
 
@@ -94,9 +89,6 @@ function settingsFault({ image, trustedProxies = [] }: z.infer<typeof settingsBo
   return fault ?? (image === undefined ? null : imageFault(image));
 }
 
-/** A port that speaks another protocol may never answer, and would delay each deploy. */
-const ERROR_MS = 2_000;
-
 export const domains = {
   'GET /domains': async (request) => ({ data: await reportDomains(memberOf(request)) }),
   'GET /visits/:name': async (request) => {
@@ -111,7 +103,7 @@ export const domains = {
   'GET /visits/:name/errors': async (request) => {
     const pages = read(request, (state) => pagesWithPorts(state, request.params['name'] ?? ''));
     if ('code' in pages) throw new ApiError(pages.code, pages.message);
-    return { data: serverErrorsIn(pages, await statusesOf(pages, ERROR_MS)) };
+    return { data: await serverErrorsOf(pages) };
   },
   'POST /services/:service/expose': (request) => {
     const [service, given] = [request.params['service'] ?? '', readBody(exposeBody, request.body)];

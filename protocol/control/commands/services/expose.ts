@@ -14,19 +14,22 @@ import {
 import {
   ACCESS_LABEL,
   ACCESS_RULE_LABEL,
+  DEFAULT_PORT_LABEL,
   DOMAINS_LABEL,
   EXPOSED_LABEL,
   EXPOSED_OPTIONS_LABEL,
 } from '../../../base/formats/labels.ts';
-import { type Route, routeKey, routeText } from '../../../base/formats/route.ts';
+import { HTTP_PORT, type Route, routeKey, routeText } from '../../../base/formats/route.ts';
+import { mayServeHttp } from '../../../base/formats/web-port.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { findService, isFailure, notFound } from '../../../model/services/find.ts';
-import type { Service } from '../../../model/services/read.ts';
+import { portsOf, type Service } from '../../../model/services/read.ts';
 import { withLabels } from '../../../model/services/write.ts';
 import { exposedAsPublic, hasDomainRule } from '../../../network/domains/access/names.ts';
 import { stillPrivateNotes } from '../../../network/domains/access/notes.ts';
 import { domainsOf, exposedRoutes, writtenRoutes } from '../../../network/domains/routes.ts';
+import { probedTasks } from '../../../views/queries/probed.ts';
 import { applyChange } from '../../change/apply.ts';
 import { newOpenName } from '../../guards/access-rules.ts';
 import type { Change } from '../../guards/change.ts';
@@ -80,12 +83,28 @@ const inFile = (route: Route, { name }: Service): Failure =>
     `${route.name}${route.path} is set in the label ${DOMAINS_LABEL} of ${name}: change it in the compose file, and deploy again`,
   );
 
+/** Returns the only port that the tasks listen on, if a route would otherwise fall back to a closed port 80. */
+function foundPort(state: State, service: Service): number | undefined {
+  const { spec } = service;
+  const isNamed =
+    portsOf(spec).some(({ Protocol }) => Protocol !== 'udp') || spec.Labels?.[DEFAULT_PORT_LABEL];
+  const [port, ...others] = new Set(
+    probedTasks(state, service).flatMap(({ claim }) => claim.body.listening ?? []),
+  );
+  if (isNamed || port === undefined || others.length > 0) return undefined;
+  return port !== HTTP_PORT && mayServeHttp(port) ? port : undefined;
+}
+
 export function expose(
   state: State,
-  { service: name, routes, access, options }: Extract<Command, { command: 'expose' }>,
+  { service: name, routes: given, access, options }: Extract<Command, { command: 'expose' }>,
 ): ({ service: string; routes: string[] } & Noted) | Failure {
   const service = findService(state, name);
   if (isFailure(service)) return service;
+  const open = given.filter((route) => route.port === null && route.redirect === null);
+  const port = open.length > 0 ? foundPort(state, service) : undefined;
+  const routes = given.map((route) => (port && open.includes(route) ? { ...route, port } : route));
+  const ofPort = port ? [`${service.name} only listens on port ${port}, so requests go there`] : [];
   const keys = new Set(routes.map(routeKey));
   const written = writtenRoutes(service.spec).find((route) => keys.has(routeKey(route)));
   if (written) return inFile(written, service);
@@ -120,6 +139,7 @@ export function expose(
   const subject = subjectOf(service.name);
   const findings = [
     ...opened,
+    ...findingsOf('found-port', subject, ofPort),
     ...findingsOf('open-path', subject, bypassed),
     ...findingsOf('rule-not-in-file', subject, isOfFile ? [note] : []),
     ...findingsOf('still-private', subject, stillPrivateNotes(state, spec, access)),

@@ -165,7 +165,7 @@ it('a load that is older than a minute counts as half used, unless the host has 
   expect(later().headroomBytes).toBeLessThan(0);
 });
 
-it('timeouts at a strained host are one problem, and other faults stay', () => {
+it('timeouts at a host are one problem, and other faults stay', () => {
   const { mesh, asked, ill, after, status } = twoHosts();
   const visits = [
     ['a.test', ill.address, 'ABORT_ERR'],
@@ -183,7 +183,7 @@ it('timeouts at a strained host are one problem, and other faults stay', () => {
   deploy(mesh, asked, serviceSpec('web', 1, { Labels }));
   const shown = () => status().troubles.map(({ text, cause }) => `${text}: ${cause}`);
   after(3, {});
-  expect(shown()).toHaveLength(4);
+  expect(status().troubles.map(({ kind }) => kind)).toEqual(['domain-fault', 'domain-fault', 'proxy-fault']);
   after(1, { loopDelayMs: 900 });
   expect(shown()).toEqual([
     'visitors cannot reach elsewhere.test: no answer',

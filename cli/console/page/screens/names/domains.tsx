@@ -36,7 +36,7 @@ function RouteState({ domain, route, checked }: Row) {
   if (!domain.isPlain && !domain.certificate) return <State tone="busy">waiting for its certificate</State>;
   if (domain.records?.pointsTo.length === 0) return <State tone="busy">waiting for its DNS records</State>;
   if (!checked) return <State tone="idle">not checked</State>;
-  if (checked.state === 'waiting') return <State tone="busy">waiting for proxies</State>;
+  if (checked.state === 'waiting') return <State tone="busy">waiting for proxies or tasks</State>;
   return <State tone="ok">ready on {count(checked.hosts.length, 'host')}</State>;
 }
 

@@ -1,0 +1,46 @@
+/** What a container has answered at its front pages. Its claim keeps that, so it ends with the task (rule E24). */
+
+import { integer, list, object, oneOf, optional, text } from '../wire/shape.ts';
+
+export const MAX_PAGES = 10;
+export const MAX_URL = 500;
+export const NO_ANSWER = 0;
+
+const answer = object({
+  /** of the last request, or `NO_ANSWER` */
+  status: integer(0, 999),
+  /** where the redirects have led, without the query */
+  to: optional(text(MAX_URL)),
+  flaw: optional(oneOf('loop', 'rejected', 'server-error')),
+});
+
+export const probedShape = object({
+  /** the latest release of the stack at that time */
+  release: text(40),
+  /** see `probeKey` */
+  key: integer(),
+  /** `before`: the answer under the last release in which the page worked */
+  pages: list(object({ url: text(MAX_URL), answer, before: optional(answer) }), MAX_PAGES),
+});
+
+export type PageAnswer = ReturnType<typeof answer>;
+export type Probed = ReturnType<typeof probedShape>;
+
+/** Tells a host that will probe from one of release 0.5, which never does. */
+export const NOT_PROBED: Probed = { release: '', key: 0, pages: [] };
+
+export const isServed = ({ status, flaw }: PageAnswer): boolean =>
+  !flaw && status !== NO_ANSWER && status < 500;
+
+/** A working API or a private site may refuse its front page. */
+export const works = (one: PageAnswer): boolean =>
+  isServed(one) && (one.status < 400 || [401, 403, 404].includes(one.status));
+
+const originOf = ({ to }: PageAnswer): string | undefined => to?.split('/', 3).join('/');
+
+/** The path of a redirect does not count, since it may be a new one for each visitor. */
+export const areAlike = (a: PageAnswer, b: PageAnswer): boolean =>
+  a.status === b.status && a.flaw === b.flaw && originOf(a) === originOf(b);
+
+export const flawText = (url: string, { status, flaw }: PageAnswer): string =>
+  flaw === 'loop' ? `${url} redirects in a loop` : `${url} answers with status ${status}`;

@@ -1,0 +1,73 @@
+/** Compares the ports of a service's domains with those that its tasks listen on (rule C32). */
+
+import { LISTEN_MS } from '../../auction/placement/release.ts';
+import type { SlotView } from '../../auction/placement/slots.ts';
+import { taskName } from '../../auction/placement/task-name.ts';
+import { DOMAINS_LABEL } from '../../base/formats/labels.ts';
+import { NO_ANSWER } from '../../base/formats/probed.ts';
+import { type Route, routeKey, routeText } from '../../base/formats/route.ts';
+import { mayServeHttp, usuallyServesHttp } from '../../base/formats/web-port.ts';
+import { MAX_LISTENING } from '../../base/reasons/reason.ts';
+import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { shellWord } from '../../base/text/shell-word.ts';
+import { fromNanos, type Millis } from '../../base/time.ts';
+import { pastTime } from '../../membership/verdict/past.ts';
+import { isRollback } from '../../model/services/history.ts';
+import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
+import type { Service } from '../../model/services/read.ts';
+import { exposedDomains, routesOf } from '../../network/domains/routes.ts';
+import { type ProbedTask, probedTasks } from './probed.ts';
+
+/** A program that listens nowhere yet may only be slow. */
+const MAX_SILENT_START_MS = 300_000;
+
+interface ClosedPort {
+  route: Route;
+  listensElsewhere: boolean;
+  /** the time for the task's start is over */
+  isLasting: boolean;
+  text: string;
+}
+
+export function closedPorts(state: State, service: Service, views?: SlotView[]): ClosedPort[] {
+  const routes = routesOf(service.spec).filter(({ redirect }) => redirect === null);
+  if (routes.length === 0) return [];
+  return probedTasks(state, service, views).flatMap((task) => {
+    const { listening, since } = task.claim.body;
+    const listensElsewhere = listening !== undefined;
+    return routes
+      .filter(({ port }) => isClosed(service, task, port))
+      .map((route) => ({
+        route,
+        listensElsewhere,
+        isLasting: state.wall - pastTime(state, since) >= startMs(state, service, listensElsewhere),
+        text: `nothing is listening on port ${route.port} of ${taskName(state, task.claim.row.id)}${advice(service, route, listening)}`,
+      }));
+  });
+}
+
+/** The list of ports lags behind, and on a shared network it only has the named ones. So an answer to the probe outweighs it. */
+function isClosed({ spec }: Service, { claim, isAwaited, results }: ProbedTask, port: number): boolean {
+  const { listening, hasNoPorts = false } = claim.body;
+  const isMissing = listening ? listening.length < MAX_LISTENING && !listening.includes(port) : hasNoPorts;
+  if (!isMissing || isAwaited) return false;
+  const tried = results.filter(({ page }) => page.port === port);
+  return tried.length > 0 ? tried.every(({ answer }) => answer.status === NO_ANSWER) : isOnMeshNetwork(spec);
+}
+
+function startMs(state: State, service: Service, listensElsewhere: boolean): Millis {
+  const periodMs = fromNanos(service.spec.TaskTemplate.ContainerSpec.Healthcheck?.StartPeriod);
+  if (!listensElsewhere) return periodMs + MAX_SILENT_START_MS;
+  return periodMs + (isRollback(state.table, service) ? state.config.tunables.startDeadlineMs : LISTEN_MS);
+}
+
+function advice(service: Service, route: Route, listening: number[] = []): string {
+  const port = listening.find(usuallyServesHttp) ?? listening.find(mayServeHttp);
+  if (port === undefined) return ': check the port, and that the program listens on 0.0.0.0';
+  const corrected = routeText({ ...route, port });
+  const fix = exposedDomains(service).includes(routeKey(route))
+    ? `run \`shoal domain add ${service.name} ${shellWord(corrected)}\``
+    : `write \`${DOMAINS_LABEL}: ${corrected}\``;
+  return `, only on ${fewOf(listening.map(String), 5)}: ${fix}, or raise start_period if it opens the port later`;
+}

@@ -1,0 +1,128 @@
+/** Says what a host is to probe, and reads the results from the claims (rule E24). */
+
+import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { ownClaim } from '../../auction/claims/write.ts';
+import { stackMates } from '../../auction/placement/dependency-down.ts';
+import { desiredSlots, type SlotView, viewSlot } from '../../auction/placement/slots.ts';
+import type { ObservedContainer } from '../../base/engine.ts';
+import { NOT_PROBED, type Probed } from '../../base/formats/probed.ts';
+import { hash32 } from '../../base/random.ts';
+import { slotService, splitClaimId } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { isRollback } from '../../model/services/history.ts';
+import { isOnHostNetwork } from '../../model/services/options/network-mode.ts';
+import type { Service } from '../../model/services/read.ts';
+import type { Domain } from '../../network/domains/routes.ts';
+import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+import { latestRelease } from '../trial/failing-path.ts';
+import { type Page, pagesOf, rejectionText, withRoutes } from './front-pages.ts';
+
+export interface ProbePlan extends Pick<Probed, 'key' | 'release'> {
+  address: string;
+  isRollback: boolean;
+  pages(): Page[];
+}
+
+export interface ProbedTask {
+  claim: ClaimEntry;
+  /** its host has yet to probe it in the present state of the stack */
+  isAwaited: boolean;
+  results: (Probed['pages'][number] & { page: Page })[];
+}
+
+const viewsOf = (state: State, service: Service): SlotView[] =>
+  desiredSlots(state, service).map((slot) => viewSlot(state, service, slot));
+
+const serves = ({ run, finished }: ClaimBody): boolean => run === RUN.healthy && !finished;
+
+/** A page also fails through its backends, so it is probed anew when a service of its stack gets a version, starts or ends. */
+function stageOf(state: State, service: Service): string {
+  const mates = stackMates(state, service);
+  const stages = mates
+    .filter(({ schedule }) => !schedule)
+    .map((mate) => {
+      const views = viewsOf(state, mate);
+      const serving = views.flatMap(({ holder }) => (holder && serves(holder.body) ? holder.body : []));
+      const hasOlder = views.some(({ older }) => older.length > 0);
+      return [
+        mate.generation,
+        hasOlder,
+        serving.length > 0,
+        serving.some(({ listening }) => listening),
+      ].join();
+    });
+  return [latestRelease(mates), ...stages.sort()].join();
+}
+
+/** A result counts for as long as this number stays the same. All hosts compute it alike. */
+function probeKey(stage: string, pages: Page[], { listening, isNotListening }: ClaimBody): number {
+  const open = pages.map(({ port }) => listening?.includes(port));
+  return hash32(JSON.stringify([stage, pages, open, isNotListening])) >>> 0;
+}
+
+function claimOf(state: State, { claim, name }: ObservedContainer): ClaimBody | undefined {
+  const body = ownClaim(state, splitClaimId(claim))?.body;
+  return body?.container === name && serves(body) ? body : undefined;
+}
+
+/** Returns what the claims know when the agent first sees a container: its own result, and the latest one of its slot. */
+export function knownProbes(state: State, container: ObservedContainer) {
+  const claims = entriesOf(state.table, 'claim', splitClaimId(container.claim).slot);
+  const results = claims.flatMap(({ body }) => body.probed ?? []);
+  const inherited = results.sort((a, b) => (a.release < b.release ? -1 : 1)).at(-1);
+  return { probed: claimOf(state, container)?.probed ?? NOT_PROBED, inherited };
+}
+
+/** The returned function gives null for a container with nothing to probe. It looks at each stack only once. */
+export function probePlanner(state: State): (container: ObservedContainer) => ProbePlan | null {
+  const stages = new Map<string, string>();
+  return (container) => {
+    const service = state.services.get(slotService(container.claim));
+    const pages = service ? pagesOf(service) : [];
+    const body = pages.length > 0 && claimOf(state, container);
+    const address = service && body && addressOf(service, body);
+    if (!service || !body || !address) return null;
+    const stack = service.stack ?? service.id;
+    const stage = stages.get(stack) ?? stageOf(state, service);
+    stages.set(stack, stage);
+    return {
+      address,
+      key: probeKey(stage, pages, body),
+      release: latestRelease(stackMates(state, service)),
+      isRollback: isRollback(state.table, service),
+      pages: () => withRoutes(state, pages),
+    };
+  };
+}
+
+const addressOf = ({ spec }: Service, { address }: ClaimBody): string | null =>
+  isOnHostNetwork(spec) ? '127.0.0.1' : address;
+
+/** Lists the serving tasks of the wanted version. */
+export function probedTasks(state: State, service: Service, views = viewsOf(state, service)): ProbedTask[] {
+  const claims = views.flatMap(({ holder }) => (holder && serves(holder.body) ? holder : []));
+  const pages = claims.some(({ body }) => body.probed) ? pagesOf(service) : [];
+  const stage = pages.length > 0 ? stageOf(state, service) : '';
+  return claims.map((claim) => {
+    const { probed } = claim.body;
+    if (!probed || pages.length === 0 || !addressOf(service, claim.body))
+      return { claim, isAwaited: false, results: [] };
+    if (probed.key !== probeKey(stage, pages, claim.body)) return { claim, isAwaited: true, results: [] };
+    const results = probed.pages.flatMap((result, at) => (pages[at] ? { ...result, page: pages[at] } : []));
+    return { claim, isAwaited: false, results };
+  });
+}
+
+export const probeResults = (state: State, service: Service): ProbedTask['results'] =>
+  pagesOf(service).length > 0 ? probedTasks(state, service).flatMap(({ results }) => results) : [];
+
+/** Says why an application turns the visitors of a domain away. */
+export function rejectionOf(state: State, { name, routes }: Domain): string | null {
+  const texts = [...new Set(routes.map(({ service }) => service))].flatMap((service) =>
+    probeResults(state, service)
+      .filter(({ page }) => page.name === name)
+      .flatMap(({ page, answer }) => rejectionText(service.name, page, answer) ?? []),
+  );
+  return texts[0] ?? null;
+}

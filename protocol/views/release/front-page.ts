@@ -1,0 +1,63 @@
+/** What the probes add to the outcome of a release besides problems: a reason to wait, and warnings (rule E24). */
+
+import { taskName } from '../../auction/placement/task-name.ts';
+import { areAlike, NO_ANSWER, type PageAnswer } from '../../base/formats/probed.ts';
+import type { State } from '../../base/state.ts';
+import { isEngineGone } from '../../membership/verdict/endpoints.ts';
+import { hostState } from '../../membership/verdict/view.ts';
+import type { Service } from '../../model/services/read.ts';
+import type { Domain } from '../../network/domains/routes.ts';
+import { domainFault, domainUnreachable } from '../problems/domain-fault.ts';
+import { requestsFail } from '../problems/requests-fail.ts';
+import { closedPorts } from '../queries/closed-ports.ts';
+import { probedTasks, probeResults } from '../queries/probed.ts';
+
+function unprobedTask(state: State, service: Service): string | undefined {
+  const row = probedTasks(state, service)
+    .filter(({ isAwaited }) => isAwaited)
+    .map(({ claim }) => claim.row)
+    .find(({ origin }) => hostState(state, origin) === 'alive' && !isEngineGone(state, origin));
+  return row && taskName(state, row.id);
+}
+
+/** Returns why it is too early to call the release good, or null. */
+export function awaitedProbe(state: State, service: Service): string | null {
+  const task = unprobedTask(state, service);
+  if (task) return `requesting the front page of ${task}`;
+  return closedPorts(state, service).find((one) => one.listensElsewhere && !one.isLasting)?.text ?? null;
+}
+
+function answerText({ status, to }: PageAnswer, answers: string, redirects: string): string {
+  const result = status === NO_ANSWER ? `${answers} nothing` : `${answers} ${status}`;
+  if (to === undefined) return result;
+  return `${redirects} to ${to}${status >= 200 && status < 400 ? '' : `, which ${result}`}`;
+}
+
+/** Flaws are left out, since they are problems. */
+export function frontPageDifferences(state: State, service: Service): string[] {
+  const ofPages = probeResults(state, service).flatMap(({ page, answer, before }) => {
+    if (answer.flaw) return [];
+    const asked = page.route ? `GET ${page.name}${page.route.path}/` : `GET / at port ${page.port}`;
+    const now = answerText(answer, 'answers', 'redirects');
+    if (before)
+      return areAlike(before, answer)
+        ? []
+        : `${asked} ${answerText(before, 'answered', 'redirected')}, and now ${now}`;
+    if (!page.route || answer.status !== 400) return [];
+    return `${asked} ${now}: if that is not intended, add ${page.name} to the host names that ${service.name} allows`;
+  });
+  const silent = closedPorts(state, service).find((one) => !one.listensElsewhere && !one.isLasting);
+  return [...new Set(ofPages), ...(silent ? [silent.text] : [])];
+}
+
+/** Says whether the applications behind a domain serve its visitors. The agent adds what the proxies say. */
+export function domainStanding(state: State, domain: Domain): 'ready' | 'waiting' | 'failed' {
+  const services = [...new Set(domain.routes.map(({ service }) => service))];
+  const closed = services
+    .flatMap((one) => closedPorts(state, one))
+    .filter(({ route }) => route.name === domain.name);
+  const checks = [domainFault, domainUnreachable, requestsFail];
+  const hasProblem = checks.some((check) => check(state, domain)?.severity === 'critical');
+  if (hasProblem || closed.some(({ isLasting }) => isLasting)) return 'failed';
+  return closed.length > 0 || services.some((one) => unprobedTask(state, one)) ? 'waiting' : 'ready';
+}

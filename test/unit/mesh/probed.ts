@@ -1,0 +1,40 @@
+/** A virtual mesh whose hosts probe their containers as agents do. A function stands for the applications. */
+
+import { type PageWatch, probeIfDue } from '../../../agent/features/checks/page-watch.ts';
+import { parseRange } from '../../../protocol/base/addresses/range.ts';
+import { NO_ANSWER, type PageAnswer } from '../../../protocol/base/formats/probed.ts';
+import { knownProbes, probePlanner } from '../../../protocol/views/queries/probed.ts';
+import { observe } from '../../../sim/engine/driver.ts';
+import type { Host } from '../../../sim/machine/host.ts';
+import { runFor, stateOf } from '../../../sim/mesh/mesh.ts';
+import { usersMesh } from './users.ts';
+
+export function probedMesh(hosts: number, answerOf: (image: string) => Partial<PageAnswer>) {
+  const users = usersMesh(hosts, { range: parseRange('10.208.0.0/21')! });
+  const watches = new Map<string, PageWatch>();
+
+  async function probeAll(host: Host): Promise<void> {
+    const state = stateOf(host);
+    for (const { seen, plan } of host.engine.containers.values()) {
+      if (seen.state !== 'running') continue;
+      const watch = watches.get(seen.name) ?? { ...knownProbes(state, seen), dueAt: 0 };
+      watches.set(seen.name, watch);
+      async function judge(endpoint: string): Promise<PageAnswer> {
+        const port = Number(endpoint.split(':')[1]);
+        const silence = { status: NO_ANSWER, to: undefined, flaw: undefined };
+        return seen.listening?.includes(port) === false ? silence : { ...silence, ...answerOf(plan.image) };
+      }
+      await probeIfDue(watch, probePlanner(state)(seen), state.now, judge);
+      seen.probed = watch.probed;
+      observe(host.engine, seen.name);
+    }
+  }
+
+  async function run(seconds: number): Promise<void> {
+    for (let second = 0; second < seconds; second++) {
+      await Promise.all(users.mesh.hosts.map(probeAll));
+      runFor(users.mesh, 1_000);
+    }
+  }
+  return { ...users, run };
+}
