@@ -52,6 +52,7 @@ function draw(status: StatusInfo, isAll: boolean, style: Style): string {
   const parts = [
     [verdictOf(status, style)],
     problems.map((one) => describeProblem(one, style)),
+    (status.differences ?? []).map(({ text }) => `warning: ${oneLine(text)}`),
     risks.map(riskLines),
     rest.length > 0 ? [style.dim(`--all also shows ${rest.join(' and ')}`)] : [],
   ];

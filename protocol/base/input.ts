@@ -9,7 +9,7 @@ import type { Happening } from '../membership/verdict/happened.ts';
 import type { Content } from '../model/objects/files/content.ts';
 import type { Handover } from '../model/volumes/compose-project.ts';
 import type { VolumeFindings } from '../model/volumes/search.ts';
-import type { RequestCount } from '../network/domains/requests.ts';
+import type { AnswerTable } from '../network/domains/answers.ts';
 import type { HostNetwork } from '../network/overlay/state.ts';
 import type { Hostnames } from '../rows/records/hostname.ts';
 import type { Availability } from '../rows/records/node.ts';
@@ -228,7 +228,7 @@ export type Event =
   /** all project paths that this host watches, after each change */
   | { kind: 'paths'; looks: PathLook[] }
   /** the requests at this host's proxy since the last such input, by domain */
-  | { kind: 'requests'; counts: Record<string, RequestCount> }
+  | { kind: 'requests'; counts: AnswerTable }
   | ({ kind: 'load' } & Reading)
   /** the memory that running containers use, by their ids */
   | { kind: 'used'; bytes: Record<string, number> }

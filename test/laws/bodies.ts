@@ -202,6 +202,18 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       unlinked: fc.constantFrom(undefined, [{ host: 'other', isPortOpen: true, isApart: false }]),
       narrow: fc.constantFrom(undefined, [700_416]),
       failingDomains: fc.constantFrom(undefined, ['a.test']),
+      domainAlarms: fc.constantFrom(undefined, [{ domain: 'a.test', release: '1', bystanders: ['s'] }]),
+      differences: fc.constantFrom(undefined, [
+        {
+          service: 's',
+          release: '1',
+          domain: 'a.test',
+          path: '',
+          kind: 'more-failures' as const,
+          change: 'x',
+          size: 3,
+        },
+      ]),
       pathReports: fc.constantFrom(undefined, [
         { domain: 'a.test', path: 'GET /', release: '1', good: 0, failed: 5, before: { good: 9, failed: 0 } },
       ]),

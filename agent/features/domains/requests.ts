@@ -2,14 +2,12 @@
 
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { integer, list, object, text } from '../../../protocol/base/wire/shape.ts';
-import { MAX_PATHS, pathStarts, withoutIds } from '../../../protocol/network/domains/paths.ts';
-import { NO_REQUESTS, type RequestCount } from '../../../protocol/network/domains/requests.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { NOTHING, question } from '../../between/calls/question.ts';
 import type { Loop } from '../../loop/loop.ts';
+import { answerCounter } from './answers.ts';
 import { logTail } from './proxy/log-tail.ts';
 import { lineWeigher } from './proxy/sampling.ts';
-import { rejectionFinder } from './rejections.ts';
 
 /** `ms`: the sum of the times until each answer began */
 export interface Totals {
@@ -28,8 +26,6 @@ export interface Requests {
 
 const MAX_DOMAINS = 1_000;
 const MINUTE_MS = 60_000;
-/** A server answers so to a method or version that it does not know, which is no failure. */
-const UNSUPPORTED = [501, 505];
 /** Caddy logs one of these when the visitor has left before the answer began. */
 const ABANDONED = [0, 499];
 /** A visitor who leaves sooner has more likely followed another link. A client's timeout of 5 s begins before the proxy's count. */
@@ -40,27 +36,14 @@ export function add(sums: Map<string, Totals>, { domain, all, failed, ms }: Tota
   sums.set(domain, { domain, all: sum.all + all, failed: sum.failed + failed, ms: sum.ms + ms });
 }
 
-function countPath(count: RequestCount, starts: readonly string[], hasFailed: boolean): void {
-  count.paths ??= {};
-  for (const start of starts) {
-    count.paths[start] ??= { good: 0, failed: 0 };
-    count.paths[start][hasFailed ? 'failed' : 'good'] += 1;
-  }
-}
-
 /** `isServing`: false while this host has no domains, so that it reads nothing. */
 export function countRequests(path: string, post: Loop['post'], isServing: () => boolean): Requests {
   const totals = new Map<string, Totals>();
-  /** the first two parts of paths that have been answered well, with `#` for each part that has a digit */
-  const working = new Set<string>();
-  /** the domains that have been answered well */
-  const served = new Set<string>();
   /** The core tests for significance, so it gets the lines of a fair sample, and no estimates. */
-  let counts = new Map<string, RequestCount>();
+  const answers = answerCounter();
   const estimates = new Map<string, Totals>();
   let recent: (Totals & { at: number })[] = [];
   let isBusy = false;
-  const rejects = rejectionFinder();
   const weigh = lineWeigher();
 
   const tail = logTail(path, (line, isOld) => {
@@ -68,32 +51,22 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     const { domain, method = 'GET', path: asked, status, waited, duration } = fields;
     const { weight, isFair } = weigh(fields);
     if (typeof domain !== 'string' || typeof status !== 'number') return;
-    const place = domain + withoutIds(String(asked).split('/', 3).join('/'));
     const isOfTask = typeof waited === 'number';
     const hasHung = !isOfTask && ABANDONED.includes(status) && duration >= HUNG_SECONDS;
-    const isSuccess = isOfTask && status < 400;
-    if (isSuccess) working.add(place);
-    if (isSuccess) served.add(domain);
-    if (working.size > MAX_PATHS) working.delete(working.values().next().value ?? '');
+    const answer = {
+      domain,
+      method: String(method),
+      path: String(asked),
+      status,
+      waited: isOfTask ? waited : null,
+      hasHung,
+    };
+    if (isFair && !isOld) answers.count(answer, performance.now());
+    else answers.learn(answer);
     if (isOld) return;
-    const isRejected = isOfTask && rejects({ domain, method, path: asked, status }, performance.now());
-    const isBadStatus = (status >= 500 && !UNSUPPORTED.includes(status)) || isRejected;
-    const isError = isOfTask && isBadStatus;
-    const isRegression = isError && working.has(place);
-    const isFailure = status >= 500 || hasHung || (isRejected && !served.has(domain));
+    const isFailure = status >= 500 || hasHung;
     const ms = isOfTask ? waited : Number(duration) * 1_000 || 0;
     add(estimates, { domain, all: weight, failed: isFailure ? weight : 0, ms: ms * weight });
-    if (!isFair) return;
-    const count = counts.get(domain) ?? { ...NO_REQUESTS };
-    counts.set(domain, count);
-    count.all += 1;
-    if (isFailure) count.failed += 1;
-    if (isSuccess || isError) count.taskAnswers += 1;
-    if (isError) count.taskErrors += 1;
-    if (isRegression) count.regressions += 1;
-    if (isRegression && status >= 502 && status <= 504) count.gatewayRegressions += 1;
-    const hasFailed = hasHung || isBadStatus;
-    if (isSuccess || hasFailed) countPath(count, pathStarts(String(method), String(asked)), hasFailed);
   });
 
   async function tell(): Promise<void> {
@@ -106,9 +79,8 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     const news = [...estimates.values()];
     recent = [...lately(), ...news.map((one) => ({ ...one, at: performance.now() }))];
     for (const one of news) add(totals, one);
-    post({ kind: 'requests', counts: Object.fromEntries(counts) });
+    post({ kind: 'requests', counts: answers.take() });
     estimates.clear();
-    counts = new Map();
   }
 
   const lately = () => recent.filter(({ at }) => performance.now() - at < MINUTE_MS);

@@ -15,7 +15,10 @@ export interface Finding {
 export type FindingLevel = 'info' | 'note' | 'warning' | 'ask' | 'refuse';
 
 /** Later releases may add kinds. */
-export type FindingKind = GuardKind | NoteKind;
+export type FindingKind = GuardKind | NoteKind | DifferenceKind;
+
+/** How a new version answers, compared with the one before it. */
+export type DifferenceKind = 'changed-answers' | 'more-failures' | 'slower-answers';
 
 /** The check that has found a fault. */
 export type GuardKind =

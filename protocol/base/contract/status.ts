@@ -1,4 +1,5 @@
 /** The answer to "is all well?". */
+import type { Finding } from './findings.ts';
 import type { Problem } from './problems.ts';
 
 /** Something that would hurt on a bad day. */
@@ -34,6 +35,8 @@ export interface StatusInfo {
   stopped?: string[];
   /** absent in answers of agents before 0.5 */
   trials?: TrialStatus[];
+  /** only if there are any: how the versions on trial answer differently, which is no problem */
+  differences?: Finding[];
 }
 
 export interface StatusRoutes {

@@ -95,8 +95,10 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     proxyImage:
       state.local.proxyImage === undefined ? held?.proxyImage : (state.local.proxyImage ?? undefined),
     locks: state.local.locks?.length === 0 ? undefined : (state.local.locks ?? held?.locks),
-    failingDomains: state.local.requests.failing.length > 0 ? state.local.requests.failing : undefined,
-    pathReports: state.local.requests.pathReports.length > 0 ? state.local.requests.pathReports : undefined,
+    failingDomains: ifAny(state.local.requests.failing.map(({ domain }) => domain)),
+    domainAlarms: ifAny(state.local.requests.failing),
+    differences: ifAny(state.local.requests.differences),
+    pathReports: ifAny(state.local.requests.pathReports),
     missingVolumes: missingOf(state),
     images: state.local.imageReports?.length === 0 ? undefined : (state.local.imageReports ?? held?.images),
     strain: strainToRecord(state),
@@ -104,6 +106,8 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     setBack: setBackToRecord(state, held?.setBack),
   };
 }
+
+const ifAny = <T>(items: T[]): T[] | undefined => (items.length > 0 ? items : undefined);
 
 const missingOf = ({ local: { missingVolumes: names } }: State): HostBody['missingVolumes'] =>
   names.length > 0 ? names.slice(0, 20).map((name) => name.slice(0, 300)) : undefined;

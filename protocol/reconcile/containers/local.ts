@@ -10,9 +10,10 @@ import type { Slot } from '../../base/slot.ts';
 import type { Millis } from '../../base/time.ts';
 import { createStrainWatch, type StrainWatch } from '../../membership/verdict/condition.ts';
 import type { SeenShutdown } from '../../membership/verdict/shutdown.ts';
+import type { Answers } from '../../network/domains/answers.ts';
 import type { PathCount } from '../../network/domains/paths.ts';
-import type { RequestCount, Trial } from '../../network/domains/requests.ts';
-import type { ImageReport, PathReport } from '../../rows/records/host.ts';
+import type { Trial } from '../../network/domains/requests.ts';
+import type { DomainAlarm, ImageReport, PathDifference, PathReport } from '../../rows/records/host.ts';
 
 export interface Failures {
   slot: Slot;
@@ -57,7 +58,18 @@ interface Rebalancing {
 /** The requests at this host's proxy during one update (rule C29). */
 export interface RequestWatch {
   countsFrom: Millis;
-  domains: Map<string, { before: RequestCount[]; trial: Trial }>;
+  domains: Map<string, { before: Answers[]; trial: Trial }>;
+}
+
+/** The latest seconds with requests for a domain at this host's proxy (rule E11). */
+export interface DomainWatch {
+  at: Millis;
+  failedAt: Millis;
+  counts: Answers[];
+  /** how many of the last counts are those of `release`, and how many have come since the last review */
+  own: number;
+  fresh: number;
+  release?: string;
 }
 
 /** The requests for the start of a path at this host's proxy (rule C59). */
@@ -67,7 +79,11 @@ export interface PathWatch {
   /** the release of the stack that `recent` and `before` are about */
   release: string;
   /** the requests since the last review */
-  fresh?: PathCount | undefined;
+  fresh?: Answers | undefined;
+  /** the answers of the last release that worked, of old and new tasks together, and of `release` alone */
+  usual: Answers;
+  mixed: Answers;
+  own: Answers;
   recent: (PathCount & { at: Millis })[];
   /** the counts that the next release will be compared with */
   baseline?: PathCount | undefined;
@@ -96,8 +112,13 @@ export interface LocalState {
   shutdowns: Map<HostId, SeenShutdown>;
   /** the latest requests of each domain at this host's proxy, the domains that mostly fail, and the watched updates */
   requests: {
-    domains: Map<string, { at: Millis; counts: RequestCount[] }>;
-    failing: string[];
+    domains: Map<string, DomainWatch>;
+    failing: DomainAlarm[];
+    differences: PathDifference[];
+    /** the latest release in the mesh at the last review */
+    release?: string;
+    /** by the id of a service with a domain: when its version was last not the one that served */
+    changedAt: Map<string, Millis>;
     watches: Map<string, RequestWatch>;
     paths: Map<string, PathWatch>;
     pathReports: PathReport[];
@@ -160,6 +181,8 @@ export const createLocal = (): LocalState => ({
   requests: {
     domains: new Map(),
     failing: [],
+    differences: [],
+    changedAt: new Map(),
     watches: new Map(),
     paths: new Map(),
     pathReports: [],

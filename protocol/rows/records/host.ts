@@ -53,6 +53,23 @@ export const PATH_FIELDS = {
 const pathReport = object({ ...PATH_FIELDS, before: object({ good: integer(), failed: integer() }) });
 export type PathReport = ReturnType<typeof pathReport>;
 
+export const MAX_BYSTANDERS = 20;
+/** The ids of the services whose next release does not end an alarm. */
+export const bystanders = optional(list(text(80), MAX_BYSTANDERS));
+const domainAlarm = object({ domain: text(253), release: text(80), bystanders });
+export type DomainAlarm = ReturnType<typeof domainAlarm>;
+
+const pathDifference = object({
+  service: text(80),
+  release: text(80),
+  domain: text(253),
+  path: text(200),
+  kind: oneOf('changed-answers', 'more-failures', 'slower-answers'),
+  change: text(200),
+  size: integer(),
+});
+export type PathDifference = ReturnType<typeof pathDifference>;
+
 export const MAX_BAD_PATHS = 20;
 
 /** `isPortOpen`: a TCP connect succeeds; `isApart`: no third host passes rows on either */
@@ -157,6 +174,10 @@ const parse = object({
   locks: optional(list(integer(), 5_000)),
   /** the domains whose latest requests at this host have mostly failed */
   failingDomains: optional(list(text(253), MAX_FAILING_DOMAINS)),
+  /** the releases that those alarms belong to; hosts of 0.5 do not say */
+  domainAlarms: optional(list(domainAlarm, MAX_FAILING_DOMAINS)),
+  /** how the releases on trial answer differently at this proxy (rule C59) */
+  differences: optional(list(pathDifference, MAX_PATH_REPORTS)),
   /** this proxy's counts of the paths that mostly fail at any proxy while a release is on trial (rule C59) */
   pathReports: optional(list(pathReport, MAX_PATH_REPORTS)),
   /** volumes of stopped services that this host should have, and lacks */

@@ -3,7 +3,7 @@
 import { LAST_DATE_MS } from '../../base/time.ts';
 import { flag, integer, list, object, optional, text } from '../../base/wire/shape.ts';
 import { currentGeneration, type Generation } from './generation.ts';
-import { PATH_FIELDS } from './host.ts';
+import { bystanders, PATH_FIELDS } from './host.ts';
 import type { RecordKind } from './kind.ts';
 import { isWorker } from './member.ts';
 import { type RunRecord, runRecord } from './run.ts';
@@ -28,7 +28,7 @@ const parse = object({
   /** Unix ms at which the update to `generation` was complete, and its trial began (rule C59) */
   completedAt: optional(integer(0, LAST_DATE_MS)),
   /** a path that worked before this release has mostly failed since; `at`: Unix ms of a recent failure */
-  failingPath: optional(object({ ...PATH_FIELDS, at: integer(0, LAST_DATE_MS) })),
+  failingPath: optional(object({ ...PATH_FIELDS, bystanders, at: integer(0, LAST_DATE_MS) })),
   /**
    * the service has rolled back from the failed version `from` to version `to` (rule C24); `times`: number of
    * automatic rollbacks since it was created; `at`: Unix ms, shown to people

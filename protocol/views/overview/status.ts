@@ -9,6 +9,7 @@ import { routesOf } from '../../network/domains/routes.ts';
 import { backupPlans } from '../backups/plans.ts';
 import { listProblems } from '../problems/index.ts';
 import { type ServiceReport, serviceReport, shutPortsIn } from '../queries/services.ts';
+import { differencesOf } from '../release/differences.ts';
 import { listRisks } from '../risks/index.ts';
 
 export function statusOf(state: State, stack?: string): StatusInfo {
@@ -20,6 +21,7 @@ export function statusOf(state: State, stack?: string): StatusInfo {
     .sort((a, b) => rankOf(a) - rankOf(b));
   const hosts = presentHosts(state);
   const stopped = reports.flatMap(({ info }) => (info.stopped ? info.name : [])).sort();
+  const differences = reports.flatMap(({ service, info }) => (info.trialEndsAt ? differencesOf(state, service) : []));
   const sum = (key: 'running' | 'desired'): number => reports.reduce((all, { info }) => all + info[key], 0);
   return {
     isWell: problems.length === 0,
@@ -29,6 +31,7 @@ export function statusOf(state: State, stack?: string): StatusInfo {
     tasks: { running: sum('running'), desired: sum('desired') },
     services: reports.length,
     trials: reports.flatMap(trialOf),
+    ...(differences.length > 0 && { differences }),
     ...(stopped.length > 0 && { stopped }),
   };
 }

@@ -1,58 +1,119 @@
 /** Finds the stack behind a path, and the release that is to blame if the path begins to fail (rule C59). */
 
-import { isDependencyDown, stackMates } from '../../auction/placement/dependency-down.ts';
+import { endsOnPurpose, isDependencyDown, stackMates } from '../../auction/placement/dependency-down.ts';
 import { keepsData } from '../../auction/placement/rollout-rows.ts';
+import { publishedClaim } from '../../auction/placement/slots.ts';
 import { viewsOf } from '../../auction/placement/watch.ts';
 import type { State } from '../../base/state.ts';
 import { previousVersion } from '../../model/services/history.ts';
 import { isAtStop, releaseOf, type Service } from '../../model/services/read.ts';
+import type { Answers } from '../../network/domains/answers.ts';
 import { withoutIds } from '../../network/domains/paths.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
-import { updateInfo } from '../queries/update.ts';
+import { MAX_BYSTANDERS } from '../../rows/records/host.ts';
+import { ageOf, updateInfo } from '../queries/update.ts';
 import { latestRelease, recentlyFailed, watchesRequests } from '../trial/failing-path.ts';
 import { trialEndOf } from '../trial/period.ts';
-import { isDisturbed, isServer } from './disturbed.ts';
+import { isDisturbed, isLasting, isServer, mayBeStarting } from './disturbed.ts';
 
 export interface Application {
+  stack: Service[];
   release: string;
+  /** the ids of the services that this release has not changed, and that requests do not seem to need */
+  bystanders: string[];
+  /** true while old tasks still serve, or a service has no task that does */
+  isChanging: boolean;
+  /** false while the release waits for its first task */
+  hasBegun: boolean;
+  /** Leaves out the failures that the start of a task explains. */
+  excuse(answers: Answers): Answers;
+  /** the service that gets the warnings about this release, while it is on trial */
+  changed: Service | undefined;
   /** true while requests may fail for another reason than the release */
   isDisturbed: boolean;
   /** undefined if no release of the stack is on trial */
   suspect: Service | undefined;
 }
 
-type FindApplication = (place: { domain: string; path: string }) => Application | undefined;
+export interface Survey {
+  ofPath(place: { domain: string; path: string }): Application | undefined;
+  ofDomain(domain: string): Application[];
+}
 
 /** A request that has hung is logged only when its visitor gives up, so failures outlast their cause. */
 const SETTLE_MS = 10_000;
 
 /** Looks at each service that has a domain. */
-export function surveyApplications(state: State): FindApplication {
+export function surveyApplications(state: State): Survey {
   const domains = new Map(domainsOf(state).map(({ name, routes }) => [name, routes]));
   const entries = new Set([...domains.values()].flat().map(({ service }) => service));
   const applications = new Map([...entries].map((entry) => [entry, applicationOf(state, entry)]));
-  const { disturbedAt } = state.local.requests;
+  const { disturbedAt, changedAt } = state.local.requests;
   for (const [id, at] of disturbedAt) if (state.now - at >= SETTLE_MS) disturbedAt.delete(id);
-  return ({ domain, path }) => {
-    const folder = `${path.slice(path.indexOf('/'))}/`;
-    const route = domains.get(domain)?.find((one) => folder.startsWith(`${withoutIds(one.path)}/`));
-    return route && applications.get(route.service);
+  // The next review still gets requests from the time of the change.
+  for (const [id, at] of changedAt) if (state.now > at) changedAt.delete(id);
+  return {
+    ofPath({ domain, path }) {
+      const folder = `${path.slice(path.indexOf('/'))}/`;
+      const route = domains.get(domain)?.find((one) => folder.startsWith(`${withoutIds(one.path)}/`));
+      return route && applications.get(route.service);
+    },
+    ofDomain: (domain) =>
+      domains.get(domain)?.flatMap(({ service }) => applications.get(service) ?? []) ?? [],
   };
 }
 
+const servingOf = (state: State, { slots }: Service) =>
+  slots.flatMap((slot) => publishedClaim(state, slot) ?? []);
+
+function isChanging(state: State, service: Service): boolean {
+  const views = viewsOf(state, service);
+  const serving = servingOf(state, service);
+  if (isLasting(service) && !views.every(endsOnPurpose) && serving.length === 0) return !isAtStop(service);
+  const hasOldTasks = service.next?.spec || serving.some(({ row }) => row.group !== service.generation);
+  return Boolean(hasOldTasks) && updateInfo(state, service, views).update === 'updating';
+}
+
+function excuseOf(state: State, services: readonly Service[]): Application['excuse'] {
+  const tasks = services.flatMap((one) => servingOf(state, one)).filter(({ body }) => !body.lastExit);
+  if (tasks.some((task) => mayBeStarting(state, task) || task.body.isNotListening))
+    return (answers) => ({ ...answers, none: 0, gateway: 0 });
+  const isYoung = tasks.some((task) => ageOf(state, task) < SETTLE_MS);
+  return (answers) => (isYoung ? { ...answers, none: 0 } : answers);
+}
+
 function applicationOf(state: State, entry: Service): Application {
-  const { disturbedAt } = state.local.requests;
+  const { disturbedAt, changedAt, failing } = state.local.requests;
   const stack = stackMates(state, entry);
   const behind = behindOf(entry, stack);
   // The update has a watch of its own, and the old tasks may be the ones that fail.
   const isUpdating = stack.some((one) => updateInfo(state, one, viewsOf(state, one)).update !== null);
   const lacksService = isAtStop(entry) || [...behind].some((one) => isDependencyDown(state, one));
   if (isUpdating || lacksService || isDisturbed(state, entry, stack)) disturbedAt.set(entry.id, state.now);
-  const suspect = suspectOf(state, stack, behind);
+  const release = latestRelease(stack);
+  const changed = stack.filter((one) => releaseOf(one) === release);
+  const mayMend = (one: Service): boolean =>
+    changed.includes(one) || behind.has(one) || keepsData(state, one) || !isLasting(one);
+  const isBystander = ({ id }: Service): boolean => failing.some((alarm) => alarm.bystanders?.includes(id));
+  const involved = stack.filter((one) => isServer(one) && !isBystander(one));
+  if (isAtStop(entry) || involved.some((one) => isChanging(state, one))) changedAt.set(entry.id, state.now);
+  const ifWatched = (one: Service | undefined) =>
+    one && watchesRequests(one) && watchesRequests(entry) ? one : undefined;
   return {
-    release: latestRelease(stack),
+    stack,
+    release,
+    bystanders: stack.flatMap((one) => (mayMend(one) ? [] : one.id)).slice(0, MAX_BYSTANDERS),
+    isChanging: changedAt.has(entry.id),
+    hasBegun: changed.some(
+      (one) =>
+        isServer(one) &&
+        !one.next?.spec &&
+        servingOf(state, one).some(({ row }) => row.group === one.generation),
+    ),
+    excuse: excuseOf(state, involved),
     isDisturbed: disturbedAt.has(entry.id),
-    suspect: suspect && watchesRequests(suspect) && watchesRequests(entry) ? suspect : undefined,
+    changed: ifWatched(suspectOf(state, changed, behind)),
+    suspect: ifWatched(suspectOf(state, stack, behind)),
   };
 }
 

@@ -1,5 +1,6 @@
 /** Tells when failed requests say nothing about a release (rules C29, C59). */
 
+import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { endsOnPurpose, isHostJustLost } from '../../auction/placement/dependency-down.ts';
 import { isOneOff } from '../../auction/placement/one-off.ts';
 import { publishedClaim } from '../../auction/placement/slots.ts';
@@ -7,6 +8,13 @@ import { viewsOf } from '../../auction/placement/watch.ts';
 import type { State } from '../../base/state.ts';
 import { isRollback } from '../../model/services/history.ts';
 import { isJob, type Service } from '../../model/services/read.ts';
+import { ageOf } from '../queries/update.ts';
+
+/** A task without a health check may need this long until it listens. */
+const START_MS = 60_000;
+
+export const mayBeStarting = (state: State, claim: ClaimEntry): boolean =>
+  !claim.body.isChecked && ageOf(state, claim) < START_MS;
 
 export const isServer = (service: Service): boolean => !isJob(service.spec) && !isOneOff(service);
 
@@ -18,9 +26,9 @@ export function isDisturbed(state: State, service: Service, stack: readonly Serv
       one !== service && isRollback(state.table, one) && views.some(({ older }) => older.length > 0);
     return goesBack || views.some((view) => !endsOnPurpose(view) && !publishedClaim(state, view.slot));
   };
-  // A job that is still to run has no task that could be down.
-  const servers = stack.filter(
-    (one) => isServer(one) && (one.spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') === 'any',
-  );
-  return isHostJustLost(state) || servers.some(isDown);
+  return isHostJustLost(state) || stack.filter(isLasting).some(isDown);
 }
+
+/** A job that is still to run has no task that could be down. */
+export const isLasting = (service: Service): boolean =>
+  isServer(service) && (service.spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') === 'any';

@@ -2,13 +2,23 @@
 
 import type { State } from '../../base/state.ts';
 import {
+  type Answers,
+  type AnswerTable,
+  allIn,
+  failedIn,
+  goodIn,
+  noAnswers,
+  sumAnswers,
+  WHOLE_DOMAIN,
+} from '../../network/domains/answers.ts';
+import { changedClass, type Difference, moreFailures, slower } from '../../network/domains/compare.ts';
+import {
   isWorking,
   MAX_PATHS,
   MIN_RECENT_REQUESTS,
   type PathCount,
   sumOf,
 } from '../../network/domains/paths.ts';
-import type { RequestCount } from '../../network/domains/requests.ts';
 import type { PathWatch } from '../../reconcile/containers/local.ts';
 import type { Application } from './application.ts';
 
@@ -18,15 +28,36 @@ const RECENT_MS = 60_000;
 /** Requests may fail for this long before their cause is noticed. */
 const NOTICE_MS = 20_000;
 
+/** Beyond this many answers, the earlier ones count half. */
+const MAX_ANSWERS = 2_000;
+
+const newWatch = (domain: string, path: string): PathWatch => ({
+  domain,
+  path,
+  release: '',
+  recent: [],
+  before: sumOf([]),
+  usual: noAnswers(),
+  mixed: noAnswers(),
+  own: noAnswers(),
+});
+
+export const pathCountOf = (answers: Answers): PathCount => ({
+  good: goodIn(answers),
+  failed: failedIn(answers),
+});
+
 export const pathKey = ({ domain, path }: { domain: string; path: string }): string => `${domain} ${path}`;
 
-export function countPaths(state: State, counts: Record<string, RequestCount>): void {
+export function countPaths(state: State, counts: AnswerTable): void {
   const { paths } = state.local.requests;
   for (const [domain, ofDomain] of Object.entries(counts))
-    for (const [path, count] of Object.entries(ofDomain.paths ?? {})) {
+    for (const [path, count] of Object.entries(ofDomain)) {
       const key = pathKey({ domain, path });
-      const watch = paths.get(key) ?? { domain, path, release: '', recent: [], before: sumOf([]) };
-      watch.fresh = sumOf([count, ...(watch.fresh ? [watch.fresh] : [])]);
+      // The many paths at which scanners find nothing must not crowd out those that work.
+      if (!paths.has(key) && count.refused === allIn(count) && paths.size >= MAX_PATHS / 2) continue;
+      const watch = paths.get(key) ?? newWatch(domain, path);
+      watch.fresh = watch.fresh ? sumAnswers([watch.fresh, count]) : count;
       // Insert it again, so that the map stays in the order of the last requests.
       paths.delete(key);
       paths.set(key, watch);
@@ -37,22 +68,46 @@ export function countPaths(state: State, counts: Record<string, RequestCount>): 
   }
 }
 
+function beginRelease(watch: PathWatch, release: string): void {
+  const own = sumAnswers([watch.own, watch.fresh ?? noAnswers()]);
+  const { good, failed } = pathCountOf(own);
+  const hasWorked = !watch.isBlamed && failed <= good;
+  if (hasWorked) watch.usual = allIn(own) >= MIN_RECENT_REQUESTS ? own : sumAnswers([watch.usual, own]);
+  watch.own = noAnswers();
+  watch.mixed = noAnswers();
+  watch.fresh = undefined;
+  watch.release = release;
+  watch.before = watch.baseline ?? sumOf([]);
+  watch.recent = [];
+  watch.isBlamed = false;
+}
+
+export function differenceOf({ path, usual, mixed, own }: PathWatch): Difference | undefined {
+  if (path === WHOLE_DOMAIN) return moreFailures(usual, own);
+  const compare = (now: Answers) => changedClass(usual, now) ?? slower(usual, now);
+  // When a deploy ends, most answers of the new tasks are still those beside the old ones.
+  const isEarly = allIn(own) < MIN_RECENT_REQUESTS;
+  return (
+    moreFailures(usual, own) ?? compare(own) ?? (isEarly ? compare(sumAnswers([mixed, own])) : undefined)
+  );
+}
+
 /** Takes in the requests since the last review. */
 export function updatePath(state: State, watch: PathWatch, application: Application): void {
-  if (watch.release !== application.release) {
-    watch.release = application.release;
-    watch.before = watch.baseline ?? sumOf([]);
-    watch.recent = [];
-    watch.isBlamed = false;
-  }
-  const { fresh } = watch;
+  watch.release ||= application.release;
+  if (watch.release !== application.release) beginRelease(watch, application.release);
+  const answers = watch.fresh;
   watch.fresh = undefined;
+  if (answers && !application.isChanging)
+    watch.own = sumAnswers([watch.own, answers], allIn(watch.own) > MAX_ANSWERS ? 0.5 : 1);
+  else if (answers && application.hasBegun) watch.mixed = sumAnswers([watch.mixed, answers]);
+  const fresh = answers && pathCountOf(application.excuse(answers));
   if (application.isDisturbed) {
     watch.recent = watch.recent.filter(({ at }) => state.now - at > NOTICE_MS);
     if (fresh && isWorking(fresh)) watch.baseline ??= fresh;
     return;
   }
-  if (!fresh) return;
+  if (!fresh || requestsIn(fresh) === 0) return;
   watch.recent.push({ ...fresh, at: state.now });
   while (isOldestSpare(state, watch.recent)) watch.recent.shift();
   // The errors of a bad release must not excuse the next one.

@@ -4,6 +4,8 @@ import { stackMates } from '../../auction/placement/dependency-down.ts';
 import { WATCH_REQUESTS_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { releaseOf, type Service } from '../../model/services/read.ts';
+import { WHOLE_DOMAIN } from '../../network/domains/answers.ts';
+import type { DomainAlarm } from '../../rows/records/host.ts';
 import type { FailingPath } from '../../rows/records/rollout.ts';
 import { notesOnRelease } from './period.ts';
 
@@ -20,14 +22,17 @@ export const recentlyFailed = (state: State, service: Service): FailingPath[] =>
     .filter(({ at }) => Math.abs(state.wall - at) < state.config.tunables.trialMs)
     .sort((a, b) => b.at - a.at);
 
-/** Any release in the stack may be the fix, so it ends the problem until the path fails again. */
+/** The release of any service but a bystander may be the fix, so it ends an alarm until requests fail again. */
+export const isUnmended = (alarm: DomainAlarm, stack: readonly Service[]): boolean =>
+  alarm.release >= latestRelease(stack.filter(({ id }) => !alarm.bystanders?.includes(id)));
+
 export function failingPathOf(state: State, service: Service): FailingPath | undefined {
   const [latest] = recentlyFailed(state, service);
   if (!latest) return undefined;
-  const isOpen = watchesRequests(service) && latest.release >= latestRelease(stackMates(state, service));
+  const isOpen = watchesRequests(service) && isUnmended(latest, stackMates(state, service));
   return isOpen ? latest : undefined;
 }
 
 /** `POST shop.example.com/orders/*` */
-export const pathText = ({ domain, path }: FailingPath): string =>
-  path.replace(' ', ` ${domain}`).replaceAll('#', '*');
+export const pathText = ({ domain, path }: Pick<FailingPath, 'domain' | 'path'>): string =>
+  path === WHOLE_DOMAIN ? domain : path.replace(' ', ` ${domain}`).replaceAll('#', '*');

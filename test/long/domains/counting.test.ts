@@ -7,7 +7,8 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { REQUESTS_FILE } from '../../../agent/features/domains/proxy/admin.ts';
 import { countRequests } from '../../../agent/features/domains/requests.ts';
 import type { Event } from '../../../protocol/base/input.ts';
-import { sumOf } from '../../../protocol/network/domains/paths.ts';
+import { sumAnswers } from '../../../protocol/network/domains/answers.ts';
+import { pathCountOf } from '../../../protocol/views/requests/path-counts.ts';
 import { CADDY } from '../../hosts/public/images.ts';
 import { ready } from '../../hosts/public/world.ts';
 import { startProxy, startTask } from './loopback.ts';
@@ -28,8 +29,10 @@ async function startCounting() {
   onTestFinished(requests.close);
   await expect.poll(() => looks).toBeGreaterThan(1);
   const countOf = (path: string) =>
-    sumOf(
-      posted.flatMap((event) => (event.kind === 'requests' && event.counts['app.test']?.paths?.[path]) || []),
+    pathCountOf(
+      sumAnswers(
+        posted.flatMap((event) => (event.kind === 'requests' && event.counts['app.test']?.[path]) || []),
+      ),
     );
   const agent = new Agent({ keepAlive: true, maxSockets: 16 });
   onTestFinished(() => agent.destroy());

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
-import { rejectionFinder } from '../../../agent/features/domains/rejections.ts';
+import { answerCounter } from '../../../agent/features/domains/answers.ts';
 import { countRequests } from '../../../agent/features/domains/requests.ts';
 import { readCheck } from '../../../protocol/base/formats/check.ts';
 import type { Event } from '../../../protocol/base/input.ts';
@@ -39,7 +39,7 @@ it('counts a request as failed if its visitor gave up waiting, but not if the vi
   appendFileSync(path, abandoned.join('') + line('/report', 200, 40_000, 40));
   await expect
     .poll(() => posted)
-    .toMatchObject([{ counts: { 'a.test': { all: 4, failed: 2, taskAnswers: 1, taskErrors: 0 } } }]);
+    .toMatchObject([{ counts: { 'a.test': { '': { none: 2, ok: 1, error: 0 } } } }]);
 });
 
 it('counts as regressions only the errors of tasks at paths that have worked, also across a new file', async () => {
@@ -50,38 +50,33 @@ it('counts as regressions only the errors of tasks at paths that have worked, al
   await expect
     .poll(() => posted)
     .toMatchObject([
-      {
-        counts: {
-          'a.test': {
-            all: 5,
-            failed: 4,
-            taskAnswers: 3,
-            taskErrors: 3,
-            regressions: 2,
-            gatewayRegressions: 1,
-          },
-        },
-      },
+      { counts: { 'a.test': { '': { error: 1, gateway: 1, stray: 1, refused: 1, none: 1 } } } },
     ]);
   expect(requests.lastMinute()).toEqual([{ domain: 'a.test', all: 5, failed: 4, ms: 18 }]);
 });
 
-it('counts a rejected GET against a release, and as failed at a domain that has never worked', async () => {
+it('counts a rejected GET against a release, but only where a page has worked', async () => {
   const { path, posted } = await counting();
   const rejected = line('/', 400);
   const badForm = rejected.replace('{', '{"method":"POST",');
   appendFileSync(path, line('/', 200) + rejected + badForm + rejected.replace('a.test', 'new.test'));
   const counts = {
-    'a.test': { all: 3, failed: 0, regressions: 1, paths: { 'GET /': { good: 1, failed: 1 } } },
-    'new.test': { all: 1, failed: 1, regressions: 0 },
+    'a.test': { 'GET /': { ok: 1, error: 1 }, 'POST /': { refused: 1, error: 0 } },
+    'new.test': { 'GET /': { refused: 1, error: 0 } },
   };
   await expect.poll(() => posted).toMatchObject([{ counts }]);
 });
 
 it('blames an application that rejects everything, but not one that rejects its former sessions', () => {
-  const rejects = rejectionFinder();
-  const answer = (status: number, now: number) =>
-    rejects({ domain: 'a.test', method: 'GET', path: '/socket.io/', status }, now);
+  const counter = answerCounter();
+  const answer = (status: number, now: number) => {
+    counter.count(
+      { domain: 'a.test', method: 'GET', path: '/socket.io/', status, waited: 1, hasHung: false },
+      now,
+    );
+    return counter.take()['a.test']?.['']?.error === 1;
+  };
+  answer(200, 0);
   const burst = (now: number) => Array.from({ length: 50 }, () => answer(400, now)).some(Boolean);
   expect([burst(0), answer(200, 1_500), burst(4_000), burst(8_000)]).toEqual([false, false, false, true]);
 });

@@ -1,5 +1,6 @@
 /** A stack of nginx, an app, a worker, a migration and a database, with a visitor who sends one request a second. */
 
+import { answerCounter } from '../../../agent/features/domains/answers.ts';
 import { publishedClaim } from '../../../protocol/auction/placement/slots.ts';
 import { parseRange } from '../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
@@ -9,8 +10,6 @@ import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { wantedOf } from '../../../protocol/base/wait/standing.ts';
 import { createWait } from '../../../protocol/base/wait/waiting.ts';
-import { pathStarts } from '../../../protocol/network/domains/paths.ts';
-import { NO_REQUESTS } from '../../../protocol/network/domains/requests.ts';
 import { statusOf } from '../../../protocol/views/overview/status.ts';
 import type { ImageModel } from '../../../sim/engine/engine.ts';
 import { alive, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -77,6 +76,7 @@ export class Shop {
   readonly #releases: Release[] = [];
   readonly #random = createRandom(1);
   readonly #worked = new Set<string>();
+  readonly #counter = answerCounter();
   #second = 0;
   readonly mesh = releaseMesh(3, { range: parseRange('10.208.0.0/21')!, image: (name) => this.#image(name) });
   /** when the latest release first crashed, or failed a request that has worked */
@@ -145,7 +145,6 @@ export class Shop {
     const status = this.#statusOf(request);
     const failed = Number(status >= 500 || status === HANGS);
     const good = Number(status === 200);
-    const taskErrors = Number(status >= 500);
     if (good) this.#worked.add(request);
     const hasWorked = this.#worked.has(request);
     const hasCrashed = [...this.#serving('app'), ...this.#serving('worker')].some(({ lastExit }) => lastExit);
@@ -154,22 +153,13 @@ export class Shop {
     const [method = '', path = ''] = request
       .replace('/items/', `/items/${'x'.repeat(this.#second % 97)}`)
       .split(' ');
-    const starts = good + failed > 0 ? pathStarts(method, path) : [];
-    const paths = Object.fromEntries(starts.map((start) => [start, { good, failed }]));
-    const regressions = hasWorked ? taskErrors : 0;
-    const count = {
-      ...NO_REQUESTS,
-      all: 1,
-      failed,
-      taskAnswers: good + taskErrors,
-      taskErrors,
-      regressions,
-      paths,
-    };
+    const hasHung = status === HANGS;
+    const line = { domain: 'shop.test', method, path, status, waited: hasHung ? null : 5, hasHung };
+    this.#counter.count(line, this.mesh.world.now);
     const proxies = alive(this.mesh);
     proxies[this.#second % proxies.length]?.agent?.loop.post({
       kind: 'requests',
-      counts: { 'shop.test': count },
+      counts: this.#counter.take(),
     });
   }
 }

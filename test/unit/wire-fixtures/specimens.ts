@@ -176,6 +176,8 @@ function host(): Bodies['host'] {
     unlinked: undefined,
     narrow: undefined,
     failingDomains: undefined,
+    domainAlarms: undefined,
+    differences: undefined,
     pathReports: undefined,
     ipv6: undefined,
     publicAddress: undefined,

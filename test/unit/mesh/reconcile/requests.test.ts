@@ -4,6 +4,7 @@ import { publishedClaim } from '../../../../protocol/auction/placement/slots.ts'
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL, WATCH_REQUESTS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { createRandom, nextBelow } from '../../../../protocol/base/random.ts';
+import { noAnswers, WHOLE_DOMAIN } from '../../../../protocol/network/domains/answers.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { imagesOf, infoOf, release, releaseMesh, service } from '../releases.ts';
@@ -27,15 +28,10 @@ function load(mesh: Mesh, seconds: number, scans = 0): number {
       nextBelow(random, 100) <
       Number(/fails-(\d+)/.exec(tasks[nextBelow(random, 3)]?.body.image ?? '')?.[1] ?? 0);
     const regressions = Array.from({ length: 10 }, fails).filter(Boolean).length;
-    const count = {
-      all: 10 + scans,
-      taskAnswers: 10 + scans,
-      failed: regressions + scans,
-      taskErrors: regressions + scans,
-    };
+    const count = { ...noAnswers(), ok: 10 - regressions, error: regressions, stray: scans };
     hostOf(mesh, 2).agent?.loop.post({
       kind: 'requests',
-      counts: { 'a.test': { ...count, regressions, gatewayRegressions: 0 } },
+      counts: { 'a.test': { [WHOLE_DOMAIN]: count } },
     });
     runFor(mesh, 1_000);
     errors += regressions;

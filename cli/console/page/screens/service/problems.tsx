@@ -4,7 +4,9 @@ import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { Problem } from '../../../../../protocol/base/contract/problems.ts';
 import { trialText } from '../../../../base/words/trial.ts';
 import { mesh } from '../../connection/index.ts';
-import { Bar, ProblemNotice, Section, State } from '../../parts/index.ts';
+import { Bar, Notice, now, ProblemNotice, Section, State, useCall } from '../../parts/index.ts';
+
+const REFRESH_MS = 5_000;
 
 export function ProblemsOf({ services }: { services: readonly ServiceInfo[] }) {
   const names = new Set(services.map(({ name }) => name));
@@ -18,10 +20,19 @@ export function ProblemsOf({ services }: { services: readonly ServiceInfo[] }) {
   const trials = services.flatMap(({ name, update, trialEndsAt }) =>
     trialEndsAt && !update ? { service: name, endsAt: trialEndsAt } : [],
   );
+  const isOnTrial = services.some(({ trialEndsAt }) => trialEndsAt);
+  const query = { stack: services[0]?.stack ?? undefined };
+  const status = useCall('GET /status', isOnTrial ? { query } : null, [Math.floor(now.value / REFRESH_MS)]);
+  const differences = status.data?.differences?.filter(({ subject }) => names.has(subject.name));
   return (
     <>
       {problems?.map((problem) => (
         <ProblemNotice key={problem.key} trouble={problem} />
+      ))}
+      {differences?.map(({ subject, text }) => (
+        <Notice key={`${subject.name} ${text}`} tone="warn">
+          {text}
+        </Notice>
       ))}
       {trials.length > 0 && (
         <p class="muted">For now, {trialText(trials)}: crashes and failing paths are reported sooner.</p>

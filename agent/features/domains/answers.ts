@@ -1,0 +1,92 @@
+/** Sorts the lines of a proxy's log into one table of answers for each domain and path (rule E11). */
+
+import {
+  type AnswerClass,
+  type AnswerTable,
+  countAnswer,
+  noAnswers,
+  WHOLE_DOMAIN,
+} from '../../../protocol/network/domains/answers.ts';
+import { MAX_PATHS, pathStarts, withoutIds } from '../../../protocol/network/domains/paths.ts';
+
+interface Line {
+  domain: string;
+  method: string;
+  path: string;
+  status: number;
+  /** the milliseconds until a task answered; null if none did */
+  waited: number | null;
+  hasHung: boolean;
+}
+
+/** A server answers so to a method or version that it does not know, which is no failure. */
+const UNSUPPORTED = [501, 505];
+const OF_GATEWAYS = [502, 503, 504];
+const REJECTIONS = [400, 421];
+const NOT_MODIFIED = 304;
+/** Socket.IO rejects the sessions of a replaced task, but its clients connect again within this time. */
+const WITHOUT_SUCCESS_MS = 3_000;
+const MIN_IN_A_ROW = 5;
+const MAX_PLACE_LENGTH = 200;
+
+const placeOf = ({ domain, path }: Line): string =>
+  domain + withoutIds(path.slice(0, MAX_PLACE_LENGTH).split('/', 3).join('/'));
+
+export function answerCounter() {
+  /** the last good status at the first two segments of each path */
+  const working = new Map<string, number>();
+  /** the rejections at each domain since its last good answer */
+  const runs = new Map<string, { since: number; length: number }>();
+  let table = new Map<string, AnswerTable[string]>();
+
+  /** Notes that a path works. This also takes the lines that are not counted. */
+  function learn(line: Line): void {
+    if (line.waited === null || line.status >= 400) return;
+    runs.delete(line.domain);
+    working.set(placeOf(line), line.status);
+    if (working.size > MAX_PATHS) working.delete(working.keys().next().value ?? '');
+  }
+
+  /** The probe cannot ask a backend behind a gateway, so only visitors show that it rejects its domain. */
+  function rejectsVisitors(line: Line, now: number): boolean {
+    if (line.method !== 'GET' || !REJECTIONS.includes(line.status)) return false;
+    const run = runs.get(line.domain) ?? { since: now, length: 0 };
+    runs.set(line.domain, run);
+    run.length += 1;
+    const isLasting = run.length >= MIN_IN_A_ROW && now - run.since >= WITHOUT_SUCCESS_MS;
+    const wasPage = (working.get(placeOf(line)) ?? 0) >= 200;
+    return wasPage && (line.path === '/' || isLasting);
+  }
+
+  function classOf(line: Line, now: number): AnswerClass | null {
+    const { status, waited, hasHung } = line;
+    if (waited === null) return hasHung || status >= 500 ? 'none' : null;
+    if (status < 300 || status === NOT_MODIFIED) return 'ok';
+    if (status < 400) return 'redirect';
+    if (status < 500 || UNSUPPORTED.includes(status)) return rejectsVisitors(line, now) ? 'error' : 'refused';
+    const hasWorked = working.has(placeOf(line));
+    if (OF_GATEWAYS.includes(status)) return hasWorked ? 'gateway' : 'none';
+    return hasWorked ? 'error' : 'stray';
+  }
+
+  function count(line: Line, now: number): void {
+    learn(line);
+    const answerClass = classOf(line, now);
+    if (answerClass === null) return;
+    const paths = table.get(line.domain) ?? {};
+    table.set(line.domain, paths);
+    for (const path of [WHOLE_DOMAIN, ...pathStarts(line.method, line.path)]) {
+      paths[path] ??= noAnswers();
+      countAnswer(paths[path], answerClass, line.waited ?? 0);
+    }
+  }
+
+  /** Returns the counts since the last call. */
+  function take(): AnswerTable {
+    const taken = Object.fromEntries(table);
+    table = new Map();
+    return taken;
+  }
+
+  return { learn, count, take };
+}

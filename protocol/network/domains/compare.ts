@@ -1,0 +1,60 @@
+/** Finds how the answers at a path differ from those of the previous release, beyond chance (rule C59). */
+
+import type { DifferenceKind } from '../../base/contract/findings.ts';
+import { type Answers, allIn, failedShare, goodIn, riseOf } from './answers.ts';
+
+export interface Difference {
+  kind: DifferenceKind;
+  /** the words that follow the path */
+  change: string;
+  /** the number of requests that show it */
+  size: number;
+}
+
+type Comparison = (before: Answers, now: Answers) => Difference | undefined;
+
+/** Chance reaches this about once in 4,000 tries. A warning stops nothing, so it needs less proof than an alarm. */
+const NOTABLE = 12;
+const MIN_ANSWERS = 3;
+const SLOW_MS = 1_000;
+const SLOW_FACTOR = 3;
+const STATUSES = { ok: '2xx', redirect: '3xx', refused: '4xx' };
+
+const usualClass = (answers: Answers) =>
+  (['ok', 'redirect', 'refused'] as const).find((one) => answers[one] > allIn(answers) / 2);
+
+export const changedClass: Comparison = (before, now) => {
+  const was = usualClass(before);
+  const is = usualClass(now);
+  if (!was || !is || was === is || now[is] < MIN_ANSWERS) return undefined;
+  if (riseOf([before[is], allIn(before)], [now[is], allIn(now)]) < NOTABLE) return undefined;
+  const change = `answered ${STATUSES[was]}, and now answers ${STATUSES[is]}`;
+  return { kind: 'changed-answers', change, size: now[is] };
+};
+
+export const moreFailures: Comparison = (before, now) => {
+  const [failedBefore, allBefore] = failedShare(before);
+  const [failed, all] = failedShare(now);
+  if (failed < MIN_ANSWERS || riseOf([failedBefore, allBefore], [failed, all]) < NOTABLE) return undefined;
+  const percent = (share: number): string => `${Number((100 * share).toPrecision(2))} %`;
+  const change = `failed ${percent(failedBefore / allBefore)} of its requests, and now fails ${percent(failed / all)}`;
+  return { kind: 'more-failures', change, size: failed };
+};
+
+/** The time is a geometric mean, which a few slow answers hardly move. `doubt` is the variance of its logarithm. */
+function timeOf(answers: Answers): { ms: number; doubt: number } {
+  const count = goodIn(answers);
+  const mean = answers.logMs / count;
+  return { ms: Math.exp(mean), doubt: (answers.logMsSquared / count - mean * mean) / (count - 1) };
+}
+
+export const slower: Comparison = (before, now) => {
+  if (Math.min(goodIn(before), goodIn(now)) < MIN_ANSWERS) return undefined;
+  const was = timeOf(before);
+  const is = timeOf(now);
+  if (is.ms <= SLOW_MS || is.ms < SLOW_FACTOR * was.ms) return undefined;
+  if (Math.log(is.ms / was.ms) ** 2 < NOTABLE * (was.doubt + is.doubt)) return undefined;
+  const seconds = (ms: number): string => `${Number((ms / 1_000).toPrecision(2))} s`;
+  const change = `took ${seconds(was.ms)}, and now takes ${seconds(is.ms)}`;
+  return { kind: 'slower-answers', change, size: goodIn(now) };
+};

@@ -1,0 +1,47 @@
+/** The warnings about how a service's version answers, compared with the one before it (rule C59). */
+
+import { stackMates } from '../../auction/placement/dependency-down.ts';
+import type { Finding } from '../../base/contract/findings.ts';
+import type { State } from '../../base/state.ts';
+import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
+import type { Service } from '../../model/services/read.ts';
+import { WHOLE_DOMAIN } from '../../network/domains/answers.ts';
+import type { PathDifference } from '../../rows/records/host.ts';
+import { latestRelease, pathText } from '../trial/failing-path.ts';
+import { frontPageDifferences } from './front-page.ts';
+
+const MAX_DIFFERENCES = 3;
+
+const covers = (outer: PathDifference, inner: PathDifference): boolean =>
+  outer.kind === inner.kind &&
+  outer.domain === inner.domain &&
+  (outer.path === WHOLE_DOMAIN || `${inner.path}/`.startsWith(`${outer.path}/`));
+
+/** A request counts for each start of its path. The longest start that has all of a difference stands for the others. */
+export function largestOf(differences: readonly PathDifference[]): PathDifference[] {
+  const sorted = differences.toSorted((a, b) => b.size - a.size || b.path.length - a.path.length);
+  const largest: PathDifference[] = [];
+  for (const one of sorted)
+    if (!largest.some((other) => covers(one, other) || covers(other, one))) {
+      largest.push(one);
+      if (largest.length === MAX_DIFFERENCES) break;
+    }
+  return largest;
+}
+
+export function differencesOf(state: State, service: Service): Finding[] {
+  const reported = liveHosts(state)
+    .toSorted()
+    .flatMap((host) => hostBody(state, host)?.differences ?? [])
+    .filter((one) => one.service === service.id && one.release === latestRelease(stackMates(state, service)));
+  const ofProbes = frontPageDifferences(state, service).map((text) => ({ kind: 'changed-answers' as const, text }));
+  // The probe says more about a page, such as where it redirects to.
+  const isTold = (one: PathDifference): boolean =>
+    ofProbes.some(({ kind, text }) => kind === one.kind && text.startsWith(`${pathText(one)} `));
+  const ofProxies = largestOf(reported.filter((one) => !isTold(one))).map((one) => ({
+    kind: one.kind,
+    text: `${pathText(one)} ${one.change}`,
+  }));
+  const subject = { type: 'service', name: service.name } as const;
+  return [...ofProbes, ...ofProxies].slice(0, MAX_DIFFERENCES).map(({ kind, text }) => ({ kind, subject, level: 'warning', text }));
+}

@@ -1,0 +1,59 @@
+/** Tells which domains mostly fail at this host's proxy. An alarm belongs to the release that raised it (rule E11). */
+
+import type { State } from '../../base/state.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { publishHost } from '../../membership/verdict/self.ts';
+import { type AnswerTable, failedIn, sumAnswers, WHOLE_DOMAIN } from '../../network/domains/answers.ts';
+import { isMostlyFailing } from '../../network/domains/requests.ts';
+import type { DomainWatch } from '../../reconcile/containers/local.ts';
+import { MAX_FAILING_DOMAINS } from '../../rows/records/host.ts';
+import { isUnmended, latestRelease } from '../trial/failing-path.ts';
+import type { Application } from './application.ts';
+
+/** The counts of so many seconds with requests are kept for each domain. */
+const KEPT = 300;
+const FORGET_MS = 3_600_000;
+const ALARM_MS = 600_000;
+
+export function countDomains(state: State, table: AnswerTable): void {
+  const { domains } = state.local.requests;
+  for (const [name, { [WHOLE_DOMAIN]: count }] of Object.entries(table)) {
+    if (!count) continue;
+    const watch: DomainWatch = domains.get(name) ?? { at: 0, failedAt: 0, counts: [], own: 0, fresh: 0 };
+    domains.set(name, watch);
+    watch.at = state.now;
+    if (failedIn(count) > 0) watch.failedAt = state.now;
+    watch.counts = [...watch.counts, count].slice(-KEPT);
+    watch.own += 1;
+    watch.fresh += 1;
+  }
+}
+
+export function reviewDomains(state: State, applicationsOf: (domain: string) => Application[]): void {
+  const { requests } = state.local;
+  const failing: typeof requests.failing = [];
+  for (const [domain, watch] of requests.domains) {
+    if (state.now - watch.at > FORGET_MS) requests.domains.delete(domain);
+    const applications = applicationsOf(domain);
+    const services = applications.flatMap(({ stack }) => stack);
+    const alarm = requests.failing.find((one) => one.domain === domain);
+    const release = latestRelease(services);
+    const isReplaced = alarm ? !isUnmended(alarm, services) : release !== (watch.release ?? release);
+    watch.release = release;
+    const reviewed = Math.max(0, watch.counts.length - watch.fresh);
+    const fresh = sumAnswers(watch.counts.slice(reviewed));
+    watch.fresh = 0;
+    const isExcused = applications.some(
+      (one) => one.isChanging || (!alarm && failedIn(one.excuse(fresh)) < failedIn(fresh) / 2),
+    );
+    // Such seconds do not show what is usual either.
+    if (isExcused && !isReplaced && failedIn(fresh) > 0) watch.counts = watch.counts.slice(0, reviewed);
+    if (isReplaced || isExcused || state.now - watch.failedAt > ALARM_MS) watch.own = 0;
+    if (!isMostlyFailing(watch.counts, watch.own, alarm !== undefined)) continue;
+    failing.push(alarm ?? { domain, release, bystanders: applications.at(-1)?.bystanders });
+  }
+  const published = failing.slice(0, MAX_FAILING_DOMAINS);
+  if (sameValue(published, requests.failing)) return;
+  requests.failing = published;
+  publishHost(state);
+}
