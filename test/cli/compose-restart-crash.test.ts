@@ -3,11 +3,16 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
-import { startFakeAgent, task } from './fake-agent.ts';
+import { service, startFakeAgent, task } from './fake-agent.ts';
 import { createHost, endAll, on, startAgent } from './hosts.ts';
 import { shoal } from './run.ts';
 
 afterAll(endAll);
+
+const answersFor = (info = service()) => ({
+  'GET /services': () => [info],
+  'GET /services/:service': () => ({ ...info, spec: { TaskTemplate: { ContainerSpec: {} } } }),
+});
 
 it.concurrent.each(['compose restart', 'restart shop'])(
   '`%s` fails for a task that keeps crashing, but not for one that recovers or exits with code 0',
@@ -31,16 +36,18 @@ it.concurrent.each(['compose restart', 'restart shop'])(
     for (const [name, text] of Object.entries(edits)) write(name, text);
     const { code, err } = await run(command);
     expect(code).toBe(1);
-    expect(err.match(/^shoal: .*/gm)).toEqual([expect.stringMatching(/shop_broken\.1 has crashed.*code 3/)]);
+    expect(err.match(/^shoal: .*/gm)).toEqual([expect.stringMatching(/shop_broken\.1.*code 3/)]);
+    expect(err.match(/\w+(?= keeps crashing)/g)).toEqual(['shop_broken']);
   },
 );
 
 it('a restart fails if the task keeps crashing on another host', async () => {
   const looks = [task(), task({ containerId: 'new' })];
-  let crashes = 0;
-  const moved = () => task({ hostId: 'other', lastExit: { at: `${crashes++}`, text: 'exited with code 3' } });
+  const moved = () => task({ hostId: 'other', state: 'failed', exitCode: null });
+  const crashing = { kind: 'crashing', weight: 'delays', text: 'it crashes', subject: { type: 'service' } };
+  const outcome = { ...service().outcome!, problems: [crashing as never] };
   const agent = await startFakeAgent({
-    'GET /services': () => [],
+    ...answersFor(service({ outcome })),
     'POST /tasks/:task/restart': () => ({}),
     'GET /tasks': () => [looks.shift() ?? moved()],
   });
@@ -55,7 +62,7 @@ it('restart waits for the new container of each task before it restarts the next
     ['shop_web.2', 'a2'],
   ]);
   const said: string[] = [];
-  const agent = await startFakeAgent({ 'GET /services': () => [] });
+  const agent = await startFakeAgent(answersFor());
   onTestFinished(agent.close);
   agent.answers['POST /tasks/:task/restart'] = ({ path }) => {
     const name = path.split('/')[2] ?? '';

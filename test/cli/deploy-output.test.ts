@@ -108,18 +108,18 @@ it('prints all notes of an agent that marks none as information', async () => {
   expect((await deploy()).err).toContain(`note: ${WARNING}\nnote: ${INFO}\n`);
 });
 
-it('a deploy that times out prints its progress before its verdict', async () => {
+it('a deploy that times out replays no progress', async () => {
   answer(['pulling']);
   const { code, err } = await deploy('--timeout', '25s');
   const [before = '', verdict] = err.split('shoal: not all tasks are running');
-  expect([code, detailsIn(before), verdict]).toEqual([1, [PROGRESS], expect.any(String)]);
+  expect([code, detailsIn(before), verdict]).toEqual([1, [], expect.any(String)]);
 });
 
-it('a task that fails prints the progress that led up to it, even if it recovers', async () => {
+it('a task that fails is printed without the progress before it, even if it recovers', async () => {
   answer(['pulling', 'pulling', 'unhealthy', 'running']);
   const { err } = await deploy();
   const [before = '', after] = err.split('shop_proxy.1 on alpha: unhealthy');
-  expect([detailsIn(before), after]).toEqual([[PROGRESS], expect.any(String)]);
+  expect([detailsIn(before), after]).toEqual([[], expect.any(String)]);
 });
 
 it('a refused deploy prints only the notes that need action', async () => {

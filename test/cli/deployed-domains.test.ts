@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
 import type { Context } from '../../cli/connection/context.ts';
-import { domainsAnswer } from '../../cli/follow/domains/deployed.ts';
+import { untilDeployServed } from '../../cli/follow/domains/wait.ts';
 import { selfSigned } from '../self-signed.ts';
 import { refuse, startFakeAgent } from './fake-agent.ts';
 import { shoal } from './run.ts';
@@ -13,30 +13,36 @@ import { shoal } from './run.ts';
 const folder = mkdtempSync(join(tmpdir(), 'shoal-deployed-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-const waiting = { name: 'a.test', state: 'waiting', hosts: [], faults: [], pointsHere: true };
+const waiting = {
+  name: 'a.test',
+  state: 'waiting',
+  hosts: [],
+  faults: [],
+  pointsHere: true,
+  routes: [{ service: 'shop_web' }],
+};
 const ready = { ...waiting, state: 'ready', hosts: ['alpha'] };
 
 it.each([
-  ['waits for a certificate', {}, [waiting, waiting, ready], 0, /^$/],
-  ['fails if the CA refuses', {}, [waiting, { ...waiting, state: 'failed' }], 1, /cannot reach a.test/],
-  ['ignores a name that points elsewhere', {}, [{ ...waiting, pointsHere: false }], 0, /^$/],
-  ['ignores a name that the silent host may serve', {}, [{ ...waiting, certificate: {} }], 0, /^$/],
-  ['fails if the application rejects the name', { faults: ['status 400'] }, [], 1, /status 400/],
-  ['ignores services that it has left out', { service: 'other', faults: ['status 400'] }, [], 0, /^$/],
-])('while a host is unreachable, even an unchanged deploy %s', async (_, more, looks, code, said) => {
-  const visit = { service: 'shop_web', name: 'a.test', faults: [], ...more };
+  ['waits for a certificate', [waiting, waiting, ready], 0, /^$/],
+  ['fails if the CA refuses', [waiting, { ...waiting, state: 'failed' }], 1, /cannot reach a.test/],
+  ['ignores a name that points elsewhere', [{ ...waiting, pointsHere: false }], 0, /^$/],
+  ['ignores a name that the silent host may serve', [{ ...waiting, certificate: {} }], 0, /^$/],
+  ['ignores services that it has left out', [{ ...waiting, routes: [{ service: 'other' }] }], 0, /^$/],
+])('while a host is unreachable, even an unchanged deploy %s', async (_, looks, code, said) => {
   const told: string[] = [];
   const context = {
-    call: async (route: string) => ({
-      data: [route === 'GET /domains' ? looks.shift() : visit],
+    call: async () => ({
+      data: [looks.shift()],
       freshness: { silent: ['beta'] },
     }),
     tell: (line: string) => told.push(line),
     io: { env: {}, stdout: {}, stderr: { write: () => true } },
   } as unknown as Context;
   const results = [{ service: 'shop_web', result: 'unchanged' as const }];
-  expect(await domainsAnswer(context, 'shop', results)).toBe(code === 0);
-  expect(told.join()).toMatch(said);
+  const failure = await untilDeployServed(context, results);
+  expect(failure).toHaveLength(code);
+  expect([...told, ...failure].join()).toMatch(said);
   expect(looks).toEqual([]);
 });
 

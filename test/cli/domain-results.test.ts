@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { type Answers, startFakeAgent } from './fake-agent.ts';
+import { type Answers, service as serviceInfo, startFakeAgent } from './fake-agent.ts';
 import { shoal } from './run.ts';
 
 const FILE = 'services: {web: {image: web, labels: {shoal.host: a.test}}}';
@@ -21,6 +21,9 @@ async function run(line: string, answers: Answers) {
   const agent = await startFakeAgent({
     'POST /deploy': () => [{ service: 'shop_web', id: 's1', result: 'created', changed: [] }],
     'POST /services/:service/expose': () => ({ service: 'shop_web', routes: ['a.test'] }),
+    'GET /services': () => [serviceInfo()],
+    'GET /services/:service': () => ({ ...serviceInfo(), spec: { TaskTemplate: { ContainerSpec: {} } } }),
+    'GET /tasks': () => [],
     ...answers,
   });
   onTestFinished(agent.close);

@@ -162,7 +162,9 @@ it('a deploy says that its new domain does not answer yet', async () => {
     image: 'web',
     command: 'sleep 1000',
     healthcheck: { test: 'true', interval: '1s' },
+    network_mode: 'host',
     labels: { 'shoal.host': 'late.test' },
+    'x-shoal': { watch_requests: false },
   };
   const file = saved(JSON.stringify({ services: { web } }), 'late.yml');
   expect((await on(host, 'deploy', '-f', file, 'late')).err).toContain(

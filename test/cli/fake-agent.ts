@@ -56,6 +56,7 @@ export const service = (over: Partial<ServiceInfo> = {}): ServiceInfo => ({
   conflict: null,
   update: null,
   message: null,
+  outcome: { state: 'good', awaited: null, domains: [], problems: [], findings: [] },
   ...over,
 });
 

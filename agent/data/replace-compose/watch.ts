@@ -1,4 +1,5 @@
 /** Waits until the tasks that replace a Compose project, or those of a drill, run. */
+
 import type { LogLine } from '../../../protocol/base/contract/api.ts';
 import type { Wanted } from '../../../protocol/base/contract/results.ts';
 import type { State } from '../../../protocol/base/state.ts';
@@ -9,6 +10,7 @@ import { rowsOf, taskText } from '../../../protocol/base/wait/wait-rows.ts';
 import { createWait, type Look, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
 import { serviceInfo } from '../../../protocol/views/queries/services.ts';
 import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { withOutcome } from '../../../protocol/views/release/outcome.ts';
 import { delay } from '../../base/waiting.ts';
 import type { Report } from '../../between/operations/operation.ts';
 import { type Watching, withActivity } from '../../features/gather/activity.ts';
@@ -26,7 +28,7 @@ function look(state: State, wanted: readonly Wanted[]): Look {
   const services = wanted.flatMap(({ result }) => state.services.get(result.id) ?? []);
   return {
     ageOf: (time) => Date.now() - Date.parse(time),
-    services: services.map((service) => serviceInfo(state, service)),
+    services: services.map((service) => withOutcome(state, serviceInfo(state, service))),
     tasks: services.flatMap((service) => tasksOf(state, service)),
   };
 }
@@ -98,7 +100,7 @@ async function watch(
   see: (standings: Standing[]) => void,
 ): Promise<void> {
   // The project can only come back now, so a health check is not proof enough.
-  const judgeNow = createWait(wanted, { watchesAll: true, ...limits });
+  const judgeNow = createWait(wanted, { watchesAll: true, domains: [], ...limits });
   const start = performance.now();
   let last: string | undefined;
   for (;;) {

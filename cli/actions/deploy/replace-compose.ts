@@ -5,15 +5,14 @@ import type { Replacement, ReplaceRequest } from '../../../protocol/base/contrac
 import { EXIT } from '../../base/failure.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
 import { untilDeployProtected } from '../../follow/domains/access-rules.ts';
-import { type Deployed, domainsAnswer } from '../../follow/domains/deployed.ts';
+import { type Deployed, untilDeployServed } from '../../follow/domains/wait.ts';
 import { tellFindings } from '../../follow/findings.ts';
 import { showOperation } from '../../follow/operation.ts';
 import { resultTable } from '../../follow/results.ts';
-import { monitorQuery } from '../../follow/wait/settle.ts';
+import { awaitOutcome, endWith, monitorQuery } from '../../follow/wait/settle.ts';
 import { storeFile, watchBackups } from './apply.ts';
 import { planText } from './dry-run.ts';
 import type { Deploy, DeployBody, DeployOptions } from './request.ts';
-import { tellServerErrors } from './server-errors.ts';
 
 const anonymousLines = ({ unnamed }: Replacement, verb: string): string[] =>
   unnamed.map(
@@ -60,15 +59,23 @@ async function showReplacement(
 /** The agent applies and follows a replacement itself, since it restarts Compose after a failure. So the file is stored at the end. */
 export async function replaceCompose(deploy: Deploy, body: DeployBody): Promise<number> {
   const { context, loaded, options } = deploy;
-  const { stack, services } = body;
+  const { services } = body;
   const untilTried = await watchBackups(deploy);
   const request = { ...body, timeoutMs: options.timeout, ...monitorQuery(options), dryRun: options.dryRun };
   await showReplacement(context, request, options);
   if (options.dryRun) return EXIT.done;
   if (options.detach) return untilDeployProtected(context, services);
   tellFindings(context, await storeFile(deploy, loaded.merged(services)));
-  const created = services.map(({ Name }): Deployed => ({ service: Name, result: 'created' }));
-  const isReached = await domainsAnswer(context, stack, created, options.timeout);
-  await tellServerErrors(context, stack);
-  return (await untilDeployProtected(context, services)) || (isReached ? untilTried() : EXIT.failed);
+  const names = services.map(({ Name }) => Name);
+  const created = names.map((service): Deployed => ({ service, result: 'created' }));
+  const { failure } = await awaitOutcome(context, names, {
+    timeoutMs: options.timeout,
+    domains: 'all',
+    tasks: [],
+  });
+  const code = endWith(
+    context,
+    failure.length > 0 ? failure : await untilDeployServed(context, created, options.timeout),
+  );
+  return (await untilDeployProtected(context, services)) || code || untilTried();
 }

@@ -64,7 +64,8 @@ export async function restoreStack(context: Context, stack: string, options: Sta
   if (!context.json) tellFreshness(context, answer.freshness);
   const isShort = resume && !hasMissing(data.items) && tellKept(context, stack, data.items, options);
   const hasFailed = hasMissing(data.items) || isShort;
-  if (!hasFailed && !dryRun && !detach) return settle(context, services, options, { ...answer, data });
+  if (!hasFailed && !dryRun && !detach)
+    return settle(context, services, { ...options, scope: { domains: [] } }, { ...answer, data });
   if (context.json) sayJson(context, { ...answer, data, dryRun });
   return hasFailed ? EXIT.failed : EXIT.done;
 }

@@ -56,7 +56,9 @@ export function checkIdle(
   services: ServiceInfo[],
   tasks: TaskInfo[],
 ): void {
-  for (const service of services.filter(({ stopped }) => !stopped)) {
+  for (const service of services.filter(
+    ({ stopped, isWithdrawn, name }) => !stopped && (!isWithdrawn || named.includes(name)),
+  )) {
     const own = tasks.filter(({ serviceId }) => serviceId === service.id);
     const isScheduled = service.schedule !== undefined;
     const hasFailed = !isScheduled && own.some(({ exitCode }) => exitCode);

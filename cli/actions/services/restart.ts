@@ -1,11 +1,10 @@
 /** Restarts running tasks, in the order of `depends_on`. */
 import type { Envelope, ServiceInfo, TaskInfo } from '../../../protocol/base/contract/api.ts';
 import { CommandError, EXIT, UsageError } from '../../base/failure.ts';
-import { isRestartable } from '../../base/words/restarting.ts';
+import { isRestartable, RESTART_WATCH } from '../../base/words/restarting.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
 import { untilOldEnded } from '../../follow/wait/old-containers.ts';
-import { monitorRestarted } from '../../follow/wait/restarted.ts';
-import type { WaitOptions } from '../../follow/wait/settle.ts';
+import { awaitOutcome, endWith, type WaitOptions } from '../../follow/wait/settle.ts';
 import { beginRestart, restartInTurn } from '../tasks/restart.ts';
 import { type Checkout, checkEdited, checkIdle } from './restart-checks.ts';
 import { startAll } from './start.ts';
@@ -85,6 +84,18 @@ async function restartDetached(
   return EXIT.done;
 }
 
+async function followRestarted(
+  context: Context,
+  restarted: Envelope<TaskInfo[]>,
+  before: ServiceInfo[],
+): Promise<number> {
+  const ids = restarted.data.map(({ serviceId }) => serviceId);
+  const tasks = restarted.data.map(({ name }) => name);
+  const { failure, keys } = await awaitOutcome(context, ids, { ...RESTART_WATCH, tasks, before });
+  if (context.json) sayJson(context, { ...restarted, converged: failure.length === 0, ...keys });
+  return endWith(context, failure);
+}
+
 export async function restartAll(context: Context, target: Target, options: RestartOptions): Promise<number> {
   const { names, services, tasks } = await choose(context, target, options);
   if (!options.startsStopped && !tasks.data.some(isRestartable)) {
@@ -97,6 +108,7 @@ export async function restartAll(context: Context, target: Target, options: Rest
   if (options.detach)
     return restartDetached(context, tasks.data.filter(isRestartable), options.keepsContainers);
 
+  const { data: before } = await context.call('GET /services', { query: { outcome: true } });
   const stopped = services.filter((one) => one.stopped && options.startsStopped).map(({ name }) => name);
   const dependencies = services.flatMap(({ stopped, dependsOn = [] }) => (stopped ? [] : dependsOn));
   const first = stopped.filter((name) => dependencies.some(({ service }) => service === name));
@@ -119,7 +131,7 @@ export async function restartAll(context: Context, target: Target, options: Rest
   if (options.awaitsOld) await untilOldEnded(context, replaced);
 
   const lastCode = await startStopped(context, last);
-  if (lastCode === EXIT.done) return monitorRestarted(context, restarted);
+  if (lastCode === EXIT.done) return followRestarted(context, restarted, before);
   if (context.json) sayJson(context, { ...restarted, converged: false });
   return lastCode;
 }

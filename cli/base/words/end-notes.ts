@@ -1,4 +1,4 @@
-/** Says what a command that ends well has not proven: a stopped service, a port that a host cannot open or at which no task listens, a global service without any task, and a job that has not ended. */
+/** Says what a command that ends well has not proven: a stopped service, a port that a host cannot open, a global service without any task, and a job that has not ended. */
 
 import type { Wanted } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
@@ -12,20 +12,28 @@ const isLikeJob = ({ Mode, TaskTemplate, EndpointSpec }: ServiceSpec, { arrived 
     !EndpointSpec?.Ports?.length &&
     !arrived.some(({ hasHealthCheck }) => hasHealthCheck));
 
-export function endNotes(wanted: readonly Wanted[], standings: readonly Standing[]): string[] {
+const ONLY_TASKS =
+  'this agent is older than 0.6, so the command has waited only for the tasks: `shoal status` shows other problems';
+
+/** `isNarrowed`: the command has waited only for some tasks, so it knows nothing about the others. */
+export function endNotes(
+  wanted: readonly Wanted[],
+  standings: readonly Standing[],
+  isNarrowed = false,
+): string[] {
   if (!standings.every(({ isDone }) => isDone)) return [];
-  return standings.flatMap((standing) => {
+  const notes = (isNarrowed ? [] : standings).flatMap((standing) => {
     const { id, name, desired, arrived } = standing;
     const spec = wanted.find(({ result }) => result.id === id)?.spec;
     if (standing.isStopped) return stoppedText(name);
     if (!spec || standing.isScheduled) return [];
     if (standing.shutPorts)
       return standing.shutPorts.map((line) => `${name}: ${line}; stop that program, or choose another port`);
-    if (standing.notListening) return standing.notListening;
     if (desired === 0 && (spec.Mode?.Global ?? spec.Mode?.GlobalJob))
       return `${name} is not running anywhere: it is global, and no active host meets its constraints`;
     return arrived.some(({ state }) => state === 'running') && isLikeJob(spec, standing)
       ? `${name} has not finished, and no service waits for it: check with \`shoal ps ${name}\` that it succeeds`
       : [];
   });
+  return standings.every(({ outcome }) => outcome) ? notes : [...notes, ONLY_TASKS];
 }

@@ -1,5 +1,7 @@
 /** Says how a wait for services has ended, in the words that the command line and the console share. */
+import type { Problem } from '../../../protocol/base/contract/problems.ts';
 import type { TaskInfo } from '../../../protocol/base/contract/services.ts';
+import { problemLine } from '../../../protocol/base/wait/scope.ts';
 import type { Standing } from '../../../protocol/base/wait/standing.ts';
 import { taskText } from '../../../protocol/base/wait/wait-rows.ts';
 
@@ -15,8 +17,10 @@ export function doneText(standings: readonly Standing[]): string {
 
 interface Shortfall {
   what: 'not done' | 'not all tasks are running';
+  /** a line for each problem that `why` does not quote */
+  problems: string[];
   why: string;
-  advice: string | undefined;
+  advice: string;
 }
 
 /** Returns the services that have made a wait fail. */
@@ -25,6 +29,25 @@ export function causesOf(standings: readonly Standing[]): Standing[] {
   const lost = late.filter(({ isLost }) => isLost);
   // Services that were merely on their way say nothing about the cause.
   return lost.length > 0 ? lost : late;
+}
+
+/** Returns the problems that have made a wait fail. Services may share those of a domain. */
+export function problemsOf(standings: readonly Standing[]): Problem[] {
+  const all = causesOf(standings).flatMap(({ problems }) => problems);
+  return [...new Map(all.map((one) => [one.key, one])).values()];
+}
+
+/** Returns the differences from the previous version, and the problems that the command does not answer for. */
+export function warningsOf(standings: readonly Standing[]): string[] {
+  const counted = standings.flatMap(({ problems }) => problems.map(({ key }) => key));
+  const outcomes = standings.flatMap(({ outcome, isReplaced }) => (outcome && !isReplaced ? outcome : []));
+  const lines = outcomes.flatMap(({ problems, findings }) => [
+    ...problems
+      .filter(({ key }) => !counted.includes(key))
+      .map((one) => `${problemLine(one)}; see \`${one.command}\``),
+    ...findings.map(({ text }) => text),
+  ]);
+  return [...new Set(lines)];
 }
 
 /** True if its update has paused, and can be resumed or rolled back. */
@@ -41,7 +64,15 @@ export function shortfallOf(standings: readonly Standing[], stack?: string): Sho
   const what = causes.every(({ running, desired }) => running >= desired)
     ? 'not done'
     : 'not all tasks are running';
-  return { what, why: causes.map(causeLine).join('; '), advice: adviceFor(causes, stack) };
+  const problems = problemsOf(standings)
+    .filter(({ key }) => causes.every(({ fault }) => fault?.key !== key))
+    .map(({ text }) => `problem: ${text}`);
+  return {
+    problems,
+    what,
+    why: [...new Set(causes.map(causeLine))].join('; '),
+    advice: adviceFor(causes, stack),
+  };
 }
 
 const standingLine = ({ name, running, desired, update, progress }: Standing): string =>
@@ -59,6 +90,7 @@ const sum = (standings: readonly Standing[], part: 'running' | 'finished'): numb
 
 /** Logs of CI often show only standard error, so this line repeats why the first task does not run. */
 const causeLine = (standing: Standing): string => {
+  if (standing.fault) return problemLine(standing.fault);
   const told = standing.troubled.find((task) => taskText(task) && !task.isFormer);
   const isSaid = standing.update === 'paused' && standing.progress !== null;
   if (!told || isSaid) return standingLine(standing);
@@ -67,15 +99,15 @@ const causeLine = (standing: Standing): string => {
   return `${standingLine(standing)} (${told.name}: ${why})`;
 };
 
-const adviceFor = (causes: readonly Standing[], stack?: string): string | undefined => {
+const adviceFor = (causes: readonly Standing[], stack?: string): string => {
   const troubled = causes.flatMap((standing) => standing.troubled);
   const over = troubled.find(
     ({ state, exitCode, isFormer }) => state === 'failed' && exitCode !== null && !isFormer,
   );
   const paused = causes.filter(({ update }) => update === 'paused');
   if (causes.some(({ isReplaced }) => isReplaced)) return '`shoal events` shows what has happened';
-  if (causes.some(({ hasFault }) => hasFault))
-    return '`shoal status` shows the problem and what you can do about it';
+  const fault = causes.find((one) => one.fault)?.fault;
+  if (fault) return [`\`${fault.command}\` shows more`, fault.done].filter(Boolean).join('; ');
   if (over)
     return `\`shoal logs ${over.name}\` shows its output, and \`shoal update --force ${over.service}\` runs it again`;
   const left = troubled.find(
@@ -93,7 +125,7 @@ const adviceFor = (causes: readonly Standing[], stack?: string): string | undefi
   if (causes.some(({ wentBack }) => wentBack))
     return 'the previous version is running: repeat this command to try the new one again';
   const [first] = troubled;
-  if (!first) return undefined;
+  if (!first) return `\`shoal ps ${causes.map(({ name }) => name).join(' ')}\` shows how it goes on`;
   const next = first.state === 'unhealthy' ? 'its container was left running' : 'shoal keeps trying';
   return `\`shoal why ${first.name}\` shows the reason; ${next}`;
 };

@@ -12,3 +12,6 @@ export const notRestartedText = ({ name }: TaskInfo): string =>
 
 export const recreatedNote = ({ name, host }: TaskInfo): string =>
   `note: ${name} could not keep its container, so it has a new one on ${host}, without the files outside its volumes`;
+
+/** A program with a broken configuration runs for a moment before it exits, even if it has a health check. */
+export const RESTART_WATCH = { monitorMs: 5_000, watchesAll: true };

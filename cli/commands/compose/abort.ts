@@ -82,7 +82,7 @@ async function untilExit(
   signal: AbortSignal,
 ): Promise<number | null> {
   const { names, codeFrom, needsFailure, timeoutMs } = abort;
-  const judge = createWait(await wantedNow(context, specs), { timeoutMs, monitorMs: 0 });
+  const judge = createWait(await wantedNow(context, specs), { timeoutMs, monitorMs: 0, domains: [] });
   for (let hasStarted = false; ; await sleep(POLL_MS, null, { signal })) {
     const seen = await orLast(look(context), null);
     if (!seen) continue;

@@ -3,11 +3,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Wanted } from '../../../protocol/base/contract/results.ts';
 import { createJobOutput } from '../../../protocol/base/wait/job-output.ts';
+import type { Scope } from '../../../protocol/base/wait/scope.ts';
 import type { Standing } from '../../../protocol/base/wait/standing.ts';
 import { rowsOf } from '../../../protocol/base/wait/wait-rows.ts';
 import { createWait, type Look, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
 import { harmless } from '../../base/output/harmless.ts';
-import { endNotes } from '../../base/words/end-notes.ts';
 import type { Context } from '../../connection/context.ts';
 import { orLast } from './look.ts';
 import type { WaitDisplay } from './wait-display.ts';
@@ -18,7 +18,7 @@ type Answers = Pick<Look, 'services' | 'tasks'>;
 
 export const look = async (context: Context): Promise<Answers> => {
   const [services, tasks] = await Promise.all([
-    context.call('GET /services', {}),
+    context.call('GET /services', { query: { outcome: true } }),
     context.call('GET /tasks', { query: { activity: true } }),
   ]);
   return { services: services.data, tasks: tasks.data };
@@ -36,7 +36,7 @@ const printOutput = async (context: Context, service: string, abandon: AbortSign
 export const waitForServices = async (
   context: Context,
   wanted: readonly Wanted[],
-  limits: WaitLimits,
+  limits: WaitLimits & Scope,
   display: WaitDisplay,
 ): Promise<Standing[]> => {
   const judgeNow = createWait(wanted, limits);
@@ -55,7 +55,7 @@ export const waitForServices = async (
       if (isOver) {
         const overAt = performance.now();
         while (jobs.isAwaited(performance.now() - overAt)) await sleep(POLL_MS);
-        for (const note of [...jobs.notes(), ...endNotes(wanted, standings)]) display.print(`note: ${note}`);
+        for (const note of jobs.notes()) display.print(`note: ${note}`);
         return standings;
       }
       display.show(standings.flatMap(rowsOf));

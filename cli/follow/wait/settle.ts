@@ -2,15 +2,16 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Envelope } from '../../../protocol/base/contract/api.ts';
 import type { Wanted } from '../../../protocol/base/contract/results.ts';
-import type { Standing } from '../../../protocol/base/wait/standing.ts';
+import type { Scope } from '../../../protocol/base/wait/scope.ts';
+import { type Standing, wantedAsItIs } from '../../../protocol/base/wait/standing.ts';
 import { shownState, taskText } from '../../../protocol/base/wait/wait-rows.ts';
-import { DEFAULT_TIMEOUT_MS } from '../../../protocol/base/wait/waiting.ts';
+import { DEFAULT_TIMEOUT_MS, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
 import { EXIT } from '../../base/failure.ts';
 import { oneLine, span } from '../../base/output/output.ts';
 import { parseMillis } from '../../base/text/duration.ts';
-import { causesOf, doneText, shortfallOf } from '../../base/words/end-words.ts';
+import { endNotes } from '../../base/words/end-notes.ts';
+import { causesOf, doneText, problemsOf, shortfallOf, warningsOf } from '../../base/words/end-words.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
-import type { Details } from '../../connection/details.ts';
 import { taskTable } from '../task-table.ts';
 import { waitForServices } from './converge.ts';
 import { detachable } from './detachable.ts';
@@ -30,10 +31,11 @@ export interface ReleaseOptions {
 }
 
 interface SettleOptions extends ReleaseOptions {
-  /** holds back the progress lines of a wait that goes well */
-  details?: Details;
-  /** a last check once all tasks run, which itself says why it fails */
-  verify?: () => Promise<boolean>;
+  scope?: Scope;
+  /** hides the progress lines of a wait that goes well */
+  isQuiet?: boolean;
+  /** runs after the wait and before its last words; returns why the command fails all the same, or nothing */
+  finish?: (isDone: boolean, standings: Standing[]) => Promise<string[]>;
 }
 
 /** How to take back a deploy that has failed. */
@@ -82,54 +84,68 @@ export const monitorQuery = ({ monitor }: ReleaseOptions): { monitorMs?: number 
   monitorMs: monitor === undefined ? undefined : Math.round(monitor),
 });
 
-const sayEnd = (
-  context: Context,
-  standings: readonly Standing[],
-  isDone: boolean,
-  waitedMs: number,
-  stack?: string,
-): void => {
-  if (isDone) {
-    context.say(context.style.good(doneText(standings)));
-    return;
-  }
-  const late = standings.filter((standing) => !standing.isDone);
-  const troubled = late.flatMap((standing) => standing.troubled);
-  const shown = troubled.map((task) => ({ ...task, state: shownState(task), message: taskText(task) }));
-  if (shown.length > 0) context.say(taskTable(shown, context));
-  const { what, why, advice } = shortfallOf(standings, stack);
-  context.tell(`shoal: ${what} after ${span(waitedMs)}: ${oneLine(why)}`);
-  if (advice) context.tell(advice);
-};
-
-const wait = async (context: Context, wanted: Wanted[], { timeout, monitor, details }: SettleOptions) => {
-  const limits = { timeoutMs: timeout, monitorMs: monitor };
+async function wait(context: Context, wanted: Wanted[], limits: WaitLimits & Scope, isQuiet = false) {
   const start = performance.now();
   const standings = await detachable(context, (progress) =>
-    waitForServices(context, wanted, limits, createWaitDisplay(context, progress, details)),
+    waitForServices(context, wanted, limits, createWaitDisplay(context, progress, isQuiet)),
   );
-  const isDone = standings.every((standing) => standing.isDone);
-  if (!isDone) details?.release();
-  return { standings, isDone, waitedMs: performance.now() - start };
-};
+  for (const note of endNotes(wanted, standings, limits.tasks !== undefined)) context.tell(`note: ${note}`);
+  for (const warning of warningsOf(standings)) context.tell(`warning: ${oneLine(warning)}`);
+  return { standings, isDone: standings.every(({ isDone }) => isDone), waitedMs: performance.now() - start };
+}
+
+/** The problems of `shoal status`, then the reason and the next command. */
+function failureLines(standings: Standing[], waitedMs: number, stack?: string): string[] {
+  const { problems, what, why, advice } = shortfallOf(standings, stack);
+  return [...problems, `shoal: ${what} after ${span(waitedMs)}: ${why}`, advice].map(oneLine);
+}
+
+/** The keys of `--json`. */
+function outcomeKeys(standings: readonly Standing[]) {
+  const problems = problemsOf(standings);
+  const differences = standings.flatMap(({ outcome }) => outcome?.findings ?? []);
+  return { ...(problems.length > 0 && { problems }), ...(differences.length > 0 && { differences }) };
+}
+
+/** Waits for the outcome of services whose version the command has not changed. `failure` has its last lines, if it fails. */
+export async function awaitOutcome(context: Context, names: readonly string[], limits: WaitLimits & Scope) {
+  const answers = await Promise.all(
+    [...new Set(names)].map((service) => context.call('GET /services/:service', { params: { service } })),
+  );
+  const wanted = answers.map(({ data }) => wantedAsItIs(data));
+  const { standings, isDone, waitedMs } = await wait(context, wanted, limits, true);
+  return { failure: isDone ? [] : failureLines(standings, waitedMs), keys: outcomeKeys(standings) };
+}
+
+/** Prints the last lines of a command, and returns its exit code. */
+export function endWith(context: Context, failure: readonly string[]): number {
+  for (const line of failure) context.tell(line);
+  return failure.length === 0 ? EXIT.done : EXIT.failed;
+}
 
 /**
- * Waits as long as `waitOptions` says and returns the exit code. With --json it prints the agent's answer to the command
+ * Waits as long as the options say and returns the exit code. With --json it prints the agent's answer to the command
  * together with the outcome.
  */
 export const settle = async (
   context: Context,
   wanted: Wanted[],
-  waitOptions: SettleOptions,
+  { timeout, monitor, scope, isQuiet, finish }: SettleOptions,
   envelope: Envelope<unknown>,
   wayBack?: (causes: Standing[]) => Promise<WayBack | null>,
 ): Promise<number> => {
-  const { standings, isDone, waitedMs } = await wait(context, wanted, waitOptions);
+  const limits = { timeoutMs: timeout, monitorMs: monitor, ...scope };
+  const { standings, isDone, waitedMs } = await wait(context, wanted, limits, isQuiet);
   const tasks = standings.flatMap(({ troubled }) => troubled);
-  const back = isDone ? null : await wayBack?.(causesOf(standings));
-  if (!context.json) sayEnd(context, standings, isDone, waitedMs, back?.name);
-  const converged = isDone && ((await waitOptions.verify?.()) ?? true);
-  if (context.json) sayJson(context, { ...envelope, converged, tasks });
-  if (back) context.tell(back.lines.join('\n'));
-  return converged ? EXIT.done : EXIT.failed;
+  const shown = tasks.map((task) => ({ ...task, state: shownState(task), message: taskText(task) }));
+  if (!context.json && isDone) context.say(context.style.good(doneText(standings)));
+  if (!context.json && shown.length > 0) context.say(taskTable(shown, context));
+  const failure = (await finish?.(isDone, standings)) ?? [];
+  if (!isDone) {
+    const back = await wayBack?.(causesOf(standings));
+    failure.push(...failureLines(standings, waitedMs, back?.name), ...(back?.lines ?? []));
+  }
+  if (context.json)
+    sayJson(context, { ...envelope, converged: failure.length === 0, tasks, ...outcomeKeys(standings) });
+  return endWith(context, failure);
 };

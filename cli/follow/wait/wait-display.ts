@@ -4,7 +4,6 @@ import { createStyle, oneLine } from '../../base/output/output.ts';
 import { isLive, type Progress } from '../../base/output/progress.ts';
 import { table } from '../../base/output/table.ts';
 import type { Context } from '../../connection/context.ts';
-import type { Details } from '../../connection/details.ts';
 
 export interface WaitDisplay {
   show(rows: readonly WaitRow[]): void;
@@ -16,7 +15,7 @@ export interface WaitDisplay {
 const QUIET_MS = 5_000;
 /** Shortest time between two plain lines of a row that differ only in their detail. */
 const DETAIL_MS = 5_000;
-/** Time between two lines that show that a wait is still going on, while its plain lines are held back. */
+/** Time between two lines that show that a wait is still going on, while its plain lines are hidden. */
 const REMINDER_MS = 30_000;
 /** The parts of a failure's line that change with each restart. */
 const COUNTERS = /\d+ failures|starts again in [\d.]+/g;
@@ -88,15 +87,15 @@ export function reminders(): (now: number, rows: readonly WaitRow[]) => string[]
   };
 }
 
-/** With `details`, the plain lines are held back until a task fails. */
-export function createWaitDisplay(context: Context, progress: Progress, details?: Details): WaitDisplay {
+/** With `isQuiet`, plain lines begin only when a task fails. */
+export function createWaitDisplay(context: Context, progress: Progress, isQuiet = false): WaitDisplay {
   const due = plainLines();
   const dueReminders = reminders();
+  let isHiding = isQuiet;
   const showPlain = (rows: readonly WaitRow[]): void => {
     const now = performance.now();
-    if (rows.some(({ kind }) => kind === 'failure')) details?.release();
-    for (const line of due(now, rows)) (details ?? context).tell(line);
-    if (details?.isHolding()) for (const line of dueReminders(now, rows)) context.tell(line);
+    if (rows.some(({ kind }) => kind === 'failure')) isHiding = false;
+    for (const line of isHiding ? dueReminders(now, rows) : due(now, rows)) context.tell(line);
   };
   return {
     show(rows) {

@@ -176,9 +176,9 @@ export interface Routes
     out: DeployPlan[];
   };
   /** Lists all services, or those of one stack. */
-  'GET /services': { query: { stack?: string }; out: ServiceInfo[] };
+  'GET /services': { query: { stack?: string; outcome?: boolean }; out: ServiceInfo[] };
   /** Returns one service with its specification and tasks, by name or id. */
-  'GET /services/:service': { out: ServiceDetail };
+  'GET /services/:service': { query: { outcome?: boolean }; out: ServiceDetail };
   /** Sets the number of replicas. `notes` are remarks for the operator, as after a deploy. With `version`, the change is refused if the service has changed since the client read that version. */
   'POST /services/:service/scale': {
     body: { replicas: number; version?: number };

@@ -92,7 +92,7 @@ export interface DomainInfo {
   notes?: string[];
 }
 
-export interface VisitInfo {
+interface VisitInfo {
   service: string;
   /** one of its domains */
   name: string;

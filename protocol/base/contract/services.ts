@@ -1,8 +1,10 @@
 /** Answers of the API about services and their tasks. */
 
 import type { HostId } from '../identity.ts';
+import type { Finding } from './findings.ts';
 import type { Reserved } from './hosts.ts';
 import type { RunOutcome } from './jobs.ts';
+import type { Problem } from './problems.ts';
 import type { ServiceSpec } from './spec.ts';
 
 export interface ServiceInfo {
@@ -54,6 +56,10 @@ export interface ServiceInfo {
   keepsCrashing?: string;
   /** only if tasks without a check have refused connections at its ports since their start, 45 s ago or more: one line that says so */
   notListening?: string;
+  /** only on request: whether its wanted version is good; absent before 0.6 */
+  outcome?: Outcome;
+  /** only for a failed job whose release was rolled back; `desired` is 0 */
+  isWithdrawn?: true;
   /** only after `shoal stop`: `stopping` until the live hosts have ended its tasks; `desired` is 0 */
   stopped?: 'stopping' | 'stopped';
   /** only with `stopped`: `shoal compose rm` has removed its containers */
@@ -72,6 +78,25 @@ export interface ServiceInfo {
   lastResult?: RunOutcome | null;
   /** first task that does not run as wanted, and why; null if all do or nothing is known yet */
   message: string | null;
+}
+
+/** What a problem means for a version. One that `delays` it may still heal, so a command waits until its timeout. */
+export type Weight = 'fails' | 'delays' | 'warns';
+
+export interface WeighedProblem extends Problem {
+  weight: Weight;
+}
+
+export interface Outcome {
+  state: 'waiting' | 'good' | 'bad';
+  /** what shoal has yet to find out about tasks that run; null: nothing */
+  awaited: string | null;
+  /** the names whose problems concern it */
+  domains: string[];
+  /** those of `GET /status` that concern the version or its domains */
+  problems: WeighedProblem[];
+  /** how it differs from the previous version */
+  findings: Finding[];
 }
 
 export interface ServiceDetail extends ServiceInfo {

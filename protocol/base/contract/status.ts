@@ -24,6 +24,8 @@ export interface TrialStatus {
 export interface StatusInfo {
   /** true if there is no problem; risks do not count */
   isWell: boolean;
+  /** only if the outcome of a service is `bad`; absent before 0.6 */
+  hasBadRelease?: true;
   /** the critical ones first */
   troubles: Problem[];
   risks: Risk[];

@@ -1,5 +1,7 @@
-/** Judges from the API's answers whether a deployed service runs as its command has asked. */
-import type { DeployResult, ServiceInfo, TaskInfo } from '../contract/api.ts';
+/** Tells from the API's answers how far the tasks of a command's release have come. The outcome says whether they work. */
+
+import type { DeployResult, ServiceDetail, ServiceInfo, TaskInfo } from '../contract/api.ts';
+import type { Problem } from '../contract/problems.ts';
 import type { Wanted } from '../contract/results.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 
@@ -35,10 +37,13 @@ export interface Standing {
   hasOutput: boolean;
   /** the published ports that other programs have */
   shutPorts?: string[] | undefined;
-  notListening?: string | undefined;
   isStopped?: boolean;
-  /** its tasks run, but they keep crashing or fail requests */
-  hasFault?: boolean;
+  /** absent with an agent of 0.5 */
+  outcome?: ServiceInfo['outcome'];
+  /** the problems of the outcome that the command answers for */
+  problems: Problem[];
+  /** the one that holds the service back although its tasks run */
+  fault?: Problem | undefined;
 }
 
 /** Changes of these field groups make a new version of a service. */
@@ -47,7 +52,7 @@ const NEW_VERSION = new Set(['TaskTemplate', 'HostPorts']);
 export const makesVersion = (groups: readonly string[]): boolean =>
   groups.some((one) => NEW_VERSION.has(one));
 
-const isSettled = ({ state }: TaskInfo): boolean => state === 'running' || state === 'finished';
+export const isSettled = ({ state }: TaskInfo): boolean => state === 'running' || state === 'finished';
 
 /**
  * Judges one service. A service that the agent does not list yet, or only in an earlier release, runs nothing.
@@ -62,7 +67,7 @@ export const judge = (
   const [asked, known] = [result.release ?? listed?.release ?? '', listed?.release ?? result.release ?? ''];
   const service = known < asked ? undefined : listed;
   const isScheduled = service?.schedule !== undefined;
-  const awaited = isScheduled ? undefined : service;
+  const awaited = isScheduled || service?.isWithdrawn ? undefined : service;
   // Do not wait for old tasks that are still stopping.
   const own = tasks.filter(({ serviceId, state }) => awaited?.id === serviceId && state !== 'stopping');
   const { running = 0, desired = 0, update = null, progress = null } = awaited ?? {};
@@ -81,7 +86,11 @@ export const judge = (
     state === 'failed' &&
     !isFormer &&
     (typeof exitCode === 'number' || spec.TaskTemplate.RestartPolicy?.Condition === 'none');
-  const isLost = isReplaced || update === 'paused' || (wentBack && update === null) || troubled.some(isOver);
+  // A task that has gone back to its previous version gets the time to start, so that the command can say what runs.
+  const isReturning =
+    progress === null && running < desired && own.length > 0 && own.every(({ state }) => state !== 'failed');
+  const hasStopped = update === 'paused' && !isReturning;
+  const isLost = isReplaced || hasStopped || (wentBack && update === null) || troubled.some(isOver);
   const hasFormer = own.some(({ state, isFormer }) => state === 'running' && isFormer);
   const isComplete =
     update === null && troubled.length + jobs.length === 0 && running >= desired && !hasFormer;
@@ -92,7 +101,8 @@ export const judge = (
     hasOutput: service?.isAwaited === true && hasBegun && !isReplaced,
     name: service?.name ?? result.service,
     ...(service?.shutPorts && { shutPorts: service.shutPorts }),
-    ...(service?.notListening && { notListening: service.notListening }),
+    outcome: service?.outcome,
+    problems: [],
     ...(service?.stopped && { isStopped: true }),
     running,
     desired,
@@ -124,3 +134,9 @@ export const wantedOf = (specs: readonly ServiceSpec[], results: readonly Deploy
     const result = results.find(({ service, result }) => service === spec.Name && result !== 'removed');
     return result ? [{ result, spec }] : [];
   });
+
+/** For a command that waits for a service without changing it. */
+export const wantedAsItIs = ({ id, name, spec }: ServiceDetail): Wanted => ({
+  result: { id, service: name, result: 'unchanged', changed: [] },
+  spec,
+});

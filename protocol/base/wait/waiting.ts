@@ -4,8 +4,7 @@ import type { ServiceInfo, TaskInfo } from '../contract/api.ts';
 import type { Wanted } from '../contract/results.ts';
 import { fromNanos } from '../time.ts';
 import { hasChange } from '../words/older.ts';
-import { crashesAlone, isFreeWatch } from './crashes.ts';
-import { withReleaseFaults } from './release-faults.ts';
+import { isCrash, narrowed, type Scope, withOutcomes } from './scope.ts';
 import { judge, makesVersion, type Standing } from './standing.ts';
 
 export const DEFAULT_TIMEOUT_MS = 60_000;
@@ -42,18 +41,34 @@ interface Verdict {
  */
 export function createWait(
   wanted: readonly Wanted[],
-  limits: WaitLimits,
+  limits: WaitLimits & Scope,
 ): (now: number, look: Look | null) => Verdict {
   const watch = createWatch(limits);
-  const isChanged = wanted.some(({ result }) => result.result !== 'unchanged');
+  const changed = wanted.filter(({ result }) => result.result !== 'unchanged');
   const known = new Set<string>();
   const started = new Set<string>();
   const forward = new Set<string>();
   const isProgress = createProgressCheck();
   const isStarting = createStartCheck(wanted);
+  const hasNoUpdate = ({ id }: Standing): boolean =>
+    limits.tasks !== undefined ||
+    changed.some(({ result }) => result.id === id && result.result === 'created');
+  // Beside other new services, one may crash only until its database is ready.
+  const isInLoop = (all: Standing[]): boolean => {
+    const late = all.filter(({ isDone }) => !isDone);
+    return (
+      changed.length <= 1 &&
+      late.length > 0 &&
+      late.every((one) => hasNoUpdate(one) && (limits.tasks ? hasCrashedAgain(one) : hasUsedItsTries(one)))
+    );
+  };
   const standingOf = (now: number, look: Look, one: Wanted): Standing => {
-    const service = look.services.find(({ id }) => id === one.result.id);
-    const standing = judge(one, service, look.tasks, forward.has(one.result.id));
+    const listed = look.services.find(({ id }) => id === one.result.id);
+    const { service, tasks } =
+      listed && limits.tasks
+        ? narrowed(listed, look.tasks, limits.tasks)
+        : { service: listed, tasks: look.tasks };
+    const standing = judge(one, service, tasks, forward.has(one.result.id));
     if (!service) return known.has(one.result.id) ? { ...standing, ...REMOVED } : standing;
     known.add(service.id);
     if (!service.stopped) started.add(service.id);
@@ -66,29 +81,48 @@ export function createWait(
   let lastAt: number | undefined;
   let completeAt: number | undefined;
   let spentMs = 0;
+  let { before } = limits;
   return (now, look) => {
+    before ??= look?.services;
     standings = look
-      ? withReleaseFaults(
+      ? withOutcomes(
           wanted.map((one) => standingOf(now, look, one)),
           wanted,
-          look.services,
+          { ...limits, before },
         )
       : standings.map((standing) => ({ ...standing, ...UNANSWERED }));
     const isMoving = [isProgress, isStarting].map((check) => check(now, standings)).includes(true);
     if (isMoving && limits.timeoutMs === undefined) spentMs = 0;
-    else if (!standings.some((one) => isFreeWatch(wanted, one))) spentMs += now - (lastAt ?? now);
+    else if (!standings.some((one) => isFreeWatch(one, hasNoUpdate(one)))) spentMs += now - (lastAt ?? now);
     lastAt = now;
     const isDone = standings.every((one) => one.isDone);
     const isComplete = standings.every((one) => one.isDone || (one.isWatched && one.update === null));
     completeAt = isComplete ? (completeAt ?? now) : undefined;
-    const isStable = isDone && (!isChanged || now - (completeAt ?? now) >= SETTLE_MS);
+    const isStable = isDone && (changed.length === 0 || now - (completeAt ?? now) >= SETTLE_MS);
     const isSpent = spentMs >= (limits.timeoutMs ?? DEFAULT_TIMEOUT_MS);
     // A watch that is under way may still end well, unless another service is missing too.
     const mayEndWell = spentMs > 0 && !isDone && standings.every((one) => one.isDone || one.isWatched);
-    const isHopeless = limits.timeoutMs === undefined && crashesAlone(wanted, standings);
+    const isHopeless = limits.timeoutMs === undefined && isInLoop(standings);
     const isLate = (isSpent && !mayEndWell) || isHopeless;
     return { standings, isOver: isStable || isLate || standings.some(({ isLost }) => isLost) };
   };
+}
+
+/** A first deploy has no update that could stop, so its wait gives up on a task after this many restarts. */
+const MAX_RESTARTS = 5;
+
+const hasUsedItsTries = ({ troubled }: Standing): boolean =>
+  troubled.some(({ state, restarts = 0 }) => state === 'failed' && restarts >= MAX_RESTARTS);
+
+const hasCrashedAgain = ({ troubled, problems }: Standing): boolean =>
+  problems.some(isCrash) && troubled.some(({ state }) => state === 'failed');
+
+/** True if the time does not count towards the timeout. Each restart begins another watch, so only the first one is free. */
+function isFreeWatch({ isWatched, fault, arrived }: Standing, hasNoUpdate: boolean): boolean {
+  if (!hasNoUpdate) return isWatched;
+  // Its tasks have outlasted their watch, and will either crash again or soon count as recovered.
+  if (fault) return isCrash(fault);
+  return isWatched && !arrived.some(({ restarts }) => restarts);
 }
 
 /** Attempts of a pull or a job that always count as progress. Otherwise one that fails again and again would hold the wait for ever. */
@@ -124,6 +158,9 @@ function createProgressCheck(): (now: number, standings: readonly Standing[]) =>
   };
 }
 
+/** The longest that an outcome waits, after the start period, for a running task to open its port. */
+const MAX_OPENING_MS = 120_000;
+
 /**
  * Returns a function that tells whether a task is within its start period, or its first container within the time that its
  * host allows. A restart renews neither, or the wait could last for ever.
@@ -139,13 +176,15 @@ function createStartCheck(
     const key = `${name} ${isFormer}`;
     const first = firsts.get(key) ?? { at: now, containerId };
     firsts.set(key, first);
+    if (task.state === 'running') return now < first.at + periodMs + MAX_OPENING_MS;
     const limitMs = first.containerId === containerId && !isFormer ? startLimitMs : 0;
     return now < first.at + Math.max(periodMs, limitMs);
   };
-  return (now, standings) =>
-    standings
-      .flatMap(({ troubled }) => troubled)
-      .filter((task) => task.state === 'starting' && task.containerId && isWithin(now, task)).length > 0;
+  const startingOf = ({ troubled, arrived, outcome }: Standing): TaskInfo[] => [
+    ...troubled.filter(({ state, containerId }) => state === 'starting' && containerId),
+    ...(outcome?.awaited ? arrived : []),
+  ];
+  return (now, standings) => standings.flatMap(startingOf).filter((task) => isWithin(now, task)).length > 0;
 }
 
 const UNANSWERED = { isDone: false, isWatched: false, jobs: [], progress: 'the agent does not answer' };
@@ -160,7 +199,7 @@ const STOPPED = { ...REMOVED, isDone: false, progress: 'another command has stop
  * Returns a function that holds a service back until each of its containers has run long enough (rule C28). After a
  * first deploy a health check is proof enough.
  */
-function createWatch({ monitorMs, watchesAll }: WaitLimits) {
+function createWatch({ monitorMs, watchesAll, tasks }: WaitLimits & Scope) {
   const seenAt = new Map<string, number>();
   return (
     now: number,
@@ -171,10 +210,12 @@ function createWatch({ monitorMs, watchesAll }: WaitLimits) {
   ): Standing => {
     const isUpdate = result.result === 'updated' && makesVersion(result.changed);
     const watchMs = monitorMs ?? service.monitorMs ?? 0;
-    const young = standing.arrived.filter(({ state, name, containerId, since, hasHealthCheck }) => {
+    const young = standing.arrived.filter(({ state, name, containerId, since, hasHealthCheck, lastExit }) => {
+      if (tasks && lastExit?.isClean && ageOf(lastExit.at) < watchMs) return false;
       const key = `${name} ${containerId}`;
       // Clocks may differ, so the task's own time counts only for containers that this command has not asked for.
-      const ageMs = isUpdate || result.result === 'created' || !since ? 0 : Math.max(0, ageOf(since));
+      const ageMs =
+        isUpdate || tasks || result.result === 'created' || !since ? 0 : Math.max(0, ageOf(since));
       if (!seenAt.has(key)) seenAt.set(key, now - ageMs);
       return (
         state === 'running' &&

@@ -10,6 +10,7 @@ import { backupPlans } from '../backups/plans.ts';
 import { listProblems } from '../problems/index.ts';
 import { type ServiceReport, serviceReport, shutPortsIn } from '../queries/services.ts';
 import { differencesOf } from '../release/differences.ts';
+import { outcomeOf } from '../release/outcome.ts';
 import { listRisks } from '../risks/index.ts';
 
 export function statusOf(state: State, stack?: string): StatusInfo {
@@ -21,10 +22,14 @@ export function statusOf(state: State, stack?: string): StatusInfo {
     .sort((a, b) => rankOf(a) - rankOf(b));
   const hosts = presentHosts(state);
   const stopped = reports.flatMap(({ info }) => (info.stopped ? info.name : [])).sort();
-  const differences = reports.flatMap(({ service, info }) => (info.trialEndsAt ? differencesOf(state, service) : []));
+  const differences = reports.flatMap(({ service, info }) =>
+    info.trialEndsAt ? differencesOf(state, service) : [],
+  );
   const sum = (key: 'running' | 'desired'): number => reports.reduce((all, { info }) => all + info[key], 0);
+  const hasBadRelease = problems.length > 0 && reports.some((one) => outcomeOf(state, one).state === 'bad');
   return {
     isWell: problems.length === 0,
+    ...(hasBadRelease && { hasBadRelease }),
     troubles: problems,
     risks: listRisks(state, stack),
     hosts: { alive: hosts.filter((host) => hostState(state, host) === 'alive').length, all: hosts.length },

@@ -1,7 +1,8 @@
 /** Lists what is wrong in the mesh now. To add a kind, write its file, and name it here and in `ProblemKind`. */
 
 import { isOneOff } from '../../auction/placement/one-off.ts';
-import type { Problem } from '../../base/contract/problems.ts';
+import type { Problem, ProblemKind } from '../../base/contract/problems.ts';
+import type { Weight } from '../../base/contract/services.ts';
 import { byKey } from '../../base/formats/state.ts';
 import type { State } from '../../base/state.ts';
 import { isDrillStack } from '../../base/words/clones.ts';
@@ -11,7 +12,7 @@ import { list } from '../../model/objects/store.ts';
 import { target } from '../../model/objects/types/target.ts';
 import { isAtStop } from '../../model/services/read.ts';
 import { openFailovers } from '../../model/volumes/failovers.ts';
-import { domainsOf } from '../../network/domains/routes.ts';
+import { type Domain, domainsOf } from '../../network/domains/routes.ts';
 import { zonesOf } from '../../network/domains/zones/zone.ts';
 import { backupPlans } from '../backups/plans.ts';
 import { scheduledDrills } from '../clone/drills.ts';
@@ -130,6 +131,49 @@ const OF_FAILOVERS = { takeover: [failedOver] };
 const OF_DRILLS = { drill: [drillFailed] };
 const OF_TARGETS = { target: [targetFails] };
 
+/** The most that each kind can mean for the version of a service. Other kinds say nothing about it. */
+export const WEIGHTS: Partial<Record<ProblemKind, Weight>> = {
+  'job-failed': 'fails',
+  'update-stopped': 'fails',
+  'rolled-back': 'fails',
+  crashing: 'fails',
+  'slow-crashes': 'fails',
+  'not-listening': 'fails',
+  'path-fails': 'fails',
+  'requests-fail': 'fails',
+  'domain-fault': 'fails',
+  'tasks-missing': 'delays',
+  'waits-for-data': 'delays',
+  unhealthy: 'delays',
+  // Scripts run their migrations after the deploy, and exit code 1 would skip that cure.
+  'server-error': 'warns',
+  'out-of-memory': 'warns',
+  // People deploy first, and switch their DNS records afterwards.
+  certificate: 'warns',
+};
+
+function findIn<T>(
+  state: State,
+  topics: Topics<T>,
+  about: T,
+  id: string,
+  subject: Problem['subject'],
+): Problem[] {
+  return Object.entries(topics).flatMap(([topic, checks]) => {
+    for (const check of checks) {
+      const found = check(state, about);
+      if (found) return { key: `${topic}:${id}`, subject, ...found };
+    }
+    return [];
+  });
+}
+
+export const serviceProblems = (state: State, report: ServiceReport): Problem[] =>
+  findIn(state, OF_SERVICES, report, report.info.id, { type: 'service', name: report.info.name });
+
+export const domainProblems = (state: State, domain: Domain): Problem[] =>
+  findIn(state, OF_DOMAINS, domain, domain.name, { type: 'domain', name: domain.name });
+
 export function listProblems(
   state: State,
   reports: readonly ServiceReport[] = [...state.services.values()].map((one) => serviceReport(state, one)),
@@ -137,14 +181,9 @@ export function listProblems(
   const mutes = mutesOf(state);
   const excusedUntil = rebootExcuses(state);
   const find = <T>(topics: Topics<T>, about: T, id: string, subject: Problem['subject']): Problem[] =>
-    Object.entries(topics).flatMap(([topic, checks]) => {
-      for (const check of checks) {
-        const found = check(state, about);
-        if (!found) continue;
-        const mutedUntil = mutes.get(`${found.kind}:${subject.name}`) ?? excusedUntil(found.kind, id);
-        return { key: `${topic}:${id}`, subject, ...found, ...(mutedUntil && { mutedUntil }) };
-      }
-      return [];
+    findIn(state, topics, about, id, subject).map((found) => {
+      const mutedUntil = mutes.get(`${found.kind}:${subject.name}`) ?? excusedUntil(found.kind, id);
+      return mutedUntil ? { ...found, mutedUntil } : found;
     });
   const ofHosts = {
     ...OF_HOSTS,

@@ -7,7 +7,9 @@ import { missingTasks } from './late.ts';
 
 export const jobFailed: Check<ServiceReport> = (_, report) => {
   const { service, info } = report;
-  const failed = missingTasks(report).find(({ state, exitCode }) => state === 'failed' && exitCode !== null);
+  const failed = missingTasks(report).find(
+    ({ state, exitCode, isFormer }) => state === 'failed' && exitCode !== null && !isFormer,
+  );
   if (!failed) return null;
   const runsOnce = isJob(service.spec) || service.spec.TaskTemplate.RestartPolicy?.Condition === 'none';
   return {

@@ -1,8 +1,10 @@
 /** An update has paused, or cannot start a new task. */
+
 import { runsToEnd } from '../../auction/placement/former-runs.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, runsText, severityOf, shoal, taskText } from './finding.ts';
 import { isHindered } from './late.ts';
+import { twoReleasesText } from './way-back.ts';
 
 export const updateStopped: Check<ServiceReport> = (state, { service, info, tasks }) => {
   if (info.update === null) return null;
@@ -19,7 +21,7 @@ export const updateStopped: Check<ServiceReport> = (state, { service, info, task
     severity: severityOf(info),
     text: `the update of ${info.name} ${isPaused ? 'has stopped' : 'is stuck'}`,
     cause: (isPaused ? info.progress : null) ?? (hindered ? taskText(hindered) : info.message),
-    done: `shoal replaces no more tasks, and ${info.name} ${runsText(info)}: \`${shoal('rollback', info.name)}\` or a new version clears this alert${caveat}`,
+    done: `shoal replaces no more tasks, and ${info.name} ${runsText(info)}: \`${shoal('rollback', info.name)}\` or a new version clears this alert${caveat}${twoReleasesText(state, service)}`,
     command: shoal('ps', info.name),
   };
 };

@@ -1,7 +1,9 @@
 /** Offers a rollback in the problems that a release may have brought after its deploy had ended well. */
 
 import { runsToEnd } from '../../auction/placement/former-runs.ts';
+import { isStopped } from '../../auction/placement/rollout-rows.ts';
 import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
 import { read } from '../../model/objects/store.ts';
 import { stackDeploys } from '../../model/objects/types/stack-deploys.ts';
 import { isSameMade, versionsOf } from '../../model/services/history.ts';
@@ -50,4 +52,23 @@ export function withWayBack(
   if (rollback === null) return done;
   const offer = `${subject} was updated recently, and ${rollback}`;
   return done === null ? offer : `${done}; ${offer}`;
+}
+
+/** Returns a clause for the problem of a failed update, if other services of its deploy have kept the new version. */
+export function twoReleasesText(state: State, { id, stack }: Service): string {
+  const touched = (stack !== null && read(state, stackDeploys, stack)?.at(-1)?.services) || [];
+  if (!touched.some((one) => one.id === id && one.versions)) return '';
+  const ahead = touched.filter((one) => {
+    const other = state.services.get(one.id);
+    if (!other || one.id === id || other.back || isStopped(state, other) || runsToEnd(state, other))
+      return false;
+    return one.versions !== undefined && versionsOf(state, one.id).at(-1)?.number === one.versions[1];
+  });
+  if (ahead.length === 0) return '';
+  const isAmbiguous = [...state.services.values()].some(({ name }) => name === stack);
+  const command = shoal('rollback', `${isAmbiguous ? 'stack:' : ''}${stack}`);
+  return `; the stack has two releases, since ${fewOf(
+    ahead.map((one) => one.service),
+    3,
+  )} got the new one: \`${command}\` undoes that deploy`;
 }

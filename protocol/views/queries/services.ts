@@ -26,10 +26,20 @@ import { watchTimesOf } from '../../model/services/update-policy.ts';
 import { lostPort } from '../../network/overlay/entries.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { trialInfo } from '../trial/info.ts';
+import { isWithdrawn } from '../trial/withdrawn.ts';
 import { notListeningOf } from './checks.ts';
 import { jobInfo } from './jobs.ts';
 import { tasksOf, tasksOfSlot } from './tasks.ts';
 import { updateInfo } from './update.ts';
+
+const WITHDRAWN = {
+  isWithdrawn: true,
+  running: 0,
+  desired: 0,
+  update: null,
+  updated: null,
+  progress: null,
+} as const;
 
 export function serviceInfo(state: State, service: Service): ServiceInfo {
   const views = desiredSlots(state, service).map((slot) => viewSlot(state, service, slot));
@@ -72,6 +82,7 @@ export function serviceInfo(state: State, service: Service): ServiceInfo {
     }),
     ...(hasNoContainers(service.spec) && { hasNoContainers: true }),
     ...shutPortsOf(state, service),
+    ...(running.length < views.length && isWithdrawn(state, service) && WITHDRAWN),
     ...trialInfo(state, service),
     ...notListeningOf(state, service, views),
   };
@@ -116,9 +127,13 @@ export interface ServiceReport {
   slots: ReadonlySet<Slot>;
 }
 
-export const serviceReport = (state: State, service: Service): ServiceReport => ({
+export const serviceReport = (
+  state: State,
+  service: Service,
+  info = serviceInfo(state, service),
+): ServiceReport => ({
   service,
-  info: serviceInfo(state, service),
+  info,
   tasks: tasksOf(state, service),
   slots: new Set(desiredSlots(state, service)),
 });

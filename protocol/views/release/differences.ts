@@ -7,6 +7,7 @@ import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import { WHOLE_DOMAIN } from '../../network/domains/answers.ts';
 import type { PathDifference } from '../../rows/records/host.ts';
+import { cleanExitsOf } from '../trial/crashes.ts';
 import { latestRelease, pathText } from '../trial/failing-path.ts';
 import { frontPageDifferences } from './front-page.ts';
 
@@ -34,7 +35,10 @@ export function differencesOf(state: State, service: Service): Finding[] {
     .toSorted()
     .flatMap((host) => hostBody(state, host)?.differences ?? [])
     .filter((one) => one.service === service.id && one.release === latestRelease(stackMates(state, service)));
-  const ofProbes = frontPageDifferences(state, service).map((text) => ({ kind: 'changed-answers' as const, text }));
+  const ofProbes = frontPageDifferences(state, service).map((text) => ({
+    kind: 'changed-answers' as const,
+    text,
+  }));
   // The probe says more about a page, such as where it redirects to.
   const isTold = (one: PathDifference): boolean =>
     ofProbes.some(({ kind, text }) => kind === one.kind && text.startsWith(`${pathText(one)} `));
@@ -43,5 +47,6 @@ export function differencesOf(state: State, service: Service): Finding[] {
     text: `${pathText(one)} ${one.change}`,
   }));
   const subject = { type: 'service', name: service.name } as const;
-  return [...ofProbes, ...ofProxies].slice(0, MAX_DIFFERENCES).map(({ kind, text }) => ({ kind, subject, level: 'warning', text }));
+  const all = [...cleanExitsOf(state, service), ...ofProbes, ...ofProxies];
+  return all.slice(0, MAX_DIFFERENCES).map(({ kind, text }) => ({ kind, subject, level: 'warning', text }));
 }

@@ -11,6 +11,7 @@ import type { SlotView } from '../../auction/placement/slots.ts';
 import { awaitsTurn, viewsOf } from '../../auction/placement/watch.ts';
 import type { State } from '../../base/state.ts';
 import { type Millis, stampedAt } from '../../base/time.ts';
+import { problemLine } from '../../base/wait/scope.ts';
 import { pastTime } from '../../membership/verdict/past.ts';
 import { changedAt } from '../../model/services/auto-release.ts';
 import { lastEdit } from '../../model/services/last-edit.ts';
@@ -18,7 +19,9 @@ import { isJob, type Service } from '../../model/services/read.ts';
 import { updatePolicyOf, watchTimesOf } from '../../model/services/update-policy.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { isComplete } from '../../rows/records/rollout.ts';
+import { serviceReport } from '../queries/services.ts';
 import { ageOf, updateInfo } from '../queries/update.ts';
+import { outcomeOf } from '../release/outcome.ts';
 import { dateText } from './objects.ts';
 
 export interface UpdateStatus {
@@ -98,6 +101,11 @@ function whyPaused(
   // The service is about to roll back automatically, and clients should wait for that.
   const mayRollBack = rollsBack(state, service) && versionBefore(state, service) !== null;
   if (mayRollBack && !firstLeftRunning(state, service, views)) return null;
+  // Docker's clients cannot tell whether the problem of a domain is older than their command.
+  const { problems } = outcomeOf(state, serviceReport(state, service));
+  const fatal = problems.find(({ weight, subject }) => weight === 'fails' && subject.type === 'service');
+  if (fatal && !isStopped && !service.back && !service.next?.spec && onFailure !== 'continue')
+    return problemLine(fatal);
   if (!isStopped && onFailure !== 'wait') return null;
   const [failed] = views
     .filter(({ holder }) => holder?.body.run !== RUN.healthy)

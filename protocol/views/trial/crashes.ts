@@ -2,12 +2,13 @@
 
 import { wantedClaims } from '../../auction/placement/rollout-rows.ts';
 import { desiredSlots } from '../../auction/placement/slots.ts';
+import type { Finding } from '../../base/contract/findings.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { pastTime } from '../../membership/verdict/past.ts';
 import type { Service } from '../../model/services/read.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
-import { trialPeriodOf } from './period.ts';
+import { trialEndOf, trialPeriodOf } from './period.ts';
 
 type Exit = NonNullable<ClaimBody['lastExit']>;
 
@@ -83,4 +84,16 @@ function endOfBlame(
     if (isInTrial || at < until) until = at + state.config.tunables.trialMs;
   }
   return until;
+}
+
+/** Exit code 0 is no crash, since many workers end on purpose. A version on trial gets a warning, unless it sets a pause between its runs. */
+export function cleanExitsOf(state: State, service: Service): Pick<Finding, 'kind' | 'text'>[] {
+  const { name, spec } = service;
+  if (spec.TaskTemplate.RestartPolicy?.Delay || trialEndOf(state, service) === undefined) return [];
+  const counts = desiredSlots(state, service)
+    .flatMap((slot) => wantedClaims(state, service, slot))
+    .map(({ body }) => (body.finished ? 0 : (body.lastExit?.cleanEnds ?? 0)));
+  if (counts.every((count) => count < 2)) return [];
+  const text = `${name} keeps exiting with code 0, and is restarted each time: if that is not intended, see \`shoal logs --previous ${name}\``;
+  return [{ kind: 'clean-exits', text }];
 }

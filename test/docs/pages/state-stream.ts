@@ -72,7 +72,8 @@ const PROBLEMS: Record<ProblemKind, string> = {
   'backups-pile-up': 'Three backups in a row could not delete the old ones.',
   'drill-failed': 'The last drill of a stack with drills on a schedule has failed.',
   'image-check': 'A service gets no automatic updates: its registry keeps failing, or something blocks them.',
-  'rolled-back': 'An update has failed and was rolled back. The next version ends this problem.',
+  'rolled-back':
+    'An update has failed and was rolled back. The next version, or a rollback of its stack, ends this problem.',
   'no-room':
     'After the loss of one more host, a task would find no room. One host looks for this while the mesh has a target of alerts.',
   'target-fails': 'A target of alerts has taken no message in six tries.',

@@ -87,11 +87,12 @@ describe.skipIf(!ready.ok)('a release fails before it gets visitors', () => {
 
   it('or gets a warning and a problem, if it answers 500 without a check or a domain', async () => {
     const more = { ports: ['8088:80'], deploy: { update_config: { order: 'stop-first' } } };
-    const warning = 'warning: links_web answers GET / on its port 80 with status 500';
+    const warning =
+      'warning: links_web is running, but its front page fails: links_web answers GET / on its port 80 with status 500';
     expect(await deploy('links', 'echo 200', more)).toMatchObject({ code: 0 });
     const broken = await deploy('links', 'echo 500', more);
     expect(broken).toMatchObject({ code: 0, err: expect.stringContaining(warning) });
-    const advised = /status 500: see `shoal (.+)`/.exec(broken.err)![1]!;
+    const advised = /status 500.*; see `shoal (.+)`/.exec(broken.err)![1]!;
     expect(await cli(bed.host(1), ...advised.split(' '))).toMatchObject({ code: 0 });
     const status = () => cli(bed.host(2), 'status', 'links');
     await expect.poll(status).toMatchObject({ code: 1, out: expect.stringContaining('status 500') });

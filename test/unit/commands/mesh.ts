@@ -1,6 +1,7 @@
 /**
  * Serves the real API of simulated hosts on sockets, for tests of the command line that need no process. Tasks run no
- * program, so they have no logs and never end by themselves. Their addresses are made up, so give them no domain.
+ * program, so they have no logs and end only with the label `exit`, at once and with that code.
+ * Their addresses are made up, so give them no domain.
  */
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,6 +15,7 @@ import type { Ping } from '../../../protocol/base/contract/api.ts';
 import { meshLevel } from '../../../protocol/membership/verdict/level.ts';
 import { TRUE_WALL_MS } from '../../../sim/machine/clocks.ts';
 import { usersFlags } from '../../cli/user-socket.ts';
+import { endContainer } from '../procedures/fakes/engine.ts';
 import { createBed, type Machine, play } from '../procedures/mesh.ts';
 
 export interface VirtualHost {
@@ -62,6 +64,11 @@ async function serve({ host: simulated, member: parts }: Machine, root: string):
 export async function startMesh(hosts = 1): Promise<VirtualHost> {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'shoal-virtual-')));
   const bed = createBed(root, { hosts });
+  bed.onStart = (_, container) => {
+    if (container.labels['exit'] === undefined) return;
+    endContainer(container);
+    container.seen.exitCode = Number(container.labels['exit']);
+  };
   const { world } = bed.mesh;
   const clocks = [
     vi.spyOn(Date, 'now').mockImplementation(() => Math.floor(TRUE_WALL_MS + world.now)),

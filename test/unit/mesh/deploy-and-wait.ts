@@ -7,12 +7,13 @@ import { wantedOf } from '../../../protocol/base/wait/standing.ts';
 import { createWait, type Look, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
 import { listServices } from '../../../protocol/views/queries/services.ts';
 import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { withOutcome } from '../../../protocol/views/release/outcome.ts';
 import { type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { release } from './releases.ts';
 import { hostOf } from './scenario.ts';
 
 export const lookAt = (state: State): Look => ({
-  services: listServices(state),
+  services: listServices(state).map((info) => withOutcome(state, info)),
   tasks: [...state.services.values()].flatMap((one) => tasksOf(state, one)),
   ageOf: (time) => state.wall - Date.parse(time),
 });

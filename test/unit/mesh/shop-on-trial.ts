@@ -100,7 +100,7 @@ export class Shop {
     if (!this.#releases.includes(next)) this.#releases.push(next);
     const specs = specsOf(this.#releases.indexOf(next), next);
     const results = release(this.mesh, hostOf(this.mesh, 1), specs, undefined, 'shop');
-    const judge = createWait(wantedOf(specs, results), {});
+    const judge = createWait(wantedOf(specs, results), { domains: 'all' });
     this.firstFailureAt = undefined;
     while (true) {
       const { standings, isOver } = judge(this.mesh.world.now, lookAt(this.state));

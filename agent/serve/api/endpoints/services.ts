@@ -16,6 +16,7 @@ import type { PlatformFindings } from '../../../../protocol/views/queries/platfo
 import { listServices, serviceDetail } from '../../../../protocol/views/queries/services.ts';
 import type { TagFindings } from '../../../../protocol/views/queries/tags.ts';
 import { detailedHistory } from '../../../../protocol/views/queries/versions.ts';
+import { withOutcome } from '../../../../protocol/views/release/outcome.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { besideCompose, composeHosts, type Finding } from '../../../data/replace-compose/find.ts';
 import type { Looking } from '../../../data/volumes/call-volumes.ts';
@@ -89,11 +90,12 @@ export const services = {
   }),
   'GET /services': async (request) => {
     const stack = request.query.get('stack');
-    return { data: read(request, (state) => (stack === null ? listServices(state) : inStack(state, stack))) };
+    const list = (state: State) => (stack === null ? listServices(state) : inStack(state, stack));
+    return { data: read(request, (state) => list(state).map((info) => asAsked(request, state, info))) };
   },
   'GET /services/:service': async (request) => ({
     data: read(request, (state) =>
-      serviceDetail(state, namedService(state, request.params['service'] ?? '')),
+      asAsked(request, state, serviceDetail(state, namedService(state, request.params['service'] ?? ''))),
     ),
   }),
   'POST /services/:service/scale': (request) =>
@@ -201,3 +203,7 @@ function inStack(state: State, stack: string): ServiceInfo[] {
   orFail(findStack(state, stack));
   return listServices(state).filter((service) => service.stack === stack);
 }
+
+/** An outcome looks at each task, which a plain list need not pay for. */
+const asAsked = <Info extends ServiceInfo>({ query }: Request, state: State, info: Info): Info =>
+  query.get('outcome') === 'true' ? withOutcome(state, info) : info;

@@ -8,6 +8,7 @@ import type {
   TaskInfo,
 } from '../../../../protocol/base/contract/api.ts';
 import type { Wanted } from '../../../../protocol/base/contract/results.ts';
+import type { Scope } from '../../../../protocol/base/wait/scope.ts';
 import type { Standing } from '../../../../protocol/base/wait/standing.ts';
 import { rowsOf } from '../../../../protocol/base/wait/wait-rows.ts';
 import {
@@ -19,8 +20,8 @@ import {
 import { hasChange } from '../../../../protocol/base/words/older.ts';
 import { endedText } from '../../../../protocol/base/words/stopped.ts';
 import { endNotes } from '../../../base/words/end-notes.ts';
-import { doneText, shortfallOf } from '../../../base/words/end-words.ts';
-import { hasRestarted, notRestartedText } from '../../../base/words/restarting.ts';
+import { doneText, shortfallOf, warningsOf } from '../../../base/words/end-words.ts';
+import { hasRestarted, notRestartedText, RESTART_WATCH } from '../../../base/words/restarting.ts';
 import { savedLine } from '../../../base/words/saved-line.ts';
 import { call, mesh } from '../connection/index.ts';
 import { count, messageOf } from '../parts/index.ts';
@@ -117,7 +118,7 @@ async function followStop(results: readonly DeployResult[], show: Show): Promise
 
 type Show = ReturnType<typeof begin>;
 
-async function follow(results: DeployResult[], show: Show, limits: WaitLimits, leastVersion: number) {
+async function follow(results: DeployResult[], show: Show, limits: WaitLimits & Scope, leastVersion: number) {
   const found = await Promise.all(results.map(wantedOf));
   const fault = found.find((one) => typeof one === 'string');
   if (fault !== undefined)
@@ -154,7 +155,10 @@ async function wantedOf(result: DeployResult): Promise<Wanted | string> {
 /** Null: no host answers, or the answering one has not heard of the change yet, so that its tasks prove nothing. */
 async function look(id: string, leastVersion: number): Promise<Look | null> {
   try {
-    const { data: service } = await call('GET /services/:service', { params: { service: id } });
+    const { data: service } = await call('GET /services/:service', {
+      params: { service: id },
+      query: { outcome: true },
+    });
     const { data: tasks } = await call('GET /tasks', { query: { service: id, activity: true } });
     return service.version < leastVersion ? null : { services: [service], tasks, ageOf };
   } catch (error) {
@@ -173,11 +177,19 @@ const waitLines = (standing: Standing): string[] =>
 function showEnd(show: Show, wanted: Wanted[], standings: Standing[]): void {
   if (standings.every(({ isDone }) => isDone)) {
     const isEmpty = standings.every(({ running }) => running === 0);
-    show('done', [isEmpty ? 'no task is running' : doneText(standings)], endNotes(wanted, standings));
+    show(
+      'done',
+      [isEmpty ? 'no task is running' : doneText(standings)],
+      [...endNotes(wanted, standings), ...warningsOf(standings)],
+    );
     return;
   }
-  const { why, advice } = shortfallOf(standings);
-  show(standings.some(({ isLost }) => isLost) ? 'failed' : 'late', advice ? [why, advice] : [why]);
+  const { problems, why, advice } = shortfallOf(standings);
+  show(
+    standings.some(({ isLost }) => isLost) ? 'failed' : 'late',
+    [why, ...problems, advice],
+    warningsOf(standings),
+  );
 }
 
 const restartTask = ({ name }: TaskInfo) => call('POST /tasks/:task/restart', { params: { task: name } });
@@ -186,14 +198,19 @@ const restartTask = ({ name }: TaskInfo) => call('POST /tasks/:task/restart', { 
 export async function restartTasks(title: string, tasks: readonly TaskInfo[]): Promise<void> {
   const [first] = tasks;
   if (!first) return;
+  const before = await look(first.serviceId, 0);
   await restartTask(first);
   const show = begin(first.serviceId, title, []);
   const warn = (event: Event): void => event.preventDefault();
   addEventListener('beforeunload', warn);
-  void followRestarts(tasks, show).finally(() => removeEventListener('beforeunload', warn));
+  void followRestarts(tasks, show, before?.services).finally(() => removeEventListener('beforeunload', warn));
 }
 
-async function followRestarts(tasks: readonly TaskInfo[], show: Show): Promise<void> {
+async function followRestarts(
+  tasks: readonly TaskInfo[],
+  show: Show,
+  before: Scope['before'],
+): Promise<void> {
   for (const [at, task] of tasks.entries()) {
     const sofar = `${at} of ${count(tasks.length, 'task')} restarted`;
     show('waiting', [`${sofar}, now ${task.name}`]);
@@ -204,7 +221,11 @@ async function followRestarts(tasks: readonly TaskInfo[], show: Show): Promise<v
     }
     if (!(await getsNewContainer(task))) return void show('late', [sofar, notRestartedText(task)]);
   }
-  show('done', [`${count(tasks.length, 'task')} restarted`]);
+  const { serviceId: id, service } = tasks[0]!;
+  const done = [`${count(tasks.length, 'task')} restarted`];
+  const showOutcome: Show = (state, lines, notes) => show(state, state === 'done' ? done : lines, notes);
+  const limits = { ...RESTART_WATCH, tasks: tasks.map(({ name }) => name), before };
+  void follow([{ id, service, result: 'unchanged', changed: [] }], showOutcome, limits, 0);
 }
 
 async function getsNewContainer(task: TaskInfo): Promise<boolean> {

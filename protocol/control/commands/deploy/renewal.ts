@@ -3,6 +3,7 @@
 import { hasEndedBadly } from '../../../auction/placement/awaited.ts';
 import { formerInSlot, keepsData, wantedClaims } from '../../../auction/placement/rollout-rows.ts';
 import { lastingSlots } from '../../../auction/placement/slots.ts';
+import { viewsOf } from '../../../auction/placement/watch.ts';
 import type { DeployResult, Wanted } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { FINISHES_LABEL } from '../../../base/formats/labels.ts';
@@ -15,6 +16,7 @@ import { nextReleaseOf } from '../../../model/services/next-release.ts';
 import { GROUPS, readService, releaseOf, type Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { RENEWAL_GROUP } from '../../../model/volumes/anonymous.ts';
+import { updateInfo } from '../../../views/queries/update.ts';
 import { chooseHomes } from '../../change/homes.ts';
 import { DROPPED } from '../../change/release.ts';
 import { renewed } from '../../change/renewal.ts';
@@ -46,6 +48,12 @@ export function withRerun(state: State, held: Service | undefined, spec: Service
   return hasFailed || isPutBack ? renewed(state, held, spec) : spec;
 }
 
+/** True if the update has stopped, and exit code 0 is no longer a failure. The version then gets a fresh try. */
+function mayFinishNow(state: State, held: Service, spec: ServiceSpec): boolean {
+  if (held.spec.Labels?.[FINISHES_LABEL] || !spec.Labels?.[FINISHES_LABEL] || held.next?.spec) return false;
+  return updateInfo(state, held, viewsOf(state, held)).update === 'paused';
+}
+
 /** True if a task has finished for lack of `restart`, and the file now has that key. `always` changes nothing in the task template. */
 function isRevived(state: State, { services }: Deploy, held: Service, spec: ServiceSpec): boolean {
   if (!held.spec.Labels?.[FINISHES_LABEL] || spec.Labels?.[FINISHES_LABEL]) return false;
@@ -60,7 +68,7 @@ export function isRenewed(state: State, command: Deploy, held: Service, spec: Se
   if (hasNoContainers(held.spec)) return true;
   const isNamed = command.named?.includes(spec.Name);
   if (command.renew && (isNamed ?? true)) return true;
-  if (isRevived(state, command, held, spec)) return true;
+  if (isRevived(state, command, held, spec) || mayFinishNow(state, held, spec)) return true;
   if (command.rerun && isNamed) return hasFinished(state, held);
   return repeatFor(state, command, held, spec) === 'yes' && hasFinished(state, held);
 }

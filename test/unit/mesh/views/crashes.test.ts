@@ -59,3 +59,27 @@ it('a backup that exits with 0 and pauses for an hour excuses no crashes', () =>
   runFor(mesh, 240_000);
   expect(kindsOf(mesh)).toContain('slow-crashes');
 });
+
+it('a worker that keeps exiting with 0 gets a warning, and has no problem while it runs', () => {
+  const mesh = releaseMesh(1);
+  release(mesh, hostOf(mesh, 1), [service('worker:ok-20')]);
+  runFor(mesh, 55_000);
+  expect(statusOf(stateOf(hostOf(mesh, 1)))).toMatchObject({
+    isWell: true,
+    differences: [{ kind: 'clean-exits' }],
+  });
+});
+
+it('the deploy of a worker that crashes ends once its previous version runs again', () => {
+  const listens = { ports: [], afterMs: 0 };
+  const mesh = releaseMesh(1, {
+    image: (name) =>
+      name === 'worker:2' ? { listens, exitMs: 2_000, exitCode: 1 } : { listens, startMs: 3_000 },
+  });
+  release(mesh, hostOf(mesh, 1), [service('worker:1')]);
+  runFor(mesh, 150_000);
+  const { text } = deployAndWait(mesh, [service('worker:2')]);
+  expect(JSON.parse(text)).toMatchObject([
+    { isLost: true, running: 1, progress: null, problems: [{ kind: 'update-stopped' }] },
+  ]);
+});

@@ -1,0 +1,71 @@
+/** Decides which problems of an outcome a command answers for. It prints the others as warnings (rule C59). */
+import type { Problem, ProblemKind } from '../contract/problems.ts';
+import type { Wanted } from '../contract/results.ts';
+import type { ServiceInfo, TaskInfo, WeighedProblem } from '../contract/services.ts';
+import { hasChange } from '../words/older.ts';
+import { isSettled, makesVersion, type Standing } from './standing.ts';
+
+export interface Scope {
+  /** the domains that must work; absent: a domain's problem counts only if it is new */
+  domains?: 'all' | readonly string[];
+  /** the services before the command; absent: as at the first look */
+  before?: readonly ServiceInfo[];
+  /** the command makes no version, and waits only for the tasks of these names */
+  tasks?: readonly string[];
+}
+
+export const isCrash = ({ kind }: Problem): boolean => kind === 'crashing' || kind === 'slow-crashes';
+
+const OF_ANSWERS: readonly ProblemKind[] = ['not-listening', 'path-fails'];
+
+/** Hides the other tasks of a service, and its update. A task that exits with code 0 has survived its restart. */
+export function narrowed(service: ServiceInfo, all: readonly TaskInfo[], names: readonly string[]) {
+  const own = all.filter(({ serviceId, name }) => serviceId === service.id && names.includes(name));
+  const tasks = [...Map.groupBy(own, ({ name }) => name).values()].map((ofSlot): TaskInfo => {
+    const task = ofSlot.find(isSettled) ?? ofSlot[0]!;
+    const isPausing = task.state === 'failed' && task.lastExit?.isClean && !task.exitCode;
+    return { ...task, isFormer: false, state: isPausing ? 'finished' : task.state };
+  });
+  const counts = { running: tasks.filter(isSettled).length, desired: tasks.length };
+  const atRest = { update: null, progress: null, wentBack: false, isWatched: false, isAwaited: false };
+  return { service: { ...service, ...counts, ...atRest }, tasks };
+}
+
+function answersFor({ domains, before = [] }: Scope, { key, kind, subject }: Problem): boolean {
+  if (domains) return domains === 'all' || domains.includes(subject.name);
+  return !before.some(({ outcome }) => outcome?.problems.some((old) => old.key === key && old.kind === kind));
+}
+
+/** `standings` has the order of `wanted`. Services that run fail only once all do, since any of them may be the fix. */
+export function withOutcomes(
+  standings: readonly Standing[],
+  wanted: readonly Wanted[],
+  scope: Scope,
+): Standing[] {
+  const allRun = standings.every(({ isDone }) => isDone);
+  const isRepeat = wanted.every(({ result }) => result.result === 'unchanged');
+  return standings.map((standing, index) => {
+    const { result } = wanted[index]!;
+    const { outcome, isDone, isReplaced, wentBack } = standing;
+    if (!outcome || isReplaced) return standing;
+    const isNew = result.result === 'created' || makesVersion(result.changed) || hasChange(result, 'domains');
+    // Scaling or starting a bad release has still done what was asked.
+    const isJudged = isNew || result.result === 'unchanged';
+    const counts = (problem: WeighedProblem): boolean => {
+      if (problem.weight === 'warns') return false;
+      if (problem.kind === 'rolled-back') return wentBack;
+      if (problem.subject.type === 'domain') return isJudged && answersFor(scope, problem);
+      if (!isDone) return true;
+      if (scope.tasks) return OF_ANSWERS.includes(problem.kind);
+      return isJudged && (problem.weight === 'fails' || isNew || isRepeat);
+    };
+    const problems = outcome.problems.filter(counts);
+    const fatal = problems.find(({ weight }) => weight === 'fails');
+    const fault = fatal ?? problems[0];
+    const progress = fault ? problemLine(fault) : isJudged && outcome.awaited;
+    if (!allRun || !progress) return { ...standing, problems };
+    return { ...standing, problems, fault, progress, isDone: false, isLost: fatal !== undefined };
+  });
+}
+
+export const problemLine = ({ text, cause }: Problem): string => (cause ? `${text}: ${cause}` : text);

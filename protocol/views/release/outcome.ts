@@ -1,0 +1,81 @@
+/** Says whether the wanted version of a service is good, from the problems that `shoal status` shows (rule C59). */
+
+import { stackMates } from '../../auction/placement/dependency-down.ts';
+import { isOneOff } from '../../auction/placement/one-off.ts';
+import type { Problem } from '../../base/contract/problems.ts';
+import type { Outcome, ServiceInfo, Weight } from '../../base/contract/services.ts';
+import type { State } from '../../base/state.ts';
+import type { Service } from '../../model/services/read.ts';
+import { type Domain, domainsOf } from '../../network/domains/routes.ts';
+import { domainProblems, serviceProblems, WEIGHTS } from '../problems/index.ts';
+import { routeFaults } from '../queries/domains.ts';
+import { rejectionOf } from '../queries/probed.ts';
+import { type ServiceReport, serviceReport } from '../queries/services.ts';
+import { crashesOf } from '../trial/crashes.ts';
+import { differencesOf } from './differences.ts';
+import { awaitedProbe } from './front-page.ts';
+
+/** Some kinds have a milder form, which may still heal or is not the version's fault. */
+function weightForService(state: State, { service, info, tasks }: ServiceReport, problem: Problem) {
+  switch (problem.kind) {
+    case 'crashing':
+    case 'slow-crashes': {
+      const crashes = crashesOf(state, service);
+      if (crashes?.isOfRelease || tasks.some(({ exitCode, isFormer }) => exitCode && !isFormer)) break;
+      return crashes || info.running < info.desired ? 'delays' : 'warns';
+    }
+    case 'rolled-back':
+    case 'update-stopped':
+      if (info.update === 'updating') return 'delays';
+      break;
+    case 'not-listening':
+      if (problem.severity === 'warning') return 'warns';
+  }
+  return WEIGHTS[problem.kind];
+}
+
+/** DNS, firewalls and the routes of other stacks say nothing about this version. */
+function weightForDomain(state: State, service: Service, domain: Domain, { key, kind }: Problem) {
+  const mates = stackMates(state, service).map(({ id }) => id);
+  const isShared = domain.routes.some((one) => !mates.includes(one.service.id));
+  if (kind === 'requests-fail' && isShared) return 'warns';
+  if (kind !== 'domain-fault') return WEIGHTS[kind];
+  const routes = domain.routes.filter((one) => one.service.id === service.id);
+  if (key === `outside:${domain.name}`)
+    return rejectionOf(state, { ...domain, routes }) ? WEIGHTS[kind] : 'warns';
+  return routes.some((one) => routeFaults(state, one).length > 0) ? 'delays' : 'warns';
+}
+
+function weighedProblems(state: State, report: ServiceReport, domains: Domain[]): Outcome['problems'] {
+  const { service } = report;
+  const weigh = (problem: Problem, weight: Weight | undefined) => (weight ? [{ ...problem, weight }] : []);
+  const own = serviceProblems(state, report).flatMap((one) =>
+    weigh(one, weightForService(state, report, one)),
+  );
+  const ofDomains = domains.flatMap((domain) =>
+    domainProblems(state, domain).flatMap((one) => weigh(one, weightForDomain(state, service, domain, one))),
+  );
+  return [...own, ...ofDomains];
+}
+
+export function outcomeOf(state: State, report: ServiceReport): Outcome {
+  const { service, info } = report;
+  if (info.desired === 0 || service.schedule || isOneOff(service))
+    return { state: 'good', awaited: null, domains: [], problems: [], findings: [] };
+  const domains = domainsOf(state).filter(({ routes }) =>
+    routes.some((one) => one.service.id === service.id),
+  );
+  const problems = weighedProblems(state, report, domains);
+  const has = (weight: Weight): boolean => problems.some((one) => one.weight === weight);
+  const awaited = awaitedProbe(state, service);
+  const findings = info.trialEndsAt || info.update ? differencesOf(state, service) : [];
+  const details = { awaited, domains: domains.map(({ name }) => name), problems, findings };
+  if (has('fails')) return { state: 'bad', ...details };
+  const isOnItsWay = info.update !== null || info.running < info.desired || awaited !== null;
+  return { state: isOnItsWay || has('delays') ? 'waiting' : 'good', ...details };
+}
+
+export function withOutcome<Info extends ServiceInfo>(state: State, info: Info): Info {
+  const service = state.services.get(info.id);
+  return service ? { ...info, outcome: outcomeOf(state, serviceReport(state, service, info)) } : info;
+}

@@ -1,0 +1,78 @@
+/** How commands end after a bad release, and after its fix. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, it } from 'vitest';
+import { shoal } from '../../cli/run.ts';
+import { endMesh, startMesh, type VirtualHost } from './mesh.ts';
+
+let host: VirtualHost;
+beforeAll(async () => {
+  host = await startMesh();
+});
+afterAll(endMesh);
+
+const project = (name: string) => (line: string, services?: object) => {
+  const cwd = join(host.dir, name);
+  mkdirSync(cwd, { recursive: true });
+  if (services) writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify({ services }));
+  return shoal(line.split(' '), { socket: host.socket, cwd });
+};
+
+it.concurrent('`compose up` ends the restart loop of a program that exits with code 0', async ({
+  expect,
+}) => {
+  const run = project('loop');
+  expect(await run('deploy', { seed: { image: 'a:2', labels: { exit: '0' } } })).toMatchObject({ code: 1 });
+  expect(await run('deploy', { seed: { image: 'b:2', labels: { exit: '0' } } })).toMatchObject({ code: 1 });
+  expect(await run('compose up -d')).toMatchObject({ code: 0 });
+});
+
+it.concurrent('the failure of a migration ends with the rollback of its stack', async ({ expect }) => {
+  const run = project('shop');
+  const shop = (code: number) => ({
+    migrate: { image: 'migrate', labels: { exit: String(code) }, restart: 'no' },
+    app: { image: `app:${code}`, depends_on: { migrate: { condition: 'service_completed_successfully' } } },
+  });
+  await run('deploy', shop(0));
+  expect(await run('deploy', shop(3))).toMatchObject({ code: 1 });
+  for (const line of ['rollback shop', 'status shop', 'compose stop', 'compose start', 'compose restart'])
+    expect(await run(line), line).toMatchObject({ code: 0 });
+  expect(await run('deploy')).toMatchObject({ code: 1 });
+});
+
+it.concurrent('a bad worker ends with its reason, and `status` names the two releases', async ({
+  expect,
+}) => {
+  const run = project('two');
+  await run('deploy', { web: { image: 'web:1' }, worker: { image: 'worker:1' } });
+  const { code, err } = await run('deploy', {
+    web: { image: 'web:2' },
+    worker: { image: 'worker:2', labels: { exit: '1' } },
+  });
+  expect([code, err]).toEqual([
+    1,
+    expect.stringMatching(/shoal: .*1 of 1 running.*code 1.*\n.*\n.*`shoal rollback two`.*\n$/),
+  ]);
+  const { troubles } = JSON.parse((await run('status two --wait --json')).out).data;
+  expect(troubles).toMatchObject([
+    { kind: 'update-stopped', done: expect.stringContaining('`shoal rollback two`') },
+  ]);
+  expect(err).toContain(troubles[0].text);
+});
+
+it.concurrent('an automatic rollback is a problem until the rest of its stack has followed', async ({
+  expect,
+}) => {
+  const run = project('back');
+  const deploy = { update_config: { failure_action: 'rollback' } };
+  await run('deploy', { web: { image: 'web:1', deploy }, worker: { image: 'worker:1' } });
+  const web = { image: 'web:2', deploy, labels: { exit: '1' } };
+  expect(await run('deploy', { web, worker: { image: 'worker:2' } })).toMatchObject({ code: 1 });
+  expect(await run('status back')).toMatchObject({
+    code: 1,
+    out: expect.stringContaining('`shoal rollback back`'),
+  });
+  for (const line of ['rollback back', 'status back'])
+    expect(await run(line), line).toMatchObject({ code: 0 });
+  for (const line of ['deploy', 'status back']) expect(await run(line), line).toMatchObject({ code: 1 });
+});
