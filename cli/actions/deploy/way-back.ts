@@ -50,7 +50,9 @@ export async function wayBack(
     const name = meant[0]?.kind === 'stack' ? stack : `stack:${stack}`;
     const [took, waiting] = [true, false].map((isIn) =>
       fewOf(
-        plan.returns.flatMap(({ service, to, keepsContainers }) => ((to !== null) === isIn && !keepsContainers ? service : [])),
+        plan.returns.flatMap(({ service, to, keepsContainers }) =>
+          (to !== null) === isIn && !keepsContainers ? service : [],
+        ),
         10,
       ),
     );
