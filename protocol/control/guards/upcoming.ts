@@ -20,7 +20,9 @@ export function upcomingSpecs(state: State, service: Service): ServiceSpec[] {
 function mayRollBack(state: State, service: Service): boolean {
   if (!asksRollback(service.spec.UpdateConfig) || service.back) return false;
   if (isComplete(state.table, service.id, service.generation)) return false;
-  const { update, isWatched } = updateInfo(state, service, viewsOf(state, service));
+  // A release that waits says nothing about the update to the present version.
+  const present = { ...service, next: undefined };
+  const { update, isWatched } = updateInfo(state, present, viewsOf(state, service));
   return update !== null || isWatched;
 }
 
