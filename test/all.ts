@@ -41,6 +41,15 @@ const say = (line: string): void => {
   process.stdout.write(`${line}\n`);
 };
 
+/** kinds of tests that this machine cannot run, each with its reason */
+const leftOut: string[] = [];
+
+function leaveOut(tests: string, why: string): void {
+  const line = `left out: ${tests}, because ${why}`;
+  leftOut.push(line);
+  say(line);
+}
+
 /** Runs vitest on this terminal and returns its exit code, or 1 if the deadline ended it. */
 function runVitest(args: readonly string[], { env, deadlineMinutes }: Settings): Promise<number> {
   // A process group of its own lets the deadline end the workers too.
@@ -103,12 +112,12 @@ async function prepareHosts(folders: readonly string[]): Promise<void> {
   const needing = folders.filter(needsHosts);
   if (needing.length === 0) return;
   const found = await setUp(say);
-  if (!found.ok) say(`left out: tests on real Docker hosts (in ${needing.join(', ')}), because ${found.why}`);
+  if (!found.ok) leaveOut(`tests on real Docker hosts (in ${needing.join(', ')})`, found.why);
 }
 
 async function prepareBrowser(folders: readonly string[]): Promise<void> {
   const why = folders.some((name) => name.endsWith('console')) ? await ensureChromium(say) : undefined;
-  if (why !== undefined) say(`left out: tests in a browser, because ${why}`);
+  if (why !== undefined) leaveOut('tests in a browser', why);
 }
 
 /** Takes down the hosts that killed tests have left, since they would slow down all later tests. */
@@ -146,8 +155,9 @@ async function runAll(plan: Plan): Promise<{ total: Outcome; lines: string[] }> 
 /** Prints the last lines, and returns the exit code. */
 function conclude(total: Outcome, lines: readonly string[], sources: Sources, ms: number): number {
   const skipped = unproved(total.files);
-  if (skipped !== '' && process.env['SHOAL_TEST_SKIPS'] === 'fail')
-    total.failures.push({ test: 'SHOAL_TEST_SKIPS=fail', reason: 'all tests of a file were skipped' });
+  const gaps = skipped === '' ? leftOut : [...leftOut, 'all tests of a file were skipped'];
+  if (process.env['SHOAL_TEST_SKIPS'] === 'fail')
+    total.failures.push(...gaps.map((reason) => ({ test: 'SHOAL_TEST_SKIPS=fail', reason })));
   const note = isSame(sources, sourcesOf(ROOT)) ? '' : ', but the sources have changed in the meantime';
   const last = `${durationOf(ms)} on ${nameOf(sources)}${note}\n${summary(total)}`;
   const times = costsOf(total.files) || slowest(total.files);

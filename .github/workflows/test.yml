@@ -17,14 +17,28 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
+          # Tests build earlier releases from their commits.
+          fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: mamba-org/setup-micromamba@v3
         with:
-          node-version: 24
-      # Tests on real hosts need root, and are skipped without it. Git refuses a clone that another user owns.
-      - name: Give the clone to root
-        run: sudo chown -R root:root .
-      - name: Run the tests
-        run: sudo env "PATH=$PATH" CI=true .ci/run
+          micromamba-binary-path: ${{ runner.temp }}/bin/micromamba
+          init-shell: none
+      # Git refuses a clone that another user owns. Test hosts cannot load this module themselves.
+      - name: Give the clone to root, and let the firewall see bridges
+        run: |
+          sudo chown -R root:root .
+          sudo modprobe br_netfilter
+      # Tests need root and the packages of Debian 12. Their engines need the machine's control groups and loop
+      # devices, and folders that are not on an overlay file system.
+      - name: Run the tests on Debian
+        run: |
+          docker run --rm --init --privileged --cgroupns host \
+            --volume /dev:/dev --volume /lib/modules:/lib/modules:ro \
+            --volume /tmp --volume /var/lib/shoal-beds \
+            --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro" \
+            --volume "$PWD:/srv/clone" --workdir /srv/clone \
+            --env CI=true --env SHOAL_TEST_SKIPS=fail \
+            node:24-bookworm .ci/run

@@ -26,7 +26,7 @@ install_command() {
   folder=$(mktemp -d "$RUNNER_TEMP/shoal.XXXXXX")
   export SHOAL_RELEASES=${SHOAL_RELEASES:-$ACTION_RELEASES}
   curl --fail --silent --show-error --location --globoff --proto '=https' --retry 2 --connect-timeout 15 --speed-time 30 \
-    --netrc-optional --output "$folder/get.sh" "${SHOAL_RELEASES%/}/download/v$version/get.sh" ||
+    --netrc-optional "${SHOAL_RELEASES%/}/download/v$version/get.sh" | cat >"$folder/get.sh" ||
     fail "cannot download the release $version: check that \`uses\` names the tag of a published release, or set SHOAL_RELEASES"
   PATH=$folder/.local/bin:$PATH
   HOME=$folder sh "$folder/get.sh" >/dev/null
@@ -34,9 +34,18 @@ install_command() {
   shoal --version
 }
 
-# The key is never written to a file. The runner ends the ssh agent with the job.
+# The key is never written to a file. After a job, the runner empties RUNNER_TEMP, and ends the processes that it recognizes by their
+# environment. An ssh agent hides that, so it gets a command that waits, and ends within ten seconds of it.
 load_key() {
-  eval "$(ssh-agent -s)" >/dev/null
+  local socket agent=(ssh-agent)
+  socket=$(mktemp -d "$RUNNER_TEMP/ssh.XXXXXX")/agent
+  # The path of a socket cannot be longer.
+  if [ ${#socket} -le 100 ]; then agent+=(-a "$socket"); fi
+  # No job lasts longer than these five days.
+  local waiting="echo \"\$SSH_AGENT_PID \$SSH_AUTH_SOCK\"; exec sleep 432000"
+  read -r SSH_AGENT_PID SSH_AUTH_SOCK < <(exec "${agent[@]}" sh -c "$waiting" </dev/null 2>/dev/null) ||
+    fail "cannot start ssh-agent: check that $RUNNER_TEMP can hold a socket"
+  export SSH_AGENT_PID SSH_AUTH_SOCK
   trap '[ $? = 0 ] || kill "$SSH_AGENT_PID"' EXIT
   lines_of "$INPUT_KEY" | SSH_ASKPASS_REQUIRE=force SSH_ASKPASS=false ssh-add - 2>/dev/null ||
     fail 'the input key is not a private SSH key without a passphrase: store the whole file, with its first and last line'

@@ -1,7 +1,8 @@
 // Runs a job of a workflow under bash, as GitHub's runner does. Of the actions it runs only this project's own.
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { type Result, run } from '../../hosts/run.ts';
 import { REPOSITORY } from '../../releases.ts';
@@ -40,6 +41,18 @@ function scriptsOf(step: Step, values: Values): { script: string; env: Values }[
   return steps.flatMap((inner) => scriptsOf(inner, { ...values, ...filled(step.with, values, 'inputs.') }));
 }
 
+/** The runner empties its temporary folder, and kills the processes in whose environment it can read the job's id. */
+function endJob(folder: string): void {
+  rmSync(folder, { recursive: true });
+  for (const pid of readdirSync('/proc').filter(Number)) {
+    const read = (name: string): string => tryOr('', () => readFileSync(`/proc/${pid}/${name}`, 'utf8'));
+    // Only root can read the environment of an ssh agent, and a runner is not root.
+    if (read('comm') === 'ssh-agent\n') continue;
+    if (read('environ').includes(`RUNNER_TRACKING_ID=${folder}\0`))
+      tryOr(false, () => process.kill(Number(pid), 'SIGKILL'));
+  }
+}
+
 /** Runs the workflow's job `deploy` in `dir` up to its first failure, and returns all its output. */
 export async function runJob(
   workflow: string,
@@ -57,14 +70,14 @@ export async function runJob(
   const all = { code: 0, stdout: '', stderr: '' };
   for (const step of job.steps.flatMap((one) => scriptsOf(one, values))) {
     const PATH = [...linesOf(files.GITHUB_PATH), machine.PATH].join(':');
-    const env = { ...shared, ...exported(), ...step.env, PATH };
+    const env = { ...shared, ...exported(), ...step.env, PATH, RUNNER_TRACKING_ID: RUNNER_TEMP };
     const { code, stdout, stderr } = await run(['env', '-C', dir, 'bash', '-e', '-c', step.script], { env });
     all.code = code;
     all.stdout += stdout;
     all.stderr += stderr;
     if (code !== 0) break;
   }
-  if (exported().SSH_AGENT_PID) await run(['ssh-agent', '-k'], { env: exported() });
+  endJob(RUNNER_TEMP);
   console.info(all.stderr + all.stdout);
   return all;
 }
