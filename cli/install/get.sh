@@ -61,9 +61,16 @@ main() {
 
   download() {
     url=${releases%/}/download/v$version/$1
+    file=$work/$1
+    # curl from snap may not write below ~/.local, so it only gets pipes. A failure at either end removes the file.
+    (
+      {
+        { curl --fail --silent --show-error --location --globoff --proto '=https' --retry 2 --connect-timeout 15 \
+          --speed-time 30 --netrc-optional "$url" 3>&- || rm -f "$file"; } | cat >&3 || rm -f "$file"
+      } 2>&1 | cat >"$work/errors"
+    ) 2>/dev/null 3>"$work/$1" || true
     # A mirror's address may contain a login, which the message leaves out.
-    { curl --fail --silent --show-error --location --globoff --proto '=https' --retry 2 --connect-timeout 15 \
-      --speed-time 30 --netrc-optional --output "$work/$1" "$url" 2>"$work/errors"; } 2>/dev/null ||
+    [ -f "$file" ] ||
       fail_step "cannot download $(printf '%s\n' "$url" | sed 's|//[^/]*@|//|') to $programs"
   }
 

@@ -35,13 +35,14 @@ const portableFilesOf = (program: string): Files =>
   new Map([...filesOf(program)].filter(([path]) => !MACHINE_CODE.test(path)));
 
 /** Throws an Error with one line. */
-export async function run(folder: string, command: string, ...args: string[]): Promise<void> {
+export async function run(folder: string, command: string, ...args: string[]): Promise<Buffer> {
   try {
-    await promisify(execFile)(command, args, { cwd: folder });
+    const options = { cwd: folder, encoding: 'buffer', maxBuffer: 2 ** 30 } as const;
+    return (await promisify(execFile)(command, args, options)).stdout;
   } catch (error) {
     const { code, stderr = '' } = Object(error);
     if (code === 'ENOENT') throw new Error(`this machine has no ${command}`);
-    throw new Error(stderr.trim().split('\n')[0] || `${command} exited with code ${code}`);
+    throw new Error(String(stderr).trim().split('\n')[0] || `${command} exited with code ${code}`);
   }
 }
 

@@ -1,6 +1,6 @@
 /** `host add` and `host upgrade` without a host: wrong input, and how they judge machines. `npm test long upgrade` has real ones. */
 
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { publicAddressOf } from '../../cli/setup/provision/encrypt.ts';
 import type { Facts } from '../../cli/setup/provision/facts.ts';
@@ -22,6 +22,7 @@ const facts = (over: Partial<Facts>): Facts => ({
     systemVersion: 24,
     kernel: '6.12.0-55.el10',
     hasMatches: true,
+    hasVmxnet3: false,
     hasDockerChains: true,
   },
   ...{
@@ -71,13 +72,27 @@ describe('a machine', () => {
     [
       'apt-get',
       ['ubuntu', 'debian'],
-      /install -y --install-recommends docker\.io && systemctl enable --now docker$/,
+      /install -y --install-recommends docker\.io \$\(.*\) && systemctl enable --now docker$/,
     ],
     ['dnf', ['fedora'], /^dnf install -y moby-engine &&/],
     ['dnf', ['amzn', 'fedora'], /^dnf install -y docker &&/],
     ['dnf', ['rocky', 'rhel', 'centos', 'fedora'], /docker-ce\.repo && dnf install -y docker-ce &&/],
   ])('without Docker gets a fix by %s on %j', (manager, systems, fix) => {
     expect(lackOf(facts({ docker: '', programs: [...TOOLS, manager], systems }), [])?.fix).toMatch(fix);
+  });
+
+  it.each([
+    ['docker-buildx', 'docker.io docker-buildx'],
+    ['docker-buildx-plugin', 'docker.io'],
+    ['', 'docker.io'],
+  ])('whose apt offers "%s" gets %s', (offered, installed) => {
+    const fix = lackOf(facts({ docker: '', programs: [...TOOLS, 'apt-get'] }), [])?.fix;
+    const fakes = `apt-cache() { echo ${offered}; }; apt-get() { echo "$*"; }; systemctl() { :; }`;
+    expect(String(execFileSync('bash', ['-c', `${fakes}; ${fix}`]))).toContain(`recommends ${installed}\n`);
+  });
+
+  it("with VMware's network card needs ethtool", () => {
+    expect(lackOf(facts({ hasVmxnet3: true }), [])?.fix).toMatch(/ ethtool$/);
   });
 
   it('that must encrypt needs wg, and wireguard-go only without the module', () => {

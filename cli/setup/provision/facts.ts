@@ -31,6 +31,8 @@ export interface Facts {
   hasSystemd: boolean;
   /** the kernel has WireGuard, built in or as a module */
   hasKernelWireGuard: boolean;
+  /** a network card is VMware's, for which the agent needs ethtool */
+  hasVmxnet3: boolean;
   /** `ufw` or `firewalld` if one is on, else `iptables` if its rules refuse all that they do not name */
   firewall: string;
   addresses: string[];
@@ -50,7 +52,7 @@ export interface Facts {
 }
 
 const PROGRAMS =
-  'tar gzip ip nft iptables wg wireguard-go mkfs.xfs rsync dockerd docker apt-get dnf yum zypper pacman';
+  'tar gzip ip nft iptables ethtool wg wireguard-go mkfs.xfs rsync dockerd docker apt-get dnf yum zypper pacman';
 const PROCESSORS: Readonly<Record<string, Processor>> = { 'Linux x86_64': 'x64', 'Linux aarch64': 'arm64' };
 
 /** Loads the agent's settings. The socket is always named, so that no context of root's applies. */
@@ -72,6 +74,7 @@ echo programs=$(for name in ${PROGRAMS}; do command -v $name >/dev/null && echo 
 echo docker=$(timeout 30 docker -H unix:///var/run/docker.sock info --format '{{.ServerVersion}} {{.DockerRootDir}}' | grep '^[0-9]')
 [ ! -d /run/systemd/system ] || echo systemd=yes
 if [ -d /sys/module/wireguard ] || modprobe -nq wireguard; then echo wireguard=yes; fi
+if readlink /sys/class/net/*/device/driver | grep -q '/vmxnet3$'; then echo vmxnet3=yes; fi
 if iptables -w -S INPUT | grep -qE '^(-P INPUT DROP|-A INPUT -j (DROP|REJECT))'; then echo firewall=iptables; fi
 if LC_ALL=C ufw status | grep -q '^Status: active'; then echo firewall=ufw; fi
 if firewall-cmd --state >/dev/null; then echo firewall=firewalld; fi
@@ -113,6 +116,7 @@ export async function readFacts(shell: Shell): Promise<Facts> {
     dockerRoot,
     hasSystemd: values.has('systemd'),
     hasKernelWireGuard: values.has('wireguard'),
+    hasVmxnet3: values.has('vmxnet3'),
     firewall: text('firewall'),
     addresses: list('addresses'),
     listener: text('listener'),

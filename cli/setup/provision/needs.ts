@@ -83,8 +83,11 @@ export async function checkChains(shell: Shell, facts: Facts, flags: readonly st
 const isOfRedHat = ([system = '', ...relatives]: string[]): boolean =>
   system !== 'amzn' && relatives.includes('fedora');
 
+/** Ubuntu's Docker only suggests buildx, without which it cannot use BuildKit. Debian 12 has no such package. */
+const BUILDX_IF_OFFERED = '$(apt-cache pkgnames docker-buildx | grep -x docker-buildx)';
+
 function dockerPackage(manager: string, systems: string[]): string {
-  if (manager === 'apt-get') return 'docker.io';
+  if (manager === 'apt-get') return `docker.io ${BUILDX_IF_OFFERED}`;
   if (systems[0] === 'fedora') return 'moby-engine';
   return isOfRedHat(systems) ? 'docker-ce' : 'docker';
 }
@@ -136,6 +139,7 @@ export function lackOf(
     iptables: 'iptables',
     tar: 'tar',
     gzip: 'gzip',
+    ...(facts.hasVmxnet3 && { ethtool: 'ethtool' }),
     ...(encrypts && { wg: 'wireguard-tools' }),
     ...(encrypts && !facts.hasKernelWireGuard && { 'wireguard-go': 'wireguard-go' }),
     ...(volumes && { 'mkfs.xfs': 'xfsprogs', rsync: 'rsync' }),

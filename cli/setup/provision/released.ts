@@ -1,5 +1,5 @@
 /** Downloads the package of this program's own release for a host. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { badRequest } from '../../base/failure.ts';
 import { OWN, OWN_RELEASES, versionText } from '../../base/process/own-version.ts';
@@ -26,8 +26,9 @@ export async function downloadReleased(job: Job, processor: Processor): Promise<
   context.tell(`downloading ${name}`);
   job.doing(`downloading ${name}`);
   try {
+    // curl from snap has a /tmp of its own, so it cannot write the file itself.
     for (const suffix of ['.sha256', ''])
-      await run(context.io.cwd, 'curl', ...CURL_FLAGS.split(' '), '--output', file + suffix, url + suffix);
+      writeFileSync(file + suffix, await run(context.io.cwd, 'curl', ...CURL_FLAGS.split(' '), url + suffix));
   } catch (error) {
     context.tell(`note: cannot download ${shown}: ${Object(error).message}`);
     return null;

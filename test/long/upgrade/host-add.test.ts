@@ -34,7 +34,7 @@ dockerd=$(command -v dockerd)
 mount --bind /dev/null $dockerd
 mv /run/docker.sock /run/hidden.sock
 locked='[ -e /run/waited ] || { touch /run/waited; echo E: Could not get lock /var/lib/apt/lists/lock >&2; exit 100; }'
-printf '#!/bin/sh\\n%s\\ncase "$*" in *install*docker.io) umount %s ;; esac\\n' "$locked" $dockerd >/usr/local/bin/fake-apt
+printf '#!/bin/sh\\n%s\\ncase "$*" in *install*docker.io*) umount %s ;; esac\\n' "$locked" $dockerd >/usr/local/bin/fake-apt
 printf '#!/bin/sh\\nmv /run/hidden.sock /run/docker.sock\\n' >/usr/local/bin/fake-service
 chmod +x /usr/local/bin/fake-*
 mount --bind /usr/local/bin/fake-apt /usr/bin/apt-get
