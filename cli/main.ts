@@ -17,6 +17,7 @@ import { usageText } from './commands/arguments/usage.ts';
 import { type CommandEntry, exampleText, type Job } from './commands/command.ts';
 import { COMMANDS } from './commands/index.ts';
 import { type Context, createContext, type GlobalOptions, type Reach } from './connection/context.ts';
+import { endLogins } from './connection/ssh/logins.ts';
 
 let unheardCode: CommandEntry['whenUnheard'];
 
@@ -163,6 +164,7 @@ export const run = async (given: readonly string[], io: Io): Promise<number> => 
     throw error;
   } finally {
     context?.close();
+    await endLogins(io.env);
   }
 };
 

@@ -369,7 +369,9 @@ describe('an operation of the agent', () => {
     agent.answers['GET /tasks'] = () => refuse('UNREACHABLE', 'the agent is shutting down');
     expect(await ask('host', 'drain', '--timeout', '1ms', 'alpha')).toMatchObject({
       code: 1,
-      err: expect.stringContaining('alpha stays drained, but the agent no longer answers'),
+      err: expect.stringContaining(
+        'alpha stays drained, but the agent no longer answers (the agent is shutting down)',
+      ),
     });
   });
 

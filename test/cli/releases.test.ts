@@ -33,7 +33,7 @@ function fakeSsh(agent: object | null) {
   const script = `#!/bin/sh
 echo 'shoal: begin'
 case "$*" in
-  *'-O exit'*) ;;
+  -G* | *'-O exit'*) ;;
   *'id -un'*) printf 'root\\n0\\n' ;;
   *'uname -sm'*) printf '%s\\n' 'machine=Linux aarch64' 'hostname=new' 'version=${version}' ;;
   *) echo "$*" >>${others} ;;

@@ -74,8 +74,12 @@ describe.skipIf(withoutSshd)(`an agent behind sshd${withoutSshd ? ` (${withoutSs
   let host: Host;
   let sshd: Sshd;
   const folder = mkdtempSync(join(tmpdir(), 'shoal-ssh-'));
-  const remote = (...args: string[]): Promise<Ran> =>
-    shoal(args, { env: { ...sshd.env, SHOAL_HOST: sshd.address }, cwd: folder });
+  const remote = async (...args: string[]): Promise<Ran> => {
+    const before = sshd.logins();
+    const ran = await shoal(args, { env: { ...sshd.env, SHOAL_HOST: sshd.address }, cwd: folder });
+    expect(sshd.logins() - before, `logins of ${args.join(' ')}`).toBe(1);
+    return ran;
+  };
 
   beforeAll(async () => {
     host = await createHost('far');
@@ -91,7 +95,7 @@ describe.skipIf(withoutSshd)(`an agent behind sshd${withoutSshd ? ` (${withoutSs
     rmSync(folder, { recursive: true });
   });
 
-  it('deploys files of this machine, over shared connections', async () => {
+  it('deploys files of this machine, with one login', async () => {
     writeFileSync(join(folder, '.env'), 'WORD=from here\n');
     writeFileSync(
       join(folder, 'compose.yml'),
@@ -99,11 +103,14 @@ describe.skipIf(withoutSshd)(`an agent behind sshd${withoutSshd ? ` (${withoutSs
     );
     const { code, err } = await remote('deploy', 'shop');
     expect({ code, err }).toMatchObject({ code: 0 });
-    // The wait makes many pairs of calls at the same time.
-    expect(sshd.connections()).toBeLessThan(3);
     const { out } = await remote('logs', '--no-prefix', 'shop_web');
     expect(out).toBe('from here\n');
   });
+
+  it.each(['status', 'ps', 'inspect shop_web', 'compose -p shop ps', 'exec shop_web true'])(
+    'needs one login for %s',
+    async (line) => expect(await remote(...line.split(' '))).toMatchObject({ code: 0 }),
+  );
 
   it('leaves no listeners behind on a connection that many calls use', async () => {
     const way = bySsh(readSshAddress(sshd.address, '-H'), { ...sshd.env });

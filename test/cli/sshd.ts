@@ -22,6 +22,10 @@ export interface Sshd {
   env: Record<string, string>;
   /** number of times that the client was started */
   connections(): number;
+  /** number of logins that the server has accepted */
+  logins(): number;
+  /** the client's configuration file */
+  config: string;
   close(): Promise<void>;
 }
 
@@ -67,9 +71,13 @@ export const startSshd = async (
   // sshd needs this folder, which its service makes at each boot.
   mkdirSync('/run/sshd', { recursive: true });
   const [command = '', ...args] = program.commandIn(dir);
-  const process: ChildProcess = spawn(command, [...args, '-D', '-e', '-f', file('sshd_config')], {
-    stdio: 'ignore',
-  });
+  const process: ChildProcess = spawn(
+    command,
+    [...args, '-D', '-E', file('log'), '-f', file('sshd_config')],
+    {
+      stdio: 'ignore',
+    },
+  );
   await until('sshd listens', async () => {
     const probe = connect(port, '127.0.0.1');
     await once(probe, 'connect');
@@ -80,6 +88,8 @@ export const startSshd = async (
     address: `ssh://${userInfo().username}@127.0.0.1:${port}`,
     env: { PATH: `${file('bin')}:/usr/bin:/bin` },
     connections: () => (existsSync(file('count')) ? readFileSync(file('count')).length : 0),
+    logins: () => readFileSync(file('log'), 'utf8').match(/^Accepted /gm)?.length ?? 0,
+    config: file('ssh_config'),
     async close() {
       const exited = once(process, 'exit');
       process.kill();

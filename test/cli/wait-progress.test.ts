@@ -1,12 +1,16 @@
 /** The progress lines of a deploy in a log, and its timeout while an image is pulled. */
+import { PassThrough } from 'node:stream';
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import { unreachable } from '../../cli/base/failure.ts';
+import { createContext } from '../../cli/connection/context.ts';
+import { settle } from '../../cli/follow/wait/settle.ts';
 import { plainLines, reminders } from '../../cli/follow/wait/wait-display.ts';
 import type { WaitRow } from '../../protocol/base/contract/operations.ts';
 import type { DeployResult } from '../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { createWait, type WaitLimits } from '../../protocol/base/wait/waiting.ts';
-import { service, task } from './fake-agent.ts';
+import { freshness, service, task } from './fake-agent.ts';
 
 const row = (over: Partial<WaitRow>): WaitRow => ({
   ...{ name: 'web.1', host: 'h1', state: 'pulling', message: 'web:2', detail: null, kind: 'wait' },
@@ -123,4 +127,20 @@ it('a wait ends as soon as the task was monitored in full, and the service has b
       },
     ),
   );
+});
+
+it('a wait without an answer asks once a second at most, and ends with the reason', async () => {
+  const err = new PassThrough();
+  const call = vi.fn(() => Promise.reject(unreachable('h1 refuses the login')));
+  const context = {
+    ...createContext({ stdout: err, stderr: err, env: {}, cwd: '/' }, { socket: '/nowhere' }),
+    call,
+  };
+  const result = { id: 's1', service: 'shop_web', result: 'created' as const, changed: [] };
+  expect(
+    await settle(context, [{ result, spec }], { timeout: 900 }, { data: null, freshness: freshness() }),
+  ).toBe(1);
+  expect(String(err.read())).toMatch(/^shoal: .*h1 refuses the login$/m);
+  // Each look is two calls.
+  expect(call).toHaveBeenCalledTimes(4);
 });

@@ -11,7 +11,7 @@ import { taskLine } from '../../base/output/task-line.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
 import { taskTable } from '../../follow/task-table.ts';
 import { detachable } from '../../follow/wait/detachable.ts';
-import { orLast } from '../../follow/wait/look.ts';
+import { orSilence } from '../../follow/wait/look.ts';
 import { parseTimeout, type WaitOptions } from '../../follow/wait/settle.ts';
 
 const POLL_MS = 250;
@@ -44,13 +44,14 @@ export async function untilTasksRun(
 ): Promise<number> {
   if (!context.json || detach) show(context, answer, () => text);
   if (detach) return EXIT.done;
-  const { isDone, late, limitMs } = await untilRestarted(context, tasks, timeout);
+  const { isDone, late, limitMs, silence } = await untilRestarted(context, tasks, timeout);
   if (context.json) sayJson(context, { ...answer, converged: isDone, tasks: late });
   else if (!isDone) {
     if (late.length > 0) context.say(taskTable(late, context));
     const advice = late[0] ? `\`shoal why ${late[0].name}\`` : '`shoal ps`';
+    const why = silence ?? `${advice} shows the reason`;
     context.tell(
-      `shoal: ${volume} is ${done}, but not all its tasks are running after ${span(limitMs)}: ${advice} shows the reason; shoal keeps trying`,
+      `shoal: ${volume} is ${done}, but not all its tasks are running after ${span(limitMs)}: ${why}; shoal keeps trying`,
     );
   } else if (tasks.length > 0)
     context.say(tasks.length === 1 ? '1 task is running' : `all ${tasks.length} tasks are running`);
@@ -62,28 +63,28 @@ const untilRestarted = (
   context: Context,
   before: readonly RestoredTask[],
   timeoutMs: number | undefined,
-): Promise<{ isDone: boolean; late: TaskInfo[]; limitMs: number }> =>
+): Promise<{ isDone: boolean; late: TaskInfo[]; limitMs: number; silence?: string }> =>
   detachable(context, async (progress) => {
     const start = performance.now();
     let steady = { ids: '', since: start };
     let tasks: TaskInfo[] = [];
     let startMs = 0;
     for (;;) {
-      const look = context.call('GET /tasks', {}).then(({ data }) => data);
-      tasks = (await orLast(look, tasks)).filter((task) => before.some((one) => isSame(task, one)));
+      const { answer, silence } = await orSilence(context.call('GET /tasks', {}));
+      tasks = (answer?.data ?? tasks).filter((task) => before.some((one) => isSame(task, one)));
       const up = before.flatMap((one) => tasks.find((task) => runsAnew(task, one)) ?? []);
       const late = tasks.filter((task) => !up.some((one) => isSame(task, one)));
       // Each restart doubles the time that a task gets, so only the first one counts.
       startMs ||= Math.max(0, ...late.map(({ startLimitMs = 0 }) => startLimitMs));
       const limitMs = timeoutMs ?? DEFAULT_TIMEOUT_MS + startMs;
-      progress.show(late.map(taskLine));
+      progress.show(silence ? [`waiting for the agent: ${silence}`] : late.map(taskLine));
       const now = performance.now();
       const ids = up.map(({ containerId }) => containerId).join();
       if (ids !== steady.ids) steady = { ids, since: now };
       const isUp = up.length === before.length;
       if (isUp && (up.length === 0 || now - steady.since >= STEADY_MS))
         return { isDone: true, late, limitMs };
-      if (!isUp && now - start >= limitMs) return { isDone: false, late, limitMs };
+      if (!isUp && now - start >= limitMs) return { isDone: false, late, limitMs, silence };
       await sleep(POLL_MS);
     }
   });

@@ -4,7 +4,7 @@ import type { Envelope, TaskInfo } from '../../../protocol/base/contract/api.ts'
 import { CommandError } from '../../base/failure.ts';
 import { hasRestarted, notRestartedText, recreatedNote } from '../../base/words/restarting.ts';
 import type { Context } from '../../connection/context.ts';
-import { orLast } from '../../follow/wait/look.ts';
+import { orSilence } from '../../follow/wait/look.ts';
 
 const POLL_MS = 250;
 
@@ -24,10 +24,12 @@ const restart = async (
     const { data } = await context.call('GET /tasks', { query: { service: task.name } });
     return data.find(({ state }) => state === 'running') ?? data[0] ?? task;
   };
-  for (let seen = task; ; seen = await orLast(look(), seen)) {
-    if (hasRestarted(task, seen)) return seen;
+  for (;;) {
+    const { answer: seen, silence } = await orSilence(look());
+    if (seen && hasRestarted(task, seen)) return seen;
     if (performance.now() - start >= timeoutMs) {
-      throw new CommandError({ code: 'TIMED_OUT', message: notRestartedText(task) });
+      const message = silence ? `stopped waiting for ${task.name}: ${silence}` : notRestartedText(task);
+      throw new CommandError({ code: 'TIMED_OUT', message });
     }
     await sleep(POLL_MS);
   }

@@ -11,7 +11,7 @@ import { exitCodeOf } from '../../base/process/interrupt.ts';
 import { shortfallOf } from '../../base/words/end-words.ts';
 import type { Context } from '../../connection/context.ts';
 import { ageOf, look } from '../../follow/wait/converge.ts';
-import { orLast } from '../../follow/wait/look.ts';
+import { orSilence } from '../../follow/wait/look.ts';
 
 export interface AbortOptions {
   abortOnContainerExit?: boolean;
@@ -83,8 +83,11 @@ async function untilExit(
 ): Promise<number | null> {
   const { names, codeFrom, needsFailure, timeoutMs } = abort;
   const judge = createWait(await wantedNow(context, specs), { timeoutMs, monitorMs: 0, domains: [] });
+  let told: string | undefined;
   for (let hasStarted = false; ; await sleep(POLL_MS, null, { signal })) {
-    const seen = await orLast(look(context), null);
+    const { answer: seen, silence } = await orSilence(look(context));
+    if (silence && silence !== told && !signal.aborted) context.tell(`waiting for the agent: ${silence}`);
+    told = silence;
     if (!seen) continue;
     const services = seen.services.filter(({ name, schedule }) => names.includes(name) && !schedule);
     const tasks = seen.tasks.filter(({ serviceId }) => services.some(({ id }) => id === serviceId));

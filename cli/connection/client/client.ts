@@ -22,6 +22,7 @@ import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { EXEC_PROTOCOL } from '../../../protocol/base/formats/exec-frames.ts';
 import { badRequest, CommandError, ConnectionFault, unreachable } from '../../base/failure.ts';
 import { howToStart, reasonsAt } from './no-agent.ts';
+import { createTurns } from './turns.ts';
 import { bySocket, type Way } from './way.ts';
 
 /** timeout of a read request, which the agent answers from memory */
@@ -343,6 +344,7 @@ const startExec = async (way: Way, route: Route, input: LooseInput): Promise<Dup
 /** `agent`: path of the agent's socket on this machine, or another transport, such as ssh. */
 export const createClient = (agent: string | Way, onChange?: () => void): Client => {
   const way = typeof agent === 'string' ? bySocket(agent) : agent;
+  const inTurn = createTurns(way.maxCalls);
   async function call<R extends Route>(route: R, input: CallInput<R>): Promise<Envelope<Routes[R]['out']>>;
   async function call(route: string, input: LooseInput): Promise<Envelope<unknown>> {
     await way.ready();
@@ -367,7 +369,7 @@ export const createClient = (agent: string | Way, onChange?: () => void): Client
     return startExec(way, route, { body });
   };
   return {
-    call,
+    call: (route, input) => inTurn(() => call(route, input)),
     logs: (input) => streamLines(way, 'GET /services/:service/logs', input, isLogLine),
     events: (input) => streamLines(way, 'GET /events', input, isEvent),
     operation: (route, input) => {

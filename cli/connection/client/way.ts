@@ -13,6 +13,8 @@ export interface Way {
   ready(): Promise<void>;
   /** options for Node's request() */
   readonly options: RequestOptions;
+  /** further calls wait for their turn, before their deadline begins; absent: no limit */
+  readonly maxCalls?: number;
   /** Closes open connections. Otherwise they keep the process alive. */
   close(): void;
 }
@@ -30,6 +32,7 @@ export const asCaller = (way: Way, { name, right }: Caller): Way => ({
   get name() {
     return way.name;
   },
+  maxCalls: way.maxCalls,
   ready: () => way.ready(),
   get options() {
     return {

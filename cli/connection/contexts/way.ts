@@ -4,7 +4,7 @@ import { unreachable } from '../../base/failure.ts';
 import { createClient } from '../client/client.ts';
 import type { Way } from '../client/way.ts';
 import { readSshAddress } from '../ssh/address.ts';
-import { bySsh } from '../ssh/way.ts';
+import { bySsh, MAX_SSH_CALLS } from '../ssh/way.ts';
 import { changeContexts, type Remembered } from './store.ts';
 
 /** Other hosts are at hand, so a silent one gets less time than with -H. */
@@ -15,8 +15,11 @@ export function byContext(context: Remembered, env: NodeJS.ProcessEnv, tell: (li
   let way: Way | undefined;
   /** Requests that come together share one search. */
   let search: Promise<void> | undefined;
+  let isClosed = false;
 
   const open = async (address: string): Promise<Way> => {
+    // Calls may still wait for their turn when the command has failed.
+    if (isClosed) throw new Error('the command has ended');
     const seconds = hosts.length > 1 ? CONNECT_SECONDS : undefined;
     const next = bySsh(readSshAddress(address, `context ${context.name}:`), env, seconds);
     try {
@@ -60,6 +63,7 @@ export function byContext(context: Remembered, env: NodeJS.ProcessEnv, tell: (li
     get options() {
       return way?.options ?? {};
     },
+    maxCalls: MAX_SSH_CALLS,
     async ready() {
       if (!way) await searchOnce([]);
       const tried = way;
@@ -75,7 +79,10 @@ export function byContext(context: Remembered, env: NodeJS.ProcessEnv, tell: (li
         await way?.ready();
       }
     },
-    close: () => way?.close(),
+    close() {
+      isClosed = true;
+      way?.close();
+    },
   };
 }
 

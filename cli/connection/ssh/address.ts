@@ -1,4 +1,4 @@
-/** Reads addresses such as `ssh://root@h1:2222` from -H and SHOAL_HOST. */
+/** Reads addresses such as `ssh://root@h1:2222` from -H and SHOAL_HOST, and turns them into arguments of ssh. */
 import { isIPv6 } from 'node:net';
 import { UsageError } from '../../base/failure.ts';
 
@@ -35,3 +35,23 @@ export const readSshAddress = (text: string, from: string): SshAddress => {
     throw wrong(`'${portText}' is not a port: use a number from 1 to 65535`);
   return { host, user, port, name: user === null ? host : `${user}@${host}` };
 };
+
+/** These options override the user's ssh configuration. */
+const OPTIONS = [
+  ...['ServerAliveInterval=10', 'ServerAliveCountMax=3'],
+  ...['RequestTTY=no', 'RemoteCommand=none', 'ClearAllForwardings=yes'],
+].flatMap((option) => ['-o', option]);
+export const CONNECT_SECONDS = 15;
+
+/** `command`: a line for the user's shell there. */
+export const argumentsOf = (
+  { host, user, port }: SshAddress,
+  command: string,
+  connectSeconds = CONNECT_SECONDS,
+): string[] => [
+  ...['-o', `ConnectTimeout=${connectSeconds}`],
+  ...OPTIONS,
+  ...(port === null ? [] : ['-p', String(port)]),
+  ...(user === null ? [] : ['-l', user]),
+  ...['--', host, command],
+];

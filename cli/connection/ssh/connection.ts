@@ -7,34 +7,15 @@ import { once } from 'node:events';
 import { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CommandError } from '../../base/failure.ts';
-import type { SshAddress } from './address.ts';
+import { argumentsOf, CONNECT_SECONDS, type SshAddress } from './address.ts';
 import { explainEnd } from './explain.ts';
+import { type Channel, openChannel } from './logins.ts';
 
 export const CONNECT = 'shoal __connect';
 /** Printed by the other side once it is connected to the agent. Earlier text comes from the shell there and is skipped. */
 export const JOINED = 'shoal: joined to the agent\n';
 
-/** These options override the user's ssh configuration. */
-const OPTIONS = [
-  ...['ServerAliveInterval=10', 'ServerAliveCountMax=3'],
-  ...['RequestTTY=no', 'RemoteCommand=none', 'ClearAllForwardings=yes'],
-].flatMap((option) => ['-o', option]);
 const STDERR_CHARACTERS = 4_000;
-const CONNECT_SECONDS = 15;
-
-/** `command`: a line for the user's shell there. */
-export const argumentsOf = (
-  { host, user, port }: SshAddress,
-  command: string,
-  connectSeconds = CONNECT_SECONDS,
-): string[] => [
-  ...['-o', `ConnectTimeout=${connectSeconds}`],
-  ...OPTIONS,
-  ...(port === null ? [] : ['-p', String(port)]),
-  ...(user === null ? [] : ['-l', user]),
-  ...['--', host, command],
-];
-
 /** timeout for the last lines of ssh. A shared connection in the background keeps the pipe open for ever. */
 const LAST_WORDS_MS = 300;
 
@@ -45,13 +26,35 @@ export const connectBySsh = async (
   over: AbortSignal,
   connectSeconds = CONNECT_SECONDS,
 ): Promise<Duplex> => {
-  const child = spawn('ssh', argumentsOf(address, CONNECT, connectSeconds), { env, signal: over });
-  let isConnected = false;
-  const ended = endOf(child, (cause, words) => explainEnd(address, cause, words, isConnected));
-  const early = await Promise.race([joined(child), ended]);
-  if (early !== undefined) throw early ?? explainEnd(address, 0, '');
-  isConnected = true;
-  return duplexOf(child, ended);
+  const start = async ({ flags, release, abandonLogin }: Channel): Promise<Duplex | null> => {
+    const child = spawn('ssh', [...flags, ...argumentsOf(address, CONNECT, connectSeconds)], {
+      env,
+      signal: over,
+    });
+    let isConnected = false;
+    const ended = endOf(child, (cause, words) => explainEnd(address, cause, words, isConnected));
+    void ended.then(release);
+    // A shared connection takes half a minute to notice a dead host, and ConnectTimeout only covers a new login.
+    const late = abandonLogin ? [sleep(connectSeconds * 1000, 'late' as const, { ref: false })] : [];
+    const early = await Promise.race([joined(child), ended, ...late]);
+    isConnected = early === undefined;
+    if (isConnected) return duplexOf(child, ended);
+    stop(child);
+    if (early !== 'late') throw early ?? explainEnd(address, 0, '');
+    abandonLogin?.();
+    return null;
+  };
+  while (!over.aborted) {
+    const connection = await openChannel(address, env, start);
+    if (connection) return connection;
+  }
+  throw explainEnd(address, over.reason, '');
+};
+
+/** The shared connection holds the other ends of the pipes, which would keep this process alive. */
+const stop = (child: ChildProcessWithoutNullStreams): void => {
+  child.kill();
+  for (const pipe of child.stdio) pipe?.destroy();
 };
 
 /** Resolves when ssh has ended: with the reason of its failure, or with null if it succeeded. */
@@ -103,7 +106,7 @@ const duplexOf = (child: ChildProcessWithoutNullStreams, ended: Promise<CommandE
     write: (chunk, _, done) => void stdin.write(chunk, done),
     final: (done) => void stdin.end(done),
     destroy: (error, done) => {
-      child.kill();
+      stop(child);
       done(error);
     },
   });

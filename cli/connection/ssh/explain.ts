@@ -1,11 +1,26 @@
 /** Explains in one line why ssh has ended. */
 import { lacksConnect } from '../../../protocol/base/words/older.ts';
-import { type CommandError, unreachable } from '../../base/failure.ts';
+import { CommandError, unreachable } from '../../base/failure.ts';
 import type { SshAddress } from './address.ts';
 
 /** exit code of ssh's own failures; other codes come from the remote command */
 const SSH_FAILED = 255;
 const NO_SUCH_COMMAND = 127;
+
+/** ssh could not connect, or was not let in. */
+export class LoginFailure extends CommandError {}
+
+function whyNoLogin({ name, host, user }: SshAddress, last: string): string {
+  if (last.includes('Host key verification failed'))
+    return `this machine does not know the key of ${host}, or it has changed: try \`ssh ${name}\``;
+  if (last.includes('Permission denied') && user === 'shoal')
+    return `${name} rejected your SSH keys: ask an admin to check with \`shoal user ls\` that yours is allowed on ${host}; if it is, the log of its sshd says why`;
+  if (last.includes('Permission denied')) return `${name} rejected your SSH keys: ${last}`;
+  const advice = last.includes('Connection refused')
+    ? ' (if the host has `ufw limit ssh`, wait 30 s, and share logins with ControlPersist in ~/.ssh/config)'
+    : '';
+  return `ssh cannot connect to ${name}: ${last}${advice}`;
+}
 
 /** `words`: standard error of ssh and the remote command. */
 export const explainEnd = (
@@ -14,7 +29,7 @@ export const explainEnd = (
   words: string,
   wasConnected = false,
 ): CommandError => {
-  const { name, host, user } = address;
+  const { name, host } = address;
   if (cause instanceof Error) {
     const isMissing = 'code' in cause && cause.code === 'ENOENT';
     return unreachable(
@@ -30,16 +45,7 @@ export const explainEnd = (
       return unreachable(
         `the connection to ${name} was interrupted${lines.length > 0 ? ` (${last})` : ''}: check what was done before you repeat a change`,
       );
-    if (last.includes('Host key verification failed'))
-      return unreachable(
-        `this machine does not know the key of ${host}, or it has changed: try \`ssh ${name}\``,
-      );
-    if (last.includes('Permission denied') && user === 'shoal')
-      return unreachable(
-        `${name} rejected your SSH keys: ask an admin to check with \`shoal user ls\` that yours is allowed on ${host}; if it is, the log of its sshd says why`,
-      );
-    if (last.includes('Permission denied')) return unreachable(`${name} rejected your SSH keys: ${last}`);
-    return unreachable(`ssh cannot connect to ${name}: ${last}`);
+    return new LoginFailure({ code: 'UNREACHABLE', message: whyNoLogin(address, last) });
   }
   const said = lines.findLast((line) => line.startsWith('shoal: '))?.replace(/^shoal: /, '');
   if (said !== undefined && lacksConnect(said))

@@ -1,10 +1,13 @@
-/** Sends requests to an agent through ssh. They share a connection, since each new one costs a handshake. */
+/** Sends requests to an agent through ssh. They reuse connections, since each new one starts a process on the host. */
 import { setMaxListeners } from 'node:events';
 import { Agent } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { Way } from '../client/way.ts';
 import type { SshAddress } from './address.ts';
 import { connectBySsh } from './connection.ts';
+
+/** Leaves two channels of a login for streams. */
+export const MAX_SSH_CALLS = 6;
 
 type Connected = (error: Error | null, connection?: Duplex) => void;
 
@@ -40,9 +43,11 @@ export const bySsh = (address: SshAddress, env: NodeJS.ProcessEnv, connectSecond
       const isFree = Object.values(agent.freeSockets).some((sockets) => sockets && sockets.length > 0);
       if (!isFree && fresh.length === 0) fresh.push(await connect());
     },
+    maxCalls: MAX_SSH_CALLS,
     options: { agent },
     close() {
       agent.destroy();
+      for (const connection of fresh.splice(0)) connection.destroy();
       over.abort();
     },
   };

@@ -10,7 +10,7 @@ import { EXIT } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
 import { detachable } from '../wait/detachable.ts';
-import { lookUntil, orLast } from '../wait/look.ts';
+import { lookUntil, orSilence } from '../wait/look.ts';
 import { awaitOutcome, endWith, type WaitOptions } from '../wait/settle.ts';
 import { domainTable } from './table.ts';
 
@@ -134,7 +134,7 @@ export async function untilDeployServed(
   results: readonly Deployed[],
   timeoutMs = CERTIFICATE_MS,
 ): Promise<string[]> {
-  const answer = results.length > 0 && (await orLast(context.call('GET /domains', {}), null));
+  const answer = results.length > 0 && (await orSilence(context.call('GET /domains', {}))).answer;
   if (!answer) return [];
   const late = answer.data.filter((one) => {
     const own = results.filter(({ service }) => one.routes.some((route) => route.service === service));

@@ -9,7 +9,7 @@ import { rowsOf } from '../../../protocol/base/wait/wait-rows.ts';
 import { createWait, type Look, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
 import { harmless } from '../../base/output/harmless.ts';
 import type { Context } from '../../connection/context.ts';
-import { orLast } from './look.ts';
+import { orSilence } from './look.ts';
 import type { WaitDisplay } from './wait-display.ts';
 
 const POLL_MS = 250;
@@ -49,8 +49,8 @@ export const waitForServices = async (
     );
   try {
     while (true) {
-      const answers = await orLast<Answers | null>(look(context), null);
-      const { standings, isOver } = judgeNow(performance.now(), answers && { ...answers, ageOf });
+      const { answer, silence } = await orSilence(look(context));
+      const { standings, isOver } = judgeNow(performance.now(), answer && { ...answer, ageOf }, silence);
       for (const id of jobs.begun(standings)) void follow(id);
       if (isOver) {
         const overAt = performance.now();

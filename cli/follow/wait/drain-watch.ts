@@ -7,7 +7,7 @@ import { unreachable } from '../../base/failure.ts';
 import { harmless } from '../../base/output/harmless.ts';
 import type { Context } from '../../connection/context.ts';
 import { detachable } from './detachable.ts';
-import { orLast } from './look.ts';
+import { orSilence } from './look.ts';
 
 const POLL_MS = 250;
 
@@ -29,16 +29,18 @@ export const watchDrain = (
   detachable(context, async (progress) => {
     let heardSince = performance.now();
     for (;;) {
-      const left = await orLast<Left | null>(leftOn(context, host.id, performance.now() - heardSince), null);
+      const { answer: left, silence } = await orSilence(
+        leftOn(context, host.id, performance.now() - heardSince),
+      );
       if (!left) heardSince = performance.now();
       const waitedMs = Math.round(performance.now() - since);
       if (left && (isEmpty(left) || waitedMs >= timeoutMs))
         return { host, ...left, converged: isEmpty(left), waitedMs };
       if (waitedMs >= timeoutMs)
         throw unreachable(
-          `${host.name} stays drained, but the agent no longer answers: \`shoal ps\` on another host shows whether its tasks have moved`,
+          `${host.name} stays drained, but the agent no longer answers (${silence}): \`shoal ps\` on another host shows whether its tasks have moved`,
         );
-      progress.show(left ? leftLines(left, host.name).map(harmless) : ['waiting for the agent']);
+      progress.show(left ? leftLines(left, host.name).map(harmless) : [`waiting for the agent: ${silence}`]);
       await sleep(POLL_MS);
     }
   });

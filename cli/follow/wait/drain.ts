@@ -11,7 +11,7 @@ import { untilOutOfDns } from '../domains/records.ts';
 import { watchMoves } from '../moving.ts';
 import { showOperation } from '../operation.ts';
 import { watchDrain } from './drain-watch.ts';
-import { orLast } from './look.ts';
+import { orSilence } from './look.ts';
 import type { WaitOptions } from './settle.ts';
 
 export type DrainOptions = WaitOptions & { withData?: boolean; bwlimit?: number; yes?: boolean };
@@ -62,7 +62,7 @@ export async function drain(
   data ??= await watchDrain(context, drained!.data, since, timeout);
   const { converged, tasks, waitedMs } = data;
   const { name } = data.host;
-  const isOut = !converged || (await orLast(untilOutOfDns(context, name), null));
+  const isOut = !converged || (await orSilence(untilOutOfDns(context, name))).answer;
   if (isOut === null)
     context.tell(`warning: the agent is unreachable, so a DNS zone may still point to ${name}`);
   if (context.json) sayJson(context, { ...drained, converged, tasks });

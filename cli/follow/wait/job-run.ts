@@ -14,7 +14,7 @@ import { oneLine, span } from '../../base/output/output.ts';
 import { endOnInterrupt } from '../../base/process/interrupt.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
 import { logPrinter } from '../log-printer.ts';
-import { orLast } from './look.ts';
+import { orSilence } from './look.ts';
 
 const POLL_MS = 250;
 /** timeout for an agent that restarts, and for a host that takes the run */
@@ -31,16 +31,13 @@ async function awaitEnd(
   let goodAt = performance.now();
   let told: string | null = null;
   for (; ; await sleep(POLL_MS)) {
-    const answer = await orLast<Envelope<JobInfo> | null>(
+    const { answer, silence } = await orSilence(
       context.call('GET /jobs/:service', { params: { service: id } }),
-      null,
     );
     if (answer && isRunOver(answer.data, scheduledAt)) return answer;
     const job = answer?.data;
     const isBegun = job && runFrom(job, scheduledAt).length > 0;
-    const why = !job
-      ? 'the agent does not answer'
-      : (job.waiting?.why ?? (isBegun || job.waiting ? null : 'no host has started it'));
+    const why = silence ?? job?.waiting?.why ?? (isBegun || job?.waiting ? null : 'no host has started it');
     if (why === null) goodAt = performance.now();
     const waitedMs = performance.now() - goodAt;
     if (waitedMs >= TIMEOUT_MS) {

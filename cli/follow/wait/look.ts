@@ -1,17 +1,23 @@
 /** Asks the agent again and again. An agent that is slow or restarts does not end a wait. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandError } from '../../base/failure.ts';
+import { oneLine } from '../../base/output/output.ts';
 
-/** Returns `last` when the agent does not answer: it may be restarting or slow, which is no failure of the service. */
-export const orLast = async <T>(look: Promise<T>, last: T): Promise<T> => {
+/** added to a wait's own pause after a question without an answer */
+const SILENT_PAUSE_MS = 750;
+
+type Heard<T> = { answer: T; silence?: undefined } | { answer: null; silence: string };
+
+/** Returns the answer, or why there is none: the agent may be restarting or slow, which is no failure of the service. */
+export async function orSilence<T>(look: Promise<T>): Promise<Heard<T>> {
   try {
-    return await look;
+    return { answer: await look };
   } catch (error) {
-    if (error instanceof CommandError && (error.code === 'TIMED_OUT' || error.code === 'UNREACHABLE'))
-      return last;
-    throw error;
+    if (!(error instanceof CommandError) || !['TIMED_OUT', 'UNREACHABLE'].includes(error.code)) throw error;
+    await sleep(SILENT_PAUSE_MS);
+    return { answer: null, silence: oneLine(error.message) };
   }
-};
+}
 
 /** Returns an empty list if the agent does not answer, or is too old to know the route. */
 export async function orNone<T>(look: Promise<{ data: T[] }>): Promise<T[]> {
@@ -30,7 +36,7 @@ export async function lookUntil<T extends object>(
   { timeoutMs, everyMs }: { timeoutMs: number; everyMs: number },
 ): Promise<T> {
   for (const end = performance.now() + timeoutMs; performance.now() < end; await sleep(everyMs)) {
-    const answer = await orLast<T | null>(look(), null);
+    const { answer } = await orSilence(look());
     if (answer && isOver(answer)) return answer;
   }
   return look();

@@ -9,6 +9,7 @@ import { count, oneLine } from '../../base/output/output.ts';
 import { OWN, versionText } from '../../base/process/own-version.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
 import { readContexts, rememberHost } from '../../connection/contexts/store.ts';
+import { stopUsersSharing } from '../../connection/ssh/sharing.ts';
 import type { Package, Processor } from '../../install/archive.ts';
 import type { Addition, AddOptions } from './addition.ts';
 import { confirmWorker } from './confirm.ts';
@@ -180,6 +181,8 @@ id -nG ${user} | tr ' ' '\\n' | grep -qxF "$1" || { usermod -aG "$1" ${user} && 
       `${shell.name}: added the user to the group ${group}, which may use Docker and shoal without sudo`,
     );
     changes.push('group');
+    // Only a new login has the group.
+    if (shell.address) stopUsersSharing(shell.address, context.io.env);
   }
   return ran.code === 0;
 }

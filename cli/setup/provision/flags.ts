@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { UsageError } from '../../base/failure.ts';
 import { agentProgram } from '../../base/process/agent-process.ts';
 import type { SshAddress } from '../../connection/ssh/address.ts';
-import { argumentsOf } from '../../connection/ssh/connection.ts';
+import { settingsOf } from '../../connection/ssh/sharing.ts';
 import type { Facts } from './facts.ts';
 
 export interface FlagOptions {
@@ -85,11 +85,11 @@ export function mergeFlags(present: readonly string[], given: readonly string[])
 
 /** Returns the IPv4 addresses of the machine that ssh connects to, by its configuration and DNS. */
 export async function addressesOf(address: SshAddress, env: NodeJS.ProcessEnv): Promise<string[]> {
-  const { stdout } = spawnSync('ssh', ['-G', ...argumentsOf(address, 'true')], { env, encoding: 'utf8' });
-  const host = /^hostname (.+)$/m.exec(stdout)?.[1] ?? address.host;
+  const settings = settingsOf(address, env);
+  const host = /^hostname (.+)$/m.exec(settings)?.[1] ?? address.host;
   if (isIPv4(host)) return [host];
   // A jump host resolves the name itself, perhaps to another address.
-  if (/^proxy(jump|command) (?!none$)/m.test(stdout)) return [];
+  if (/^proxy(jump|command) (?!none$)/m.test(settings)) return [];
   const found = await lookup(host, { family: 4, all: true }).catch(() => []);
   return found.map((entry) => entry.address);
 }

@@ -1,4 +1,4 @@
-/** The parts that `host add`, `upgrade` and `volumes` share during one run: a folder, connections, sudo's password. */
+/** The parts that `host add`, `upgrade` and `volumes` share during one run: a folder and sudo's password. */
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,10 +17,8 @@ export interface JobOptions {
 
 export interface Job extends Progress {
   context: Context;
-  /** folder for packages and ssh's sockets, which only this user can read */
+  /** folder for packages, which only this user can read */
   work: string;
-  /** called however the command ends */
-  endings: (() => void)[];
   /** the last password for sudo */
   password: string | null;
   isPasswordGiven: boolean;
@@ -45,13 +43,11 @@ export async function withJob<T>(
   use: (job: Job) => Promise<T>,
 ): Promise<T> {
   const password = isPasswordGiven ? await readPassword(context) : null;
-  // The path of a socket has about 100 characters at most, and ssh expands `%` in it.
-  const work = mkdtempSync(join(/^[\w/.-]{1,55}$/.test(tmpdir()) ? tmpdir() : '/tmp', 'shoal-'));
-  const job: Job = { context, work, endings: [], password, isPasswordGiven, ...showProgress(context.tell) };
+  const work = mkdtempSync(join(tmpdir(), 'shoal-'));
+  const job: Job = { context, work, password, isPasswordGiven, ...showProgress(context.tell) };
   job.doing('querying the mesh');
   const end = (): void => {
     job.doing(null);
-    for (const ending of job.endings) ending();
     rmSync(work, { recursive: true, force: true });
   };
   const stopListening = endOnInterrupt(end);

@@ -1,15 +1,14 @@
 /** Runs scripts as root on a host, by ssh and sudo or on this machine. Passwords and invites go by standard input only. */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { askHidden } from '../../actions/files/read.ts';
 import { badRequest } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
-import type { SshAddress } from '../../connection/ssh/address.ts';
-import { argumentsOf } from '../../connection/ssh/connection.ts';
+import { argumentsOf, type SshAddress } from '../../connection/ssh/address.ts';
 import { explainEnd } from '../../connection/ssh/explain.ts';
+import { openChannel } from '../../connection/ssh/logins.ts';
 import type { Job } from './job.ts';
 
 export interface Ran {
@@ -85,25 +84,18 @@ async function execute({ context, doing }: Job, name: string, argv: string[], in
   return { code, out: hasBegun ? all.subarray(begin + BEGIN.length + 1) : Buffer.alloc(0), words, hasBegun };
 }
 
-/** All scripts for one host share a connection, so that ssh asks for a passphrase or password only once. */
 function sendBySsh(job: Job, address: SshAddress): Send {
-  const {
-    context: { io },
-    work,
-    endings,
-  } = job;
-  const control = ['-S', join(work, `ssh-${endings.length}`)];
-  const shared = ['ssh', ...control, '-o', 'ControlMaster=auto', '-o', 'ControlPersist=300'];
-  const exit = [...control, '-O', 'exit', '--', address.host];
-  endings.push(() => spawnSync('ssh', exit, { env: io.env, stdio: 'ignore', timeout: 5_000 }));
-  return async (command, ...inputs) => {
-    const argv = [...shared, ...argumentsOf(address, command)];
-    const ran = await execute(job, address.name, argv, inputs).catch((error) => {
-      throw explainEnd(address, error, '');
+  return (command, ...inputs) =>
+    openChannel(address, job.context.io.env, async ({ flags, release }) => {
+      const argv = ['ssh', ...flags, ...argumentsOf(address, command)];
+      const ran = await execute(job, address.name, argv, inputs)
+        .finally(release)
+        .catch((error) => {
+          throw explainEnd(address, error, '');
+        });
+      if (ran.code === SSH_FAILED) throw explainEnd(address, ran.code, ran.words, ran.hasBegun);
+      return ran;
     });
-    if (ran.code === SSH_FAILED) throw explainEnd(address, ran.code, ran.words, ran.hasBegun);
-    return ran;
-  };
 }
 
 /** With `-k` sudo always reads the first line. Otherwise a script could get the password as its input. */

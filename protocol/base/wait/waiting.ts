@@ -37,12 +37,12 @@ interface Verdict {
 
 /**
  * Returns a function that takes the agent's answers one after the other. `now`: milliseconds of a clock that never
- * jumps. `look` is null if the agent did not answer, which proves nothing about the tasks.
+ * jumps. `look` is null if the agent did not answer, which proves nothing about the tasks. `silence` says why.
  */
 export function createWait(
   wanted: readonly Wanted[],
   limits: WaitLimits & Scope,
-): (now: number, look: Look | null) => Verdict {
+): (now: number, look: Look | null, silence?: string) => Verdict {
   const watch = createWatch(limits);
   const changed = wanted.filter(({ result }) => result.result !== 'unchanged');
   const known = new Set<string>();
@@ -82,7 +82,7 @@ export function createWait(
   let completeAt: number | undefined;
   let spentMs = 0;
   let { before } = limits;
-  return (now, look) => {
+  return (now, look, silence = 'the agent does not answer') => {
     before ??= look?.services;
     standings = look
       ? withOutcomes(
@@ -90,7 +90,7 @@ export function createWait(
           wanted,
           { ...limits, before },
         )
-      : standings.map((standing) => ({ ...standing, ...UNANSWERED }));
+      : standings.map((standing) => ({ ...standing, ...UNANSWERED, progress: silence }));
     const isMoving = [isProgress, isStarting].map((check) => check(now, standings)).includes(true);
     if (isMoving && limits.timeoutMs === undefined) spentMs = 0;
     else if (!standings.some((one) => isFreeWatch(one, hasNoUpdate(one)))) spentMs += now - (lastAt ?? now);
@@ -187,7 +187,7 @@ function createStartCheck(
   return (now, standings) => standings.flatMap(startingOf).filter((task) => isWithin(now, task)).length > 0;
 }
 
-const UNANSWERED = { isDone: false, isWatched: false, jobs: [], progress: 'the agent does not answer' };
+const UNANSWERED = { isDone: false, isWatched: false, jobs: [], fault: undefined };
 const REMOVED = {
   isLost: true,
   isReplaced: true,

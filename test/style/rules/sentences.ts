@@ -22,6 +22,7 @@ const FOREIGN: string[] = [
   'cli/commands/arguments/usage.ts',
   'cli/compose/read/yaml-fault.ts',
   'cli/connection/ssh/explain.ts',
+  'cli/connection/ssh/sharing.ts',
   'cli/setup/provision/needs.ts',
   'cli/setup/provision/shell.ts',
   'cli/setup/resolver/resolv-conf.ts',
