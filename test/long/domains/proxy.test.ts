@@ -183,6 +183,8 @@ describe.skipIf(!ready.ok)('a domain', () => {
     onTestFinished(async () => void (await bed.exec(2, ['nft', 'delete table ip wall'])));
     await shoal('host', 'label', 'h3', '--rm', 'shoal.ingress');
     await shoal('expose', '-d', 'shop_api', 'http://wrong.test:81');
+    // Each test begins with a deploy, which fails while a domain of its stack leads to a closed port.
+    onTestFinished(async () => void (await shoal('unexpose', 'wrong.test')));
     dns.records.set('www.shop.test', outsideOf(bed));
     const faults = [
       `h3.* 80/tcp .*busybox.*${pid}`,

@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { publishedClaim } from '../../../../protocol/auction/placement/slots.ts';
+import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL, LISTENS_LABEL, UNHEALTHY_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { slotOf } from '../../../../protocol/base/slot.ts';
@@ -25,7 +26,8 @@ function app(Image: string, more: More = {}, container: object = {}, replicas = 
 }
 
 function running(specs: ServiceSpec[]): Mesh {
-  const mesh = releaseMesh(2);
+  // Without the overlay network, a domain does not reach the tasks of other hosts, which fails a deploy.
+  const mesh = releaseMesh(2, { range: parseRange('10.208.0.0/21')! });
   expect(deployAndWait(mesh, specs).isGood).toBe(true);
   return mesh;
 }
