@@ -4,7 +4,7 @@ import { hashAfter } from '../../base/random.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { tasksAmong } from './kin.ts';
 import { hasMemoryFor } from './memory.ts';
-import { scoreOf } from './score.ts';
+import { holdsPortOf, scoreOf } from './score.ts';
 import { othersInZones, othersOn } from './spread.ts';
 
 interface Entry {
@@ -36,6 +36,16 @@ const replicas: Entry = {
   measures: (item) => [(host) => othersOn(host, item)],
 };
 
+/** A free port is no reason to leave the task's followers or project paths. */
+const ports: Entry = {
+  name: 'ports',
+  advantage: 'free host ports, so that the old task could keep running',
+  measures: (item) =>
+    item.ports.length === 0
+      ? []
+      : [(host) => Number(holdsPortOf(host, item) && ![item.near, item.pathsOn].includes(host.host))],
+};
+
 const alike: Entry = {
   name: 'alike',
   advantage: 'fewer tasks with the same image and command',
@@ -55,7 +65,7 @@ const paths: Entry = {
 };
 
 /** The first entry in which two hosts differ decides. If they differ in none, their scores do. */
-export const ORDER: readonly Entry[] = [container, memory, zones, replicas, alike, well, paths];
+export const ORDER: readonly Entry[] = [container, memory, zones, replicas, ports, alike, well, paths];
 /** The entries that make a service even. Only they move running tasks at any time (rule C65). */
 export const SPREAD: readonly Entry[] = [zones, replicas];
 

@@ -35,15 +35,18 @@ export const shownParts = (candidate: Candidate, item: Item): Parts =>
     Object.entries(partsOf(candidate, item)).map(([name, part]) => [name, Math.round(1000 * part)]),
   );
 
+/** True if the slot's older container on this host has a port that the new one needs. */
+export const holdsPortOf = (candidate: Candidate, { ports, slot }: Item): boolean =>
+  ports.some((port) => candidate.ports.get(port)?.includes(slot));
+
 export function scoreOf(candidate: Candidate, item: Item): number {
   const parts = partsOf(candidate, item);
   let value = 0;
   for (const name in parts) value += parts[name]!;
-  const stopFirst = item.ports.some((port) => candidate.ports.get(port)?.includes(item.slot));
   const movesOthers = item.near != null && item.near !== candidate.host;
   const fit =
     coarse(1 - candidate.diskPressure) *
-    (stopFirst ? STOP_FIRST_FACTOR : 1) *
+    (holdsPortOf(candidate, item) ? STOP_FIRST_FACTOR : 1) *
     (movesOthers ? MOVES_OTHERS_FACTOR : 1);
   return Math.round(1_000_000 * value * fit);
 }

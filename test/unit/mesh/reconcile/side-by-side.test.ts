@@ -169,3 +169,26 @@ describe('tasks that reserve over half of a host', () => {
     expect(update(3, 'search:2', START_FIRST)).toMatchObject({ isGood: false, old: 3 });
   });
 });
+
+it.each([
+  [1, 2],
+  [2, 3],
+])(
+  '%i replicas with a host port on %i hosts start first, also beside a service of their image',
+  (replicas, hosts) => {
+    const mesh = releaseMesh(hosts);
+    const api = { ...service('web:1'), Name: 's_api' };
+    const web = (colour: string): ServiceSpec => ({
+      ...withContainer(service('web:1', replicas), { Env: [`COLOUR=${colour}`] }),
+      Name: 's_web',
+      EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 80, PublishMode: 'host' }] },
+    });
+    release(mesh, hostOf(mesh, 1), [api, web('red')], undefined, 's');
+    runFor(mesh, 15_000);
+    const seen = record(mesh, 'web');
+    release(mesh, hostOf(mesh, 1), [api, web('blue')], undefined, 's');
+    runFor(mesh, 60_000);
+    expect(new Set(seen.map(({ length }) => length - 1))).toEqual(new Set([replicas, replicas + 1]));
+    expect(infoOf(mesh, 's_web')).toMatchObject({ update: null, running: replicas });
+  },
+);
