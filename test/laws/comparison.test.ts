@@ -1,8 +1,9 @@
 /** Laws of the comparison of a release's answers with those before it (rules C29, C59, E11). Each seed makes 50 sites. */
 import { expect, it } from 'vitest';
 import { createRandom, nextBelow, nextFraction } from '../../protocol/base/random.ts';
+import { hostBody } from '../../protocol/membership/verdict/view.ts';
 import { runFor, stateOf } from '../../sim/mesh/mesh.ts';
-import { infoOf } from '../unit/mesh/releases.ts';
+import { infoOf, release } from '../unit/mesh/releases.ts';
 import { hostOf } from '../unit/mesh/scenario.ts';
 import { type App, type Site, visitedSites } from '../unit/mesh/visited-sites.ts';
 
@@ -127,4 +128,43 @@ it.each<[ReturnType<App>, string]>([
   shop.deploy(2);
   while (infoOf(shop.mesh, 'shop_web')?.update === 'updating') shop.visit(1);
   expect(shop.status().differences).toMatchObject([{ kind, subject: { name: 'shop_web' } }]);
+});
+
+it.each([502, 503])('a release that answers only %i is bad after its first minute', (status) => {
+  const shop = released(1, () => ({ status }));
+  shop.visit(30);
+  expect([shop.kinds(), shop.status().hasBadRelease]).toEqual([ALARMS, true]);
+});
+
+it('a worker that cannot start hides no failing requests', () => {
+  const shop = released(1, () => OK);
+  const [worker] = [...shop.state().services.values()].filter(({ name }) => name === 'shop_worker');
+  const TaskTemplate = { ...worker!.spec.TaskTemplate, Placement: { Constraints: ['node.labels.gpu==yes'] } };
+  release(
+    shop.mesh,
+    hostOf(shop.mesh, 1),
+    [{ ...worker!.spec, Name: 'shop_gpu', TaskTemplate }],
+    undefined,
+    'shop',
+  );
+  shop.visit(90);
+  shop.site.app = () => ERROR;
+  shop.visit(20);
+  expect(shop.kinds()).toContain('requests-fail');
+});
+
+it('the alarm of a host of 0.5, which outlasts its fix, fails no release', () => {
+  const shop = released(1, () => OK);
+  hostBody(shop.state(), stateOf(hostOf(shop.mesh, 2)).self)!.failingDomains = ['shop.test'];
+  expect([shop.kinds(), shop.status().hasBadRelease]).toEqual([['requests-fail'], undefined]);
+});
+
+it('a maintenance page with `watch_requests: false` fails no release', () => {
+  const Labels = { 'shoal.host': 'http://shop.test', 'shoal.watch-requests': 'false' };
+  const shop = visitedSites(1, [{ domain: 'shop.test', perSecond: 4, app: () => ({ status: 503 }) }], {
+    Labels,
+  });
+  shop.visit(20);
+  const { troubles, hasBadRelease } = shop.status();
+  expect([troubles.map(({ kind }) => kind), hasBadRelease]).toEqual([['requests-fail'], undefined]);
 });

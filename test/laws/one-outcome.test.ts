@@ -1,29 +1,41 @@
 /** Every command that waits names the problems that `shoal status` shows, in the same words (rule C59). */
 import { expect, it } from 'vitest';
+import { endNotes } from '../../cli/base/words/end-notes.ts';
 import { problemsOf, warningsOf } from '../../cli/base/words/end-words.ts';
 import { RESTART_WATCH } from '../../cli/base/words/restarting.ts';
+import { viewsOf } from '../../protocol/auction/placement/watch.ts';
 import type { DeployResult, Wanted } from '../../protocol/base/contract/results.ts';
 import { createRandom, nextBelow } from '../../protocol/base/random.ts';
-import { wantedOf } from '../../protocol/base/wait/standing.ts';
+import { wantedAsItIs, wantedOf } from '../../protocol/base/wait/standing.ts';
 import { createTrialWait } from '../../protocol/base/wait/trial.ts';
 import { createWait } from '../../protocol/base/wait/waiting.ts';
+import { noAnswers } from '../../protocol/network/domains/answers.ts';
+import { routesIn } from '../../protocol/network/domains/routes.ts';
 import { statusOf } from '../../protocol/views/overview/status.ts';
+import { serviceDetail } from '../../protocol/views/queries/services.ts';
+import { updateStatus } from '../../protocol/views/swarm/update-status.ts';
 import { type ImageModel, running } from '../../sim/engine/engine.ts';
 import { die } from '../../sim/engine/hands.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { lookAt } from '../unit/mesh/deploy-and-wait.ts';
+import { probedMesh } from '../unit/mesh/probed.ts';
 import { release, releaseMesh, service } from '../unit/mesh/releases.ts';
 import { hostOf } from '../unit/mesh/scenario.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['SHOAL_TEST_SEEDS'] ?? 12) }, (_, seed) => seed);
 const COMMANDS = ['deploy', 'update', 'rollback', 'restart'] as const;
 
-function expectAgreement(mesh: Mesh, wanted: Wanted[], limits: Parameters<typeof createWait>[1]): void {
+async function expectAgreement(
+  mesh: Mesh,
+  wanted: Wanted[],
+  limits: Parameters<typeof createWait>[1],
+  step = (): unknown => runFor(mesh, 500),
+): Promise<void> {
   const state = stateOf(hostOf(mesh, 1));
   const judge = createWait(wanted, limits);
   let end = judge(mesh.world.now, lookAt(state));
   while (!end.isOver) {
-    runFor(mesh, 500);
+    await step();
     end = judge(mesh.world.now, lookAt(state));
   }
   const status = statusOf(state);
@@ -68,5 +80,98 @@ it.each(SEEDS)('a command and the status agree on a bad release: seed %i', (seed
   const input =
     command === 'update' ? { command, service: 'app', change: { image } } : { command, service: 'app' };
   const { result } = commandOk(mesh, host, input);
-  expectAgreement(mesh, wantedOf(specs, [Object(result).data as DeployResult]), {});
+  return expectAgreement(mesh, wantedOf(specs, [Object(result).data as DeployResult]), {});
+});
+
+const PAGES = {
+  'a loop': { status: 302, flaw: 'loop' },
+  'a rejection': { status: 400, flaw: 'rejected' },
+  'a closed port': { status: 200 },
+  'failing requests': { status: 200 },
+} as const;
+
+/** Version 1 has run for over a minute. Only the version `bad` has the fault. */
+async function site(fault: keyof typeof PAGES, bad: number) {
+  const world = probedMesh(1, (image) => (image.endsWith(`_${bad}`) ? PAGES[fault] : { status: 200 }));
+  const host = hostOf(world.mesh, 1);
+  function deploy(version: number, more = {}): Wanted[] {
+    const specs = [{ ...service(`app:listen-1-80_${version}`, 2), ...more }];
+    return wantedOf(specs, release(world.mesh, host, specs));
+  }
+  function expose(route: string): Wanted[] {
+    commandOk(world.mesh, host, { command: 'expose', service: 'app', routes: routesIn(route) });
+    return [wantedAsItIs(serviceDetail(world.state(), world.held('app')!))];
+  }
+  async function fail(answerClass: 'error' | 'none'): Promise<void> {
+    for (let second = 0; second < 10; second++) {
+      await world.run(1);
+      host.agent?.loop.post({
+        kind: 'requests',
+        counts: { 'a.test': { '': { ...noAnswers(), [answerClass]: 5 } } },
+      });
+    }
+  }
+  deploy(1);
+  await world.run(70);
+  return { ...world, deploy, expose, fail, step: () => world.run(1) };
+}
+
+const FAULTS = Object.keys(PAGES) as (keyof typeof PAGES)[];
+
+it.each(FAULTS.flatMap((fault) => ['deploy', 'domain add'].map((command) => [command, fault] as const)))(
+  '%s and the status agree on a domain with %s',
+  async (command, fault) => {
+    const { mesh, deploy, expose, fail, step } = await site(fault, 1);
+    const route = `http://a.test:${fault === 'a closed port' ? 81 : 80}`;
+    const isDeploy = command === 'deploy';
+    const wanted = isDeploy ? deploy(1, { Labels: { 'shoal.host': route } }) : expose(route);
+    if (fault === 'failing requests') await fail('error');
+    await expectAgreement(
+      mesh,
+      wanted,
+      isDeploy ? { domains: 'all' } : { domains: ['a.test'], tasks: [] },
+      step,
+    );
+  },
+);
+
+it.each(['a loop', 'a rejection'] as const)(
+  'an update and the status agree on %s that is new',
+  async (fault) => {
+    const { mesh, deploy, expose, step } = await site(fault, 2);
+    expose('http://a.test');
+    await expectAgreement(mesh, deploy(2), {}, step);
+  },
+);
+
+it('the right port ends all problems of the wrong one', async () => {
+  const { state, expose, fail, run } = await site('a closed port', 1);
+  expose('http://a.test:81');
+  await fail('none');
+  expose('http://a.test:80');
+  await fail('none');
+  await run(20);
+  expect(statusOf(state()).troubles).toEqual([]);
+});
+
+it("Docker's clients see a bad release as paused, in the words of the status", async () => {
+  const { state, held, deploy, expose, run } = await site('a closed port', 2);
+  const shown = () => updateStatus(state(), held('app')!, viewsOf(state(), held('app')!));
+  deploy(2, { UpdateConfig: { Delay: 300e9 } });
+  await run(60);
+  expect(shown()).toMatchObject({ State: 'updating' });
+  expose('http://a.test:81');
+  await run(3);
+  const [problem] = statusOf(state()).troubles;
+  expect(shown()).toMatchObject({ State: 'paused', Message: `${problem?.text}: ${problem?.cause}` });
+});
+
+it('with an agent of 0.5, a command waits for the tasks and says so', async () => {
+  const { state, deploy } = await site('a loop', 2);
+  const wanted = deploy(1);
+  const look = lookAt(state());
+  const notes = () => endNotes(wanted, createWait(wanted, {})(0, look).standings);
+  expect(notes()).toEqual([]);
+  for (const info of look.services) delete info.outcome;
+  expect(notes()).toEqual([expect.stringContaining('0.6')]);
 });

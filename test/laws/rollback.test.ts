@@ -98,16 +98,16 @@ it("a service's rollback does not undo its stack's, but undoes its own", () => {
   expect(teams).toEqual(['bad', 'good', 'bad']);
 });
 
-it('a rollback runs no service that had finished, and ends its loop', () => {
-  const { deploy, must, tell, stored, mesh } = shop();
+it('a service that had finished runs again only if the rollback names it', () => {
+  const { deploy, must, stored, mesh } = shop();
   deploy(web('import:ok-1', { 'shoal.finishes': 'true' }));
   deploy(web('import:ok-2'));
-  const refusal = tell(OF_WEB);
   must(OF_STACK, 60_000);
   const before = starts(mesh);
   runFor(mesh, 120_000);
   expect([stored().TaskTemplate.ContainerSpec.Image, starts(mesh)]).toEqual(['import:ok-2', before]);
-  expect(refusal).toContain('--to 1');
+  must(OF_WEB);
+  expect([stored().TaskTemplate.ContainerSpec.Image, starts(mesh)]).toEqual(['import:ok-1', before + 1]);
 });
 
 describe.each([OF_STACK, OF_WEB])('$command', (rollback) => {

@@ -7,7 +7,7 @@ import { NOTHING, question } from '../../between/calls/question.ts';
 import type { Loop } from '../../loop/loop.ts';
 import { answerCounter } from './answers.ts';
 import { logTail } from './proxy/log-tail.ts';
-import { lineWeigher } from './proxy/sampling.ts';
+import { lineWeigher, outageFinder } from './proxy/sampling.ts';
 
 /** `ms`: the sum of the times until each answer began */
 export interface Totals {
@@ -39,12 +39,13 @@ export function add(sums: Map<string, Totals>, { domain, all, failed, ms }: Tota
 /** `isServing`: false while this host has no domains, so that it reads nothing. */
 export function countRequests(path: string, post: Loop['post'], isServing: () => boolean): Requests {
   const totals = new Map<string, Totals>();
-  /** The core tests for significance, so it gets the lines of a fair sample, and no estimates. */
+  /** The core tests for significance, so it gets the lines of a fair sample and of outages, and no estimates. */
   const answers = answerCounter();
   const estimates = new Map<string, Totals>();
   let recent: (Totals & { at: number })[] = [];
   let isBusy = false;
   const weigh = lineWeigher();
+  const findOutage = outageFinder();
 
   const tail = logTail(path, (line, isOld) => {
     const fields = Object(tryOr(null, () => JSON.parse(line)));
@@ -61,7 +62,8 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
       waited: isOfTask ? waited : null,
       hasHung,
     };
-    if (isFair && !isOld) answers.count(answer, performance.now());
+    const isOutage = findOutage(domain, status, weight);
+    if ((isFair || isOutage) && !isOld) answers.count(answer, performance.now());
     else answers.learn(answer);
     if (isOld) return;
     const isFailure = status >= 500 || hasHung;

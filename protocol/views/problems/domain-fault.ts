@@ -47,7 +47,7 @@ export const domainUnreachable: Check<Domain> = (state, domain) => {
   };
 };
 
-function isStarting(state: State, service: Service): boolean {
+export function isStarting(state: State, service: Service): boolean {
   const missing = missingTasks(serviceReport(state, service));
   return missing.length > 0 && !missing.some((task) => isLate(state, service, task));
 }

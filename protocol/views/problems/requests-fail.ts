@@ -1,6 +1,7 @@
 /** A proxy has seen the latest requests for a domain mostly fail (rule E11). */
 
 import { stackMates } from '../../auction/placement/dependency-down.ts';
+import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { hostBody, liveHosts, sortedNames } from '../../membership/verdict/view.ts';
 import { isAtStop } from '../../model/services/read.ts';
@@ -9,14 +10,20 @@ import { overloadedFor } from '../../network/domains/visits.ts';
 import { isUnmended } from '../trial/failing-path.ts';
 import { type Check, shoal } from './finding.ts';
 
-export const requestsFail: Check<Domain> = (state, { name, routes }) => {
-  const hosts = liveHosts(state).filter((host) => {
+/** `isOfRelease` is false for a host of 0.5, whose alarm names no release and outlasts the fix. */
+export function alarmsOf(state: State, { name, routes }: Domain) {
+  return liveHosts(state).flatMap((host) => {
     const body = hostBody(state, host);
-    if (!body?.failingDomains?.includes(name)) return false;
+    if (!body?.failingDomains?.includes(name)) return [];
     const alarm = body.domainAlarms?.find(({ domain }) => domain === name);
     const services = routes.flatMap((route) => stackMates(state, route.service));
-    return !alarm || isUnmended(alarm, services);
+    return !alarm || isUnmended(alarm, services) ? { host, isOfRelease: alarm !== undefined } : [];
   });
+}
+
+export const requestsFail: Check<Domain> = (state, domain) => {
+  const { name, routes } = domain;
+  const hosts = alarmsOf(state, domain).map(({ host }) => host);
   const service = routes.findLast(({ redirect }) => redirect === null)?.service;
   if (hosts.length === 0 || !service || routes.some((route) => isAtStop(route.service))) return null;
   if (hosts.every((host) => overloadedFor(state, name).includes(host))) return null;

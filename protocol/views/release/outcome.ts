@@ -8,10 +8,12 @@ import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
 import { domainProblems, serviceProblems, WEIGHTS } from '../problems/index.ts';
+import { alarmsOf } from '../problems/requests-fail.ts';
 import { routeFaults } from '../queries/domains.ts';
 import { rejectionOf } from '../queries/probed.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
 import { crashesOf } from '../trial/crashes.ts';
+import { watchesRequests } from '../trial/failing-path.ts';
 import { differencesOf } from './differences.ts';
 import { awaitedProbe } from './front-page.ts';
 
@@ -34,11 +36,16 @@ function weightForService(state: State, { service, info, tasks }: ServiceReport,
   return WEIGHTS[problem.kind];
 }
 
+/** A proxy cannot tell which route of a domain fails, so all must be of this stack, and none may fail on purpose. */
+function answersForRequests(state: State, service: Service, domain: Domain): boolean {
+  const watched = stackMates(state, service).filter(watchesRequests);
+  const isOwn = domain.routes.every((route) => watched.some(({ id }) => id === route.service.id));
+  return isOwn && alarmsOf(state, domain).some(({ isOfRelease }) => isOfRelease);
+}
+
 /** DNS, firewalls and the routes of other stacks say nothing about this version. */
 function weightForDomain(state: State, service: Service, domain: Domain, { key, kind }: Problem) {
-  const mates = stackMates(state, service).map(({ id }) => id);
-  const isShared = domain.routes.some((one) => !mates.includes(one.service.id));
-  if (kind === 'requests-fail' && isShared) return 'warns';
+  if (kind === 'requests-fail' && !answersForRequests(state, service, domain)) return 'warns';
   if (kind !== 'domain-fault') return WEIGHTS[kind];
   const routes = domain.routes.filter((one) => one.service.id === service.id);
   if (key === `outside:${domain.name}`)

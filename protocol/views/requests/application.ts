@@ -11,6 +11,8 @@ import type { Answers } from '../../network/domains/answers.ts';
 import { withoutIds } from '../../network/domains/paths.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
 import { MAX_BYSTANDERS } from '../../rows/records/host.ts';
+import { isStarting } from '../problems/domain-fault.ts';
+import { closedPorts } from '../queries/closed-ports.ts';
 import { ageOf, updateInfo } from '../queries/update.ts';
 import { latestRelease, recentlyFailed, watchesRequests } from '../trial/failing-path.ts';
 import { trialEndOf } from '../trial/period.ts';
@@ -21,7 +23,7 @@ export interface Application {
   release: string;
   /** the ids of the services that this release has not changed, and that requests do not seem to need */
   bystanders: string[];
-  /** true while old tasks still serve, or a service has no task that does */
+  /** true while old tasks still serve, a service has no task that does, or a domain has the wrong port */
   isChanging: boolean;
   /** false while the release waits for its first task */
   hasBegun: boolean;
@@ -42,6 +44,8 @@ export interface Survey {
 
 /** A request that has hung is logged only when its visitor gives up, so failures outlast their cause. */
 const SETTLE_MS = 10_000;
+/** The proxy holds a request for a closed port this long before it fails. */
+const HELD_MS = 15_000;
 
 /** Looks at each service that has a domain. */
 export function surveyApplications(state: State): Survey {
@@ -66,10 +70,12 @@ export function surveyApplications(state: State): Survey {
 const servingOf = (state: State, { slots }: Service) =>
   slots.flatMap((slot) => publishedClaim(state, slot) ?? []);
 
-function isChanging(state: State, service: Service): boolean {
+/** A broken worker must not hide failing requests, so a service that they do not need counts only while it starts. */
+function isChanging(state: State, service: Service, isNeeded: boolean): boolean {
   const views = viewsOf(state, service);
   const serving = servingOf(state, service);
-  if (isLasting(service) && !views.every(endsOnPurpose) && serving.length === 0) return !isAtStop(service);
+  if (isLasting(service) && !views.every(endsOnPurpose) && serving.length === 0)
+    return !isAtStop(service) && (isNeeded || isStarting(state, service));
   const hasOldTasks = service.next?.spec || serving.some(({ row }) => row.group !== service.generation);
   return Boolean(hasOldTasks) && updateInfo(state, service, views).update === 'updating';
 }
@@ -92,11 +98,15 @@ function applicationOf(state: State, entry: Service): Application {
   if (isUpdating || lacksService || isDisturbed(state, entry, stack)) disturbedAt.set(entry.id, state.now);
   const release = latestRelease(stack);
   const changed = stack.filter((one) => releaseOf(one) === release);
-  const mayMend = (one: Service): boolean =>
-    changed.includes(one) || behind.has(one) || keepsData(state, one) || !isLasting(one);
+  const isNeeded = (one: Service): boolean => behind.has(one) || keepsData(state, one);
+  const mayMend = (one: Service): boolean => changed.includes(one) || isNeeded(one) || !isLasting(one);
   const isBystander = ({ id }: Service): boolean => failing.some((alarm) => alarm.bystanders?.includes(id));
-  const involved = stack.filter((one) => isServer(one) && !isBystander(one));
-  if (isAtStop(entry) || involved.some((one) => isChanging(state, one))) changedAt.set(entry.id, state.now);
+  const involved = stack.filter((one) => isServer(one) && !one.schedule && !isBystander(one));
+  if (isAtStop(entry) || involved.some((one) => isChanging(state, one, isNeeded(one))))
+    changedAt.set(entry.id, state.now);
+  // A wrong port is a problem of its own. Its fix makes no version, so an alarm would outlast it.
+  if (closedPorts(state, entry).some(({ listensElsewhere }) => listensElsewhere))
+    changedAt.set(entry.id, state.now + HELD_MS);
   const ifWatched = (one: Service | undefined) =>
     one && watchesRequests(one) && watchesRequests(entry) ? one : undefined;
   return {

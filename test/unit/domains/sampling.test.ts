@@ -1,7 +1,12 @@
 /** What the agent concludes from a sampled log (rule E11). test/long/domains/counting.test.ts has the real logger. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { lineWeigher, SAMPLING, timeKey } from '../../../agent/features/domains/proxy/sampling.ts';
+import {
+  lineWeigher,
+  outageFinder,
+  SAMPLING,
+  timeKey,
+} from '../../../agent/features/domains/proxy/sampling.ts';
 import { hash32 } from '../../../protocol/base/random.ts';
 
 /** Plays these numbers of requests for half a second each. A tenth of them fail, and Caddy is reloaded now and then. */
@@ -40,4 +45,23 @@ it('counts within 3%, and judges by a sample that has the true share of errors',
 
 it('is exact below 200 requests a second', () => {
   expect(play(Array(20).fill(99))).toMatchObject({ counted: 1_980, fair: 1_980 });
+});
+
+it("beside a busy domain, a quiet one's new errors count, and its usual ones stay a sample", () => {
+  function counted(seed: number, percentBefore: number, percentAfter: number): number {
+    const findOutage = outageFinder();
+    const drawn = fc.sample(fc.tuple(fc.nat(99), fc.nat(SAMPLING.thereafter - 1)), {
+      seed,
+      numRuns: 660,
+      unbiased: true,
+    });
+    return drawn.filter(([chance, turn], at) => {
+      if (chance < (at < 600 ? percentBefore : percentAfter)) return findOutage('a.test', 500, 1);
+      return turn === 0 && findOutage('a.test', 200, SAMPLING.thereafter);
+    }).length;
+  }
+  for (let seed = 1; seed <= 20; seed++) {
+    expect(counted(seed, 0, 100)).toBeGreaterThan(50);
+    expect(counted(seed, 1.5 * seed, 1.5 * seed)).toBe(0);
+  }
 });

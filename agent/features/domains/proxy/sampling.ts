@@ -63,3 +63,31 @@ export function lineWeigher(): (fields: Record<string, unknown>) => Weighed {
     return { weight, isFair: favoured % STEP === 0 };
   };
 }
+
+const MIN_RUN = 8;
+const MAX_CHANCE = 1e-6;
+/** Beyond this many requests, the earlier ones count half. */
+const MAX_USUAL = 2_000;
+
+/**
+ * Beside a busy domain, the fair sample has few requests of a quiet one, although the log has all its errors. The result takes
+ * every line, and is true within a run of errors that the domain's usual errors and the sampling cannot explain.
+ */
+export function outageFinder(): (domain: string, status: number, weight: number) => boolean {
+  const domains = new Map<string, { good: number; failed: number; run: number }>();
+  return (domain, status, weight) => {
+    const seen = domains.get(domain) ?? { good: 0, failed: 0, run: 0 };
+    domains.set(domain, seen);
+    const isError = status >= 500;
+    if (isError) seen.run += weight;
+    const shareOfLines = (seen.failed + 1) / (seen.failed + 1 + seen.good / STEP);
+    const isOutage = seen.run >= MIN_RUN && shareOfLines ** seen.run < MAX_CHANCE;
+    if (isError) return isOutage;
+    const kept = seen.good + seen.failed > MAX_USUAL ? 0.5 : 1;
+    // An outage hardly counts as usual, since good answers of old tasks interrupt it during an update.
+    seen.failed = kept * seen.failed + (isOutage ? 1 : seen.run);
+    seen.good = kept * seen.good + weight;
+    seen.run = 0;
+    return false;
+  };
+}

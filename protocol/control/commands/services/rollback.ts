@@ -1,6 +1,5 @@
 /** Rolls one service back to an earlier version (rules C23, C51). */
 
-import { runsToEnd } from '../../../auction/placement/former-runs.ts';
 import type { DeployResult } from '../../../base/contract/api.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { User } from '../../../base/contract/rights.ts';
@@ -53,8 +52,11 @@ export function rollbackService(
   }
   const made = to === undefined ? versionBefore(state, service) : versionNumbered(state, service.id, to);
   if (!made) return failure('BAD_REQUEST', `${service.name} has no ${missing(state, service, to)}`);
-  const refusal = to === undefined ? refuseSurprise(state, service, made) : null;
-  if (refusal) return refusal;
+  if (to === undefined && isUndone(state, service, made.number))
+    return failure(
+      'BAD_REQUEST',
+      `${service.name} was rolled back with its stack already: choose an older version from \`shoal history ${service.name}\`, or go forward again with \`shoal rollback ${service.name} --to ${made.number}\``,
+    );
   const goesForward = to === undefined && !service.back && isRollback(state.table, service);
   const result = returnTo(state, service, made, user);
   if (goesForward && !isFailure(result))
@@ -69,23 +71,6 @@ function versionBefore(state: State, { id }: Service): Version | undefined {
   if (!previous) return undefined;
   const versions = versionsOf(state, id);
   return versions.findLast((one) => isSameMade(one, previous)) ?? versions.at(-1);
-}
-
-/** Refuses the versions that only `--to` may bring back. */
-function refuseSurprise(state: State, service: Service, { number, hadFinished }: Version): Failure | null {
-  const { name } = service;
-  const named = `\`shoal rollback ${name} --to ${number}\``;
-  if (isUndone(state, service, number))
-    return failure(
-      'BAD_REQUEST',
-      `${name} was rolled back with its stack already: choose an older version from \`shoal history ${name}\`, or go forward again with ${named}`,
-    );
-  if (hadFinished || runsToEnd(state, service))
-    return failure(
-      'BAD_REQUEST',
-      `a rollback would run the previous version of the job ${name} again, on the present data: if you want that, run ${named}`,
-    );
-  return null;
 }
 
 function returnTo(

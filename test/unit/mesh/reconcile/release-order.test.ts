@@ -127,11 +127,7 @@ it('update waits for no other service, and says that it drops the release', () =
 
 it.each(['app', 'migrate'])('a rollback of %s leaves the former app in place', (name) => {
   const mesh = migrating('ok-15');
-  commandOk(mesh, hostOf(mesh, 2), {
-    command: 'rollback',
-    service: name,
-    to: name === 'migrate' ? 1 : undefined,
-  });
+  commandOk(mesh, hostOf(mesh, 2), { command: 'rollback', service: name });
   runFor(mesh, 60_000);
   expect(imagesOf(mesh, 'app')).toEqual(['app:1', 'app:1']);
 });
