@@ -20,6 +20,7 @@ const CLASSES: Record<ServiceLabel, LabelClass> = {
   [label.METRICS_LABEL]: 'release',
   [label.ONCE_LABEL]: 'release',
   [label.FINISHES_LABEL]: 'release',
+  [label.SOURCES_LABEL]: 'release',
   [label.REBALANCE_LABEL]: 'release',
   [label.UNHEALTHY_LABEL]: 'release',
   [label.WATCH_REQUESTS_LABEL]: 'release',

@@ -116,5 +116,7 @@ export const RESTIC_LABEL = 'shoal.restic';
 export const BRIDGE_LABEL = 'shoal.network';
 /** an image that `shoal deploy` has built */
 export const BUILT_LABEL = 'shoal.image';
+/** an image that `shoal compose build` has built with arguments that its file does not have; the value is its name */
+export const EXTRA_ARGS_LABEL = 'shoal.extra-args';
 /** the image of `npm start` */
 export const DEMO_LABEL = 'shoal.demo';

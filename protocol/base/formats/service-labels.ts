@@ -28,6 +28,8 @@ export const METRICS_LABEL = 'shoal.metrics';
 export const ONCE_LABEL = 'shoal.once'; // rule C67
 /** written by `shoal compose up` for a service without `restart` or `deploy`: a task that exits with code 0 has finished */
 export const FINISHES_LABEL = 'shoal.finishes'; // rule C67
+/** `build`: the checksum of the sources, and the id of the image that was built from them */
+export const SOURCES_LABEL = 'shoal.sources'; // rule N20
 /** `x-shoal: {rebalance: ...}`: `true` or `false` */
 export const REBALANCE_LABEL = 'shoal.rebalance'; // rule C43
 /** `x-shoal: {site: ...}` of the file: the site at which the service prefers to run */

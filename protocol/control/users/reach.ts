@@ -35,6 +35,7 @@ const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
       label.ONCE_LABEL,
       label.REBALANCE_LABEL,
       label.SCHEDULE_LABEL,
+      label.SOURCES_LABEL,
       label.STACK_SITE_LABEL,
       label.STOPPED_LABEL,
       label.TIMEOUT_LABEL,

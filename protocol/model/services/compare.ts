@@ -1,6 +1,7 @@
 /** Compares two specifications. `changes.ts` words the result in brief, and `differences.ts` with its values. */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { SOURCES_LABEL } from '../../base/formats/labels.ts';
 import { IMAGE_LABEL } from '../../base/formats/spec.ts';
 import { sameValue } from '../../base/wire/same.ts';
 
@@ -23,6 +24,9 @@ export interface Comparison {
   isForced: boolean;
 }
 
+/** A change of these labels only repeats that the image is new. */
+const OF_IMAGE: string[] = [IMAGE_LABEL, SOURCES_LABEL];
+
 export function compare(before: ServiceSpec, after: ServiceSpec): Comparison {
   const [old, now] = [partsOf(before), partsOf(after)];
   const hasNewImage = old.container.Image !== now.container.Image;
@@ -31,8 +35,7 @@ export function compare(before: ServiceSpec, after: ServiceSpec): Comparison {
     task: differing(old.task, now.task),
     container: differing(old.container, now.container),
     variables: differingEntries(old.variables, now.variables),
-    // This label only repeats the new image.
-    labels: differing(old.labels, now.labels).filter(({ key }) => !hasNewImage || key !== IMAGE_LABEL),
+    labels: differing(old.labels, now.labels).filter(({ key }) => !hasNewImage || !OF_IMAGE.includes(key)),
     containerLabels: differing(old.containerLabels, now.containerLabels),
     hasNewImage,
     isForced: old.forced !== now.forced,
