@@ -23,6 +23,11 @@ const awaitsOld: Default = {
 export const DEFAULTS = {
   deploy: {
     awaitsOld,
+    buildsChanged: {
+      what: 'Builds an image again when its sources have changed, unless you supplied the image.',
+      shoal: true,
+      compose: false,
+    },
     rerun: {
       what: "Runs a finished job again if you name it, or if it has a bind mount that isn't copied and you're an admin, even if no service waits for it or it seems to seed data. A small read-only project path only counts when its content changes.",
       shoal: false,

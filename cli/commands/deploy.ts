@@ -122,7 +122,7 @@ export const define: CommandModule['define'] = (command, act) => {
       '--prune',
       'remove services of this stack that the files no longer have, or whose profile is not active',
     )
-    .option('--build', 'build all images, even those that already exist on this machine')
+    .option('--build', 'build all images, even if their sources are unchanged or you supplied them')
     .option(
       '--no-build',
       'build no images: keep the current build, or run the named `image` if that has changed',

@@ -184,6 +184,16 @@ export interface BuildDraft {
   inline?: string;
   /** flags of `docker build`, by the key that they come from */
   flags: Map<string, string[]>;
+  /** `additional_contexts`, by their names */
+  contexts?: Map<string, PathDraft>;
+  /** SSH keys by their ids; an empty path stands for the user's SSH agent */
+  ssh?: Map<string, PathDraft>;
+  secrets?: FileUseDraft[];
+}
+
+export interface PathDraft extends TextDraft {
+  /** where a relative path begins */
+  folder: string;
 }
 
 interface TextDraft {

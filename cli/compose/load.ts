@@ -178,6 +178,7 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
   const part = partOf(project, chosen, stack);
   const contents = options.withoutFiles ? [] : readFiles(part, stack, { cwd: options.cwd, home, report });
   const services = convertAll(stack, [...chosen], project, report);
+  const builds = buildsFor(chosen, { project, stack, home, report });
   if (isRead && project.services.size === 0) problem(report, first, 'services', noServices(project));
   const fault = stackFault(stack);
   if (fault !== undefined) problem(report, first, 'name', fault);
@@ -192,7 +193,7 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
     sharedVolumes: volumesSharedWithOthers(project, chosen, stack),
     files: contents,
     ...pathsOfFiles(part, stack),
-    builds: buildsFor(project, chosen, stack),
+    builds,
     binds: [...new Map([...leftBehind, ...mounted].map((source) => [source.path, source])).values()],
     project: { ownStack, mayBeEmpty: [...report.mayBeEmpty] },
     externalNetworks: [...(project.networks ?? [])].flatMap(([key, { external, name }]) =>

@@ -9,7 +9,8 @@ import { shoal } from './run.ts';
 
 /** Keeps images as files, and writes down what it was asked for. */
 const DOCKER = `#!/bin/sh
-echo "$*" >> "$IMAGES/log"
+test "$3" = --help && exit 125
+echo "$*" | sed 's/ --tag build.invalid[^ ]*//' >> "$IMAGES/log"
 case "$1 $2" in
   "image inspect")
     test -f "$IMAGES/$3" || { echo "Error: No such image: $3" >&2; exit 1; }
@@ -17,7 +18,7 @@ case "$1 $2" in
     echo '[{"Id": "sha256:0123456789abcdef", "RepoDigests": [], "Config": {}, "Os": "linux", "Architecture": "arm64"}]';;
   version*) echo linux/arm64;;
   "pull --quiet") test "$3" = "$PUSHED" && exit; echo "denied" >&2; exit 1;;
-  build*) touch "$IMAGES/$3"; cat > "$IMAGES/stdin"; echo "built $LEVEL";;
+  build*) touch "$IMAGES/$3" "$IMAGES/$5"; cat > "$IMAGES/stdin"; echo "built $LEVEL";;
   tag*) touch "$IMAGES/$3";;
 esac
 `;
@@ -46,7 +47,8 @@ beforeEach(async () => {
   };
   cwd = join(mkdtempSync(join(tmpdir(), 'shoal-build-')), 'shop');
   const [bin, images] = [join(cwd, 'bin'), join(cwd, 'images')];
-  for (const folder of [cwd, bin, images, join(images, 'shop')]) mkdirSync(folder);
+  for (const folder of [cwd, bin, images, join(images, 'shop'), join(images, 'build.invalid')])
+    mkdirSync(folder);
   writeFileSync(join(bin, 'docker'), DOCKER);
   chmodSync(join(bin, 'docker'), 0o755);
   writeFileSync(join(cwd, 'compose.yaml'), FILE);
@@ -131,7 +133,9 @@ it('sends and deploys nothing if the hosts cannot run what was built', async () 
     code: 1,
     err: 'built 1\nshoal: no host has that CPU architecture\n',
   });
-  expect(agent.asked.map(({ path }) => path).filter((path) => path !== '/images/fit')).toEqual(['/ping']);
+  expect(new Set(agent.asked.map(({ path }) => path))).toEqual(
+    new Set(['/ping', '/services', '/images/fit']),
+  );
 });
 
 it.each([
@@ -170,7 +174,10 @@ it('a deployer deploys an image that Compose has built from its registry, if it 
   expect((await deploy()).code).toBe(0);
   expect(images()).toEqual(['site:2']);
   env['PUSHED'] = '';
-  expect(await deploy()).toMatchObject({ code: 1, err: 'shoal: push the image to a registry\n' });
+  expect(await deploy()).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(/--build.*\nshoal: push the image to a registry\n$/),
+  });
 });
 
 const composeRun = (...args: string[]) =>

@@ -19,6 +19,7 @@ import { shoal } from './run.ts';
 
 /** Each build gives the image another id. */
 const DOCKER = `#!/bin/sh
+test "$3" = --help && exit
 echo "$*" >> docker.log
 case "$1" in
   image) test -f image.id || { echo "No such image" >&2; exit 1; }

@@ -58,6 +58,10 @@ export const mustDocker = async (io: Io, options: RunOptions, subject: string): 
   throw new CommandError({ code: 'BAD_SPEC', message });
 };
 
+/** True if `docker build` runs buildx. The classic builder refuses the flag `--load`. */
+export const hasBuildx = async (io: Io): Promise<boolean> =>
+  (await runDocker(io, { args: ['build', '--load', '--help'] })).code === 0;
+
 /** Streams the archive of an image, without the lowest `shared` of its `layers`. */
 export async function* imageArchive(
   io: Io,

@@ -4,105 +4,34 @@
  */
 
 import { Readable } from 'node:stream';
+import type { ServiceDetail } from '../../../protocol/base/contract/services.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { sharedLayers } from '../../../protocol/base/formats/image-archive.ts';
-import {
-  digestOf,
-  familiarImage,
-  repositoryOf,
-  withoutDigest,
-} from '../../../protocol/base/formats/image-name.ts';
-import { BUILT_ID_LABEL, BUILT_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { digestOf, familiarImage, withoutDigest } from '../../../protocol/base/formats/image-name.ts';
+import { BUILT_ID_LABEL, SOURCES_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { isFor, machineOf } from '../../../protocol/base/formats/platform.ts';
 import { CommandError } from '../../base/failure.ts';
-import type { Io } from '../../base/io.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { exactName, type ImageBuild } from '../../compose/resolve/builds.ts';
 import type { Context } from '../../connection/context.ts';
 import { joinCopy } from '../copy/there.ts';
+import { builtIdOf, judgeSources, sourcesLabel, storedChecksum, type Verdict } from './changed.ts';
+import { checksumOf, UNKNOWN } from './checksum.ts';
 import { imageArchive, mustDocker, NoDocker, runDocker } from './docker.ts';
-import { askedPlatform, askFit, otherPlatform } from './platform.ts';
+import { build, type Found, find, unbuilt } from './local.ts';
+import { askedPlatform, askFit } from './platform.ts';
 import { shownAsSent } from './sent.ts';
-import { refuseSetAside } from './set-aside.ts';
 
-/** `missing`: build only images that this machine does not have, as `docker compose up` does. */
-type BuildMode = 'missing' | 'always' | 'never';
+/** `missing`: build only images that this machine does not have, as `docker compose up` does. `changed`: also those with changed sources. */
+type BuildMode = 'missing' | 'changed' | 'always' | 'never';
 
 interface BuildChoice {
   mode: BuildMode;
   /** change nothing, and say what `mode` would build */
   isDry: boolean;
+  /** false beside hosts of 0.5, which take an unknown label for root access */
+  storesSources: boolean;
 }
-
-interface Found {
-  id: string;
-  /** digests of its layers, from the bottom up */
-  layers: string[];
-  /** such as `linux/amd64`; empty if the engine does not tell */
-  platform: string;
-  /** a registry has the image, so hosts pull it themselves */
-  isPublic?: boolean;
-  /** shoal or Compose has built it */
-  isBuilt: boolean;
-  /** its names with a digest, if it may have been pushed to the registry that the file names */
-  pushedAs: string[];
-  /** this command has built the image; otherwise a user may have loaded it */
-  isNew?: boolean;
-}
-
-const find = async (context: Context, { image, isNamed }: ImageBuild): Promise<Found | null> => {
-  const { code, out, err } = await runDocker(context.io, { args: ['image', 'inspect', image] });
-  if (code === 0) {
-    const [{ Id, RepoDigests, Config, RootFS, Os, Architecture, Variant }] = JSON.parse(out);
-    const labels: object = Config?.Labels ?? {};
-    const isBuilt = Object.keys(labels).some(
-      (key) => key === BUILT_LABEL || key === 'com.docker.compose.service',
-    );
-    const platform = [Os, Architecture, Architecture === 'arm' && Variant].filter(Boolean).join('/');
-    const digests: string[] = isNamed ? (RepoDigests ?? []) : [];
-    const pushedAs = digests.filter((one) => repositoryOf(one) === repositoryOf(image));
-    return { id: Id, layers: RootFS?.Layers ?? [], platform, isBuilt, pushedAs };
-  }
-  if (/no such (image|object)/i.test(err)) return null;
-  throw new NoDocker(err.trim().split('\n')[0]);
-};
-
-/** Variables that the `docker` program reads for itself. */
-const OF_DOCKER = /^(DOCKER|BUILDX|BUILDKIT)_|_PROXY$/i;
-
-/**
- * Passes the values of build arguments as environment variables, since every user of the machine can read command
- * lines. An argument stays in the flags if the environment has another value for its name.
- */
-const hidden = (flags: readonly string[], { env }: Io): { flags: string[]; env: Record<string, string> } => {
-  const values: Record<string, string> = {};
-  const rest = flags.map((flag, at) => {
-    const [, name = '', value = ''] = /^([^=]+)=([\s\S]*)$/.exec(flag) ?? [];
-    const isFree = (env[name] ?? value) === value && !OF_DOCKER.test(name);
-    if (name === '' || !isFree || flags[at - 1] !== '--build-arg') return flag;
-    values[name] = value;
-    return name;
-  });
-  return { flags: rest, env: values };
-};
-
-/** In the containerd image store an attestation is part of the image's id, and differs at each build. */
-const SAME_ID = { BUILDX_NO_DEFAULT_ATTESTATIONS: '1' };
-
-const build = async (context: Context, wanted: ImageBuild, users: ServiceSpec[]): Promise<void> => {
-  const { image, dockerfile, inline } = wanted;
-  refuseSetAside(wanted.context, dockerfile);
-  const { flags, env } = hidden(wanted.flags, context.io);
-  const platform = askedPlatform(context, wanted) ? undefined : await otherPlatform(context, users);
-  if (platform) context.tell(`building ${image} for ${platform}, the platform of its hosts`);
-  const file = inline === undefined ? (dockerfile ?? []) : '-';
-  const args = ['build', '--tag', image, '--label', `${BUILT_LABEL}=${image}`, ...flags];
-  if (platform) args.push('--platform', platform);
-  args.push(...[file].flat().flatMap((path) => ['--file', path]), wanted.context);
-  const how = ` for ${platform} (this needs base images for that platform, and QEMU or a machine with that CPU architecture)`;
-  const options = { args, input: inline, env: { ...env, ...SAME_ID }, isShown: true };
-  await mustDocker(context.io, options, `${image} was not built${platform ? how : ''}`);
-};
 
 const usersOf = (services: readonly ServiceSpec[], image: string): ServiceSpec[] =>
   services.filter(({ TaskTemplate }) => familiarImage(TaskTemplate.ContainerSpec.Image) === image);
@@ -112,14 +41,14 @@ const faultOf = async (context: Context, { image }: ImageBuild, users: ServiceSp
   (await askFit(context, withImage(users, image, exactName(image, found.id), found.id), found.platform))
     .fault;
 
-/** Returns the containers of those of these services that are deployed, as they are now. */
-const deployedContainers = async (context: Context, users: readonly ServiceSpec[]) => {
+/** Returns those of these services that are deployed, as they are now. */
+const deployedOf = async (context: Context, users: readonly ServiceSpec[]): Promise<ServiceDetail[]> => {
   const { data } = await context.call('GET /services', {});
   const held = users.flatMap(({ Name }) => data.find(({ name }) => name === Name) ?? []);
   const details = await Promise.all(
     held.map(({ id }) => context.call('GET /services/:service', { params: { service: id } })),
   );
-  return details.map((detail) => detail.data.spec.TaskTemplate.ContainerSpec);
+  return details.map((detail) => detail.data);
 };
 
 /** The containerd image store gives a digest to images that were never pushed, so only the registry can tell. A pull by digest moves no tag. */
@@ -130,11 +59,11 @@ const isInRegistry = async ({ io }: Context, { pushedAs: [name], platform }: Fou
 };
 
 /** A digest that a service runs needs no question, so a registry that is down replaces no container. */
-const isPublic = async (context: Context, users: ServiceSpec[], held: Found): Promise<boolean> => {
+const isPublic = async (context: Context, deployed: ServiceDetail[], held: Found): Promise<boolean> => {
   if (held.isBuilt || held.pushedAs.length === 0) return false;
   const digests = held.pushedAs.map(digestOf);
-  const deployed = await deployedContainers(context, users);
-  return deployed.some(({ Image }) => digests.includes(digestOf(Image))) || isInRegistry(context, held);
+  const images = deployed.map(({ spec }) => spec.TaskTemplate.ContainerSpec.Image);
+  return images.some((image) => digests.includes(digestOf(image))) || isInRegistry(context, held);
 };
 
 /** An image that is here for another platform counts as missing. */
@@ -144,25 +73,61 @@ const suits = async (context: Context, wanted: ImageBuild, users: ServiceSpec[],
   return asked ? isFor(asked, machineOf(held.platform)) : !(await faultOf(context, wanted, users, held));
 };
 
-/** Finds, pulls or builds the image on this machine. Returns null if the image is missing and `mode` forbids a build. */
+interface Provided {
+  /** the image on this machine; without one, a build that is deployed stays */
+  found?: Found | null;
+  kept?: ServiceDetail;
+  isPulled?: boolean;
+  /** of the sources, if the image is built from them, or would be without a dry run */
+  checksum?: string;
+}
+
+/** Finds, pulls or builds the image on this machine. */
 const provide = async (
   context: Context,
   wanted: ImageBuild,
   users: ServiceSpec[],
+  deployed: ServiceDetail[],
   { mode, isDry }: BuildChoice,
-): Promise<Found | null> => {
+): Promise<Provided> => {
   const { image, isNamed, isAlways } = wanted;
-  const isForced = !isDry && (mode === 'always' || (isAlways && mode === 'missing'));
+  const isForced = mode === 'always' || (isAlways && mode !== 'never');
   const held = await find(context, wanted);
-  if (held && !isForced && (await isPublic(context, users, held))) return { ...held, isPublic: true };
-  if (held && !isForced && (mode === 'never' || (await suits(context, wanted, users, held)))) return held;
-  if (mode === 'never' || isDry) return null;
-  const mayPull = isNamed && !isForced && !held;
-  const isPulled = mayPull && (await runDocker(context.io, { args: ['pull', '--quiet', image] })).code === 0;
-  if (!isPulled) await build(context, wanted, users);
-  const found = await find(context, wanted);
-  return found && { ...found, isNew: !isPulled, isPublic: isPulled && !found.isBuilt };
+  const compared = mode === 'changed' && !isForced ? await checksumOf(context.io, wanted) : undefined;
+  const verdict: Verdict = compared ? await judgeSources(context, wanted, held, deployed, compared) : {};
+  const { kept, why, mustBuild = isForced } = verdict;
+  const tellUnbuilt = (reason: string): void =>
+    context.tell(`note: ${image} was not built, since ${reason}; add --build to deploy this folder's code`);
+  if (kept) return { kept };
+  if (held && !mustBuild) {
+    const found = { ...held, isPublic: await isPublic(context, deployed, held) };
+    if (found.isPublic || mode === 'never' || (await suits(context, wanted, users, held))) {
+      if (why) tellUnbuilt(why);
+      return { found };
+    }
+  }
+  if (mode === 'never') return {};
+  const mayPull = isNamed && !mustBuild && !held && !isDry;
+  if (mayPull && (await runDocker(context.io, { args: ['pull', '--quiet', image] })).code === 0) {
+    if (compared) tellUnbuilt('its registry has it');
+    const pulled = await find(context, wanted);
+    return { found: pulled && { ...pulled, isPublic: !pulled.isBuilt }, isPulled: true };
+  }
+  // The checksum comes first, so that an edit during the build counts as a change at the next deploy.
+  const checksum = compared ?? (await checksumOf(context.io, wanted));
+  return { checksum, found: isDry ? null : await build(context, wanted, users) };
 };
+
+/** An image from an earlier build is marked as unknown, since a service without the label counts as one of 0.5. */
+function checksumFor(
+  id: string,
+  { isPulled, checksum }: Provided,
+  deployed: ServiceDetail[],
+): string | undefined {
+  if (checksum) return checksum;
+  const same = deployed.filter((service) => builtIdOf(service) === id);
+  return same.length === 0 && !isPulled ? UNKNOWN : same.map(storedChecksum).find(Boolean);
+}
 
 const send = async (context: Context, image: string, layers: string[], shared: number): Promise<void> => {
   context.tell(
@@ -208,6 +173,7 @@ const withImage = (
   name: string,
   exact: string,
   id: string,
+  checksum?: string,
 ): ServiceSpec[] =>
   services.map((spec) => {
     const { TaskTemplate } = spec;
@@ -216,6 +182,7 @@ const withImage = (
     const Labels = { ...ContainerSpec.Labels, [BUILT_ID_LABEL]: id };
     return {
       ...spec,
+      Labels: checksum ? { ...spec.Labels, [SOURCES_LABEL]: sourcesLabel(checksum, id) } : spec.Labels,
       TaskTemplate: { ...TaskTemplate, ContainerSpec: { ...ContainerSpec, Image: exact, Labels } },
     };
   });
@@ -225,12 +192,9 @@ export const asIfBuilt = (services: ServiceSpec[], builds: readonly ImageBuild[]
   builds.reduce((all, { image }) => withImage(all, image, image, 'none'), services);
 
 /** The build that a service runs now, unless the file names another image than the one that it was built as. */
-const presentImage = async (
-  context: Context,
-  services: readonly ServiceSpec[],
-  { image, isNamed }: ImageBuild,
-) => {
-  for (const { Image, Labels } of await deployedContainers(context, usersOf(services, image))) {
+const presentImage = (deployed: ServiceDetail[], { image, isNamed }: ImageBuild) => {
+  for (const { spec } of deployed) {
+    const { Image, Labels } = spec.TaskTemplate.ContainerSpec;
     const id = Labels?.[BUILT_ID_LABEL];
     if (id === undefined) continue;
     if (!isNamed || familiarImage(withoutDigest(Image)) === exactName(image, id)) return { exact: Image, id };
@@ -238,15 +202,12 @@ const presentImage = async (
   return null;
 };
 
-const unbuilt = (names: string, why: string): CommandError =>
-  new CommandError({ code: 'BAD_SPEC', message: `${names} ${why}` });
-
 /** Builds one image of these services, and sends it nowhere. */
 export const buildHere = (
   context: Context,
   services: readonly ServiceSpec[],
   wanted: ImageBuild,
-): Promise<void> =>
+): Promise<Found> =>
   build(context, wanted, usersOf(services, wanted.image)).catch((error) => {
     if (!(error instanceof NoDocker)) throw error;
     throw unbuilt(wanted.image, `was not built: ${oneLine(error.message)}`);
@@ -263,9 +224,11 @@ export const buildImages = async (
   let services = [...given];
   for (const wanted of builds) {
     const { image } = wanted;
-    const found = await provide(context, wanted, usersOf(services, image), choice).catch((error) => {
+    const users = usersOf(services, image);
+    const deployed = await deployedOf(context, users);
+    const provided = await provide(context, wanted, users, deployed, choice).catch((error): Provided => {
       if (!(error instanceof NoDocker)) throw error;
-      if (mode === 'never' || isDry) return null;
+      if (mode === 'never' || isDry) return {};
       const names = builds.map((one) => one.image).join(', ');
       const advice =
         'deploy from a machine with Docker, or use --no-build, which keeps the current build unless `image` names a new one in a registry';
@@ -274,8 +237,9 @@ export const buildImages = async (
         `must be built, but Docker is not reachable on this machine (${oneLine(error.message)}): ${advice}`,
       );
     });
+    const { found, kept } = provided;
     if (found && (found.isPublic || (await mustComeFromRegistry(context, image, found)))) continue;
-    const fault = found && !isDry ? await faultOf(context, wanted, usersOf(services, image), found) : null;
+    const fault = found && !isDry ? await faultOf(context, wanted, users, found) : null;
     if (fault) throw new CommandError({ code: 'BAD_SPEC', message: fault });
     const exact = found && exactName(image, found.id);
     if (exact && !isDry) {
@@ -283,11 +247,14 @@ export const buildImages = async (
       await give(context, exact, found.layers);
       if (found.isNew) await handOver(context, exact, image);
     }
-    const held = found && exact ? { exact, id: found.id } : await presentImage(context, services, wanted);
-    if (!held && isDry && mode !== 'never') context.tell(`note: ${image} would be built`);
+    const held = found && exact ? { exact, id: found.id } : presentImage(kept ? [kept] : deployed, wanted);
+    if ((!held || provided.checksum) && isDry && mode !== 'never')
+      context.tell(`note: ${image} would be built`);
     else if (!held && wanted.isNamed) continue;
     else if (!held) throw unbuilt(image, 'was never built: omit --no-build');
-    services = withImage(services, image, held?.exact ?? image, held?.id ?? 'none');
+    const id = held?.id ?? 'none';
+    const checksum = choice.storesSources ? checksumFor(id, provided, kept ? [kept] : deployed) : undefined;
+    services = withImage(services, image, held?.exact ?? image, id, checksum);
   }
   return services;
 };

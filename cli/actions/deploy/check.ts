@@ -1,6 +1,4 @@
 /** `shoal deploy --check`: finds the mistakes of compose files without an agent, and says what it could not check. */
-import { existsSync } from 'node:fs';
-import { isAbsolute, join } from 'node:path';
 import { checkOffline } from '../../../agent/features/offline-check.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { CommandError, EXIT } from '../../base/failure.ts';
@@ -9,6 +7,7 @@ import type { Loaded } from '../../compose/load.ts';
 import { placeOf } from '../../compose/read/position.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
 import { tellResults } from '../../follow/results.ts';
+import { missingSource } from '../build/checksum.ts';
 import { asIfBuilt } from '../build/images.ts';
 import { tellFileNotes } from './file-notes.ts';
 import { withContent } from './local-files.ts';
@@ -41,10 +40,9 @@ function uncheckedOf({ services, builds, externalNetworks }: Loaded): string[] {
 
 /** This is no mistake, since the image may exist already. */
 function missingDockerfiles({ builds }: Loaded, { build }: DeployOptions): string[] {
-  return builds.flatMap(({ image, context, dockerfile, inline }) => {
-    const needed = inline === undefined ? (dockerfile ?? join(context, 'Dockerfile')) : context;
-    const isMissing = build !== false && isAbsolute(context) && !existsSync(needed);
-    return isMissing ? `${image} cannot be built, since ${needed} does not exist` : [];
+  return builds.flatMap((wanted) => {
+    const missing = build !== false && missingSource(wanted);
+    return missing ? `${wanted.image} cannot be built, since ${missing} does not exist` : [];
   });
 }
 

@@ -3,6 +3,7 @@
 import type { Routes } from '../../../protocol/base/contract/api.ts';
 import type { PullChoice } from '../../../protocol/base/contract/spec.ts';
 import { FINISHES_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { SINCE_0_6 } from '../../../protocol/membership/verdict/level.ts';
 import { agentTooOld } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
@@ -36,6 +37,8 @@ export interface DeployOptions extends ReleaseOptions {
   replaceCompose?: boolean;
   /** lets a host that has the project's read-only paths mount them, in place of copies */
   mountsFolders?: boolean;
+  /** also builds an image that exists, if its sources have changed */
+  buildsChanged?: boolean;
   /** false: `--no-build` */
   build?: boolean;
   /** the services differ from their files, so these are not stored */
@@ -122,10 +125,13 @@ export async function load(context: Context, given: Loaded, options: DeployOptio
 export async function build({ context, loaded: { builds }, options, body }: Deploy): Promise<DeployBody> {
   if (builds.length === 0) return body;
   const { buildImages } = await import('../build/images.ts');
-  const mode = options.build === undefined ? 'missing' : options.build ? 'always' : 'never';
+  const { data: agent } = await context.call('GET /ping', {});
+  const usual = options.buildsChanged ? 'changed' : 'missing';
+  const mode = options.build === undefined ? usual : options.build ? 'always' : 'never';
   const services = await buildImages(context, body.services, builds, {
     mode,
     isDry: options.dryRun ?? false,
+    storesSources: (agent.meshLevel ?? 0) >= SINCE_0_6.level,
   });
   return { ...body, services };
 }

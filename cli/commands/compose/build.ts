@@ -1,6 +1,8 @@
 /** `shoal compose build [SERVICE...]`: builds images on this machine. The next `up` or `run` sends them to the hosts. */
 
+import { EXTRA_ARGS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { CommandError } from '../../base/failure.ts';
+import type { ImageBuild } from '../../compose/resolve/builds.ts';
 import type { Context } from '../../connection/context.ts';
 import { collect } from '../command.ts';
 import type { Project } from './project.ts';
@@ -16,13 +18,17 @@ interface Options {
   withDependencies?: boolean;
 }
 
-function dockerFlags({ buildArg = [], cache, pull, quiet, ssh }: Options): string[] {
-  const flags = buildArg.flatMap((pair) => ['--build-arg', pair]);
+function withOptions(wanted: ImageBuild, options: Options): ImageBuild {
+  const { buildArg = [], cache, pull, quiet, ssh } = options;
+  const flags = [...wanted.flags, ...buildArg.flatMap((pair) => ['--build-arg', pair])];
+  // A deploy that built this image again would lose these arguments.
+  if (buildArg.length > 0 || ssh !== undefined) flags.push('--label', `${EXTRA_ARGS_LABEL}=${wanted.image}`);
   if (cache === false) flags.push('--no-cache');
   if (pull) flags.push('--pull');
   if (quiet) flags.push('--quiet');
   if (ssh !== undefined) flags.push('--ssh', ssh);
-  return flags;
+  const bases = new Map([...wanted.bases].map(([name, base]) => [name, withOptions(base, options)]));
+  return { ...wanted, flags, bases };
 }
 
 async function buildAll(context: Context, project: Project, only: string[], options: Options): Promise<void> {
@@ -40,8 +46,7 @@ async function buildAll(context: Context, project: Project, only: string[], opti
   });
   if (builds.length === 0) return context.tell('note: none of these services has a `build` key');
   const { buildHere } = await import('../../actions/build/images.ts');
-  for (const wanted of builds)
-    await buildHere(context, services, { ...wanted, flags: [...wanted.flags, ...dockerFlags(options)] });
+  for (const wanted of builds) await buildHere(context, services, withOptions(wanted, options));
 }
 
 export const build: Subcommand = {

@@ -1,5 +1,5 @@
-/** Reads `build` of a service, as flags of `docker build`. */
-import type { BuildDraft, ServiceDraft } from '../draft.ts';
+/** Reads `build` of a service. Keys without paths become flags of `docker build`, and `resolve/builds.ts` resolves the others. */
+import type { BuildDraft, PathDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {
   readBytes,
@@ -12,6 +12,7 @@ import {
   type Scope,
 } from '../read/values.ts';
 import { readExtraHosts } from './extra-hosts.ts';
+import { readUse } from './files.ts';
 import { field, honoured, type Key, type Keys, needless, readKeys, refused } from './key.ts';
 
 /** Makes a key that is read as flags of `docker build`. A later file replaces the flags of the same key. */
@@ -33,14 +34,22 @@ const each = (flag: string, what: string): Key<BuildDraft> =>
 const isSet = (flag: string): Key<BuildDraft> =>
   flags((value, scope) => (readFlag(value, scope) ? [flag] : []));
 
+/** A later file replaces only the pairs of the same names. */
 const pairs = (flag: string): Key<BuildDraft> =>
-  flags((value, scope) =>
-    [...(readPairs(value, scope) ?? [])].flatMap(([name, text]) => {
+  honoured((value, draft, scope) => {
+    for (const [name, text] of readPairs(value, scope) ?? []) {
       // A name without a value takes its value from the caller's environment.
       const given = text ?? scope.lookup(name);
-      return given === undefined ? [] : [flag, `${name}=${given}`];
-    }),
+      draft.flags.set(`${flag} ${name}`, given === undefined ? [] : [flag, `${name}=${given}`]);
+    }
+  });
+
+function readPaths(value: Value, scope: Scope): Map<string, PathDraft> {
+  const named = [...(readPairs(value, scope) ?? [])];
+  return new Map(
+    named.map(([name, text]) => [name, { text: text ?? '', at: value.at, folder: scope.folder }]),
   );
+}
 
 const readPlatforms = (value: Value, scope: Scope): string[] | undefined => {
   const [first, ...others] = readList(value, scope, 'platforms', readText) ?? [];
@@ -49,10 +58,8 @@ const readPlatforms = (value: Value, scope: Scope): string[] | undefined => {
   return first === undefined ? [] : ['--platform', first];
 };
 
-const BUILDX = 'needs a registry; push the image yourself, and refer to it with the image key';
-
 export const BUILD_KEYS: Keys<BuildDraft> = {
-  additional_contexts: pairs('--build-context'),
+  additional_contexts: field('contexts', readPaths),
   args: pairs('--build-arg'),
   cache_from: each('--cache-from', 'images'),
   cache_to: needless('Docker keeps its own cache'),
@@ -76,12 +83,12 @@ export const BUILD_KEYS: Keys<BuildDraft> = {
   provenance: needless('it only applies to images in registries'),
   pull: isSet('--pull'),
   sbom: needless('it only applies to images in registries'),
-  secrets: refused(`a build with secrets ${BUILDX}`),
+  secrets: field('secrets', (value, scope) => readList(value, scope, 'secrets', readUse('secret'))),
   shm_size: flags((value, scope) => {
     const bytes = readBytes(value, scope);
     return bytes === undefined ? [] : ['--shm-size', String(bytes)];
   }),
-  ssh: each('--ssh', 'SSH agent sockets or keys, such as default'),
+  ssh: field('ssh', readPaths),
   tags: each('--tag', 'image names'),
   target: one('--target'),
   ulimits: flags((value, scope) =>

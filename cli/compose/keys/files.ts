@@ -49,7 +49,7 @@ export const FILE_USE_KEYS: Keys<LongUse> = {
   uid: field('uid', readOwner),
 };
 
-const readUse =
+export const readUse =
   (kind: Kind) =>
   (value: Value, scope: Scope): FileUseDraft | undefined => {
     const draft: LongUse = {};

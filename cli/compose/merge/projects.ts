@@ -121,8 +121,18 @@ const mergeFiles = (base: FileUseDraft[] = [], over: FileUseDraft[] = []): FileU
   ...new Map([...base, ...over].map((use) => [`${use.kind} ${use.source}`, use])).values(),
 ];
 
-const mergeBuild = (base: BuildDraft | undefined, over: BuildDraft | undefined): BuildDraft | undefined =>
-  base && over ? { ...base, ...over, flags: new Map([...base.flags, ...over.flags]) } : (over ?? base);
+function mergeBuild(base: BuildDraft | undefined, over: BuildDraft | undefined): BuildDraft | undefined {
+  if (!base || !over) return over ?? base;
+  return {
+    ...base,
+    ...over,
+    folder: base.context !== undefined && over.context === undefined ? base.folder : over.folder,
+    flags: new Map([...base.flags, ...over.flags]),
+    contexts: overlayMap(base.contexts, over.contexts),
+    ssh: overlayMap(base.ssh, over.ssh),
+    secrets: mergeFiles(base.secrets, over.secrets),
+  };
+}
 
 const mergeService = (base: ServiceDraft, over: ServiceDraft): ServiceDraft => ({
   ...base,

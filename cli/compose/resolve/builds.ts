@@ -1,8 +1,18 @@
 /** Lists the images that have to be built for the services of the files. */
 import { resolve } from 'node:path';
 import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
-import type { ProjectDraft, ServiceDraft } from '../draft.ts';
+import type { FileUseDraft, PathDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
 import { inCreate } from '../keys/key.ts';
+import { problem, type Report } from '../report.ts';
+import { absolutePath } from './folders.ts';
+
+/** It has neither a file nor a value if its variable is not set, which only a build minds. */
+interface BuildSecret {
+  id: string;
+  file?: string;
+  value?: string;
+  variable?: string;
+}
 
 export interface ImageBuild {
   /** name as `docker images` shows it */
@@ -17,10 +27,25 @@ export interface ImageBuild {
   dockerfile: string | undefined;
   /** text of the Dockerfile */
   inline: string | undefined;
+  /** the flags of `docker build` that contain no path */
   flags: string[];
+  /** further folders or URLs, by their names in the Dockerfile */
+  contexts: Map<string, string>;
+  /** the builds of `service:` contexts, by their names in the Dockerfile */
+  bases: Map<string, ImageBuild>;
+  /** such as `default` or `ID=PATH` */
+  ssh: string[];
+  secrets: BuildSecret[];
 }
 
-const isUrl = (text: string): boolean => /^(\w+:\/\/|git@|github\.com\/)/.test(text);
+export interface BuildSetting {
+  project: ProjectDraft;
+  stack: string;
+  home: string | undefined;
+  report: Report;
+}
+
+const isUrl = (text: string): boolean => /^([\w-]+:\/\/|git@|github\.com\/)/.test(text);
 
 /** The image of a service without `image`. */
 export const builtImage = (stack: string, service: string): string => `${stack}-${service}`.toLowerCase();
@@ -42,25 +67,89 @@ const platformFlags = ({ options, build }: ServiceDraft): string[] => {
   return typeof platform === 'string' && !build?.flags.has('platforms') ? ['--platform', platform] : [];
 };
 
-const buildOf = (stack: string, name: string, draft: ServiceDraft): ImageBuild | undefined => {
-  const { image, build, pullPolicy } = draft;
-  if (!build) return undefined;
-  const { folder, context: written = '.', dockerfile, inline, flags } = build;
-  const isLocal = !isUrl(written);
-  const context = isLocal ? resolve(folder, written) : written;
-  return {
-    image: familiarImage(image ?? builtImage(stack, name)),
-    isNamed: image !== undefined,
-    isAlways: pullPolicy === 'build',
+function pathOf({ text, folder, at }: PathDraft, key: string, { home, report }: BuildSetting): string {
+  const path = isUrl(text) ? text : absolutePath(folder, text, home);
+  if (path === undefined) problem(report, at, key, `write ${text} as an absolute path`);
+  return path ?? text;
+}
+
+function secretOf(
+  { source, target: id = source, at }: FileUseDraft,
+  key: string,
+  setting: BuildSetting,
+): BuildSecret {
+  const declared = setting.project.secrets?.get(source);
+  if (!declared || declared.external) {
+    problem(
+      setting.report,
+      at,
+      key,
+      `define '${source}' with file or environment under the top-level secrets key`,
+    );
+    return { id };
+  }
+  const { file, folder, content, environment: variable, lookup } = declared;
+  if (file !== undefined) return { id, file: pathOf({ text: file, folder, at }, key, setting) };
+  return { id, variable, value: variable === undefined ? content : lookup(variable) };
+}
+
+/** `known` has the builds by service. One that is still being resolved is undefined there, which ends a cycle. */
+function buildOf(
+  name: string,
+  setting: BuildSetting,
+  known: Map<string, ImageBuild | undefined>,
+): ImageBuild | undefined {
+  const { project, stack, report } = setting;
+  const draft = project.services.get(name) ?? project.unchosenDrafts?.get(name);
+  if (!draft?.build || known.has(name)) return known.get(name);
+  known.set(name, undefined);
+  const {
+    at,
+    folder,
+    context: text = '.',
+    dockerfile,
+    inline,
+    flags,
+    contexts = [],
+    ssh = [],
+    secrets = [],
+  } = draft.build;
+  const key = `services.${name}.build`;
+  const context = pathOf({ text, folder, at }, key, setting);
+  const build: ImageBuild = {
+    image: familiarImage(draft.image ?? builtImage(stack, name)),
+    isNamed: draft.image !== undefined,
+    isAlways: draft.pullPolicy === 'build',
     context,
-    dockerfile: dockerfile === undefined || !isLocal ? dockerfile : resolve(context, dockerfile),
+    dockerfile: dockerfile === undefined || isUrl(context) ? dockerfile : resolve(context, dockerfile),
     inline,
     flags: [...platformFlags(draft), ...[...flags.values()].flat()],
+    contexts: new Map(),
+    bases: new Map(),
+    ssh: [...ssh].map(([id, path]) => (path.text ? `${id}=${pathOf(path, `${key}.ssh`, setting)}` : id)),
+    secrets: secrets.map((use) => secretOf(use, `${key}.secrets`, setting)),
   };
-};
+  for (const [alias, source] of contexts) {
+    const place = `${key}.additional_contexts.${alias}`;
+    const [, service] = /^service:(.*)/.exec(source.text) ?? [];
+    const base = service && buildOf(service, setting, known);
+    if (base) build.bases.set(alias, base);
+    else if (service === undefined && source.text) build.contexts.set(alias, pathOf(source, place, setting));
+    else
+      problem(
+        report,
+        source.at,
+        place,
+        `expected a folder, a URL, or service:NAME of a service with a build that does not need ${name}`,
+      );
+  }
+  known.set(name, build);
+  return build;
+}
 
 /** Lists the builds. Services that name the same image share the build of the first such service. */
-export const buildsOf = ({ services }: ProjectDraft, stack: string): ImageBuild[] => {
-  const builds = [...services].flatMap(([name, draft]) => buildOf(stack, name, draft) ?? []);
+export const buildsOf = (setting: BuildSetting): ImageBuild[] => {
+  const known = new Map<string, ImageBuild | undefined>();
+  const builds = [...setting.project.services.keys()].flatMap((name) => buildOf(name, setting, known) ?? []);
   return builds.filter(({ image }, at) => builds.findIndex((other) => other.image === image) === at);
 };

@@ -6,7 +6,7 @@ import { volumeName } from '../convert/mounts.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Position } from '../read/position.ts';
 import { type FileNote, problem, type Report } from '../report.ts';
-import { buildsOf, builtImage, type ImageBuild } from './builds.ts';
+import { type BuildSetting, buildsOf, builtImage, type ImageBuild } from './builds.ts';
 import { fileName } from './files.ts';
 import { sharesOf } from './shares.ts';
 
@@ -66,13 +66,10 @@ export function partOf(
 }
 
 /** A chosen service may run the image that another one builds. */
-export function buildsFor(
-  project: ProjectDraft,
-  chosen: ProjectDraft['services'],
-  stack: string,
-): ImageBuild[] {
+export function buildsFor(chosen: ProjectDraft['services'], setting: BuildSetting): ImageBuild[] {
+  const { stack } = setting;
   const images = [...chosen].map(([name, { image }]) => familiarImage(image ?? builtImage(stack, name)));
-  return buildsOf(project, stack).filter(({ image }) => images.includes(image));
+  return buildsOf(setting).filter(({ image }) => images.includes(image));
 }
 
 /** Names the services that are not chosen, with those of inactive profiles. */

@@ -62,7 +62,12 @@ export const REMARKS: Record<string, Record<string, string>> = {
     volumes_from: TOGETHER,
     'x-shoal': 'See [x-shoal](labels.md#x-shoal-of-a-service).',
   },
-  'Services: build': { 'build.platforms': 'Only one platform, that of the hosts.' },
+  'Services: build': {
+    'build.additional_contexts':
+      'Needs buildx. `service:NAME` needs its default builder, and turns `pull` off.',
+    'build.secrets': 'From a file or a variable. Needs buildx.',
+    'build.platforms': 'Only one platform, that of the hosts.',
+  },
   'Services: deploy': {
     'deploy.endpoint_mode': see('Connect services', 'connect-services.md'),
     'deploy.labels': LABELS,

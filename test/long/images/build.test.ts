@@ -1,9 +1,11 @@
 // Images that `deploy` builds, images for another processor (rule N23), and tasks that live together. Host 1 has the classic
 // image store, and host 2 that of containerd.
 
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { globSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { contextPaths } from '../../../cli/actions/build/checksum.ts';
 import { type Ran, shoal } from '../../cli/run.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { BUILDX, configWithBuildx } from '../../hosts/buildx.ts';
@@ -12,7 +14,9 @@ import { dockerAt } from '../../hosts/docker-cli.ts';
 import { BUSYBOX_IMAGE, WEB_IMAGE } from '../../hosts/images.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { registryAvailable, registryOf } from '../../hosts/registry.ts';
+import { must } from '../../hosts/run.ts';
 import { cli, deploy as deployText, HEAL_MS, mesh } from '../../hosts/scenario.ts';
+import { type Builder, playBuilds, type Story } from '../../laws/builds.ts';
 
 const needs = [await registryAvailable(), await BUILDX.fetch()];
 for (const need of needs) if (!need.ok) console.warn(`left out: builds on real hosts, because ${need.why}`);
@@ -96,6 +100,34 @@ async function importForeign(host: number, image: string): Promise<void> {
   ok(await bed.exec(host, ['sh', '-c', script]));
 }
 
+const dockerOf = (host: number, ...args: string[]) => must(['docker', ...args], { env: envOf(host) });
+
+const builderOn = (host: number): Builder => ({
+  root: bed.host(1).dir,
+  base: WEB_IMAGE,
+  shoal: (folder, ...args) =>
+    shoal(args, { socket: bed.host(3 - host).shoalSocket, cwd: folder, env: envOf(host) }),
+  buildByHand: (folder, image) => dockerOf(host, 'build', '--tag', image, folder),
+  async prune(image) {
+    await bed.docker(host, 'rmi', image);
+    await dockerOf(host, 'builder', 'prune', '--all', '--force');
+  },
+  async running(service) {
+    await until('one container is left', HEAL_MS, async () => (await running(bed, service)).length === 1);
+    const task = (await running(bed, service))[0]!;
+    return { container: task.id, code: ok(await bed.docker(task.host, 'exec', task.id, 'cat', '/code')) };
+  },
+});
+
+function folderWith(files: Record<string, string>): string {
+  const folder = mkdtempSync(join(bed.host(1).dir, 'with,comma-'));
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), text);
+  }
+  return folder;
+}
+
 describe.skipIf(needs.some((need) => !need.ok))('hosts of both image stores', () => {
   beforeAll(async () => {
     bed = await mesh('e2e-build', 2, { classicStore: [1] });
@@ -150,6 +182,58 @@ describe.skipIf(needs.some((need) => !need.ok))('hosts of both image stores', ()
       await cli(bed.host(1), 'image', 'prune');
       return [...(await imagesOn(1, 'own-page')), ...(await imagesOn(2, 'own-page'))].length === 0;
     });
+  });
+
+  it.each<[number, Story]>([
+    [1, { tag: '', rounds: [[], ['edit'], ['prune', 'checkout', 'ignored']] }],
+    [2, { tag: '', rounds: [['build'], ['edit'], ['prune', 'checkout', 'ignored']] }],
+    [1, { tag: 'latest', rounds: [['by hand', 'edit']] }],
+    [2, { tag: 'prod', rounds: [[], ['edit']] }],
+  ])('follow the sources that host %i builds: %j', async (host, story) => {
+    await playBuilds(builderOn(host), `law${host}${story.tag}`, story);
+    expect(await imagesOn(host, 'build.invalid/shoal')).toEqual([]);
+  });
+
+  it('build from sources with secrets and a service as context, and keep the checksum for the printed file', async () => {
+    const build = { network: 'none', secrets: ['a', 'b'], additional_contexts: { base: 'service:base' } };
+    const services = { web: { build }, base: { build: 'base', profiles: ['never'] } };
+    const secrets = { a: { file: 'a' }, b: { environment: 'B' } };
+    const folder = folderWith({
+      'compose.yaml': JSON.stringify({ name: 'kit', services, secrets }),
+      Dockerfile:
+        'FROM base\nRUN --mount=type=secret,id=a --mount=type=secret,id=b cat /run/secrets/* >>/code',
+      'base/Dockerfile': `FROM ${WEB_IMAGE}\nCOPY code /`,
+      'base/code': '1',
+      a: '2',
+      '.env': 'B=3',
+    });
+    const builder = builderOn(2);
+    const { code, err } = await builder.shoal(folder, 'deploy');
+    expect(code, err).toBe(0);
+    expect((await builder.running('kit_web')).code).toBe('123');
+    const printed = folderWith({ 'compose.yaml': (await cli(bed.host(1), 'stack', 'config', 'kit')).out });
+    for (const again of [[printed], [folder, '--build']]) {
+      const { out } = await builder.shoal(again[0]!, 'deploy', '--json', ...again.slice(1));
+      expect(JSON.parse(out).data[0].result).toBe('unchanged');
+    }
+  });
+
+  it('count as sources the files that BuildKit copies', async () => {
+    const files = ['x.log', 'X.LOG', 'a/x.log', 'a/b/y.md', 'a/b/c/x.log', '(g)/y.md', 'g/y.md', 'c++/z.h'];
+    const patterns = '* *.log **/*.log **.log /a ./a/b/ a/** a/*/y.md **/b (g) c++ [a-c] ?.log #a';
+    const line = fc.tuple(fc.constantFrom('', '', '!', ' '), fc.constantFrom(...patterns.split(' ')));
+    const law = fc.asyncProperty(fc.array(line, { minLength: 2, maxLength: 4 }), async (lines) => {
+      const folder = folderWith({
+        ...Object.fromEntries(files.map((path) => [path, path])),
+        '.dockerignore': `\uFEFF${lines.map((parts) => parts.join('')).join('\r\n')}`,
+        Dockerfile: 'FROM scratch\nCOPY . /',
+      });
+      const out = mkdtempSync(join(bed.host(1).dir, 'copied-'));
+      await dockerOf(2, 'build', '--output', out, folder);
+      const filesIn = (paths: string[]) => files.filter((path) => paths.includes(path));
+      expect(filesIn(contextPaths(folder))).toEqual(filesIn(globSync('**', { cwd: out })));
+    });
+    await fc.assert(law, { numRuns: 15, endOnFailure: true });
   });
 
   it('refuse a build for another processor before it is sent', async () => {

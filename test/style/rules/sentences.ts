@@ -17,7 +17,7 @@ const FOREIGN: string[] = [
   'agent/features/domains/zones/rfc2136.ts',
   'agent/loop/store.ts',
   'agent/startup/settings.ts',
-  'cli/actions/build/images.ts',
+  'cli/actions/build/local.ts',
   'cli/actions/deploy/client-proxies.ts',
   'cli/commands/arguments/usage.ts',
   'cli/compose/read/yaml-fault.ts',

@@ -14,6 +14,7 @@ import { sameValue } from '../../../base/wire/same.ts';
 import { checkSpec, checkStored } from '../../../model/services/check.ts';
 import { isFailure, serviceNamed } from '../../../model/services/find.ts';
 import { imageIn } from '../../../model/services/image.ts';
+import { withHeldSources } from '../../../model/services/options/built.ts';
 import { joinsOf } from '../../../model/services/options/joins.ts';
 import { withMeshSocket } from '../../../model/services/options/mesh-socket.ts';
 import { isJob, otherKeysOf, type Service } from '../../../model/services/read.ts';
@@ -218,7 +219,7 @@ function withUnsaid({ spec: held }: Service, given: ServiceSpec): ServiceSpec {
     isJob(held) === isJob(given) ? TaskTemplate.ForceUpdate : (TaskTemplate.ForceUpdate ?? 0) + 1;
   return {
     ...otherKeysOf(held),
-    ...withExposed(held, given),
+    ...withExposed(held, withHeldSources(held, given)),
     TaskTemplate: { ...(ForceUpdate !== undefined && { ForceUpdate }), ...given.TaskTemplate },
   };
 }

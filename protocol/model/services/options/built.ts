@@ -1,5 +1,5 @@
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { BUILT_ID_LABEL } from '../../../base/formats/labels.ts';
+import { BUILT_ID_LABEL, SOURCES_LABEL } from '../../../base/formats/labels.ts';
 import { text } from '../../../base/wire/shape.ts';
 import type { Option } from './option.ts';
 
@@ -17,3 +17,10 @@ export const built: Option<string> = {
 
 export const isBuilt = ({ TaskTemplate }: ServiceSpec): boolean =>
   TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL] !== undefined;
+
+/** The checksum stays as long as its image does, also if the deployed file is that of `shoal stack config`, which has no `build`. */
+export function withHeldSources(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
+  const sources = held.Labels?.[SOURCES_LABEL];
+  const isSame = held.TaskTemplate.ContainerSpec.Image === given.TaskTemplate.ContainerSpec.Image;
+  return sources && isSame ? { ...given, Labels: { [SOURCES_LABEL]: sources, ...given.Labels } } : given;
+}

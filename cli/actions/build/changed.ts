@@ -1,0 +1,64 @@
+/** Decides whether a deploy builds an image because its sources have changed (rule N20). */
+import type { ServiceDetail } from '../../../protocol/base/contract/services.ts';
+import { BUILT_ID_LABEL, SOURCES_LABEL } from '../../../protocol/base/formats/labels.ts';
+import type { ImageBuild } from '../../compose/resolve/builds.ts';
+import type { Context } from '../../connection/context.ts';
+import { withGoneImages } from '../services/gone-images.ts';
+import { missingSource, UNKNOWN } from './checksum.ts';
+import type { Found } from './local.ts';
+
+/** The label names the image too, since an update or a rollback may change the image alone. */
+export const sourcesLabel = (checksum: string, id: string): string => `${checksum} ${id}`;
+
+export const builtIdOf = ({ spec }: ServiceDetail): string | undefined =>
+  spec.TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL];
+
+/** Returns the checksum of the sources of the image that the service runs, if it has one. */
+export function storedChecksum(service: ServiceDetail): string | undefined {
+  const [checksum, id] = service.spec.Labels?.[SOURCES_LABEL]?.split(' ') ?? [];
+  return id === builtIdOf(service) ? checksum : undefined;
+}
+
+async function hasLostImage(context: Context, { id, tasks }: ServiceDetail): Promise<boolean> {
+  if (tasks.some(({ state }) => state === 'running')) return false;
+  const { data } = await context.call('GET /services/:service/history', { params: { service: id } });
+  return (await withGoneImages(context, data)).some(({ current, isImageGone }) => current && isImageGone);
+}
+
+/** Says why this machine's image is deployed whatever the sources are. */
+function whyUnbuilt(wanted: ImageBuild, held: Found, deployed: ServiceDetail[]): string | undefined {
+  const missing = missingSource(wanted);
+  if (missing) return `${missing} does not exist`;
+  if (!held.isOwn) return 'you have supplied that image';
+  if (!wanted.image.endsWith(':latest')) return 'that version exists already';
+  const hasNone = deployed.length > 0 && deployed.every(({ spec }) => !spec.Labels?.[SOURCES_LABEL]);
+  return hasNone ? 'its service has no checksum of its sources yet' : undefined;
+}
+
+/** If it is empty, the image is only built if it is missing. */
+export interface Verdict {
+  /** the service that runs a build of these very sources, which stays */
+  kept?: ServiceDetail;
+  mustBuild?: boolean;
+  /** why the image is not built, although it may be of other sources */
+  why?: string;
+}
+
+export async function judgeSources(
+  context: Context,
+  wanted: ImageBuild,
+  held: Found | null,
+  deployed: ServiceDetail[],
+  checksum: string,
+): Promise<Verdict> {
+  const current = deployed.find((service) => checksum !== UNKNOWN && storedChecksum(service) === checksum);
+  if (current) {
+    if (held?.id === builtIdOf(current)) return {};
+    // `shoal compose build --pull` makes a newer image of the same sources, which the next deploy is meant to ship.
+    const isMeant = held && (!held.isOwn || held.createdAt > Date.parse(current.updatedAt));
+    if (!isMeant && !(await hasLostImage(context, current))) return { kept: current };
+  }
+  if (!held) return {};
+  const why = whyUnbuilt(wanted, held, deployed);
+  return why ? { why } : { mustBuild: true };
+}

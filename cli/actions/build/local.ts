@@ -1,0 +1,174 @@
+/** Finds and builds images in the Docker of this machine. */
+import { randomUUID } from 'node:crypto';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { repositoryOf } from '../../../protocol/base/formats/image-name.ts';
+import { BUILT_LABEL, EXTRA_ARGS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { CommandError } from '../../base/failure.ts';
+import type { Io } from '../../base/io.ts';
+import type { ImageBuild } from '../../compose/resolve/builds.ts';
+import type { Context } from '../../connection/context.ts';
+import { hasBuildx, mustDocker, NoDocker, runDocker } from './docker.ts';
+import { askedPlatform, otherPlatform } from './platform.ts';
+import { refuseSetAside } from './set-aside.ts';
+
+export interface Found {
+  id: string;
+  /** digests of its layers, from the bottom up */
+  layers: string[];
+  /** such as `linux/amd64`; empty if the engine does not tell */
+  platform: string;
+  /** a registry has the image, so hosts pull it themselves */
+  isPublic?: boolean;
+  /** shoal or Compose has built it */
+  isBuilt: boolean;
+  /** shoal has built it under this name, with only the arguments of its file */
+  isOwn: boolean;
+  createdAt: number;
+  /** its names with a digest, if it may have been pushed to the registry that the file names */
+  pushedAs: string[];
+  /** this command has built the image; otherwise a user may have loaded it */
+  isNew?: boolean;
+}
+
+export const find = async (
+  context: Context,
+  { image, isNamed }: ImageBuild,
+  tag = image,
+): Promise<Found | null> => {
+  const { code, out, err } = await runDocker(context.io, { args: ['image', 'inspect', tag] });
+  if (code === 0) {
+    const [{ Id, Created, RepoDigests, Config, RootFS, Os, Architecture, Variant }] = JSON.parse(out);
+    const labels: Record<string, string> = Config?.Labels ?? {};
+    const isBuilt = Object.keys(labels).some(
+      (key) => key === BUILT_LABEL || key === 'com.docker.compose.service',
+    );
+    // Images inherit labels, so only the value tells which image a label is about.
+    const isOwn = labels[BUILT_LABEL] === image && labels[EXTRA_ARGS_LABEL] !== image;
+    const platform = [Os, Architecture, Architecture === 'arm' && Variant].filter(Boolean).join('/');
+    const digests: string[] = isNamed ? (RepoDigests ?? []) : [];
+    const pushedAs = digests.filter((one) => repositoryOf(one) === repositoryOf(image));
+    return {
+      id: Id,
+      layers: RootFS?.Layers ?? [],
+      platform,
+      isBuilt,
+      isOwn,
+      createdAt: Date.parse(Created),
+      pushedAs,
+    };
+  }
+  if (/no such (image|object)/i.test(err)) return null;
+  throw new NoDocker(err.trim().split('\n')[0]);
+};
+
+/** Variables that the `docker` program reads for itself. */
+const OF_DOCKER = /^(DOCKER|BUILDX|BUILDKIT)_|_PROXY$/i;
+
+/**
+ * Passes the values of build arguments as environment variables, since every user of the machine can read command
+ * lines. An argument stays in the flags if the environment has another value for its name.
+ */
+const hidden = (flags: readonly string[], { env }: Io): { flags: string[]; env: Record<string, string> } => {
+  const values: Record<string, string> = {};
+  const rest = flags.map((flag, at) => {
+    const [, name = '', value = ''] = /^([^=]+)=([\s\S]*)$/.exec(flag) ?? [];
+    const isFree = (env[name] ?? value) === value && !OF_DOCKER.test(name);
+    if (name === '' || !isFree || flags[at - 1] !== '--build-arg') return flag;
+    values[name] = value;
+    return name;
+  });
+  return { flags: rest, env: values };
+};
+
+/** In the containerd image store an attestation is part of the image's id, and differs at each build. */
+const SAME_ID = { BUILDX_NO_DEFAULT_ATTESTATIONS: '1' };
+
+export const unbuilt = (names: string, why: string): CommandError =>
+  new CommandError({ code: 'BAD_SPEC', message: `${names} ${why}` });
+
+/** Returns the flags that only BuildKit knows, and the variables that carry the values of secrets. */
+function buildKitInputs({ image, contexts, ssh, secrets }: ImageBuild) {
+  const flags = [...contexts].flatMap(([name, source]) => ['--build-context', `${name}=${source}`]);
+  flags.push(...ssh.flatMap((key) => ['--ssh', key]));
+  const env: Record<string, string> = {};
+  for (const [at, { id, file, value, variable }] of secrets.entries()) {
+    const carrier = `SHOAL_BUILD_SECRET_${at}`;
+    if (value !== undefined) env[carrier] = value;
+    else if (file === undefined)
+      throw unbuilt(image, `was not built: set the variable ${variable} for its secret ${id}`);
+    // Docker reads this flag as CSV, and a path may contain a comma.
+    const source = file === undefined ? `env=${carrier}` : `"src=${file.replaceAll('"', '""')}"`;
+    flags.push('--secret', `id=${id},${source}`);
+  }
+  return { flags, env };
+}
+
+/** What a build shares with the builds of its `service:` contexts. */
+interface Run {
+  context: Context;
+  /** that of the hosts, if this machine has another one */
+  platform: string | undefined;
+  isBuildx: boolean;
+  /** the random tags that were given, which are removed in the end */
+  tags: string[];
+}
+
+/** Builds an image, and returns a random tag of it. No older image has that tag, and no registry can answer for it. */
+async function buildTagged(run: Run, wanted: ImageBuild, nameFlags: string[]): Promise<string> {
+  const { context, isBuildx } = run;
+  const { image, dockerfile, inline, bases } = wanted;
+  refuseSetAside(wanted.context, dockerfile);
+  const contexts = new Map(wanted.contexts);
+  // A base is built without its name, which may belong to an image that the user has supplied.
+  for (const [name, base] of bases) contexts.set(name, `docker-image://${await buildTagged(run, base, [])}`);
+  const inputs = buildKitInputs({ ...wanted, contexts });
+  const possible = wanted.flags.filter((flag) => flag !== '--pull' || bases.size === 0);
+  if (possible.length < wanted.flags.length)
+    context.tell(`note: ${image} is built without --pull, since no registry has its service: context`);
+  const { flags, env } = hidden(possible, context.io);
+  const tag = `build.invalid/shoal:${randomUUID()}`;
+  run.tags.push(tag);
+  const args = [
+    'build',
+    ...nameFlags,
+    '--tag',
+    tag,
+    '--label',
+    `${BUILT_LABEL}=${image}`,
+    ...flags,
+    ...inputs.flags,
+  ];
+  if (isBuildx) args.push('--load');
+  let subject = `${image} was not built`;
+  if (run.platform && !askedPlatform(context, wanted)) {
+    args.push('--platform', run.platform);
+    subject += ` for ${run.platform} (this needs base images for that platform, and QEMU or a machine with that CPU architecture)`;
+  }
+  if (!isBuildx && inputs.flags.length > 0)
+    subject +=
+      ' (secrets, ssh and additional_contexts need BuildKit: install the package docker-buildx or docker-buildx-plugin, and unset DOCKER_BUILDKIT)';
+  const file = inline === undefined ? dockerfile : '-';
+  if (file !== undefined) args.push('--file', file);
+  args.push(wanted.context);
+  const options = { args, input: inline, env: { ...env, ...inputs.env, ...SAME_ID }, isShown: true };
+  await mustDocker(context.io, options, subject);
+  return tag;
+}
+
+/** Returns the image that this very build has made. */
+export async function build(context: Context, wanted: ImageBuild, users: ServiceSpec[]): Promise<Found> {
+  const { image } = wanted;
+  const platform = askedPlatform(context, wanted) ? undefined : await otherPlatform(context, users);
+  if (platform) context.tell(`building ${image} for ${platform}, the platform of its hosts`);
+  const run: Run = { context, platform, isBuildx: await hasBuildx(context.io), tags: [] };
+  try {
+    const found = await find(context, wanted, await buildTagged(run, wanted, ['--tag', image]));
+    if (found) return { ...found, isNew: true };
+    throw unbuilt(
+      image,
+      'was built, but the builder has not loaded it into Docker: choose another one, as with BUILDX_BUILDER=default',
+    );
+  } finally {
+    for (const tag of run.tags) await runDocker(context.io, { args: ['rmi', '--no-prune', tag] });
+  }
+}

@@ -1,0 +1,183 @@
+/** When a deploy builds, and what it then runs, with a fake Docker and an agent that only stores services. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import fc from 'fast-check';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { BUILT_ID_LABEL, SOURCES_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { SINCE_0_6 } from '../../../protocol/membership/verdict/level.ts';
+import { type FakeAgent, service, startFakeAgent } from '../../cli/fake-agent.ts';
+import { shoal } from '../../cli/run.ts';
+import { type Builder, playBuilds, stories } from '../../laws/builds.ts';
+import { type BuilderKind, FakeDocker } from './fake-docker.ts';
+
+vi.mock('node:child_process', async (original) => ({
+  ...(await original<object>()),
+  spawn: (_: string, args: string[], { env }: { env: object }) => docker.spawn(args, env),
+}));
+
+let docker: FakeDocker;
+let agent: FakeAgent;
+let root: string;
+let meshLevel: number;
+let stored: { spec: ServiceSpec; updatedAt: string } | undefined;
+
+function write(files: Record<string, string>): void {
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), text);
+  }
+}
+
+beforeEach(async () => {
+  docker = new FakeDocker();
+  root = mkdtempSync(join(tmpdir(), 'shoal-builds-'));
+  meshLevel = SINCE_0_6.level;
+  stored = undefined;
+  agent = await startFakeAgent();
+  agent.answers = {
+    'GET /ping': () => ({ host: 'alpha', mesh: 'm', version: '0.6.0', meshLevel }),
+    'GET /images/:image': () => ({ isHere: true }),
+    'GET /services': () => (stored ? [service()] : []),
+    'GET /services/:service': () => ({ ...stored, tasks: [{ state: 'running' }] }),
+    'POST /deploy/plan': () => [],
+    'POST /deploy': ({ body }) => {
+      stored = { spec: Object(body).services[0], updatedAt: docker.now() };
+      return [];
+    },
+  };
+  write({ 'compose.yaml': 'services: {web: {build: web}}', 'web/Dockerfile': '', 'web/code': 'one' });
+});
+afterEach(async () => {
+  await agent.close();
+  rmSync(root, { recursive: true });
+});
+
+const run = (line: string, env = {}, cwd = root) =>
+  shoal(line.replace(/deploy|up/, '$& -d').split(' '), {
+    socket: agent.socket,
+    cwd,
+    env: { COMPOSE_PROJECT_NAME: 'shop', ...env },
+  });
+
+function running() {
+  const task = stored!.spec.TaskTemplate;
+  const { code } = docker.images.get(task.ContainerSpec.Labels![BUILT_ID_LABEL]!)!;
+  return { code, container: JSON.stringify(task) };
+}
+
+async function prune(): Promise<void> {
+  docker.tags.clear();
+  docker.cache.clear();
+}
+
+const TOLD = { code: 0, err: expect.stringContaining('--build') };
+
+it('the law of builds holds with each builder', async () => {
+  const builder: Builder = {
+    root,
+    base: 'scratch',
+    shoal: (cwd, ...args) => run(args.join(' '), {}, cwd),
+    buildByHand: async (cwd, image) =>
+      docker.build(['--tag', image, ...(docker.kind === 'classic' ? [] : ['--load']), cwd]),
+    prune,
+    running: async () => running(),
+  };
+  const kinds = fc.constantFrom<BuilderKind>('classic', 'buildx', 'remote');
+  const law = fc.asyncProperty(kinds, stories(5), async (kind, story) => {
+    docker = Object.assign(new FakeDocker(), { kind });
+    stored = undefined;
+    await playBuilds(builder, 'shop', story);
+    expect([...docker.tags.keys()].filter((tag) => !tag.includes('shop'))).toEqual([]);
+  });
+  await fc.assert(law, { numRuns: Number(process.env['SHOAL_TEST_SEEDS'] ?? 30), endOnFailure: true });
+}, 120_000);
+
+it('fails if the builder keeps its result', async () => {
+  await run('deploy');
+  docker.kind = 'lossy';
+  expect(await run('deploy --build')).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('BUILDX_BUILDER'),
+  });
+});
+
+it('`compose up`, --no-build and a dry run build no changed sources, and the next deploy does', async () => {
+  await run('compose build');
+  await run('compose up');
+  write({ 'web/code': 'two' });
+  for (const line of ['compose up', 'deploy --no-build']) expect(await run(line)).toMatchObject({ code: 0, err: expect.not.stringContaining('--build') });
+  expect((await run('deploy --dry-run')).err).toContain('shop-web:latest');
+  expect(docker.builds).toHaveLength(1);
+  await run('deploy');
+  expect(running().code).toBe('two');
+});
+
+it('stores no checksum beside hosts of 0.5, and replaces no container for the first one', async () => {
+  meshLevel = SINCE_0_6.level - 1;
+  await run('deploy');
+  const before = running();
+  expect(stored?.spec.Labels?.[SOURCES_LABEL]).toBeUndefined();
+  meshLevel = SINCE_0_6.level;
+  for (const _ of [1, 2]) expect(await run('deploy')).toMatchObject(TOLD);
+  expect(docker.builds).toHaveLength(1);
+  await run('deploy --build');
+  expect(await run('deploy')).toMatchObject({ code: 0, err: '' });
+  expect(running()).toEqual(before);
+});
+
+it('deploys a new build of the same sources, and not an old build of others', async () => {
+  await run('deploy');
+  const old = docker.tags.get('shop-web:latest')!;
+  write({ 'web/code': 'two' });
+  await run('deploy');
+  const before = running();
+  docker.tags.set('shop-web:latest', old);
+  docker.cache.clear();
+  await run('deploy');
+  expect(running()).toEqual(before);
+  await run('compose build --no-cache');
+  await run('deploy');
+  expect(running().container).not.toBe(before.container);
+});
+
+it('builds again if the checksum belongs to another image than the one that runs', async () => {
+  await run('deploy');
+  const { TaskTemplate } = stored!.spec;
+  write({ 'web/code': 'two' });
+  await run('deploy');
+  stored!.spec.TaskTemplate = TaskTemplate;
+  await prune();
+  await run('deploy');
+  expect(running().code).toBe('two');
+});
+
+it('uses the image that it has where the Dockerfile is missing', async () => {
+  await run('deploy');
+  rmSync(join(root, 'web'), { recursive: true });
+  expect(await run('deploy')).toMatchObject(TOLD);
+});
+
+it('builds the service of a context first, and follows its sources', async () => {
+  const web = '{build: {context: web, additional_contexts: {b: "service:base"}}}';
+  const file = `services: {web: ${web}, base: {build: base, profiles: [never]}}`;
+  for (const code of ['a', 'b']) {
+    write({ 'compose.yaml': file, 'base/Dockerfile': '', 'base/code': code });
+    await run('deploy');
+    expect(running().code).toBe(`${code}one`);
+  }
+});
+
+it('keeps secrets and arguments out of command lines and requests, and names what a build lacks', async () => {
+  const web = '{build: {context: web, args: [TOKEN], secrets: [{source: npm, target: rc}]}}';
+  write({ 'compose.yaml': `{services: {web: ${web}}, secrets: {npm: {environment: NPM}}}` });
+  expect(await run('deploy')).toMatchObject({ code: 1, err: expect.stringContaining('NPM') });
+  await run('deploy', { NPM: 'hush-1', TOKEN: 'hush-2' });
+  const { args, env } = docker.builds[0]!;
+  expect(env).toHaveProperty(/id=rc,env=(\w+)/.exec(args.join(' '))![1]!, 'hush-1');
+  expect(JSON.stringify([args, agent.asked])).not.toContain('hush');
+  docker.kind = 'classic';
+  expect((await run('deploy', { NPM: 'other', TOKEN: 'hush-2' })).code).toBe(0);
+  expect((await run('deploy', { NPM: 'other', TOKEN: 'other' })).err).toContain('docker-buildx');
+});
