@@ -19,7 +19,7 @@ const MODE_MASK = ~0o022;
 
 /** The library follows Docker 19. Since then, more characters are literal, and `**.log` matches by its suffix. */
 const asToday = (line: string): string =>
-  line.replace(/^(!?\/?)\*\*(?=[^/*?[\\]+$)/, '$1**/*').replace(/(?<!\\)[+()|{}]/g, '\\$&');
+  line.replace(/^([\s!]*\.?\/?)\*\*(?=[^/*?[\\]+$)/, '$1**/*').replace(/(?<!\\)[+()|{}]/g, '\\$&');
 
 /** BuildKit only reads what the Dockerfile copies, so a build may succeed beside the private files of a database. */
 function skipForbidden(error: unknown): void {

@@ -41,6 +41,7 @@ beforeEach(async () => {
     'GET /images/:image': () => ({ isHere: true }),
     'GET /services': () => (stored ? [service()] : []),
     'GET /services/:service': () => ({ ...stored, tasks: [{ state: 'running' }] }),
+    'GET /tasks': () => [],
     'POST /deploy/plan': () => [],
     'POST /deploy': ({ body }) => {
       stored = { spec: Object(body).services[0], updatedAt: docker.now() };
