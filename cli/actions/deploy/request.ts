@@ -3,7 +3,7 @@
 import type { Routes } from '../../../protocol/base/contract/api.ts';
 import type { PullChoice } from '../../../protocol/base/contract/spec.ts';
 import { FINISHES_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { SINCE_0_6 } from '../../../protocol/membership/verdict/level.ts';
+import { LEVEL_OF_0_6 } from '../../../protocol/base/formats/releases.ts';
 import { agentTooOld } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
@@ -131,7 +131,7 @@ export async function build({ context, loaded: { builds }, options, body }: Depl
   const services = await buildImages(context, body.services, builds, {
     mode,
     isDry: options.dryRun ?? false,
-    storesSources: (agent.meshLevel ?? 0) >= SINCE_0_6.level,
+    storesSources: (agent.meshLevel ?? 0) >= LEVEL_OF_0_6,
   });
   return { ...body, services };
 }

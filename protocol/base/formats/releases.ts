@@ -2,6 +2,8 @@
 
 export const RELEASE = '0.6';
 export const PREVIOUS_RELEASE = '0.5';
+/** The level of `SINCE_0_6`, for the gates of the command line. */
+export const LEVEL_OF_0_6 = 11;
 
 /** Releases before this one work with all earlier releases. */
 const FIRST_STRICT_RELEASE = '0.5';

@@ -2,7 +2,7 @@
 
 import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';
-import { PREVIOUS_RELEASE } from '../../base/formats/releases.ts';
+import { LEVEL_OF_0_6, PREVIOUS_RELEASE } from '../../base/formats/releases.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
@@ -17,7 +17,7 @@ interface Since {
   level: number;
 }
 
-export const SINCE_0_6: Since = { release: '0.6', level: 11 };
+export const SINCE_0_6: Since = { release: '0.6', level: LEVEL_OF_0_6 };
 
 /** A line names at most this many hosts. */
 const MAX_NAMED = 8;

@@ -40,7 +40,7 @@ const BORDERS: Record<string, Border> = {
       within('cli')(path) ||
       SHARED.test(path) ||
       ['agent/base/system/calendar.ts', 'agent/features/offline-check.ts'].includes(path),
-    packages: ['commander', 'rolldown', 'tar-stream', 'ws', 'yaml', 'zod'],
+    packages: ['@balena/dockerignore', 'commander', 'rolldown', 'tar-stream', 'ws', 'yaml', 'zod'],
   },
   // The agent starts the published console as a process of its own.
   agent: {
