@@ -82,7 +82,11 @@ describe('a clone', () => {
     // All are listed, since a breach that a clone has already would otherwise hide a new one.
     const open = { ...specs[0]!, EndpointSpec: APP.EndpointSpec, Networks: [{ Target: 'shop_default' }] };
     expect(breachesOf(open, 'try')).toEqual(['publishes a port', 'is on the network shop_default']);
-    expect(JSON.stringify(specs)).not.toMatch(/traefik|shop\.test|8080|shoal\.backup/);
+    // The check asks the clone's own container by the original's name, since an application may refuse any other.
+    const origins = '"shoal.check-origins":"https://shop.test"';
+    const text = JSON.stringify(specs);
+    expect(text).toContain(origins);
+    expect(text.replace(origins, '')).not.toMatch(/traefik|shop\.test|8080|shoal\.backup/);
     const app = specs.find(({ Name }) => Name === 'try_app')!;
     expect(app.TaskTemplate.ContainerSpec.Labels?.['shoal.check']).toBe('3000/up');
     expect(app.Labels?.['shoal.depends-on']).toBe('try_db:service_started');
