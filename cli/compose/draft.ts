@@ -237,7 +237,7 @@ export interface ServiceDraft {
   image?: string;
   build?: BuildDraft | undefined;
   /** id of an earlier build of `image`, which the hosts have */
-  builtId?: string;
+  built?: string;
   entrypoint?: string[];
   command?: string[];
   environment?: Variables;

@@ -5,7 +5,6 @@ import type { FileInput } from '../../protocol/base/contract/files.ts';
 import type { ProjectFacts } from '../../protocol/base/contract/partial-deploy.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { tryOr } from '../../protocol/base/failures/try-or.ts';
-import { BUILT_ID_LABEL } from '../../protocol/base/formats/labels.ts';
 import { stackFault } from '../../protocol/base/formats/stack-name.ts';
 import { convertService } from './convert/service.ts';
 import type { ProjectDraft, ServiceDraft } from './draft.ts';
@@ -206,10 +205,7 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
     withBinds: (bound) =>
       loadTrees(trees, choice, { ...options, bound }, { ...createReport(), refusesPipes: true }),
     merged(deployed) {
-      const ids = deployed.map(
-        ({ Name, TaskTemplate }) => [Name, TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL]] as const,
-      );
-      const text = mergedFile(stack, layers, project, new Map(ids));
+      const text = mergedFile(stack, layers, project, deployed);
       return isDeepStrictEqual(loadMerged(text, stack)?.services, asBuilt(services, deployed)) ? text : null;
     },
   };

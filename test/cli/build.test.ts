@@ -180,6 +180,27 @@ it('a deployer deploys an image that Compose has built from its registry, if it 
   });
 });
 
+const DIGITS = 'a'.repeat(64);
+const UPLOAD = `shoal.invalid/shop/site-2:${DIGITS}`;
+
+it.each([
+  [UPLOAD, 'an admin'],
+  ['site:2-aaaaaaaaaaaa', 'a deployer'],
+])('the running build %s keeps its name if %s deploys it', async (Image, who) => {
+  const id = `sha256:${DIGITS}`;
+  writeFileSync(join(cwd, 'images', 'site:2'), JSON.stringify([{ Id: id, Config: {} }]));
+  writeFileSync(join(cwd, 'compose.yaml'), 'services: {web: {build: ., image: "site:2"}}');
+  const ContainerSpec = { Image, Labels: { 'shoal.built': id } };
+  agent.answers['GET /services'] = () => [service()];
+  agent.answers['GET /services/:service'] = () => ({ spec: { TaskTemplate: { ContainerSpec } } });
+  agent.answers['GET /images/:image'] = () => ({ isHere: true, needsUploadName: who === 'a deployer' });
+  agent.answers['GET /images'] = () => ({ images: [{ id, names: [Image] }], silent: [] });
+  expect([(await deploy()).code, images()]).toEqual([0, [Image]]);
+  // A deployer can send a lost build again only under a name of its own.
+  agent.answers['GET /images'] = () => ({ images: [], silent: [] });
+  expect([(await deploy()).code, images()]).toEqual([0, [UPLOAD]]);
+});
+
 const composeRun = (...args: string[]) =>
   shoal(['compose', 'run', ...args], { socket: agent.socket, cwd, env: { ...env, HOME: cwd } });
 const runs = () => agent.asked.filter(({ path }) => path === '/run').map(({ body }) => body);

@@ -57,6 +57,7 @@ async function open(name: Name, route: string, body?: object, headers = {}): Pro
 /** Calls a route for the stack's service `web`. Returns the status and the body. */
 async function ask(name: Name, route: keyof Routes, stack: string): Promise<string> {
   const service = `${stack}_web`;
+  const image = `shoal.invalid/${stack}/web:${'a'.repeat(64)}`;
   const deploy = { stack, services: [{ Name: service, TaskTemplate: { ContainerSpec: { Image: 'x' } } }] };
   const bodies: Partial<Record<keyof Routes, object>> = {
     ...{
@@ -71,6 +72,7 @@ async function ask(name: Name, route: keyof Routes, stack: string): Promise<stri
       'POST /services/:service/update': { force: true },
     },
     ...{
+      'POST /image-data': { image },
       'POST /exec': { target: service, command: ['true'] },
       'POST /copy': { target: service, action: 'read', path: '/' },
     },
@@ -82,6 +84,7 @@ async function ask(name: Name, route: keyof Routes, stack: string): Promise<stri
   const path = route
     .replace(' ', ` ${API_PREFIX}`)
     .replace(':stack', stack)
+    .replace(':image', encodeURIComponent(image))
     .replace(':task', `${service}.1`)
     .replace(':kind', 'secret');
   const upgrade =

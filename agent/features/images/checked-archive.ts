@@ -52,7 +52,7 @@ export function checkArchive(image: string, id: string): ArchiveCheck {
   };
 }
 
-const sha256 = (bytes: Buffer): string => `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
+export const sha256 = (bytes: Buffer): string => `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
 const parsed = (bytes: Buffer | undefined) => Object(tryOr(null, () => JSON.parse(String(bytes))));
 
 /** The id is the digest of the image's config in the classic store, and of its manifest or index in the containerd store. */
@@ -85,14 +85,15 @@ function fullName(image: string): string {
   return image.includes('/') ? `docker.io/${image}` : `docker.io/library/${image}`;
 }
 
-const jsonFile = (name: string, value: unknown): Buffer => fileOf(name, Buffer.from(JSON.stringify(value)));
+export const jsonFile = (name: string, value: unknown): Buffer =>
+  fileOf(name, Buffer.from(JSON.stringify(value)));
 
-const fileOf = (name: string, content: Buffer): Buffer =>
+export const fileOf = (name: string, content: Buffer): Buffer =>
   Buffer.concat([headerOf(name, content.length), content], BLOCK + Math.ceil(content.length / BLOCK) * BLOCK);
 
 /** Writes the tar header of a plain file. */
-function headerOf(name: string, size: number): Buffer {
-  const at = { mode: 100, size: 124, checksum: 148, type: 156 };
+export function headerOf(name: string, size: number): Buffer {
+  const at = { mode: 100, size: 124, checksum: 148, type: 156, format: 257 };
   const octalSize = size.toString(8).padStart(12, '0');
   if (octalSize.length > 12) throw new Error('its copy has a layer of 64 GiB or more');
   const header = Buffer.alloc(BLOCK);
@@ -101,6 +102,7 @@ function headerOf(name: string, size: number): Buffer {
   header.write(octalSize, at.size);
   header.fill(' ', at.checksum, at.type);
   header.write('0', at.type);
+  header.write('ustar\x0000', at.format);
   const checksum = header.reduce((sum, byte) => sum + byte, 0);
   header.write(checksum.toString(8).padStart(7, '0'), at.checksum);
   return header;

@@ -1,8 +1,10 @@
 /** Starts the care of this host's images: the notes of those that shoal brought, their names and their removal. */
 
 import { familiarImage, isImageId } from '../../../protocol/base/formats/image-name.ts';
+import { uploadOf } from '../../../protocol/base/formats/upload-name.ts';
 import { imageNeeds } from '../../../protocol/reconcile/images/needs.ts';
 import type { Settings } from '../../base/settings.ts';
+import { diskSpaces } from '../../base/system/disks.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { connectDocker } from '../../drivers/engine/docker/connection.ts';
@@ -14,6 +16,7 @@ import { type Arrivals, noteArrivals } from './arrivals.ts';
 import { type Cleanup, openCleanup } from './cleanup.ts';
 import { type Ledger, openLedger } from './ledger.ts';
 import { type HostPlatforms, hostPlatforms } from './platforms.ts';
+import { openUploads, type Uploads } from './uploads/open.ts';
 
 const LOOK_EVERY_S = 2;
 
@@ -21,6 +24,8 @@ export interface Images extends Arrivals, Pick<Cleanup, 'list' | 'prune'> {
   /** Gives a built image its name again if the engine has it only by its id, as after `docker system prune -a`. False: it has no such image. */
   nameAgain(image: string): Promise<boolean>;
   platforms(images: readonly string[]): Promise<HostPlatforms>;
+  /** null: the engine is not Docker */
+  uploads: Uploads | null;
   close(): void;
 }
 
@@ -33,6 +38,7 @@ const NO_IMAGES: Images = {
   prune: nothing,
   nameAgain: async () => false,
   platforms: async () => ({ copies: [], emulated: [] }),
+  uploads: null,
   close: () => undefined,
 };
 
@@ -57,6 +63,7 @@ export function openImages(
     ...noteArrivals(store, ledger, review),
     list,
     prune,
+    uploads: openUploads(store, dataDir, () => measureDisks(read, dataDir)),
     platforms: (images) => hostPlatforms(connection, images),
     async nameAgain(image) {
       const isFound = await nameById(store, ledger, read, image);
@@ -70,6 +77,13 @@ export function openImages(
   };
 }
 
+/** The last reading of the host's load may be older than the last upload. */
+async function measureDisks(read: Loop['read'], dataDir: string) {
+  const { root, imagesRoot } = read(({ local }) => local.engine) ?? {};
+  const disks = await diskSpaces([dataDir, root, imagesRoot].flatMap((folder) => folder ?? []));
+  return { disks, tunables: read(({ config }) => config.tunables) };
+}
+
 /** The containerd image store gives an image another id than the machine that built it, so the notes are asked too. */
 async function nameById(
   store: ImageStore,
@@ -80,7 +94,9 @@ async function nameById(
   const built = read(imageNeeds).flatMap((need) => (need.image === image ? (need.builtId ?? []) : []));
   if (built.length === 0) return false;
   const noted = [...notes.values()].filter(({ names }) => names.includes(familiarImage(image)));
-  for (const id of new Set([...built, ...noted.map((note) => note.id)].filter(isImageId))) {
+  // A deployer can write the id of any image into a name, so only an image that has arrived under that name gets it (rule A12).
+  const trusted = uploadOf(image) ? [] : built;
+  for (const id of new Set([...trusted, ...noted.map((note) => note.id)].filter(isImageId))) {
     if (!(await store.find(id))) continue;
     await store.tag(id, image);
     return true;

@@ -34,12 +34,9 @@ export function callerIn({ headers }: IncomingMessage, ofSocket: Caller): Caller
 }
 
 export function needsRight({ user }: Caller, needs: Right, method: string, path: string): ApiError {
-  const advice = /\/image(?:s\/[^/]+[:@%]|-data)/.test(path)
-    ? 'push the image to a registry'
-    : 'ask an admin';
   const message =
     user && !allows(user.role, needs)
-      ? `this command needs the role ${needs}, and the user ${user.name} has the role ${user.role}: ${advice}`
+      ? `this command needs the role ${needs}, and the user ${user.name} has the role ${user.role}: ask an admin`
       : `${method} ${path} is refused: it needs the ${user ? needs : 'admin'} permission, and this request is read-only (${RIGHT_HEADER}: read)`;
   return new ApiError('NOT_ALLOWED', message);
 }

@@ -3,29 +3,27 @@
  * agent, since no registry has them.
  */
 
-import { Readable } from 'node:stream';
 import type { ServiceDetail } from '../../../protocol/base/contract/services.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { sharedLayers } from '../../../protocol/base/formats/image-archive.ts';
-import { digestOf, familiarImage, withoutDigest } from '../../../protocol/base/formats/image-name.ts';
+import { digestOf, familiarImage } from '../../../protocol/base/formats/image-name.ts';
 import { BUILT_ID_LABEL, SOURCES_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { isFor, machineOf } from '../../../protocol/base/formats/platform.ts';
 import { CommandError } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { exactName, type ImageBuild } from '../../compose/resolve/builds.ts';
 import type { Context } from '../../connection/context.ts';
-import { joinCopy } from '../copy/there.ts';
 import { builtIdOf, judgeSources, sourcesLabel, storedChecksum, type Verdict } from './changed.ts';
 import { checksumOf, UNKNOWN } from './checksum.ts';
-import { imageArchive, mustDocker, NoDocker, runDocker } from './docker.ts';
+import { NoDocker, runDocker } from './docker.ts';
 import { build, type Found, find, unbuilt } from './local.ts';
 import { askedPlatform, askFit } from './platform.ts';
-import { shownAsSent } from './sent.ts';
+import { isBuildOf, isDeployer, ship } from './ship.ts';
 
 /** `missing`: build only images that this machine does not have, as `docker compose up` does. `changed`: also those with changed sources. */
 type BuildMode = 'missing' | 'changed' | 'always' | 'never';
 
 interface BuildChoice {
+  stack: string;
   mode: BuildMode;
   /** change nothing, and say what `mode` would build */
   isDry: boolean;
@@ -129,43 +127,11 @@ function checksumFor(
   return same.length === 0 && !isPulled ? UNKNOWN : same.map(storedChecksum).find(Boolean);
 }
 
-const send = async (context: Context, image: string, layers: string[], shared: number): Promise<void> => {
-  context.tell(
-    `sending ${image}${shared > 0 ? ` (${layers.length - shared} of ${layers.length} layers)` : ''}`,
-  );
-  const archive = shownAsSent(context, image, imageArchive(context.io, image, layers, shared));
-  const stdin = Readable.from(archive, { objectMode: false });
-  // Print the cause here: the agent only sees that the upload broke off.
-  stdin.once('error', (error) => context.tell(`docker save: ${oneLine(error.message)}`));
-  await joinCopy(context, await context.imageData({ image }), image, { stdin });
-};
-
-/** Sends the layers that the agent's engine lacks, and the whole image if the engine does not accept that. */
-const give = async (context: Context, image: string, layers: string[]): Promise<void> => {
-  const { data } = await context.call('GET /images/:image', { params: { image } });
-  if (data.isHere) return;
-  const shared = sharedLayers(layers, data.chains ?? []);
-  await send(context, image, layers, shared).catch((error) => {
-    if (shared === 0) throw error;
-    return send(context, image, layers, 0);
-  });
-};
-
-/** True if the caller may not send builds, as a deployer may not, and the registry has this very build. */
-const mustComeFromRegistry = async (context: Context, image: string, found: Found): Promise<boolean> => {
+/** The hosts pull what a deployer has pushed. An admin's build is always sent, since they may have no login for its registry. */
+const isPushedByDeployer = async (context: Context, stack: string, image: string, found: Found) => {
   if (!found.isBuilt || found.pushedAs.length === 0) return false;
-  const isRefused = await context.call('GET /images/:image', { params: { image } }).then(
-    () => false,
-    (error) => error instanceof CommandError && error.code === 'NOT_ALLOWED',
-  );
-  return isRefused && isInRegistry(context, found);
+  return (await isDeployer(context, stack, image)) && isInRegistry(context, found);
 };
-
-/** Tells the agent that it may remove the image once nothing needs it. The image works without that. */
-const handOver = (context: Context, image: string, tag: string): Promise<unknown> =>
-  context.call('POST /images/:image/built', { params: { image }, body: { tag } }).catch((error) => {
-    if (!(error instanceof CommandError)) throw error;
-  });
 
 /** Writes the exact image into all services that name it, also services without a `build` of their own. */
 const withImage = (
@@ -197,7 +163,7 @@ const presentImage = (deployed: ServiceDetail[], { image, isNamed }: ImageBuild)
     const { Image, Labels } = spec.TaskTemplate.ContainerSpec;
     const id = Labels?.[BUILT_ID_LABEL];
     if (id === undefined) continue;
-    if (!isNamed || familiarImage(withoutDigest(Image)) === exactName(image, id)) return { exact: Image, id };
+    if (!isNamed || isBuildOf(image, { exact: Image, id })) return { exact: Image, id };
   }
   return null;
 };
@@ -220,7 +186,7 @@ export const buildImages = async (
   builds: readonly ImageBuild[],
   choice: BuildChoice,
 ): Promise<ServiceSpec[]> => {
-  const { mode, isDry } = choice;
+  const { stack, mode, isDry } = choice;
   let services = [...given];
   for (const wanted of builds) {
     const { image } = wanted;
@@ -238,16 +204,11 @@ export const buildImages = async (
       );
     });
     const { found, kept } = provided;
-    if (found && (found.isPublic || (await mustComeFromRegistry(context, image, found)))) continue;
+    if (found && (found.isPublic || (await isPushedByDeployer(context, stack, image, found)))) continue;
     const fault = found && !isDry ? await faultOf(context, wanted, users, found) : null;
     if (fault) throw new CommandError({ code: 'BAD_SPEC', message: fault });
-    const exact = found && exactName(image, found.id);
-    if (exact && !isDry) {
-      await mustDocker(context.io, { args: ['tag', found.id, exact] }, image);
-      await give(context, exact, found.layers);
-      if (found.isNew) await handOver(context, exact, image);
-    }
-    const held = found && exact ? { exact, id: found.id } : presentImage(kept ? [kept] : deployed, wanted);
+    const running = presentImage(kept ? [kept] : deployed, wanted);
+    const held = found ? await ship(context, { ...found, image }, { stack, running, isDry }) : running;
     if ((!held || provided.checksum) && isDry && mode !== 'never')
       context.tell(`note: ${image} would be built`);
     else if (!held && wanted.isNamed) continue;

@@ -129,6 +129,7 @@ export async function build({ context, loaded: { builds }, options, body }: Depl
   const usual = options.buildsChanged ? 'changed' : 'missing';
   const mode = options.build === undefined ? usual : options.build ? 'always' : 'never';
   const services = await buildImages(context, body.services, builds, {
+    stack: body.stack,
     mode,
     isDry: options.dryRun ?? false,
     storesSources: (agent.meshLevel ?? 0) >= LEVEL_OF_0_6,

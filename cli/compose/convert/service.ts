@@ -44,7 +44,7 @@ import type {
   Variables,
 } from '../draft.ts';
 import { DEVICE_REQUESTS, type DeviceRequest } from '../keys/devices.ts';
-import { exactName } from '../resolve/builds.ts';
+import { nameOnHosts } from '../resolve/builds.ts';
 import { exposedPort, listensLabel } from '../resolve/exposed-port.ts';
 import { fileName } from '../resolve/files.ts';
 import { byText } from './by-text.ts';
@@ -92,7 +92,7 @@ const someWords = (words: string[] | undefined): string[] | undefined => (words?
 
 const container = (stack: string, image: string, draft: ServiceDraft): ContainerTemplate =>
   defined({
-    Image: draft.builtId ? exactName(familiarImage(image), draft.builtId) : familiarImage(image),
+    Image: nameOnHosts(familiarImage(image), draft.built),
     Labels: sortedLabels(draft.labels, [STACK_LABEL, stack], ...sharesAsLabels(stack, draft)),
     // An empty list removes the entrypoint of the image.
     Command: draft.entrypoint?.length === 0 ? [''] : draft.entrypoint,

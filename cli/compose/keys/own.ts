@@ -9,6 +9,7 @@ import {
   MESH_SOCKET_LABEL,
   SOCKET_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
+import { uploadOf } from '../../../protocol/base/formats/upload-name.ts';
 import { nearest } from '../../../protocol/base/text/nearest.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
@@ -79,13 +80,13 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
   },
   built: {
     about:
-      'The id of an image that a deploy built, and that the hosts have. `shoal stack config` writes it in place of `build`.',
+      'The id of an image that a deploy built, and that the hosts have, or its name if a deployer sent it. `shoal stack config` writes it in place of `build`.',
     read: (value, draft, scope) => {
-      const parse = (text: string) => /^sha256:[0-9a-f]{64}$/.exec(text)?.[0];
-      const id = readParsed(value, scope, 'the id of an image, sha256:...', parse);
-      if (id === undefined) return;
-      draft.builtId = id;
-      addOption(draft, `ContainerSpec.Labels.${BUILT_ID_LABEL}`, id);
+      const parse = (text: string) => (uploadOf(text) ? text : /^sha256:[0-9a-f]{64}$/.exec(text)?.[0]);
+      const built = readParsed(value, scope, 'the id of an image, sha256:...', parse);
+      if (built === undefined) return;
+      draft.built = built;
+      addOption(draft, `ContainerSpec.Labels.${BUILT_ID_LABEL}`, uploadOf(built)?.id ?? built);
     },
   },
   watch_requests: flag(

@@ -1,5 +1,8 @@
 /** Writes one compose file that needs no other file, no variable and no build. What the drafts have resolved replaces what was written. */
-import { READS_FOLDERS_LABEL } from '../../../protocol/base/formats/labels.ts';
+
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { BUILT_ID_LABEL, READS_FOLDERS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { uploadOf } from '../../../protocol/base/formats/upload-name.ts';
 import type { FileUseDraft, MountDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Layer } from '../merge/layer.ts';
 import type { Value } from '../read/tree.ts';
@@ -48,7 +51,15 @@ function deployOf(written: Value | undefined, { deploy, readsFolders }: ServiceD
   return changed(written, { labels: textsOf(labels) });
 }
 
-function serviceOf(written: Value | undefined, draft: ServiceDraft, image: string, builtId?: string): Value {
+function serviceOf(
+  written: Value | undefined,
+  draft: ServiceDraft,
+  image: string,
+  deployed?: ServiceSpec,
+): Value {
+  const { Image = '', Labels } = deployed?.TaskTemplate.ContainerSpec ?? {};
+  const id = Labels?.[BUILT_ID_LABEL];
+  const built = id && uploadOf(Image) ? Image : id;
   const keys = pairsOf(written);
   const uses = (kind: Kind) => someOf((draft.files ?? []).filter((use) => use.kind === kind).map(useOf));
   const needs = keys.get('depends_on');
@@ -69,7 +80,7 @@ function serviceOf(written: Value | undefined, draft: ServiceDraft, image: strin
     ...(needs?.kind === 'map' && {
       depends_on: mapOf([...pairsOf(needs)].filter(([name]) => draft.dependsOn?.has(name))),
     }),
-    ...(builtId && { 'x-shoal': changed(keys.get('x-shoal'), { built: textOf(builtId) }) }),
+    ...(built && { 'x-shoal': changed(keys.get('x-shoal'), { built: textOf(built) }) }),
   });
 }
 
@@ -85,12 +96,12 @@ function filesOf(stack: string, project: ProjectDraft, kind: Kind): Value | unde
   return declared.entries.size > 0 ? declared : undefined;
 }
 
-/** `builtIds`: by the names of the services in the mesh. */
+/** `deployed`: the services with their builds. */
 export function mergedFile(
   stack: string,
   layers: readonly Layer[],
   project: ProjectDraft,
-  builtIds: ReadonlyMap<string, string | undefined>,
+  deployed: readonly ServiceSpec[],
 ): string {
   const top = pairsOf(mergeLayers(layers));
   const [services, volumes] = [pairsOf(top.get('services')), pairsOf(top.get('volumes'))];
@@ -99,7 +110,12 @@ export function mergedFile(
       volumes.set(name, changed(volumes.get(name), { driver_opts: textsOf(options) }));
   const own = [...pairsOf(top.get('x-shoal'))].filter(([key]) => ['backup', 'drill', 'site'].includes(key));
   const serviceNamed = (name: string, draft: ServiceDraft): Value =>
-    serviceOf(services.get(name), draft, builtImage(stack, name), builtIds.get(`${stack}_${name}`));
+    serviceOf(
+      services.get(name),
+      draft,
+      builtImage(stack, name),
+      deployed.find(({ Name }) => Name === `${stack}_${name}`),
+    );
   return yamlOf(
     changed(undefined, {
       // `name` takes only lower case, unlike the command line.

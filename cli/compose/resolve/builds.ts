@@ -1,6 +1,7 @@
 /** Lists the images that have to be built for the services of the files. */
 import { resolve } from 'node:path';
 import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
+import { uploadOf } from '../../../protocol/base/formats/upload-name.ts';
 import type { FileUseDraft, PathDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
 import { inCreate } from '../keys/key.ts';
 import { problem, type Report } from '../report.ts';
@@ -60,6 +61,12 @@ export const exactName = (image: string, id: string): string => {
     at > image.lastIndexOf('/') ? [image.slice(0, at), image.slice(at + 1)] : [image, 'latest'];
   return tag === 'latest' ? `${name}:${letters}` : `${name}:${tag}-${letters}`;
 };
+
+/** `built`: the value of `x-shoal.built`, which is an id or the name of a deployer's upload. */
+export function nameOnHosts(image: string, built: string | undefined): string {
+  if (built === undefined) return image;
+  return uploadOf(built) ? built : exactName(image, built);
+}
 
 /** The platform of the service, unless its `build` names one. */
 const platformFlags = ({ options, build }: ServiceDraft): string[] => {

@@ -317,7 +317,10 @@ export interface Routes
   'POST /copy': { body: CopyRequest; out: never };
   /** Reads or replaces the files of a volume, as a tar. Only a tar from this route, with its trailer, can be written back. */
   'POST /volume-data': { body: VolumeDataRequest; out: never };
-  /** Loads the output of `docker save` into the Docker Engine of this host. Other hosts get the image from there. */
+  /**
+   * Loads the output of `docker save` into the Docker Engine of this host. Other hosts get the image from there. A deployer must name
+   * it `shoal.invalid/STACK/NAME:DIGEST`, with the 64 digits of its configuration's digest. Only that image is then loaded, under that name.
+   */
   'POST /image-data': { body: ImageDataRequest; out: never };
   /** Moves a volume as `POST /volumes/:volume/move` does, but closing the connection gives the move up. Each line of the output counts the bytes copied. */
   'POST /volume-move': { body: VolumeMoveRequest; out: never };

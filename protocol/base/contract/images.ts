@@ -9,8 +9,14 @@ export interface ImageRoutes {
   'GET /image-updates': { out: AutoUpdateInfo[] };
   /** Removes the images that shoal has brought and that nothing needs, on all hosts. Lists the removed images. */
   'POST /images/prune': { out: ImageList };
-  /** Tells whether the Docker Engine of this host has the image of this name. If not, `chains` names the layers that need not be sent. */
-  'GET /images/:image': { out: { isHere: boolean; chains?: string[] } };
+  /**
+   * Tells whether the Docker Engine of this host has the image of this name. If not, `chains` names the layers that need not be sent.
+   * A deployer may ask only for names that it may send. With one of its stacks in `stack`, it gets `needsUploadName` instead of a refusal.
+   */
+  'GET /images/:image': {
+    query: { stack?: string };
+    out: { isHere: boolean; chains?: string[]; needsUploadName?: boolean };
+  };
   /** Says that shoal has built this image under the name `tag`, so that this host removes it once nothing needs it. */
   'POST /images/:image/built': { body: { tag: string }; out: { image: string } };
   /** Tells which platform to build the image of these services for, and whether their hosts can run an image for `platform`. Changes nothing. */

@@ -15,9 +15,9 @@ type KindFor<Out> = [Out] extends [never]
 
 /**
  * How a user is kept to its stacks (rule A6). `command`: the core judges the route's command. `logs`: the handler judges each service that it
- * finds. `agent/serve/api/scope.ts` has the others.
+ * finds, and with `image` the name of the image. `agent/serve/api/scope.ts` has the others.
  */
-export type Scope = 'command' | 'logs' | 'file' | 'service' | 'task' | 'container' | 'operation';
+export type Scope = 'command' | 'logs' | 'file' | 'service' | 'task' | 'container' | 'image' | 'operation';
 
 /** The method does not decide (rule A5): some GET routes give secrets, and a POST may only read. */
 type Needs = { needs: 'deploy'; scope: Scope } | { needs: Exclude<Right, 'deploy'>; scope?: 'logs' };
@@ -141,11 +141,11 @@ export const ROUTE_TABLE = {
   'GET /images': { needs: 'read', kind: 'json', inConsole: true },
   'GET /image-updates': { needs: 'read', kind: 'json', inConsole: true },
   // The question is a step of a deploy, and keeps the image from being removed.
-  'GET /images/:image': { needs: 'admin', kind: 'json' },
+  'GET /images/:image': { needs: 'deploy', scope: 'image', kind: 'json' },
   'POST /images/fit': { needs: 'read', kind: 'json' },
   'POST /images/prune': { needs: 'admin', kind: 'json' },
   'POST /images/:image/built': { needs: 'admin', kind: 'json' },
-  'POST /image-data': { needs: 'admin', kind: 'upgrade' },
+  'POST /image-data': { needs: 'deploy', scope: 'image', kind: 'upgrade' },
 
   // # Networks, DNS and domains
   'GET /networks': { needs: 'read', kind: 'json' },

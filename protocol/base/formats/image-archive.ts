@@ -26,6 +26,8 @@ interface Contents {
   add(bytes: Uint8Array): void;
   /** the files of the layers from the bottom up, as the manifest lists them */
   layerFiles(): string[];
+  /** the digest of the image's configuration, which is in the name of its file */
+  configDigest(): string | undefined;
   has(file: string): boolean;
 }
 
@@ -43,6 +45,10 @@ export function readContents(): Contents {
       }
     },
     layerFiles: () => JSON.parse(manifest || '[]')?.[0]?.Layers ?? [],
+    configDigest() {
+      const digits = /[0-9a-f]{64}/.exec(JSON.parse(manifest || '[]')?.[0]?.Config)?.[0];
+      return digits && `sha256:${digits}`;
+    },
     has: (file) => files.has(file),
   };
 }

@@ -85,9 +85,9 @@ function nameFault(name: string): string | null {
   return `'${wrong}' is not a valid name: use lowercase letters and digits, with '.', '_', '__' or '-' between them`;
 }
 
-/** Short name of an image: with its tag, or with the first letters of its digest if it has no tag. */
+/** Short name of an image: with its tag, or with the first letters of its digest if it has no tag or is an upload. */
 export const imageText = (image: string): string =>
-  withoutDigest(image).replace(/(sha\d+:[0-9a-f]{12})[0-9a-f]+$/, '$1');
+  withoutDigest(image).replace(/((?:sha\d+|^shoal\.invalid\/.*):[0-9a-f]{12})[0-9a-f]+$/, '$1');
 
 /** `nginx:1.31 (869a757fa1ed)`: tag and digest, for lists in which one tag stands for several images. */
 export const pinnedText = (image: string): string => {

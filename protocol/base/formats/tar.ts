@@ -48,23 +48,30 @@ function fileOf(headers: Uint8Array): { name: string; size: number } {
 export function tarSplitter(): (bytes: Uint8Array) => Iterable<TarPiece> {
   let file = { name: '', size: 0 };
   let left = 0;
-  let headers = new Uint8Array(0);
-  const missing = (): number => (headers.length < BLOCK ? BLOCK : headersLength(headers)) - headers.length;
+  let headers = new Uint8Array(BLOCK);
+  let filled = 0;
   return function* (more) {
     for (let at = 0; at < more.length; ) {
-      const bytes = more.subarray(at, at + (left || missing()));
+      const bytes = more.subarray(at, at + (left || headers.length - filled));
       at += bytes.length;
       if (left > 0) {
         left -= bytes.length;
         yield { ...file, bytes, isHeader: false };
         continue;
       }
-      headers = Uint8Array.from([...headers, ...bytes]);
-      if (missing() > 0) continue;
+      headers.set(bytes, filled);
+      filled += bytes.length;
+      if (filled === BLOCK && headersLength(headers) > BLOCK) {
+        const longer = new Uint8Array(headersLength(headers));
+        longer.set(headers);
+        headers = longer;
+      }
+      if (filled < headers.length) continue;
       file = fileOf(headers);
       left = padded(file.size);
       yield { ...file, bytes: headers, isHeader: true };
-      headers = new Uint8Array(0);
+      headers = new Uint8Array(BLOCK);
+      filled = 0;
     }
   };
 }

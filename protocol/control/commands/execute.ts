@@ -18,6 +18,7 @@ import { noteAside } from '../../model/volumes/aside.ts';
 import { giveUpCopy, noteGone } from '../../model/volumes/home.ts';
 import { writeHostnames } from '../../model/volumes/hostnames.ts';
 import { refuseAsked, withGrantedRule, withKeptDigests } from '../users/asked.ts';
+import { withPlannedUploads } from '../users/builds.ts';
 import { refuseChanges } from '../users/changes.ts';
 import { withStoredCheckout } from '../users/checkout.ts';
 import { grantRecorder } from '../users/record-grants.ts';
@@ -87,7 +88,9 @@ export function carryOut(state: State, sent: Decision): unknown | Failure {
   if (!user || sent.command === 'recordRequest') return write(state, sent);
   const given = withStoredCheckout(state, user, sent);
   const command =
-    given.command === 'deploy' ? withKeptDigests(state, user, withGrantedRule(state, user, given)) : given;
+    given.command === 'deploy'
+      ? withKeptDigests(state, user, withGrantedRule(state, user, withPlannedUploads(state, given)))
+      : given;
   const trial = copyOf(state);
   const tried = refuseAsked(state, user, command) ?? write(trial, command);
   if (isFailure(tried)) return tried;

@@ -31,6 +31,7 @@ import {
   storedGrants,
   volumesIn,
 } from '../../views/queries/grants.ts';
+import { foreignBuild } from './builds.ts';
 import { isBackupSecret, specsOf, whyBarred } from './host-access.ts';
 import { settingsOf } from './reach.ts';
 
@@ -214,7 +215,9 @@ export function sharedThings(place: Place, spec: ServiceSpec): Thing[] {
     .filter(({ name }) => !ownsDomain(place, spec, name))
     .map((route) => domainGrant(spec, route));
   const networks = networkGrants(place, spec).filter(({ name }) => !ownsNetwork(place, name));
+  const build = foreignBuild(place.state, place.user, place.stack, spec);
   return [
+    ...(build ? [build] : []),
     ...[...portGrants(spec), ...domains, ...foreignFiles(place, spec), ...networks].map(thingOf),
     ...openings(spec).map((what) => ({ what, comesWith: domains })),
     ...volumeThings(place, spec),

@@ -14,7 +14,9 @@ import { makeLaptop, makeServer, withoutSshd } from './ssh-hosts.ts';
 
 const ready = await prepareRelease();
 const PACKAGE = `shoal-${VERSION}-linux-${process.arch}.tgz`;
-const STACK = `services: {web: {image: "${WEB_IMAGE}", environment: [COMMIT]}}`;
+const STACK = 'services: {web: {build: app, stop_grace_period: 0s}}';
+/** This host never joins. It lends its engine, with the containerd image store, to the CI jobs. */
+const BUILDER = 3;
 const failure = (words: RegExp) => ({ code: 1, stderr: expect.stringMatching(words) });
 
 const fake = ({ dir }: Laptop, tool: string, script: string): void =>
@@ -37,14 +39,15 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('a release, a laptop, a 
     return result;
   }
 
-  /** Runs a workflow on a new runner, whose ssh has no key and knows no host. The hosts have the image already. */
+  /** Runs a workflow on a new runner, whose ssh has no key and knows no host. Each job has another Dockerfile. */
   async function job(name: string, more: Record<string, string> = {}): Promise<Result> {
     const runner = await createLaptop(join(laptop.dir, `../runner-${++jobs}`));
     writeFileSync(
       join(runner.dir, 'ssh_config'),
       `IdentityFile none\nUserKnownHostsFile ${runner.dir}/.ssh/known_hosts\n`,
     );
-    fake(runner, 'docker', '');
+    mkdirSync(join(runner.dir, 'app'));
+    writeFileSync(join(runner.dir, 'app/Dockerfile'), `FROM ${WEB_IMAGE}\nCOPY Dockerfile /commit-${jobs}\n`);
     for (const file of ['compose.yaml', 'preview.yml']) writeFileSync(join(runner.dir, file), STACK);
     const workflow = workflowNamed(name).replace(
       /@h(\d)/g,
@@ -53,24 +56,26 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('a release, a laptop, a 
     const values = {
       'github.server_url': new URL(releases.url).origin,
       'github.action_repository || github.repository': REPOSITORY,
-      'github.sha': `commit-${jobs}`,
       'github.event.number': '42',
       'secrets.DEPLOY_KEY': textOf('ci'),
       'secrets.PREVIEW_KEY': textOf('previews').replaceAll('\n', '\r\n'),
       'secrets.HOST_KEY': textOf('scanned'),
-      'secrets.REGISTRY_TOKEN': 'unused',
-      'secrets.PREVIEW_TOKEN': 'unused',
       ...more,
     };
-    return runJob(workflow, values, runner.dir, { ...runner.env, CURL_CA_BUNDLE: releases.caFile });
+    const docker = { DOCKER_HOST: `unix://${bed.host(BUILDER).dockerSocket}`, DOCKER_BUILDKIT: '0' };
+    return runJob(workflow, values, runner.dir, {
+      ...runner.env,
+      ...docker,
+      CURL_CA_BUNDLE: releases.caFile,
+    });
   }
 
   beforeAll(async () => {
-    bed = await raiseBed({ name: `e2e-get-${process.pid}`, hosts: 2 });
+    bed = await raiseBed({ name: `e2e-get-${process.pid}`, hosts: 3, classicStore: [1] });
     await prepareImages(bed);
     laptop = await makeLaptop(join(bed.host(1).dir, '../laptop'));
     releases = await publish(join(laptop.dir, '..'), ['any', process.arch]);
-    await Promise.all(bed.hosts().map((host) => makeServer(bed, host, laptop)));
+    await Promise.all([1, 2].map((index) => makeServer(bed, bed.host(index), laptop)));
     fake(laptop, 'ldd', 'echo musl');
     fake(laptop, 'npm', 'echo offline >&2; exit 1');
     symlinkSync(process.execPath, join(laptop.dir, 'bin/node'));
@@ -159,12 +164,29 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('a release, a laptop, a 
     expect([code, stdout + stderr]).toEqual([1, expect.stringContaining(words)]);
   });
 
+  it('the workflow for each push deploys a changed Dockerfile without a registry', async () => {
+    ok(await job('deploy'));
+    expect(await job('deploy')).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/\(1 of \d+ layers\)/),
+    });
+    expect(ok(await typed('shoal exec shop_web ls /'))).toContain(`commit-${jobs}`);
+    // Neither an admin's build of the same image nor the stored file replaces the container.
+    const containers = async () => (await running(bed, 'shop_web')).map(({ id }) => id);
+    const before = await containers();
+    ok(await typed('shoal stack config shop >stored.yml; shoal deploy -f stored.yml shop'));
+    const docker = `DOCKER_BUILDKIT=0 DOCKER_HOST=unix://${bed.host(BUILDER).dockerSocket}`;
+    ok(await typed(`cd ../runner-${jobs}; ${docker} shoal deploy --build shop`));
+    expect(await containers()).toEqual(before);
+    expect(ok(await typed('shoal events --user ci --json'))).not.toContain('request.refused');
+  });
+
   it('the workflow for each push deploys, although its first host is dead', async () => {
     await bed.kill(1);
     const result = await job('deploy');
     expect(result).toMatchObject({ code: 0, stderr: expect.stringContaining('warning: ssh cannot connect') });
     expect(result.stdout + result.stderr).not.toContain('PRIVATE KEY');
-    expect(ok(await typed('shoal inspect shop_web'))).toContain(`commit-${jobs}`);
+    expect(ok(await typed('shoal exec shop_web ls /'))).toContain(`commit-${jobs}`);
     expect(await running(bed, 'shop_web')).toMatchObject([{ host: 2 }]);
   });
 });

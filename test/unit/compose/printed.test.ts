@@ -71,7 +71,9 @@ secrets:
   `);
 });
 
-it('names a built image by its id', () => {
+const UPLOAD = `shoal.invalid/st/st-app:${'ab'.repeat(32)}`;
+
+it.each(['st-app:abababababab', UPLOAD])('names the built image %s by its id', (Image) => {
   const loaded = load('services: {app: {build: ., pull_policy: build}, worker: {image: st-app}}');
   const id = `sha256:${'ab'.repeat(32)}`;
   const built = loaded.services.map((spec) => {
@@ -81,7 +83,7 @@ it('names a built image by its id', () => {
       ...spec,
       TaskTemplate: {
         ...spec.TaskTemplate,
-        ContainerSpec: { ...ContainerSpec, Image: 'st-app:abababababab', Labels },
+        ContainerSpec: { ...ContainerSpec, Image, Labels },
       },
     };
   });

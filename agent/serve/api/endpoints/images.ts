@@ -2,8 +2,12 @@
 
 import { z } from 'zod';
 import type { ImageFit, ImageList } from '../../../../protocol/base/contract/images.ts';
+import { imageFault } from '../../../../protocol/base/formats/image-name.ts';
 import { platformOf } from '../../../../protocol/base/formats/platform.ts';
+import { hasStack, limited } from '../../../../protocol/base/formats/rights.ts';
+import { uploadOf } from '../../../../protocol/base/formats/upload-name.ts';
 import { processorFault } from '../../../../protocol/control/guards/processors.ts';
+import { refuseUpload } from '../../../../protocol/control/users/builds.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { checkSpec } from '../../../../protocol/model/services/check.ts';
 import { serviceNamed } from '../../../../protocol/model/services/find.ts';
@@ -17,7 +21,9 @@ import { findEmulated, type Inspecting } from '../../../features/gather/platform
 import { remoteImages } from '../../../features/images/call-images.ts';
 import type { Images } from '../../../features/images/open.ts';
 import { takeImage } from '../../../features/images/take.ts';
+import type { Uploads } from '../../../features/images/uploads/open.ts';
 import { readBody } from '../../../features/inputs/body.ts';
+import { orFail } from '../../../features/inputs/or-fail.ts';
 import { type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
 
 type Parts = Inspecting & { engine: Engine; images: Images };
@@ -69,6 +75,17 @@ async function fitOf(member: Parts, { services, platform }: z.infer<typeof fitBo
   });
 }
 
+/** Returns null for an admin's own name, whose archive goes to Docker as it is. Refuses what a deployer may not send (rule A12). */
+function uploadsFor(request: Request<Parts>, image: string): Uploads | null {
+  const user = limited(request.caller.user);
+  if (user) orFail(read(request, (state) => refuseUpload(state, user, image)));
+  else if (!uploadOf(image)) return null;
+  const fault = imageFault(image);
+  if (fault) throw new ApiError('BAD_REQUEST', fault);
+  const { uploads } = memberOf(request).images;
+  return uploads ?? engineDown('the container engine of this host does not support images');
+}
+
 export const images = {
   'POST /images/fit': async (request) => ({
     data: await fitOf(memberOf(request), readBody(fitBody, request.body)),
@@ -85,16 +102,25 @@ export const images = {
   'GET /images/:image': async (request) => {
     const { engine, images } = memberOf(request);
     const image = request.params['image'] ?? '';
+    const user = limited(request.caller.user);
+    // A refusal would be recorded for each deploy.
+    if (user && hasStack(user, request.query.get('stack')) && !uploadOf(image))
+      return { data: { isHere: false, needsUploadName: true } };
+    const uploads = uploadsFor(request, image);
     // A deploy asks this before it names the image, and sends nothing if the image is here.
     images.hold(image);
     const isHere = await engine.hasImage(image).catch(engineDown);
-    return { data: { isHere, chains: isHere ? [] : await engine.layerChains() } };
+    if (isHere) return { data: { isHere, chains: [] } };
+    const chains = uploads ? uploads.chains(engine, image) : engine.layerChains();
+    return { data: { isHere, chains: await chains.catch(engineDown) } };
   },
 } satisfies Partial<Handlers<Parts>>;
 
-const wanted = z.strictObject({ image: z.string().min(1) });
+const wanted = z.strictObject({ image: z.string().min(1).max(500) });
 
 export async function beginImageData(request: Request<Parts>): Promise<ExecSession> {
   const { image } = readBody(wanted, request.body);
-  return takeImage(memberOf(request).engine, image, false);
+  const { engine } = memberOf(request);
+  const uploads = uploadsFor(request, image);
+  return uploads ? uploads.take(engine, image, request.caller.user?.name) : takeImage(engine, image, false);
 }

@@ -4,15 +4,15 @@ import { text } from '../../../base/wire/shape.ts';
 import type { Option } from './option.ts';
 
 /**
- * Marks an image that an operator has built and that is in no registry, so hosts get it from each other. The
- * value is the image id on the host that built it.
+ * Marks an image that a deploy has built and that is in no registry, so hosts get it from each other. The
+ * value is the image id on the host that built it, or the digest of its configuration if a deployer has uploaded it.
  */
 export const built: Option<string> = {
   key: `TaskTemplate.ContainerSpec.Labels.${BUILT_ID_LABEL}`,
   check: text(100),
   toDocker: () => ({}),
   needs: 'build',
-  reach: 'mesh',
+  reach: 'named',
 };
 
 export const isBuilt = ({ TaskTemplate }: ServiceSpec): boolean =>

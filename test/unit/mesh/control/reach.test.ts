@@ -17,7 +17,7 @@ const OF_STACK =
   User shoal.ipc shoal.shm-size Domainname platform BlkioWeight CpuPeriod CpuQuota CpuShares CpusetCpus MemorySwap MemorySwappiness MemoryBytes NanoCPUs Pids LogDriver
   CgroupnsMode OomScoreAdj`);
 const OF_MESH =
-  words(`shoal.built shoal.clone shoal.network MacAddress OomKillDisable StorageOpt BlkioWeightDevice BlkioDeviceReadBps BlkioDeviceReadIOps
+  words(`shoal.clone shoal.network MacAddress OomKillDisable StorageOpt BlkioWeightDevice BlkioDeviceReadBps BlkioDeviceReadIOps
   BlkioDeviceWriteBps BlkioDeviceWriteIOps`);
 
 describe.each(OPTIONS.filter(({ reach }) => reach !== 'named').map(({ key }) => key))(

@@ -1,0 +1,114 @@
+/** Chooses the name under which the hosts know a build, and sends the build to the agent (rules N20, A12). */
+
+import { Readable } from 'node:stream';
+import { readContents, sharedLayers } from '../../../protocol/base/formats/image-archive.ts';
+import { familiarImage, imageText, withoutDigest } from '../../../protocol/base/formats/image-name.ts';
+import { uploadName, uploadOf } from '../../../protocol/base/formats/upload-name.ts';
+import { badRequest, CommandError, messageOf } from '../../base/failure.ts';
+import { oneLine } from '../../base/output/output.ts';
+import { isImageGone } from '../../base/words/images.ts';
+import { exactName } from '../../compose/resolve/builds.ts';
+import type { Context } from '../../connection/context.ts';
+import { joinCopy } from '../copy/there.ts';
+import { imageArchive, mustDocker } from './docker.ts';
+import { shownAsSent } from './sent.ts';
+
+/** A build as a service names it. */
+export interface Shipped {
+  exact: string;
+  id: string;
+}
+
+/** An image of this machine. */
+interface Local {
+  /** its name in the compose file */
+  image: string;
+  id: string;
+  layers: string[];
+  /** this command has built it */
+  isNew?: boolean;
+}
+
+/** True if the build was made under this name of the compose file. */
+export function isBuildOf(image: string, { exact, id }: Shipped): boolean {
+  const upload = uploadOf(exact);
+  return familiarImage(withoutDigest(exact)) === (upload ? uploadName(image, upload) : exactName(image, id));
+}
+
+/** An agent of 0.5 refuses a deployer's question. */
+export const isDeployer = (context: Context, stack: string, image: string): Promise<boolean> =>
+  context.call('GET /images/:image', { params: { image }, query: { stack } }).then(
+    ({ data }) => data.needsUploadName === true,
+    (error) => error instanceof CommandError && error.code === 'NOT_ALLOWED',
+  );
+
+/** The containerd image store tells the digest of an image's configuration only in its archive. */
+async function configDigest({ io }: Context, { image, id }: Local): Promise<string> {
+  const contents = readContents();
+  try {
+    for await (const bytes of imageArchive(io, id, [], 0)) contents.add(bytes);
+  } catch (error) {
+    throw badRequest(`${image} cannot be read with docker save: ${oneLine(messageOf(error))}`);
+  }
+  return contents.configDigest() ?? id;
+}
+
+async function isLost(context: Context, { exact, id }: Shipped): Promise<boolean> {
+  const { data } = await context.call('GET /images', {});
+  return isImageGone({ image: exact, builtId: id }, data);
+}
+
+async function send(context: Context, local: Local, name: string, shared: number): Promise<void> {
+  const { image, id, layers } = local;
+  const shown = imageText(name);
+  const part = shared > 0 ? ` (${layers.length - shared} of ${layers.length} layers)` : '';
+  context.tell(`sending ${shown}${part}`);
+  const archive = imageArchive(context.io, exactName(image, id), layers, shared);
+  const stdin = Readable.from(shownAsSent(context, shown, archive), { objectMode: false });
+  // Print the cause here: the agent only sees that the upload broke off.
+  stdin.once('error', (error) => context.tell(`docker save: ${oneLine(error.message)}`));
+  await joinCopy(context, await context.imageData({ image: name }), shown, { stdin });
+}
+
+/** Sends the layers that the agent's engine lacks, and the whole image if the engine does not accept that. */
+async function give(context: Context, local: Local, name: string): Promise<void> {
+  const { image, id, layers } = local;
+  await mustDocker(context.io, { args: ['tag', id, exactName(image, id)] }, image);
+  const { data } = await context.call('GET /images/:image', { params: { image: name }, query: {} });
+  if (data.isHere) return;
+  const shared = sharedLayers(layers, data.chains ?? []);
+  await send(context, local, name, shared).catch((error) => {
+    if (shared === 0) throw error;
+    return send(context, local, name, 0);
+  });
+}
+
+/** Tells the agent that it may remove the image once nothing needs it. The image works without that. */
+const handOver = (context: Context, image: string, tag: string): Promise<unknown> =>
+  context.call('POST /images/:image/built', { params: { image }, body: { tag } }).catch((error) => {
+    if (!(error instanceof CommandError)) throw error;
+  });
+
+/** The build that is `running` keeps its name, whoever deploys it, so that no container is replaced. A dry run sends nothing. */
+export async function ship(
+  context: Context,
+  local: Local,
+  { stack, running, isDry }: { stack: string; running: Shipped | null; isDry: boolean },
+): Promise<Shipped> {
+  const { image } = local;
+  const ofAdmin = { exact: exactName(image, local.id), id: local.id };
+  const mustUpload = await isDeployer(context, stack, ofAdmin.exact);
+  if (mustUpload && running?.exact === ofAdmin.exact && !(await isLost(context, running))) return running;
+  if (mustUpload || (running && uploadOf(running.exact))) {
+    const id = await configDigest(context, local);
+    const exact = uploadName(image, { stack, id });
+    if (mustUpload || exact === running?.exact) {
+      if (!isDry) await give(context, local, exact);
+      return { exact, id };
+    }
+  }
+  if (isDry) return ofAdmin;
+  await give(context, local, ofAdmin.exact);
+  if (local.isNew) await handOver(context, ofAdmin.exact, image);
+  return ofAdmin;
+}

@@ -1,0 +1,67 @@
+/** Tells which images a deployer may upload, and which builds it may give to a service (rule A12). */
+
+import type { Failure } from '../../base/contract/errors.ts';
+import type { User } from '../../base/contract/rights.ts';
+import type { ServiceSpec, TaskTemplate } from '../../base/contract/spec.ts';
+import { BUILT_ID_LABEL } from '../../base/formats/labels.ts';
+import { isAmongUploads, uploadName, uploadOf } from '../../base/formats/upload-name.ts';
+import type { Deploy } from '../../base/input.ts';
+import type { State } from '../../base/state.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { meshLevel, refuseUntilUpgraded, SINCE_0_6 } from '../../membership/verdict/level.ts';
+import { keptVersions } from '../../model/services/history.ts';
+import { specsAfter } from '../../model/volumes/search.ts';
+import { membersOf } from '../../views/queries/stacks.ts';
+import { refusal, refuseStack, specsOf, whyBarred } from './host-access.ts';
+
+/** A host of 0.5 would give an upload's name to any image with the id that the name claims. */
+export function refuseUpload(state: State, user: User, image: string): Failure | null {
+  const upload = uploadOf(image);
+  if (!upload) {
+    const advice = 'deploy with shoal 0.6 or later, or push the image to a registry';
+    return refusal(user, 'send an image under this name', advice);
+  }
+  return refuseStack(user, upload.stack) ?? refuseUntilUpgraded(state, SINCE_0_6, "a deployer's `build`");
+}
+
+const buildIn = ({ ContainerSpec }: TaskTemplate) => ({
+  image: ContainerSpec.Image,
+  id: ContainerSpec.Labels?.[BUILT_ID_LABEL] ?? null,
+});
+
+/** Lists the builds of the present and former versions of the services that the user may change. */
+function knownBuilds(state: State, user: User, stack: string) {
+  const services = membersOf(state, stack).filter((one) => whyBarred(state, user, one) === null);
+  const present = services.flatMap(specsOf).map((spec) => spec.TaskTemplate);
+  const former = services.flatMap(({ id }) => keptVersions(state.table, id)).map(({ task }) => task);
+  return [...present, ...former].map(buildIn);
+}
+
+/** Names the build of a specification unless it is the stack's own. Name and id count together, since a host tags that id with that name. */
+export function foreignBuild(state: State, user: User, stack: string, spec: ServiceSpec) {
+  const build = buildIn(spec.TaskTemplate);
+  const { image, id } = build;
+  if (id === null && !isAmongUploads(image)) return null;
+  const isOwnUpload = sameValue(uploadOf(image), { stack, id });
+  if (isOwnUpload && meshLevel(state) >= SINCE_0_6.level) return null;
+  if (knownBuilds(state, user, stack).some((known) => sameValue(known, build))) return null;
+  const what = isOwnUpload ? '`build` until every host has shoal 0.6' : `the build ${image}`;
+  return { what, value: build };
+}
+
+const NO_ID = `sha256:${'0'.repeat(64)}`;
+
+/** A plan comes before the build, and has `none` as its id. It is judged as the upload that the build will be. */
+export function withPlannedUploads(state: State, command: Deploy): Deploy {
+  const { stack } = command;
+  if (stack === null || specsAfter(state, command).length < command.services.length) return command;
+  const services = command.services.map((spec) => {
+    const { image, id } = buildIn(spec.TaskTemplate);
+    if (id !== 'none') return spec;
+    const given = spec.TaskTemplate.ContainerSpec;
+    const Labels = { ...given.Labels, [BUILT_ID_LABEL]: NO_ID };
+    const ContainerSpec = { ...given, Image: uploadName(image, { stack, id: NO_ID }), Labels };
+    return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec } };
+  });
+  return { ...command, services };
+}

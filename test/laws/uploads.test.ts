@@ -1,0 +1,105 @@
+/** An upload adds one image to its stack, and changes nothing else (rule A12). `long/images/uploads.test.ts` asks real engines. */
+import { tmpdir } from 'node:os';
+import { buffer } from 'node:stream/consumers';
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { expectDone } from '../../agent/drivers/engine/copy.ts';
+import type { Engine } from '../../agent/drivers/engine/engine.ts';
+import { headerOf } from '../../agent/features/images/checked-archive.ts';
+import { openUploads } from '../../agent/features/images/uploads/open.ts';
+import { shareRoom } from '../../agent/features/images/uploads/room.ts';
+import { imageFault } from '../../protocol/base/formats/image-name.ts';
+import { uploadName, uploadOf } from '../../protocol/base/formats/upload-name.ts';
+import { createRandom, nextBelow } from '../../protocol/base/random.ts';
+import { refuseUpload } from '../../protocol/control/users/builds.ts';
+import { CI, deploying, spec, usersMesh } from '../unit/mesh/users.ts';
+import { archiveOf, draftOf, drawArchive, KINDS, OWN_LAYER, ROOM_BYTES } from './archives.ts';
+import { isLoaded, smallDisk } from './uploaded.ts';
+
+const random = createRandom(Number(process.env.SHOAL_TEST_SEED ?? 1));
+const idOf = (digit: string): string => `sha256:${digit.repeat(64)}`;
+const nameOf = (stack: string, digit: string): string => uploadName('web', { stack, id: idOf(digit) });
+const built = (Image: string, id?: string) =>
+  deploying('shop', [spec('shop_web', { Image, ...(id && { Labels: { 'shoal.built': id } }) })]);
+
+function* piecesOf(bytes: Buffer): Iterable<Buffer> {
+  for (let at = 0; at < bytes.length; ) {
+    const piece = bytes.subarray(at, at + 1 + nextBelow(random, 3_000));
+    at += piece.length;
+    yield piece;
+  }
+}
+
+it.each(KINDS)('an archive with %s gives Docker one whole image, or nothing', async (kind) => {
+  for (let round = 0; round < 5; round++) {
+    const { name, bytes, isSound } = drawArchive(random, kind);
+    expect(await isLoaded(name, piecesOf(bytes))).toBe(isSound);
+  }
+});
+
+it('a name is valid for Docker, and tells its stack', () => {
+  const stacks = fc.stringMatching(/^[a-cA-C0-9]([a-cA-C_-]{0,60}[a-c0-9])?$/);
+  fc.assert(
+    fc.property(stacks, fc.string(), (stack, image) => {
+      const upload = { stack, id: idOf('a') };
+      const name = uploadName(image, upload);
+      expect([imageFault(name), uploadOf(name)]).toEqual([null, upload]);
+    }),
+  );
+});
+
+it('uploads at the same time share the room on the disk', async () => {
+  const withRoom = shareRoom(smallDisk);
+  const upload = () => withRoom(async (reserve) => reserve(0.6 * ROOM_BYTES));
+  expect(await Promise.allSettled([upload(), upload()])).toMatchObject([
+    { status: 'fulfilled' },
+    { status: 'rejected' },
+  ]);
+  await upload();
+});
+
+it("an upload waits for its user's last one, which is refused as soon as it announces too much", async () => {
+  let loads = 0;
+  const engine: Partial<Engine> = {
+    hasImage: async () => true,
+    loadImage: (_image, data) => buffer(data).then(() => void loads++),
+  };
+  const uploads = openUploads(undefined as never, tmpdir(), smallDisk);
+  const { name, bytes } = archiveOf(draftOf(OWN_LAYER));
+  const [first, second, other] = ['ci', 'ci', 'other'].map((user) =>
+    uploads.take(engine as Engine, name, user),
+  );
+  for (const session of [second!, other!]) await session.write(bytes).then(session.endInput);
+  await expectDone(other!);
+  expect(loads).toBe(1);
+  await first!.write(headerOf('large', 33 * 2 ** 30));
+  await expect(expectDone(first!)).rejects.toThrow('32 GiB');
+  await expectDone(second!);
+  expect(loads).toBe(2);
+});
+
+it("a deployer may name exactly its stack's uploads, and the builds that the stack has had", () => {
+  const { tell, tried, state } = usersMesh(1);
+  expect(tell(built('shop-web:a', idOf('a')))).toBe('');
+  const own = nameOf('shop', 'b');
+  const uploads = [own, nameOf('bank', 'b'), nameOf('Shop', 'b'), `shoal.invalid/bank/web@${idOf('b')}`];
+  for (const image of ['postgres:17', 'shop-web:a', ...uploads]) {
+    expect(refuseUpload(state(), CI, image) === null).toBe(image === own);
+    expect(tried(built(image)) === '', image).toBe(!uploads.includes(image));
+    expect(tried(built(image, idOf('a'))) === '', image).toBe(image === 'shop-web:a');
+    expect(tried(built(image, idOf('b'))) === '', image).toBe(image === own);
+  }
+  expect(tell(built(own, idOf('b')), CI)).toBe('');
+  expect(tried({ command: 'rollback', service: 'shop_web' })).toBe('');
+  expect(tried({ command: 'update', service: 'shop_web', change: { image: nameOf('bank', 'b') } })).not.toBe(
+    '',
+  );
+});
+
+it('a build that a deployer only plans gets a name of its stack, once all hosts have 0.6', () => {
+  const { tell, tried, held, state } = usersMesh(1);
+  expect(tell(built('postgres:17', 'none'), CI)).toBe('');
+  expect(uploadOf(held('shop_web')!.spec.TaskTemplate.ContainerSpec.Image)?.stack).toBe('shop');
+  Object.assign(state(), { facts: { ...state().facts, level: 10 } });
+  expect(tried(built(nameOf('shop', 'b'), idOf('b')))).toContain('0.6');
+});
