@@ -130,10 +130,10 @@ function readUpdatePolicy(value: unknown, known: Record<string, unknown>): void 
   known['RollbackConfig'] = optional(rollbackConfig)(RollbackConfig, 'RollbackConfig');
 }
 
-function wrongSwitch({ Labels = {} }: ServiceSpec): string | null {
-  const isWrong = (key: string): boolean => !['true', 'false', undefined].includes(Labels[key]);
+function wrongSwitch({ Labels }: ServiceSpec): string | null {
+  const isWrong = (key: string): boolean => !['true', 'false', undefined].includes(Labels?.[key]);
   const key = [REBALANCE_LABEL, ONCE_LABEL, FINISHES_LABEL].find(isWrong);
-  return key ? `label ${key}: expected true or false, found '${Labels[key]}'` : null;
+  return key ? `label ${key}: expected true or false, found '${Labels?.[key]}'` : null;
 }
 
 function wrongUpdate({ Labels }: ServiceSpec): string | null {
