@@ -59,6 +59,12 @@ const many = (length: number, path: string): Buffer[] =>
   Array.from({ length }, (_, at) => headerOf(`${at}${path}`, 0));
 const zeros = (bytes: number): Buffer => tarOf(fileOf('zeros', Buffer.alloc(bytes)));
 
+export function linkTo(target: string): Buffer {
+  const header = typed('1', headerOf('link', 0));
+  header.write(target, 157);
+  return header;
+}
+
 type Changes = Record<string, (draft: Draft) => unknown>;
 
 /** With these, the image is loaded all the same. */
@@ -85,6 +91,11 @@ const FLAWS: Changes = {
   'a large layer': (draft) => add(draft, zeros(ROOM_BYTES)),
   'a layer many times': (draft) => Array.from({ length: 11 }, () => add(draft, zeros(ROOM_BYTES / 10))),
   'many empty files': (draft) => add(draft, tarOf(...many(300, ''))),
+  'more files than inodes': (draft) => add(draft, tarOf(...many(100, ''))),
+  'hard links into a lower layer': (draft) => {
+    add(draft, zeros(ROOM_BYTES / 5));
+    for (let left = 5; left > 0; left--) add(draft, tarOf(linkTo('zeros')));
+  },
   'many unlisted folders': (draft) => add(draft, tarOf(...many(10, '/a'.repeat(40)))),
   'a layer that is compressed twice': (draft) => add(draft, gzipSync(OWN_LAYER)),
   'a sparse file': (draft) => add(draft, withRecord('30 GNU.sparse.size=9999999999\n')),

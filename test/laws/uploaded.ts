@@ -34,7 +34,11 @@ async function expectOneImage(name: string, archive: Buffer): Promise<void> {
 }
 
 /** True: one whole image was loaded. False: nothing was, and one line says why. Throws otherwise. */
-export async function isLoaded(name: string, pieces: Iterable<Uint8Array>): Promise<boolean> {
+export async function isLoaded(
+  name: string,
+  pieces: Iterable<Uint8Array>,
+  measure = smallDisk,
+): Promise<boolean> {
   const loaded: Buffer[] = [];
   const receiver = {
     folder: tmpdir(),
@@ -42,9 +46,7 @@ export async function isLoaded(name: string, pieces: Iterable<Uint8Array>): Prom
     load: async (archive: AsyncIterable<Uint8Array>) => void loaded.push(await buffer(archive)),
   };
   try {
-    await shareRoom(smallDisk)((reserve) =>
-      loadUpload(name, Readable.from(pieces), { ...receiver, reserve }),
-    );
+    await loadUpload(name, Readable.from(pieces), { ...receiver, withRoom: shareRoom(measure) });
   } catch (error) {
     deepStrictEqual(loaded, []);
     return refused(Object(error).message);

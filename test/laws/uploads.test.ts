@@ -5,15 +5,18 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { expectDone } from '../../agent/drivers/engine/copy.ts';
 import type { Engine } from '../../agent/drivers/engine/engine.ts';
-import { headerOf } from '../../agent/features/images/checked-archive.ts';
+import { fileOf, headerOf } from '../../agent/features/images/checked-archive.ts';
+import { nameById } from '../../agent/features/images/open.ts';
 import { openUploads } from '../../agent/features/images/uploads/open.ts';
 import { shareRoom } from '../../agent/features/images/uploads/room.ts';
 import { imageFault } from '../../protocol/base/formats/image-name.ts';
 import { uploadName, uploadOf } from '../../protocol/base/formats/upload-name.ts';
 import { createRandom, nextBelow } from '../../protocol/base/random.ts';
 import { refuseUpload } from '../../protocol/control/users/builds.ts';
+import { changesOf } from '../../protocol/model/services/changes.ts';
+import type { Brought } from '../../protocol/reconcile/images/removal.ts';
 import { CI, deploying, spec, usersMesh } from '../unit/mesh/users.ts';
-import { archiveOf, draftOf, drawArchive, KINDS, OWN_LAYER, ROOM_BYTES } from './archives.ts';
+import { archiveOf, draftOf, drawArchive, KINDS, linkTo, OWN_LAYER, ROOM_BYTES, tarOf } from './archives.ts';
 import { isLoaded, smallDisk } from './uploaded.ts';
 
 const random = createRandom(Number(process.env.SHOAL_TEST_SEED ?? 1));
@@ -46,6 +49,56 @@ it('a name is valid for Docker, and tells its stack', () => {
       expect([imageFault(name), uploadOf(name)]).toEqual([null, upload]);
     }),
   );
+});
+
+it('hard links within a layer need no room for copies', async () => {
+  const large = tarOf(fileOf('large', Buffer.alloc(ROOM_BYTES / 5)));
+  const links = tarOf(headerOf('git', 0), ...Array.from({ length: 10 }, () => linkTo('git')));
+  const { name, bytes } = archiveOf(draftOf(large, links));
+  expect(await isLoaded(name, [bytes])).toBe(true);
+});
+
+it.each([1, 2])('an upload stops if the disk fills up after piece %i of 2', async (pieces) => {
+  const { name, bytes } = archiveOf(draftOf(OWN_LAYER));
+  const roomy = await smallDisk();
+  const tight = { ...roomy, disks: [{ usedBytes: 85 * ROOM_BYTES, freeBytes: 15 * ROOM_BYTES }] };
+  let measured = 0;
+  const measure = async () => (measured++ < pieces ? roomy : tight);
+  expect(await isLoaded(name, [bytes.subarray(0, 600), bytes.subarray(600)], measure)).toBe(false);
+});
+
+it('an earlier upload is not saved without room for its copy', async () => {
+  const earlier = archiveOf(draftOf(OWN_LAYER));
+  const store = { list: async () => [{ names: [earlier.name], bytes: 2 * ROOM_BYTES }] };
+  const engine: Partial<Engine> = { imageLayers: async () => earlier.layers };
+  const { name, bytes } = archiveOf({ ...draftOf(), layers: [{ plain: OWN_LAYER, sent: null }] });
+  const session = openUploads(store as never, tmpdir(), smallDisk).take(engine as Engine, name, 'ci');
+  await session.write(bytes).then(session.endInput);
+  await expect(expectDone(session)).rejects.toThrow('disk space');
+});
+
+it("an upload's name returns to the image that arrived under it, not to the id that it claims", async () => {
+  const { tell, state } = usersMesh(1);
+  const name = nameOf('shop', 'b');
+  expect(tell(built(name, idOf('b')), CI)).toBe('');
+  const tagged: string[] = [];
+  const store = {
+    find: async (id: string) => ({ id, names: [] }),
+    tag: async (id: string) => void tagged.push(id),
+  };
+  const notes = new Map<string, Brought>();
+  const nameAgain = () => nameById(store, { notes }, (query) => query(state()), name);
+  expect(await nameAgain()).toBe(false);
+  const id = idOf('c');
+  notes.set(id, { id, names: [name], origin: 'built', services: [], unneededSince: null, heldUntil: 0 });
+  expect([await nameAgain(), tagged]).toEqual([true, [id]]);
+});
+
+it("a list of changes shortens an upload's digest", () => {
+  const running = (digit: string) => spec('shop_web', { Image: nameOf('shop', digit) });
+  expect(changesOf(running('a'), running('b'))).toEqual([
+    'image shoal.invalid/shop/web:aaaaaaaaaaaa -> shoal.invalid/shop/web:bbbbbbbbbbbb',
+  ]);
 });
 
 it('uploads at the same time share the room on the disk', async () => {

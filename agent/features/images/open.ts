@@ -85,9 +85,9 @@ async function measureDisks(read: Loop['read'], dataDir: string) {
 }
 
 /** The containerd image store gives an image another id than the machine that built it, so the notes are asked too. */
-async function nameById(
-  store: ImageStore,
-  { notes }: Ledger,
+export async function nameById(
+  store: Pick<ImageStore, 'find' | 'tag'>,
+  { notes }: Pick<Ledger, 'notes'>,
   read: Loop['read'],
   image: string,
 ): Promise<boolean> {

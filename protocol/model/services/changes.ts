@@ -2,6 +2,7 @@
 
 import type { ChangeKind, ListedChange } from '../../base/contract/results.ts';
 import type { PortConfig, ServiceSpec, TaskTemplate } from '../../base/contract/spec.ts';
+import { imageText } from '../../base/formats/image-name.ts';
 import {
   ATTACHABLE_LABEL,
   BACKUP_LABEL,
@@ -153,7 +154,7 @@ const DIGEST = /@sha256:([0-9a-f]{12})[0-9a-f]*$/;
 /** If a tag has moved, only the digests of the two images differ. */
 function imageChange(before: string, after: string): string {
   const [old, now] = [before.replace(DIGEST, ''), after.replace(DIGEST, '')];
-  if (old !== now) return `image ${old} -> ${now}`;
+  if (old !== now) return `image ${imageText(old)} -> ${imageText(now)}`;
   const [from, to] = [before, after].map((image) => DIGEST.exec(image)?.[1] ?? 'no digest');
   return `image ${now} (${from} -> ${to})`;
 }

@@ -4,6 +4,7 @@ import { pipeline } from 'node:stream';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
 import { tarSplitter, textOf } from '../../../../protocol/base/formats/tar.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
+import type { CopiedBytes } from './links.ts';
 import type { Bytes, SpooledFile } from './spool.ts';
 
 const BLOCK = 512;
@@ -49,13 +50,21 @@ function hasPlainSize(headers: Uint8Array, size: number): boolean {
   return WITH_CONTENT.includes(type) || (size === 0 && WITHOUT_CONTENT.includes(type));
 }
 
-/** Returns a function that takes the next bytes of a layer, and tells how many files and folders they may create. */
-function entryCounter(): (bytes: Uint8Array) => number {
+/** What a piece of a layer may create when it is unpacked. */
+interface Created {
+  /** files and folders */
+  entries: number;
+  diskBytes: number;
+}
+
+/** Returns a function that takes the next bytes of a layer. */
+function entryCounter(copiedFor: CopiedBytes): (bytes: Uint8Array) => Created {
   const split = tarSplitter();
   let previous: string[] = [];
   let isInLongName = false;
   return (more) => {
     let count = 0;
+    let copied = 0;
     for (const { name, size, bytes, isHeader } of split(more)) {
       if (!isHeader) {
         if (isInLongName) count += slashesIn(bytes);
@@ -71,20 +80,22 @@ function entryCounter(): (bytes: Uint8Array) => number {
       const firstNew = path.findIndex((part, at) => part !== previous[at]);
       count += firstNew < 0 ? 1 : path.length - firstNew;
       count += slashesIn(bytes.subarray(BLOCK, -BLOCK));
+      copied += copiedFor(bytes, size);
       previous = path;
       isInLongName = typeOf(bytes) === 'L';
     }
-    return count;
+    return { entries: count, diskBytes: more.length + copied + ENTRY_BYTES * count };
   };
 }
 
 /** `count` gets the bytes of each piece of the tar and what they need on disk, and may throw to stop the reading. */
 export async function measureLayer(
   file: SpooledFile,
-  count: (tarBytes: number, diskBytes: number) => void,
+  copiedFor: CopiedBytes,
+  count: (tarBytes: number, created: Created) => void,
 ): Promise<{ digest: string; size: number }> {
   const hash = createHash('sha256');
-  const entriesIn = entryCounter();
+  const createdBy = entryCounter(copiedFor);
   let size = 0;
   let start = '';
   for await (const bytes of unpacked(file)) {
@@ -93,7 +104,7 @@ export async function measureLayer(
       throw new Error(
         'a layer is compressed twice, or neither with gzip nor with zstd: build the image again',
       );
-    count(bytes.length, bytes.length + ENTRY_BYTES * entriesIn(bytes));
+    count(bytes.length, createdBy(bytes));
     hash.update(bytes);
     size += bytes.length;
   }

@@ -25,10 +25,14 @@ export interface Uploads {
 async function earlierUploads(store: ImageStore, engine: Engine, image: string) {
   const stack = uploadOf(image)?.stack ?? null;
   const isOwn = (name: string): boolean => uploadOf(name)?.stack === stack;
-  const own = (await store.list()).flatMap(({ names }) => names.find(isOwn) ?? []);
+  const own = (await store.list()).flatMap(({ names, bytes }) => {
+    const name = names.find(isOwn);
+    return name ? { name, bytes } : [];
+  });
   // An image may have been removed meanwhile.
-  const describe = async (name: string) => ({
+  const describe = async ({ name, bytes }: (typeof own)[number]) => ({
     name,
+    bytes,
     layers: await engine.imageLayers(name).catch((): string[] => []),
   });
   return Promise.all(own.slice(0, MAX_EARLIER).map(describe));
@@ -58,7 +62,12 @@ export function openUploads(store: ImageStore, folder: string, measure: Measure)
     async function saveOwn(wanted: string[]): Promise<Bytes | null> {
       const earlier = await earlierUploads(store, engine, image);
       const found = earlier.find(({ layers }) => wanted.every((digest) => layers.includes(digest)));
-      return found ? engine.saveImage(found.name, over.signal) : null;
+      if (!found) return null;
+      return withRoom(async (reserve) => {
+        // The classic image store writes a copy of the image before it sends the first byte.
+        reserve(found.bytes);
+        return engine.saveImage(found.name, over.signal);
+      });
     }
     async function load(archive: Bytes): Promise<void> {
       const data = Readable.from(archive, { objectMode: false }).on('error', () => undefined);
@@ -66,7 +75,7 @@ export function openUploads(store: ImageStore, folder: string, measure: Measure)
       if (!(await engine.hasImage(image))) throw new Error('Docker has not kept the image: build it again');
     }
     try {
-      await withRoom((reserve) => loadUpload(image, unlessSilent(input), { folder, reserve, saveOwn, load }));
+      await loadUpload(image, unlessSilent(input), { folder, withRoom, saveOwn, load });
     } finally {
       over.abort();
       input.destroy();

@@ -8,16 +8,20 @@ import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import { uploadOf } from '../../../../protocol/base/formats/upload-name.ts';
 import { fileOf, headerOf, jsonFile, sha256 } from '../checked-archive.ts';
 import { measureLayer, unpacked } from './layer.ts';
-import { type Bytes, checkSize, openSpool, type Reserve, type SpooledFile } from './spool.ts';
+import { linkCounter } from './links.ts';
+import type { Reserve, WithRoom } from './room.ts';
+import { type Bytes, checkSize, openSpool, type SpooledFile } from './spool.ts';
 
 const BLOCK = 512;
 const MAX_JSON_MIB = 4;
 const MAX_LAYERS = 128;
+/** By default, ext4 has one inode for this many bytes. So small files use up the inodes before the space. */
+const INODE_BYTES = 16 * 1024;
 
 export interface Receiver {
   /** for temporary files */
   folder: string;
-  reserve: Reserve;
+  withRoom: WithRoom;
   /** Saves an earlier upload of the stack that has all these layers. Null if there is none. */
   saveOwn(layers: string[]): Promise<Bytes | null>;
   load(archive: Bytes): Promise<void>;
@@ -65,16 +69,21 @@ async function imageIn(archive: Map<string, SpooledFile>): Promise<Image> {
 /** Returns the layers as plain tars, by their digests. */
 async function checkLayers({ layers, files }: Image, reserve: Reserve): Promise<Image['files']> {
   const checked: Image['files'] = new Map();
-  let total = 0;
+  const nextLayer = linkCounter();
+  const total = { tarBytes: 0, diskBytes: 0, entries: 0 };
+  // Docker has the tar and its files on disk at the same time.
+  const needed = (): number => Math.max(total.tarBytes + total.diskBytes, total.entries * INODE_BYTES);
   // A layer that is listed twice is unpacked twice, so it counts twice.
   for (const digest of layers) {
     const file = files.get(digest);
     if (!file) throw new Error(`the archive lacks the layer ${digest}: send the whole image`);
-    const found = await measureLayer(file, (tarBytes, diskBytes) => {
-      total += diskBytes;
-      checkSize(total);
-      // Docker has the tar and its files on disk at the same time.
-      reserve(tarBytes + diskBytes);
+    const found = await measureLayer(file, nextLayer(), (tarBytes, { diskBytes, entries }) => {
+      const before = needed();
+      total.tarBytes += tarBytes;
+      total.diskBytes += diskBytes;
+      total.entries += entries;
+      checkSize(total.diskBytes);
+      reserve(needed() - before);
     });
     if (found.digest !== digest)
       throw new Error(`the layer ${digest} does not match its digest: build the image again`);
@@ -97,7 +106,7 @@ async function* archiveOf(name: string, { config, layers, files }: Image): Bytes
 
 /** Loads nothing until all is checked. Rejects with one line. */
 export async function loadUpload(name: string, sent: Bytes, receiver: Receiver): Promise<void> {
-  const spool = await openSpool(receiver.folder, receiver.reserve);
+  const spool = await openSpool(receiver.folder, receiver.withRoom);
   try {
     const image = await imageIn(await spool.add(sent));
     if (sha256(image.config) !== uploadOf(name)?.id)
@@ -108,8 +117,10 @@ export async function loadUpload(name: string, sent: Bytes, receiver: Receiver):
       const earlier = await imageIn(await spool.add(own));
       image.files = new Map([...earlier.files, ...image.files]);
     }
-    const files = await checkLayers(image, receiver.reserve);
-    await receiver.load(archiveOf(name, { ...image, files }));
+    await receiver.withRoom(async (reserve) => {
+      const files = await checkLayers(image, reserve);
+      await receiver.load(archiveOf(name, { ...image, files }));
+    });
   } finally {
     await spool.close();
   }

@@ -2,15 +2,18 @@
 import type { Tunables } from '../../../../protocol/base/config.ts';
 import type { DiskSpace } from '../../../../protocol/base/load.ts';
 import { pressureOf } from '../../../../protocol/reconcile/images/removal.ts';
-import type { Reserve } from './spool.ts';
 
+/** Announces bytes that will be written to the disk. Throws one line if there is no room for them. */
+export type Reserve = (bytes: number) => void;
+/** Measures the disks and runs one step of an upload. A step must not wait for the sender, or the measurement would grow old. */
+export type WithRoom = <T>(step: (reserve: Reserve) => Promise<T>) => Promise<T>;
 export type Measure = () => Promise<{ disks: DiskSpace[]; tunables: Tunables }>;
 
-/** Returns a function that runs an upload. Each upload counts the bytes of all that had not ended when it measured the disks. */
-export function shareRoom(measure: Measure): (upload: (reserve: Reserve) => Promise<void>) => Promise<void> {
+/** Each step counts the bytes of all that had not ended when it measured the disks. */
+export function shareRoom(measure: Measure): WithRoom {
   let reserved = 0;
   let ended = 0;
-  return async (upload) => {
+  return async (step) => {
     const measured = ended;
     const { disks, tunables } = await measure();
     let own = 0;
@@ -28,7 +31,7 @@ export function shareRoom(measure: Measure): (upload: (reserve: Reserve) => Prom
       own += bytes;
     };
     try {
-      await upload(reserve);
+      return await step(reserve);
     } finally {
       ended += own;
     }

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { open, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { tarSplitter } from '../../../../protocol/base/formats/tar.ts';
+import type { WithRoom } from './room.ts';
 
 /** Limits an archive, and also its image when unpacked. */
 const MAX_GIB = 32;
@@ -10,8 +11,6 @@ const MAX_FILES = 2_000;
 const PIECE_BYTES = 256 * 1024;
 
 export type Bytes = AsyncIterable<Uint8Array>;
-/** Announces bytes that will be written to the disk. Throws one line if there is no room for them. */
-export type Reserve = (bytes: number) => void;
 
 export interface SpooledFile {
   size: number;
@@ -29,7 +28,7 @@ export function checkSize(bytes: number): void {
     throw new Error(`the image is larger than ${MAX_GIB} GiB: push it to a registry instead`);
 }
 
-export async function openSpool(folder: string, reserve: Reserve): Promise<Spool> {
+export async function openSpool(folder: string, withRoom: WithRoom): Promise<Spool> {
   const path = join(folder, `upload-${randomUUID()}`);
   const file = await open(path, 'ax+', 0o600);
   // A file without a name does not outlive a crash.
@@ -51,6 +50,8 @@ export async function openSpool(folder: string, reserve: Reserve): Promise<Spool
     let end = length;
     let count = 0;
     for await (const more of archive) {
+      // A file that cannot fit is refused at its header.
+      let announced = 0;
       for (const { name, size, bytes, isHeader } of split(more)) {
         length += bytes.length;
         if (!isHeader) continue;
@@ -62,10 +63,13 @@ export async function openSpool(folder: string, reserve: Reserve): Promise<Spool
         const start = length;
         end = start + size;
         checkSize(end - first);
-        reserve(bytes.length + size);
+        announced += size;
         if (size > 0) files.set(name, { size, read: () => read(start, size) });
       }
-      await file.appendFile(more);
+      await withRoom(async (reserve) => {
+        reserve(Math.max(more.length, announced));
+        await file.appendFile(more);
+      });
     }
     if (length < end || length !== (await file.stat()).size)
       throw new Error('the image was truncated or damaged in transit');
