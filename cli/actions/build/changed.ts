@@ -1,5 +1,6 @@
 /** Decides whether a deploy builds an image because its sources have changed (rule N20). */
 import type { ServiceDetail } from '../../../protocol/base/contract/services.ts';
+import { repositoryOf } from '../../../protocol/base/formats/image-name.ts';
 import { BUILT_ID_LABEL, SOURCES_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { ImageBuild } from '../../compose/resolve/builds.ts';
 import type { Context } from '../../connection/context.ts';
@@ -25,13 +26,18 @@ async function hasLostImage(context: Context, { id, tasks }: ServiceDetail): Pro
   return (await withGoneImages(context, data)).some(({ current, isImageGone }) => current && isImageGone);
 }
 
+const pulls = ({ spec }: ServiceDetail, { image }: ImageBuild): boolean =>
+  repositoryOf(spec.TaskTemplate.ContainerSpec.Image) === repositoryOf(image);
+
 /** Says why this machine's image is deployed whatever the sources are. */
 function whyUnbuilt(wanted: ImageBuild, held: Found, deployed: ServiceDetail[]): string | undefined {
   const missing = missingSource(wanted);
   if (missing) return `${missing} does not exist`;
   if (!held.isOwn) return 'you have supplied that image';
   if (!wanted.image.endsWith(':latest')) return 'that version exists already';
-  const hasNone = deployed.length > 0 && deployed.every(({ spec }) => !spec.Labels?.[SOURCES_LABEL]);
+  // A service with another image is replaced anyway, as after the rollback of its first build.
+  const isInUse = deployed.some((service) => builtIdOf(service) || pulls(service, wanted));
+  const hasNone = isInUse && deployed.every(({ spec }) => !spec.Labels?.[SOURCES_LABEL]);
   return hasNone ? 'its service has no checksum of its sources yet' : undefined;
 }
 

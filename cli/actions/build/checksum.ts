@@ -37,7 +37,7 @@ export function contextPaths(folder: string, ignoreFile = join(folder, '.dockeri
     try {
       for (const entry of readdirSync(join(folder, parent), { withFileTypes: true })) {
         const path = join(parent, entry.name);
-        const isKept = !rules.ignores(path);
+        const isKept = !rules.ignores(entry.name === '.git' ? join(path, 'HEAD') : path);
         if (isKept) paths.push(path);
         if (entry.isDirectory() && entry.name !== '.git' && (isKept || hasDeepException)) visit(path);
       }
@@ -65,9 +65,14 @@ async function describe({ env }: Io, path: string): Promise<unknown> {
   return [stats.mode & MODE_MASK, stats.isFile() && (await fileSum(path, stats.size).catch(skipForbidden))];
 }
 
-/** A URL or an image counts by its name. */
+/** A base image or a Git commit counts by its name. Behind any other URL, the code may have changed. */
+const COUNTS_BY_NAME = /^docker-image:|#[0-9a-f]{40}(:|$)/;
+
 async function contextSum(io: Io, context: string, ignoreFile?: string): Promise<string> {
-  if (!isAbsolute(context)) return context;
+  if (!isAbsolute(context)) {
+    if (COUNTS_BY_NAME.test(context)) return context;
+    throw new Error(`${context} cannot be read for a checksum`);
+  }
   const paths = contextPaths(context, ignoreFile);
   const bytes = paths.reduce((all, path) => all + lstatSync(join(context, path)).size, 0);
   if (bytes > MAX_BYTES) throw new RangeError(`${context} is too large for a checksum`);

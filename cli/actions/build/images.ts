@@ -6,7 +6,7 @@
 import type { ServiceDetail } from '../../../protocol/base/contract/services.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { digestOf, familiarImage } from '../../../protocol/base/formats/image-name.ts';
-import { BUILT_ID_LABEL, SOURCES_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { BUILT_ID_LABEL, SOURCES_LABEL, UPDATE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { isFor, machineOf } from '../../../protocol/base/formats/platform.ts';
 import { CommandError } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
@@ -133,6 +133,19 @@ const isPushedByDeployer = async (context: Context, stack: string, image: string
   return (await isDeployer(context, stack, image)) && isInRegistry(context, found);
 };
 
+/** Automatic updates refuse an image that is named by its digest. */
+const followsTag = ({ Labels }: ServiceSpec): boolean => (Labels?.[UPDATE_LABEL] ?? 'false') !== 'false';
+
+/** The registry has only confirmed the build's digest. There, the tag may name another image. */
+function pinned(spec: ServiceSpec, { pushedAs: [name = ''] }: Found): ServiceSpec {
+  const { TaskTemplate } = spec;
+  const Image = `${familiarImage(TaskTemplate.ContainerSpec.Image)}@${digestOf(name)}`;
+  return {
+    ...spec,
+    TaskTemplate: { ...TaskTemplate, ContainerSpec: { ...TaskTemplate.ContainerSpec, Image } },
+  };
+}
+
 /** Writes the exact image into all services that name it, also services without a `build` of their own. */
 const withImage = (
   services: readonly ServiceSpec[],
@@ -204,10 +217,15 @@ export const buildImages = async (
       );
     });
     const { found, kept } = provided;
-    if (found && (found.isPublic || (await isPushedByDeployer(context, stack, image, found)))) continue;
+    if (found?.isPublic) continue;
+    const running = presentImage(kept ? [kept] : deployed, wanted);
+    if (found && found.id !== running?.id && (await isPushedByDeployer(context, stack, image, found))) {
+      if (found.isNew && !users.some(followsTag))
+        services = services.map((spec) => (users.includes(spec) ? pinned(spec, found) : spec));
+      continue;
+    }
     const fault = found && !isDry ? await faultOf(context, wanted, users, found) : null;
     if (fault) throw new CommandError({ code: 'BAD_SPEC', message: fault });
-    const running = presentImage(kept ? [kept] : deployed, wanted);
     const held = found ? await ship(context, { ...found, image }, { stack, running, isDry }) : running;
     if ((!held || provided.checksum) && isDry && mode !== 'never')
       context.tell(`note: ${image} would be built`);

@@ -12,6 +12,7 @@ const PROJECT = `umask 022; mkdir -p app/logs shared
 echo 'services: {web: {build: {context: app, additional_contexts: [more=shared]}}}' >compose.yaml
 cd app; touch Dockerfile code; ln -s code link; mkfifo pipe; git init -q
 printf 'Dockerfile\\nlogs\\n!logs/kept\\n' >.dockerignore`;
+const COMMIT = 'git -c user.name=test -c user.email=test@example.org commit -q --allow-empty -m new';
 
 function checksumAfter(script: string): Promise<string> {
   const cwd = mkdtempSync(join(tmpdir(), 'shoal-checksum-'));
@@ -32,7 +33,7 @@ it.each([
   ['mv code other', true],
   ['ln -sf other link', true],
   ['touch ../shared/new', true],
-  ['git -c user.name=test -c user.email=test@example.org commit -q --allow-empty -m new', true],
+  [COMMIT, true],
 ])('after `%s`, the sources have changed: %s', async (script, isChanged) => {
   const sums = [await checksumAfter(''), await checksumAfter(script)];
   expect(sums).not.toContain(UNKNOWN);
@@ -42,6 +43,21 @@ it.each([
 it("follows the Dockerfile's own list of ignored files", async () => {
   const own = 'echo code >Dockerfile.dockerignore';
   expect(await checksumAfter(`${own}; echo 1 >code`)).toBe(await checksumAfter(own));
+});
+
+it('counts the commit if a build gets only the head of .git', async () => {
+  const rules = "printf '.git\\n!.git/HEAD\\n!.git/refs' >.dockerignore";
+  expect(await checksumAfter(`${rules}; ${COMMIT}`)).not.toBe(await checksumAfter(rules));
+});
+
+it.each([
+  ['context: "https://127.0.0.1/app.git#main"', false],
+  [`context: "https://127.0.0.1/app.git#${'a'.repeat(40)}:web"`, true],
+  ['context: app, additional_contexts: ["a=https://127.0.0.1/a.tar"]', false],
+  ['context: app, additional_contexts: ["a=docker-image://alpine"]', true],
+])('with %s, the sources are known: %s', async (keys, isKnown) => {
+  const sum = await checksumAfter(`echo 'services: {web: {build: {${keys}}}}' >../compose.yaml`);
+  expect(sum !== UNKNOWN).toBe(isKnown);
 });
 
 it.each(['truncate -s 3G data', 'echo [ >.dockerignore'])('has no checksum after `%s`', async (script) => {

@@ -108,7 +108,8 @@ it('`compose up`, --no-build and a dry run build no changed sources, and the nex
   await run('compose build');
   await run('compose up');
   write({ 'web/code': 'two' });
-  for (const line of ['compose up', 'deploy --no-build']) expect(await run(line)).toMatchObject({ code: 0, err: expect.not.stringContaining('--build') });
+  for (const line of ['compose up', 'deploy --no-build'])
+    expect(await run(line)).toMatchObject({ code: 0, err: expect.not.stringContaining('--build') });
   expect((await run('deploy --dry-run')).err).toContain('shop-web:latest');
   expect(docker.builds).toHaveLength(1);
   await run('deploy');
@@ -152,6 +153,49 @@ it('builds again if the checksum belongs to another image than the one that runs
   await prune();
   await run('deploy');
   expect(running().code).toBe('two');
+});
+
+it('builds the mended code after the first build of a service was rolled back', async () => {
+  write({ 'compose.yaml': 'services: {web: {image: nginx}}' });
+  await run('deploy');
+  const before = stored;
+  write({ 'compose.yaml': 'services: {web: {build: web}}' });
+  await run('deploy');
+  stored = before;
+  write({ 'web/code': 'mended' });
+  await run('deploy');
+  expect(running().code).toBe('mended');
+});
+
+/** Pushes the present build, makes the user a deployer, and returns the digest. */
+function pushAsDeployer(): string {
+  const id = docker.tags.get('app:latest')!;
+  docker.pushed.add(id);
+  agent.answers['GET /images/:image'] = () => ({ isHere: true, needsUploadName: true });
+  agent.answers['GET /images'] = () => ({ images: [{ id, names: [] }], silent: [] });
+  return id;
+}
+
+it("runs a deployer's pushed build by its digest, since the tag may name another image", async () => {
+  write({ 'compose.yaml': 'services: {web: {build: web, image: "app:latest"}}' });
+  await run('compose build');
+  const digest = pushAsDeployer();
+  await run('deploy --build');
+  expect(stored?.spec.TaskTemplate.ContainerSpec.Image).toBe(`app:latest@${digest}`);
+  write({
+    'compose.yaml': 'services: {web: {build: web, image: "app:latest", x-shoal: {update: {every: 1h}}}}',
+  });
+  expect(await run('deploy --build')).toMatchObject({ code: 0 });
+  expect(stored?.spec.TaskTemplate.ContainerSpec.Image).toBe('app:latest');
+});
+
+it('replaces no container when a deployer has pushed the running build', async () => {
+  write({ 'compose.yaml': 'services: {web: {build: web, image: "app:latest"}}' });
+  await run('deploy');
+  const before = stored!.spec;
+  pushAsDeployer();
+  expect(await run('deploy')).toMatchObject({ code: 0, err: '' });
+  expect(stored!.spec).toEqual(before);
 });
 
 it('uses the image that it has where the Dockerfile is missing', async () => {

@@ -14,6 +14,8 @@ export class FakeDocker {
   readonly cache = new Map<string, string>();
   readonly images = new Map<string, { code: string; Created: string; Config: object }>();
   readonly builds: { args: string[]; env: object }[] = [];
+  /** the ids that a registry has, under whichever tag; they serve as digests too */
+  readonly pushed = new Set<string>();
   private ticks = 0;
 
   now = (): string => new Date(++this.ticks * 1000).toISOString();
@@ -41,7 +43,8 @@ export class FakeDocker {
   private find(name: string) {
     const Id = this.tags.get(name);
     if (!Id) throw new Error(`No such image: ${name}`);
-    return { Id, ...this.images.get(Id)! };
+    const RepoDigests = this.pushed.has(Id) ? [`app@${Id}`] : [];
+    return { Id, RepoDigests, ...this.images.get(Id)! };
   }
 
   private run(args: string[], env: object): string {
@@ -50,7 +53,7 @@ export class FakeDocker {
     if (args[0] === 'build') this.build(args, env);
     else if (args[0] === 'tag') this.tags.set(name, args[1]!);
     else if (args[0] === 'rmi') this.tags.delete(name);
-    else throw new Error('denied');
+    else if (args[0] !== 'pull' || !this.pushed.has(name.split('@')[1]!)) throw new Error('denied');
     return '';
   }
 
