@@ -1,8 +1,8 @@
 /**
  * A host that cannot store acts like one whose agent was stopped: it decides nothing, and its containers run
  * on (rules R8, V19). It still merges rows of other hosts, so that its API and DNS answers stay right. It
- * also removes ended containers, since a full disk is the usual cause. Once the store works, the loop starts
- * the core again.
+ * also removes ended containers, since a full disk is the usual cause, and those of stopped and removed
+ * services. Once the store works, the loop starts the core again.
  */
 
 import { keepFences } from './auction/standby/fence.ts';

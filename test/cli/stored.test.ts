@@ -293,8 +293,8 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
       // A further pass may have ended between the answer and the end of the agents.
       const answered = vault(answers['volume ls']!)?.standby?.copies[0]?.takenAt;
       expect(Date.parse(copy?.takenAt ?? '')).toBeGreaterThanOrEqual(Date.parse(answered ?? ''));
-      // The alert above has shown that the primary counts as failed.
-      const used = await on(ant, 'volume', 'use', 'vault_data', 'ant');
+      // The primary's machine still answers, so its container may be running.
+      const used = await on(ant, 'failover', 'vault', '--force', '--yes', '--detach');
       expect(used, used.err).toMatchObject({ code: 0 });
       await untilReadsLedger(ant, 'vault_db');
       const data = volumeFolder(ant, 'vault_data');

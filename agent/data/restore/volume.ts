@@ -16,12 +16,12 @@ import { readBody } from '../../features/inputs/body.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
 import type { Answer } from '../../loop/core.ts';
-import { refuseSecondWriter } from '../volumes/second-writer.ts';
 import { tasksToRestart } from '../volumes/users.ts';
 import { choiceBody, formerNote, keptText, lostJobNotes, planData, refuseWorkerHome } from './data.ts';
 import { fillVolume } from './fill.ts';
 import { findVolumeBackup, secondOf } from './find.ts';
 import type { Restoring } from './write.ts';
+import { refuseHandover } from '../../../protocol/model/volumes/handover.ts';
 
 const restoreBody = choiceBody.extend({
   host: z.string().min(1).optional(),
@@ -58,7 +58,7 @@ export function beginVolumeRestore(
       const refill = plan[0]!;
       const host = targetOf(member, volume, refill, given, overwrite);
       refuseWorkerHome(member, wanted, volume, host);
-      refuseSecondWriter(member, volume, host);
+      orFail(member.loop.read((state) => refuseHandover(state, volume, host)));
       const jobs = lostJobNotes(member, [volume], saved.takenAt);
       const { name } = peerOf(member, host);
       const at = secondOf(saved.takenAt);

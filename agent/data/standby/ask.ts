@@ -5,7 +5,7 @@ import type { VolumeInfo } from '../../../protocol/base/contract/volume-info.ts'
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { isoText, LAST_DATE_MS } from '../../../protocol/base/time.ts';
 import { integer, list, object } from '../../../protocol/base/wire/shape.ts';
-import type { StandbyTimes } from '../../../protocol/control/whatif/standbys.ts';
+import type { StandbyTimes } from '../../../protocol/model/volumes/standbys.ts';
 import { answersOf } from '../../between/calls/ask-hosts.ts';
 import { NOTHING, question } from '../../between/calls/question.ts';
 import { MAX_VOLUMES, volumeName } from '../volumes/call-volumes.ts';

@@ -5,7 +5,6 @@ import { failure } from '../../base/failures/errors.ts';
 import { failoverOf } from '../../base/formats/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Command } from '../../base/input.ts';
-import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { happened } from '../../membership/verdict/happened.ts';
@@ -16,18 +15,16 @@ import { forgetAdvice, isOut } from '../../model/volumes/advice.ts';
 import { databasesOf } from '../../model/volumes/anonymous.ts';
 import { recordFailover } from '../../model/volumes/aside.ts';
 import { failoverCommand, failoverNameOf } from '../../model/volumes/failover-name.ts';
-import { heirsAtHome, isFencedAgainst, whyFenceFails } from '../../model/volumes/fenced.ts';
+import { heirsAtHome, isFencedAgainst } from '../../model/volumes/fenced.ts';
 import { homeOf, isCreated, lastFailover, writeHome } from '../../model/volumes/home.ts';
 import { isLostHost, lossText, standbysOf } from '../../model/volumes/standbys.ts';
 import { writeFailover } from '../../model/volumes/volume-failover.ts';
-import { RUN } from '../../rows/records/claim.ts';
-import { entriesOf } from '../../rows/records/table.ts';
-import { claimStatus } from '../claims/status.ts';
 import { whyNoRoom } from '../placement/volume-users.ts';
 import { isClear } from './lease.ts';
 import { planRepeats } from './repeat-jobs.ts';
 import { isWellOn, setOf, sourceOf, type VolumeSet } from './sets.ts';
 import { mergeSets, setsInSamePause } from './together.ts';
+import { handoverOf, whyTwoWriters, writerOf } from '../../model/volumes/handover.ts';
 
 /** True if `shoal volume use` with this host means its standby. */
 export const hasStandby = (state: State, volume: string, host: HostId): boolean =>
@@ -50,6 +47,7 @@ export function failOver(
   const standbys = taken.flatMap((one) => standbysOf(state, one).filter((held) => held.host === host));
   const loss = `loses ${lossText(state, volume, Math.max(...standbys.map(({ lostMs }) => lostMs)))}`;
   const from = primary === null ? null : hostName(state, primary);
+  const fate = primary === null || isOut(state, primary) ? null : handoverOf(state, volume, host).text;
   for (const one of away) if (!taken.includes(one)) writeHome(state, one, host, false);
   failOverAndTell(
     state,
@@ -66,9 +64,7 @@ export function failOver(
     `${taken.join(', ')} ${taken.length > 1 ? 'fail' : 'fails'} over to the standby copy on ${hostName(state, host)}, which ${loss}`,
     ...new Set(standbys.flatMap(({ fault }) => fault ?? [])),
   ];
-  return {
-    notes: primary === null || isOut(state, primary) ? notes : [...notes, fateOfFormer(state, primary)],
-  };
+  return { notes: fate === null ? notes : [...notes, fate] };
 }
 
 /** The other volumes of the same pause go along if their primary is lost, and this host has them and room for their tasks (rule F9). */
@@ -135,13 +131,8 @@ export function failOverAndTell(
     });
 }
 
-const fateOfFormer = (state: State, primary: HostId): string =>
-  liveHosts(state).includes(primary)
-    ? `${hostName(state, primary)} stops its tasks, and sets its data aside`
-    : `if tasks are still running on ${hostName(state, primary)}, they keep writing until it learns of the failover; it then stops them, and sets its data aside`;
-
 export const doesFenceHold = (state: State, volume: string, host: HostId): boolean =>
-  isFencedAgainst(state, volume, host) && whyFenceFails(state, volume, host) === null;
+  isFencedAgainst(state, volume, host) && whyTwoWriters(state, [volume], host) === null;
 
 /** True if only the standby host may write this failover, once the lease of the lost primary has expired (rule D29). */
 export const isForStandbyHost = (state: State, volume: string, host: HostId): boolean =>
@@ -150,31 +141,21 @@ export const isForStandbyHost = (state: State, volume: string, host: HostId): bo
 export const forcedText = (state: State, why: string, host: HostId): string =>
   `${why}. If both hosts accept writes, ${hostName(state, host)} wins, and the writes of the other host are set aside`;
 
-/** True if the task has a container on this host. One that fails its health check may still take writes. */
-const hasContainerOn = (state: State, slot: Slot, host: HostId): boolean =>
-  entriesOf(state.table, 'claim', slot).some((entry) => {
-    const { run, container, finished } = entry.body;
-    const runs = run >= RUN.started && container !== null && !finished;
-    return entry.row.origin === host && runs && claimStatus(state, entry).counts;
-  });
-
 /** Returns why a failover of the set by this host needs `--force`, or null (rule D30). */
-export function dangerOf(state: State, set: VolumeSet, host: HostId): string | null {
+export function whyForceIsNeeded(state: State, set: VolumeSet, host: HostId): string | null {
   const volumes = set.volumes.filter((volume) => hasStandby(state, volume, host));
-  const [why] = volumes.flatMap((volume) => whyFenceFails(state, volume, host) ?? []);
-  if (why !== undefined) return forcedText(state, why, host);
+  const why = whyTwoWriters(state, volumes, host);
+  if (why !== null) return forcedText(state, why, host);
   const [volume = ''] = volumes;
   const primary = homeOf(state, volume);
   if (primary === null || !liveHosts(state).includes(primary)) return null;
-  const writer = set.users.find(
-    ({ slot, names }) => names.length > 0 && hasContainerOn(state, slot, primary),
-  );
+  const [writer] = set.volumes.flatMap((one) => writerOf(state, one) ?? []);
   if (!writer) return null;
-  return `${writer.service.name} still runs on ${hostName(state, primary)} and may accept writes, which a failover loses: \`shoal volume move ${volume} --to ${hostWord(state, host)}\` loses none`;
+  return `${writer.name} still runs on ${hostName(state, primary)} and may accept writes, which a failover loses: \`shoal volume move ${volume} --to ${hostWord(state, host)}\` loses none`;
 }
 
 function refuseUnsafe(state: State, set: VolumeSet, volume: string, host: HostId): Failure | null {
-  const danger = dangerOf(state, set, host);
+  const danger = whyForceIsNeeded(state, set, host);
   if (danger !== null)
     return failure(
       'BUSY',

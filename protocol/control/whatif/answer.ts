@@ -18,6 +18,7 @@ import {
 } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { findHost, isFailure, notFound } from '../../model/services/find.ts';
+import type { StandbyTimes } from '../../model/volumes/standbys.ts';
 import { takesVisitors } from '../../network/domains/entrances.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
 import { whyNoRun } from '../../views/queries/job-room.ts';
@@ -27,7 +28,7 @@ import { otherOrders } from './orders.ts';
 import { pausedFates } from './paused.ts';
 import { place, type Steps, type Vacancy, vacanciesOf } from './place.ts';
 import { quorumNotes } from './quorum.ts';
-import { type StandbyTimes, standbyNotes } from './standbys.ts';
+import { standbyNotes } from './standbys.ts';
 import { type Fate, fateOf, globalFates } from './tasks.ts';
 import { type Question, snapshotOf, trialOf } from './trial.ts';
 

@@ -13,13 +13,16 @@ import type { Millis } from '../../base/time.ts';
 import { hostName, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { failoverCommand } from '../../model/volumes/failover-name.ts';
-import { whyFenceFails } from '../../model/volumes/fenced.ts';
+import { whyTwoWriters } from '../../model/volumes/handover.ts';
 import { homeOf } from '../../model/volumes/home.ts';
-import { bestStandby, isLostHost, planOf, volumeToFailOver } from '../../model/volumes/standbys.ts';
+import {
+  bestStandby,
+  isLostHost,
+  planOf,
+  type StandbyTimes,
+  volumeToFailOver,
+} from '../../model/volumes/standbys.ts';
 import { spanText } from '../../rows/trust/certificate.ts';
-
-/** The times of the whole standbys, by host and volume, as their hosts have just told them. */
-export type StandbyTimes = ReadonlyMap<HostId, ReadonlyMap<string, Millis>>;
 
 const ageText = (ms: Millis): string => (ms < 300_000 ? `${Math.ceil(ms / 1_000)} s` : spanText(ms));
 
@@ -37,7 +40,7 @@ export function standbyText(trial: State, slot: Slot, times: StandbyTimes): stri
   const { settings } = set;
   const why = best.fault ?? whyNotThere(trial, set, volume, best.host);
   if (why !== null) return `${copy}, but failover would not be possible: ${why}`;
-  if (whyFenceFails(trial, volume, best.host) !== null)
+  if (whyTwoWriters(trial, [volume], best.host) !== null)
     return `${copy}, but \`${failoverCommand(trial, volume)}\` would need --force, since the primary might still be writing`;
   const isAuto =
     settings?.isAuto &&

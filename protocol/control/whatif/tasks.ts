@@ -20,12 +20,13 @@ import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
 import { anonymousFor, isScratchPath } from '../../model/volumes/anonymous.ts';
 import { homesElsewhere } from '../../model/volumes/home.ts';
 import { whyLost } from '../../model/volumes/lost.ts';
+import type { StandbyTimes } from '../../model/volumes/standbys.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { whyNowhere } from '../../views/queries/open-task.ts';
 import { IMAGE_FILTER } from './images.ts';
 import type { Vacancy } from './place.ts';
-import { type StandbyTimes, standbyText } from './standbys.ts';
+import { standbyText } from './standbys.ts';
 import { NOBODY } from './trial.ts';
 
 export interface Fate extends WhatIfTask {

@@ -16,7 +16,7 @@ import { allAside } from './aside.ts';
 import { copiesOf, holdersOf, homeOf, isCreated, leftBehindAt } from './home.ts';
 import { isOnEachHost, namesOfVolumes } from './known.ts';
 import { isOfSource, isRemoteVolume, madeOf, usersOf } from './of-slot.ts';
-import { failoverAdvice } from './standbys.ts';
+import { bestStandby, failoverAdvice } from './standbys.ts';
 
 /** True for a host that no task may wait for, since it does not come back by itself. */
 export const isOut = (state: State, host: HostId): boolean =>
@@ -59,12 +59,12 @@ export function withMissingAdvice(state: State, text: string, host: HostId | und
     const anew = `\`shoal volume rm ${volume} --host ${hostName(state, lost)}\` lets the task start empty`;
     // The other copies of a global service belong to its other tasks.
     const older = isOnEachHost(state, volume) ? null : otherData(state, volume, lost);
-    return `${what} If its data is lost, \`${restoreCommand(state, volume, lost)}\` restores a backup, or ${older ?? anew}`;
+    return `${what} If its data is lost, ${withRestore(state, volume, lost, older ?? anew)}`;
   });
 }
 
-/** Words the command that brings a volume back. Scheduled backups leave out a volume with a driver or options. */
-function restoreCommand(state: State, volume: string, lost: HostId, hostFlag = ''): string {
+/** Words the command that restores a scheduled backup, or returns null. Scheduled backups leave out a volume with a driver or options. */
+function restoreCommand(state: State, volume: string, lost: HostId, hostFlag: string): string | null {
   const hasIt = ({ volume: only, exclude = [] }: Pick<BackupSettings, 'volume' | 'exclude'>): boolean =>
     only === undefined ? !exclude.some((source) => isOfSource(source, volume)) : isOfSource(only, volume);
   const users = usersOf(state, volume).filter(
@@ -87,9 +87,17 @@ function restoreCommand(state: State, volume: string, lost: HostId, hostFlag = '
   const isSaved = users.some(({ spec }) =>
     [...backupSettingsOf(spec), ...(ofMesh ? [ofMesh] : [])].some(hasIt),
   );
-  return isSaved
-    ? `shoal volume restore ${volume} --at latest${hostFlag}`
-    : `shoal volume restore ${volume}${hostFlag} < FILE`;
+  return isSaved ? `shoal volume restore ${volume} --at latest${hostFlag}` : null;
+}
+
+/** Puts a restore before the `other` way out. Shoal cannot know of a tar, so it suggests one only if there is no standby. */
+function withRestore(state: State, volume: string, lost: HostId, other: string | null, hostFlag = ''): string {
+  const command = restoreCommand(state, volume, lost, hostFlag);
+  if (command === null && other !== null && bestStandby(state, volume)) return other;
+  const restore = command
+    ? `\`${command}\` restores a backup`
+    : `\`shoal volume restore ${volume}${hostFlag} < FILE\` restores a backup if you have made one`;
+  return other === null ? restore : `${restore}, or ${other}`;
 }
 
 /** A failover or an undo sets all other copies aside, and these may be newer than any backup. What a restore has replaced was not wanted. */
@@ -109,7 +117,7 @@ export function lostHomeAdvice(state: State, volume: string, lost: HostId): stri
     otherData(state, volume, lost) ??
     asideAdvice(state, volume) ??
     (again ? null : forgetAdvice(state, volume, lost));
-  const rest = `\`${restoreCommand(state, volume, lost, ' --host HOST')}\` restores a backup${other ? `, or ${other}` : ''}`;
+  const rest = withRestore(state, volume, lost, other, ' --host HOST');
   return again ? `${again}; if that is a new machine, ${rest}` : rest;
 }
 

@@ -113,6 +113,17 @@ export function isOpenFailover({ aside, until, isLossAccepted, isDataAccepted }:
 
 export const openVolumeFailovers = (state: State): Taken[] => allFailovers(state).filter(isOpenFailover);
 
+export function closeFailovers(state: State, open: readonly Taken[]): void {
+  for (const { aside, ...one } of open)
+    recordFailover(state, { ...one, isLossAccepted: true, isDataAccepted: aside !== undefined });
+}
+
+/** A person who chooses the data of these volumes has dealt with their earlier failovers (rule D28). */
+export function closeFailoversOf(state: State, volumes: readonly string[]): void {
+  const open = openVolumeFailovers(state).filter(({ volume }) => volumes.includes(volume));
+  closeFailovers(state, open);
+}
+
 /** True for a former primary that has not set its data aside yet. */
 export const hasLostWrites = (state: State, volume: string, host: HostId): boolean =>
   isSuperseded(state, volume, host) &&

@@ -55,10 +55,15 @@ export function lostRestoreWarnings(
   ];
 }
 
-/** Words one span that covers the lost writes of all these failovers. It is rounded outwards, to whole seconds. */
+/** Words the lost writes of these failovers: one span for each gap, the oldest first, rounded outwards to whole seconds. */
 export function lostWritesText(volumeFailovers: readonly Taken[]): string {
-  const since = oldestData(volumeFailovers);
-  const ends = volumeFailovers.map(({ aside, until }) => aside?.at ?? until ?? 0);
-  const start = since === null ? 'its last standby copy' : secondText(since);
-  return `the writes from ${start} to ${secondText(Math.max(since ?? 0, ...ends) + 999)}`;
+  const gaps: { since: number | null; end: number }[] = [];
+  for (const { since, until, aside } of volumeFailovers.toSorted((a, b) => (a.since ?? -1) - (b.since ?? -1))) {
+    const end = Math.max(since ?? 0, aside?.at ?? until ?? 0) + 999;
+    const last = gaps.at(-1);
+    if (last && (since ?? 0) <= last.end) last.end = Math.max(last.end, end);
+    else gaps.push({ since, end });
+  }
+  const startText = (since: number | null) => (since === null ? 'its last standby copy' : secondText(since));
+  return gaps.map(({ since, end }) => `the writes from ${startText(since)} to ${secondText(end)}`).join(' and ');
 }

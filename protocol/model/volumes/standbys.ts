@@ -21,7 +21,7 @@ import { volumeId } from '../../rows/records/volume.ts';
 import { spanText } from '../../rows/trust/certificate.ts';
 import { slotsWith } from '../services/groups.ts';
 import { failoverCommand } from './failover-name.ts';
-import { whyFenceFails } from './fenced.ts';
+import { whyTwoWriters } from './handover.ts';
 import { homeOf } from './home.ts';
 import { volumesOf } from './of-slot.ts';
 
@@ -37,6 +37,9 @@ export function planOf(state: State, volume: string): StandbyPlan | null {
 /** True for a host that is failed or out of the mesh. Tasks run on while only an agent is down. */
 export const isLostHost = (state: State, host: HostId): boolean =>
   ['failed', 'left'].includes(hostState(state, host)) || isRemovedHost(state.table, host);
+
+/** The times of the whole standbys, by host and volume, as their hosts have just told them. */
+export type StandbyTimes = ReadonlyMap<HostId, ReadonlyMap<string, Millis>>;
 
 export interface KnownStandby extends Standby {
   host: HostId;
@@ -58,6 +61,8 @@ function validMark(state: State, volume: string, primary: HostId): number | unde
 /** Lists the whole standbys on members of the mesh, the youngest first. */
 export function standbysOf(state: State, volume: string): KnownStandby[] {
   const home = homeOf(state, volume);
+  // A standby's row may be from before a removal. No volume fails over by itself from a removed host, or among two hosts.
+  const isManual = presentHosts(state).length < 3 || isRemovedHost(state.table, home ?? '');
   const known = entriesOf(state.table, 'standby', volumeId(volume)).flatMap(({ row, body: { held } }) => {
     const host = row.origin;
     if (!held || isRemovedHost(state.table, host) || hostState(state, host) === 'left') return [];
@@ -67,7 +72,13 @@ export function standbysOf(state: State, volume: string): KnownStandby[] {
     const lostMs = (isValid ? held.lostMs : null) ?? Math.ceil(Math.abs(state.wall - held.takenAt));
     const mark = held.from === home ? validMark(state, volume, home) : undefined;
     const isFinal = mark !== undefined && mark === held.finalMark;
-    return { ...held, host, isFinal, lostMs: isFinal ? 0 : Math.max(1, lostMs) };
+    return {
+      ...held,
+      ...(isManual && { waits: null, isDue: false }),
+      host,
+      isFinal,
+      lostMs: isFinal ? 0 : Math.max(1, lostMs),
+    };
   });
   return known.sort((a, b) => a.lostMs - b.lostMs || (a.host < b.host ? -1 : 1));
 }
@@ -79,7 +90,7 @@ export function bestStandby(state: State, volume: string): KnownStandby | null {
     ({ host }) => host !== home && liveHosts(state).includes(host),
   );
   const fit = live.filter(({ host, fault }) => !isDrained(state, host) && !fault);
-  return fit.find(({ host }) => whyFenceFails(state, volume, host) === null) ?? fit[0] ?? live[0] ?? null;
+  return fit.find(({ host }) => whyTwoWriters(state, [volume], host) === null) ?? fit[0] ?? live[0] ?? null;
 }
 
 /** Returns a volume with a standby among those that a task, or a co-located one, has on a host that is to be replaced. */
@@ -103,19 +114,18 @@ export function lossText(state: State, volume: string, lostMs: Millis): string {
 /** True if the volume will fail over to this standby automatically. */
 export const isFailoverDue = ({ waits, isDue }: KnownStandby): boolean => isDue ?? onlyWaits(waits ?? '');
 
-/** Names the command that fails over, and what it gives up, unless that would break a fence (rule D30). Null: no live host has a standby. */
+/** Names the command that fails over, and what it gives up, unless that could give two writers (rule D30). Null: no live host has a standby. */
 export function failoverAdvice(state: State, volume: string): string | null {
   const best = bestStandby(state, volume);
   if (!best) return null;
   const standbyHost = hostName(state, best.host);
-  const unsafe = whyFenceFails(state, volume, best.host);
+  const unsafe = whyTwoWriters(state, [volume], best.host);
   if (unsafe !== null) return `${standbyHost} has a standby copy, but ${unsafe}`;
   const command = `\`${failoverCommand(state, volume)}\``;
   const loses = `loses ${lossText(state, volume, best.lostMs)}`;
   if (isFailoverDue(best))
     return `${standbyHost} will take over by itself, but ${best.waits}: wait, or run ${command}; either way that ${loses}`;
-  // One of two hosts is never a majority, so there is no automatic failover.
-  const waits = presentHosts(state).length < 3 ? null : best.waits;
+  const { waits } = best;
   const fault = best.fault && best.fault !== waits ? `; but ${best.fault}` : '';
   const auto = waits === null ? '' : `; the automatic failover is waiting, since ${waits}`;
   return `${command} fails over to the standby copy on ${standbyHost}, and ${loses}${fault}${auto}`;

@@ -22,12 +22,12 @@ import { log, type State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { isOnlyMember } from '../../membership/verdict/view.ts';
 import { ownRun } from '../../model/schedules/runs.ts';
-import type { Service } from '../../model/services/read.ts';
+import { isAtStop, type Service } from '../../model/services/read.ts';
 import { NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
 import { failWork } from './failed.ts';
 import { dropEndedFormer, onContainer } from './observe.ts';
 import { keepNew } from './put-back.ts';
-import { restOfDelayMs } from './restart-policy.ts';
+import { alwaysRestarts, restOfDelayMs } from './restart-policy.ts';
 import { adoptUnclaimed, runsUnknownService } from './sweep.ts';
 import { pull } from './work.ts';
 
@@ -82,6 +82,8 @@ function matchClaim(state: State, entry: ClaimEntry): void {
   const work = known ?? idleWork(entry, name);
   state.local.work.set(id, work);
   const ended = mine.find((c) => c.name === work.container && c.state === 'exited');
+  // This host may have stopped it while it was read-only. That is no failure, and the release of the claim keeps the container.
+  if (ended && isAtStop(service) && alwaysRestarts(service.spec)) return;
   if (ended) onContainer(state, ended);
   // The host had won the slot, but the agent ended before it started a container: do that once its delay is over.
   else if (entry.body.container === null)

@@ -33,6 +33,10 @@ export function mayRestart(
   return MaxAttempts === 0 || attempts < MaxAttempts;
 }
 
+/** True if no end of a container can finish its task, so that it does not matter why it has ended. */
+export const alwaysRestarts = (spec: ServiceSpec): boolean =>
+  mayRestart(restartPolicyOf(spec), 0, Number.POSITIVE_INFINITY);
+
 /** Returns the restarts that count towards `MaxAttempts`. A container that has run for the whole window begins anew at 0. */
 export function attemptsThatCount(
   policy: RestartPolicy | undefined,

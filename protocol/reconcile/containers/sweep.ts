@@ -15,7 +15,7 @@ import type { ClaimId, ObservedContainer } from '../../base/engine.ts';
 import { claimId, slotService, splitClaimId } from '../../base/slot.ts';
 import { emit, type State } from '../../base/state.ts';
 import { ownRun } from '../../model/schedules/runs.ts';
-import { reservationsOf } from '../../model/services/read.ts';
+import { isAtStop, reservationsOf } from '../../model/services/read.ts';
 import { isServiceRow } from '../../model/services/rows.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
@@ -23,6 +23,8 @@ import { isRemovedService } from '../../rows/records/service.ts';
 import { keptContainers, mayKeep } from './kept.ts';
 import { onContainer } from './observe.ts';
 import { stopGraceOf } from './plan.ts';
+import { alwaysRestarts } from './restart-policy.ts';
+import { reasonToStop } from '../../auction/placement/stopping.ts';
 
 /**
  * Writes claims for running containers that have no claim. This comes before any bid, since these containers
@@ -63,19 +65,34 @@ export function sweepContainers(state: State): void {
 
 /**
  * Removes ended containers on a read-only host, which frees space on its disk (rule V19). A container stays while its claim
- * does not tell how it ended. Otherwise a job that has finished would run again.
+ * does not tell how it ended. Otherwise a job that has finished would run again. It also stops the containers of stopped and
+ * removed services, which needs no write.
  */
 export function removeEnded(state: State): void {
   if (!state.local.hasInventory || !state.local.isReady) return;
   const kept = keptContainers(state);
   for (const container of state.local.containers.values()) {
     const { name, claim } = container;
-    if (container.state !== 'exited' || kept.has(name) || isClaimed(state, container)) continue;
+    const isSpent = container.state === 'exited' && !kept.has(name) && !isClaimed(state, container);
+    if (!isSpent && !runsUnwanted(state, container)) continue;
     if (state.local.ending.has(name) || isOfUnknownService(state, container)) continue;
     const graceMs = stopGraceOf(state, container);
     state.local.ending.set(name, { claim, stopAt: state.now, graceMs, asked: true });
-    emit(state, { kind: 'engine', op: { op: 'stop', name, claim, graceMs } });
+    const kill = !isSpent && isFrozen(state, container);
+    const keep = !isSpent && state.services.has(slotService(claim));
+    emit(state, { kind: 'engine', op: { op: 'stop', name, claim, graceMs, ...(keep && { keep }), ...(kill && { kill }) } });
   }
+}
+
+/** A task that can finish runs on while its service is only stopped, since this host could not record that it was cut short. */
+function runsUnwanted(state: State, container: ObservedContainer): boolean {
+  if (container.state !== 'running') return false;
+  const id = slotService(container.claim);
+  const service = state.services.get(id);
+  if (!service) return isRemovedService(state.table, id);
+  if (!isAtStop(service) || !alwaysRestarts(service.spec)) return false;
+  const entry = ownClaim(state, splitClaimId(container.claim));
+  return !entry || reasonToStop(state, service, entry) !== null;
 }
 
 /** Returns true if the stored claim is about this container, or may be: it may have started after the last write. */

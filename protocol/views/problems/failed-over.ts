@@ -10,13 +10,25 @@ import {
 } from '../../model/volumes/failovers.ts';
 import { jobsAfterFailovers } from '../queries/failover.ts';
 import { type Check, shoal } from './finding.ts';
+import type { State } from '../../base/state.ts';
+import type { Taken } from '../../model/volumes/aside.ts';
+import { hostState } from '../../membership/verdict/view.ts';
+import { isOut } from '../../model/volumes/advice.ts';
+import { latestHome } from '../../model/volumes/home-row.ts';
 
 const listed = (names: string[]): string => fewOf([...new Set(names)].sort(), 4);
+
+/** An undo needs the host of the former data. A restore or a move rewrites the row of the home, and an undo would discard that choice. */
+function fitsUndo(state: State, one: Taken): boolean {
+  if (!one.aside || hostState(state, one.aside.host) !== 'alive') return false;
+  return isUndoable(state, one) && latestHome(state.table, one.volume)?.isStandby === true;
+}
 
 export const failedOver: Check<Failover> = (state, { stack, from, takeovers }) => {
   const asides = takeovers.flatMap(({ aside }) => aside?.name ?? []);
   const isBack = asides.length > 0;
-  const canUndo = takeovers.some((one) => one.aside && isUndoable(state, one));
+  const canUndo = takeovers.some((one) => fitsUndo(state, one));
+  const mayReturn = !isBack && takeovers.some(({ fromId }) => !isOut(state, fromId));
   const hosts = listed(takeovers.map(({ to }) => to));
   const volumes = listed(takeovers.map(({ volume }) => volume));
   const where = isBack
@@ -29,7 +41,7 @@ export const failedOver: Check<Failover> = (state, { stack, from, takeovers }) =
   const ways = [
     `\`${shoal('failover', stack, '--keep')}\` accepts the loss`,
     canUndo ? `\`${shoal('failover', stack, '--undo')}\` goes back to the data of ${from}` : [],
-    isBack ? [] : `shoal sets the data of ${from} aside when that host is back`,
+    mayReturn ? `shoal sets the data of ${from} aside when that host is back` : [],
   ];
   return {
     kind: isBack ? 'set-aside' : 'taken-over',

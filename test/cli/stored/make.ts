@@ -175,7 +175,7 @@ async function storeRevocation(ant: Host, eel: Host, catAgent: ChildProcess): Pr
   await endAgent(agent, 'SIGKILL');
   await until('the loss of eel is told', async () => aboutLossOf('eel', receiver.hooked('/hook')).length > 0);
   if (isAtLeast('0.4.0')) shoal(ant, 'alerts', 'mute', 'eel', '--for', '30d');
-  if (isAtLeast('0.5.0')) shoal(ant, 'failover', '--yes', 'till');
+  if (isAtLeast('0.5.0')) shoal(ant, 'failover', '--force', '--yes', 'till');
   await endAgent(catAgent, 'SIGTERM');
   shoal(ant, 'host', 'remove', '--force', 'eel');
   return [admitting, own];

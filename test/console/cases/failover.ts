@@ -42,7 +42,10 @@ export function cases(bed: () => Bed): void {
     await failOverAnd('Keep', /till keeps its present data, without the writes from/);
     expect((await volume()).host).not.toBe(host);
     await bed().shoal('failover', 'till', '--keep', '--delete', '--yes');
-    expect(await bed().shoal('volume', 'ls')).not.toContain('till_rows-aside');
+    // Only the data that the undo has set aside is left.
+    const left = new Set((await bed().shoal('volume', 'ls')).match(/till_rows-aside-[\d-]+/g));
+    expect(left.size).toBe(1);
+    await bed().shoal('volume', 'rm', ...left);
     await bed().shoal('rm', '--stack', 'till');
   });
 }

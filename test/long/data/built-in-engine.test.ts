@@ -109,7 +109,7 @@ it.concurrent('a standby goes from worker to worker, and the former data is set 
   await endAgent(agents.get(primary)!, 'SIGKILL');
   writeFileSync(rowsOf(primary), 'given up');
   await expect
-    .poll(async () => (await on(boss, 'volume', 'use', 'shop_data', standbyHost.name)).code, {
+    .poll(async () => (await on(boss, 'failover', 'shop', '--force', '--yes', '--detach')).code, {
       interval: 500,
     })
     .toBe(0);

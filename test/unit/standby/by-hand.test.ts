@@ -88,13 +88,13 @@ describe('a failover by hand', () => {
   });
 
   it.each([
-    ['a fenced volume', PATIENT, expect.stringContaining('its agent does not answer')],
-    ['no other volume', AUTO, undefined],
-  ])('needs force for %s while only the agent of the primary is down', (_, given, refusal) => {
+    ['a fenced volume', PATIENT],
+    ['a volume without a fence', AUTO],
+  ])('needs force for %s while only the agent of the primary is down', (_, given) => {
     const { mesh, primary, standbyHost } = story(3, given);
     killAgent(primary);
     runFor(mesh, 30_000);
-    expect(refusalOf(mesh, standbyHost, failOver(standbyHost))).toEqual(refusal);
+    expect(refusalOf(mesh, standbyHost, failOver(standbyHost))).toContain('its agent does not answer');
   });
 
   it('needs force while an unhealthy task runs on a live primary', () => {

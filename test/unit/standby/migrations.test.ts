@@ -188,7 +188,7 @@ describe('an undo that loses a migration', () => {
     expect([jobStarts(), reported(primary)]).toEqual([['m_migrate'], ['m_import', 'm_seed']]);
   });
 
-  it('is not repeated by the next failover, whose question to delete names both periods', () => {
+  it('is not repeated by the next failover, whose --delete spares what the undo has set aside', () => {
     const { mesh, primary, standbyHost, jobStarts } = undone();
     cutPower(primary);
     runFor(mesh, 60_000);
@@ -196,7 +196,7 @@ describe('an undo that loses a migration', () => {
     runFor(mesh, 20_000);
     expect([jobStarts(), reported(standbyHost)]).toEqual([[], LOST]);
     const period = expect.stringMatching(/^the writes from .* UTC to .* UTC$/);
-    expect(planKeep(stateOf(standbyHost), 'm')).toMatchObject({ setAsideWrites: [period, period] });
+    expect(planKeep(stateOf(standbyHost), 'm')).toMatchObject({ setAsideWrites: [period], notes: expect.arrayContaining([expect.stringContaining('shoal volume rm')]) });
   });
 
   it('is over after a rollback of the service that awaits the job', () => {

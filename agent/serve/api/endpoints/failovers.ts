@@ -14,6 +14,7 @@ import { orFail } from '../../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
 import type { Answer } from '../../../loop/core.ts';
 import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+import { askStandbys } from '../../../data/standby/ask.ts';
 
 const LOOK_MS = 5_000;
 const wish = { action: z.enum(['start', 'keep', 'undo']).optional(), to: z.string().min(1).optional() };
@@ -30,7 +31,7 @@ export const failovers = {
     const stack = stackIn(request);
     if (action === 'keep') return { data: orFail(read(request, (state) => planKeep(state, stack))) };
     if (action === 'undo') return { data: orFail(read(request, (state) => planUndo(state, stack))).plan };
-    return { data: orFail(read(request, (state) => planFailover(state, stack, to))).plan };
+    return { data: (await planStart(request, to)).plan };
   },
   'POST /failovers/:stack': async (request) => {
     const { action, to, force = false } = readBody(failoverBody, request.body);
@@ -40,13 +41,18 @@ export const failovers = {
   },
 } satisfies Partial<Handlers<Keeping>>;
 
+async function planStart(request: Request<Keeping>, to: string | undefined) {
+  const times = await askStandbys(memberOf(request));
+  return orFail(read(request, (state) => planFailover(state, stackIn(request), to, times)));
+}
+
 /** If this breaks off, the same request fails the remaining volumes over. */
 async function start(
   request: Request<Keeping>,
   to: string | undefined,
   isForced: boolean,
 ): Promise<Answer<FailoverPlan>> {
-  const { plan, steps } = orFail(read(request, (state) => planFailover(state, stackIn(request), to)));
+  const { plan, steps } = await planStart(request, to);
   if (plan.danger !== null && !isForced)
     throw new ApiError('BUSY', `this failover needs --force: ${plan.danger}`);
   const { name: caller, user } = request.caller;

@@ -22,7 +22,6 @@ import type { Asking } from '../../../between/calls/ask-hosts.ts';
 import type { Snapshotting } from '../../../data/mirror/snapshot.ts';
 import { type VolumeRequest, volumeSession } from '../../../data/tar/call-data.ts';
 import type { Arrivals } from '../../../data/volumes/arrivals.ts';
-import { refuseSecondWriter } from '../../../data/volumes/second-writer.ts';
 import { slotsWithVolume, tasksToRestart } from '../../../data/volumes/users.ts';
 import type { ExecOutput, ExecSession } from '../../../drivers/engine/engine.ts';
 import { readBody } from '../../../features/inputs/body.ts';
@@ -30,6 +29,7 @@ import { orFail } from '../../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
 import { command, memberOf, type Request, read } from '../../requests/handler.ts';
 import { beginThere } from '../session.ts';
+import { refuseHandover } from '../../../../protocol/model/volumes/handover.ts';
 
 type Parts = Asking & Snapshotting & { engine: Arrivals };
 
@@ -52,7 +52,7 @@ export async function beginVolumeData(request: Request<Parts>): Promise<ExecSess
   const becomesHome = action === 'write' && !found.isHome;
   if (becomesHome) {
     refuseWorker(memberOf(request));
-    refuseSecondWriter(memberOf(request), volume, found.hostId);
+    orFail(read(request, (state) => refuseHandover(state, volume, found.hostId)));
   }
   const commands =
     before === undefined && after === undefined

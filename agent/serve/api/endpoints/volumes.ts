@@ -26,7 +26,6 @@ import { removeStandbys, standbysToRemove } from '../../../data/standby/remove.t
 import { acceptFolder } from '../../../data/volumes/call-folders.ts';
 import { askVolumes, type FoundVolume, removeVolumeCall } from '../../../data/volumes/call-volumes.ts';
 import { goingBackNotes, refuseRemoval } from '../../../data/volumes/remove.ts';
-import { refuseSecondWriter } from '../../../data/volumes/second-writer.ts';
 import { tasksToFollow } from '../../../data/volumes/users.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
@@ -34,6 +33,7 @@ import { refuseWorker } from '../../../features/inputs/worker.ts';
 import type { Answer } from '../../../loop/core.ts';
 import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
 import { failovers } from './failovers.ts';
+import { handoverWarnings, refuseHandover } from '../../../../protocol/model/volumes/handover.ts';
 
 export type Parts = Keeping & Listing;
 type Reverted = Routes['POST /volumes/:volume/revert']['out'];
@@ -92,13 +92,14 @@ export const volumes = {
     const volume = nameIn(request);
     const host = orFail(read(request, (state) => findHost(state, name)));
     if (read(request, (state) => hasStandby(state, volume, host))) return failOver(request, volume, host);
-    refuseSecondWriter(memberOf(request), volume, host);
+    orFail(read(request, (state) => refuseHandover(state, volume, host, force)));
     const [asked] = await look(memberOf(request), [host], [volume]);
     const isThere = asked !== undefined && 'answer' in asked;
     if (isThere && asked.answer.length === 0 && !read(request, (state) => isFailingOver(state, volume, host)))
       throw new ApiError('NOT_FOUND', `${name} has no volume ${volume}${standbyHostText(request, volume)}`);
     const notes = isThere && asked.answer[0]?.isEmpty ? [`${volume} on ${name} is empty`] : [];
     notes.push(...read(request, (state) => choiceWarning(state, volume, host)));
+    notes.push(...read(request, (state) => handoverWarnings(state, [volume], host)));
     const unfit = read(request, (state) => unfitHostFault(state, volume, host));
     if (unfit && !force)
       throw new ApiError(

@@ -11,12 +11,14 @@ import { tooOldHosts, tooOldNotes } from '../../../membership/verdict/level.ts';
 import { hostName, hostState, knownHosts, liveHosts, sortedNames } from '../../../membership/verdict/view.ts';
 import { isOperator, secretsOf } from '../../../model/objects/readers.ts';
 import { findHost, isFailure } from '../../../model/services/find.ts';
-import { lostHomeNotes } from '../../../model/volumes/advice.ts';
+import { volumesAt, lostHomeNotes } from '../../../model/volumes/advice.ts';
 import { removalOf } from '../../../rows/records/node.ts';
 import { writeAt } from '../../../rows/records/write.ts';
 import { endedFailoverNotes } from '../../../views/risks/failover.ts';
 import { endInviteOf } from '../../invites/records.ts';
-import { freeRemoteVolumes, remoteVolumesAt } from '../volumes/volumes.ts';
+import { remoteVolumesAt } from '../volumes/volumes.ts';
+import { hasUnattendedWriter } from '../../../model/volumes/handover.ts';
+import { writeHome } from '../../../model/volumes/home.ts';
 
 export function removeHosts(
   state: State,
@@ -39,22 +41,26 @@ export function removeHosts(
     ...endedFailoverNotes(state, hosts),
   ];
   for (const host of hosts) notes.push(...removeOne(state, host));
+  // Advice is about the mesh without these hosts, so it comes after all removals.
+  for (const host of hosts) notes.push(...lostHomeNotes(state, host));
   return { removed: names.join(', '), hosts: names, secrets, ...(notes.length > 0 && { notes }) };
 }
 
-/** Returns the notes about the host's volumes. */
+/** Returns the notes about the volumes that the host may still write, and about its invite. */
 function removeOne(state: State, host: HostId): string[] {
   const name = hostName(state, host);
   takeOverFinished(state, host);
-  // A live host may still write its volumes on file servers (rule D7).
-  if (!isLive(state, host)) freeRemoteVolumes(state, host);
-  const notes = [
-    ...lostHomeNotes(state, host),
-    ...remoteVolumesAt(state, host).map(
-      (volume) =>
+  const notes = volumesAt(state, host)
+    .filter((volume) => hasUnattendedWriter(state, volume))
+    .map((volume) => `${name} may still be writing to ${volume}: switch it off before another host takes over`);
+  // A volume on a file server is free only if the host has stopped writing it (rule D7).
+  for (const volume of remoteVolumesAt(state, host)) {
+    if (isLive(state, host) || hasUnattendedWriter(state, volume))
+      notes.push(
         `${name} may still be writing to ${volume}: once it has stopped, \`shoal volume use ${volume} HOST\` fails over to another host`,
-    ),
-  ];
+      );
+    else writeHome(state, volume, null, false);
+  }
   const invite = endInviteOf(state, host);
   if (invite !== null) notes.push(`the invite ${invite}, with which ${name} joined, can no longer be used`);
   revoke(state, host);

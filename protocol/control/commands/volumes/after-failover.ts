@@ -8,7 +8,7 @@ import { hlcWall } from '../../../base/time.ts';
 import { secondText } from '../../../base/words/volume-info.ts';
 import { hostName, hostState } from '../../../membership/verdict/view.ts';
 import { isFailure } from '../../../model/services/find.ts';
-import {
+import { closeFailovers,
   allAside,
   allFailovers,
   isOpenFailover,
@@ -16,12 +16,13 @@ import {
   type Taken,
 } from '../../../model/volumes/aside.ts';
 import { isUndoable, lostWritesText, stackOfFailover } from '../../../model/volumes/failovers.ts';
-import { whyFenceFails } from '../../../model/volumes/fenced.ts';
 import { homeSince, lastFailover } from '../../../model/volumes/home.ts';
 import { dataIn, mismatchWarnings } from '../../../model/volumes/way-back.ts';
 import { lostWorkWarnings } from '../../../views/queries/lost-jobs.ts';
-import { closeFailovers, goBackTo, whyNoWayBack } from './aside.ts';
+import { goBackTo, whyNoWayBack } from './aside.ts';
 import { refuseStack } from './failover.ts';
+import { handoverWarnings, whyTwoWriters } from '../../../model/volumes/handover.ts';
+import { isOut } from '../../../model/volumes/advice.ts';
 
 /** The failovers of volumes from one host count as one if they date its loss within this time. */
 const SAME_LOSS_MS = 60_000;
@@ -53,12 +54,17 @@ export function planKeep(state: State, stack: string): FailoverPlan | Failure {
   const all = failoversOf(state, stack);
   if (all.length === 0) return refuseStack(state, stack, 'has not failed over, so there is nothing to keep');
   const open = all.filter(isOpenFailover);
-  const asides = leftBehind(state, all);
+  // Whoever keeps a later failover has not decided about the writes that an earlier undo has set aside.
+  const undone = all
+    .filter(({ isUndo, aside }) => isUndo && aside?.isGone === false)
+    .filter(({ volume, stamp }) => stamp !== lastFailover(state, volume));
+  const asides = leftBehind(state, all).filter(({ name }) => !undone.some(({ aside }) => aside?.name === name));
   const reached = asides.filter(({ host }) => hostState(state, host) === 'alive');
   const notes = [
-    ...open.flatMap(({ aside, from }) =>
-      aside ? [] : `if ${from} returns, its data is set aside, and you get an alert if it has later writes`,
+    ...open.flatMap(({ aside, from, fromId }) =>
+      aside || isOut(state, fromId) ? [] : `if ${from} returns, its data is set aside, and you get an alert if it has later writes`,
     ),
+    ...undone.map((one) => `an undo has set aside ${lostWritesText([one])}, and only \`shoal volume rm ${one.aside?.name}\` deletes them`),
     ...asides.flatMap((one) =>
       reached.includes(one) ? [] : `${one.name} stays on ${hostName(state, one.host)}, which does not answer`,
     ),
@@ -99,6 +105,8 @@ function formerData(state: State, stack: string): SetAside[] | Failure {
       'NOT_FOUND',
       `${last.from} no longer has its data of ${gone.volume}: \`shoal backups\` shows whether there is a backup`,
     );
+  if (together.some(({ aside, fromId }) => isOut(state, aside?.host ?? fromId)))
+    return failure('NOT_FOUND', `an undo needs the data on ${last.from}, which is no longer in the mesh: --keep accepts the loss`);
   const asides = together.flatMap(({ aside }) => aside ?? []);
   if (asides.length < together.length) {
     const why =
@@ -118,16 +126,16 @@ export function planUndo(state: State, stack: string): { plan: FailoverPlan; asi
   const there = hostName(state, host);
   const names = asides.map(({ of }) => of).sort();
   const since = Math.min(...asides.map(({ takeover = 0 }) => hlcWall(takeover)));
-  const [why] = names.flatMap((volume) => whyFenceFails(state, volume, host) ?? []);
+  const why = whyTwoWriters(state, names, host);
   const loss = `${stack} goes back to its data on ${there}, and loses the writes since ${secondText(since)}, in ${names.join(', ')}`;
   const plan = {
     cost: [loss, ...mismatchWarnings(state, asides), ...lostWorkWarnings(state, asides.map(dataIn))].join(
       '; ',
     ),
-    danger: why === undefined ? null : forcedText(state, why, host),
+    danger: why === null ? null : forcedText(state, why, host),
     volumes: names.map((name) => ({ name, host: there })),
     setAside: [],
-    notes: ['the present data is set aside, and nothing is deleted'],
+    notes: ['the present data is set aside, and nothing is deleted', ...(why === null ? handoverWarnings(state, names, host) : [])],
   };
   return { plan, asides };
 }

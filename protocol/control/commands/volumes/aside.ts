@@ -10,16 +10,7 @@ import type { State } from '../../../base/state.ts';
 import { secondText } from '../../../base/words/volume-info.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
 import { hostName, hostState, hostWord } from '../../../membership/verdict/view.ts';
-import {
-  allAside,
-  asideOf,
-  copyBack,
-  openVolumeFailovers,
-  recordFailover,
-  type SetAside,
-  type Taken,
-} from '../../../model/volumes/aside.ts';
-import { whyFenceFails } from '../../../model/volumes/fenced.ts';
+import { closeFailovers, closeFailoversOf, allAside, asideOf, copyBack, openVolumeFailovers, type SetAside } from '../../../model/volumes/aside.ts';
 import { homeOf, isCreated, isSuperseded } from '../../../model/volumes/home.ts';
 import { isOnEachHost } from '../../../model/volumes/known.ts';
 import { usersOf } from '../../../model/volumes/of-slot.ts';
@@ -29,11 +20,7 @@ import { asideWith, dataIn, mismatchWarnings } from '../../../model/volumes/way-
 import { volumeId } from '../../../rows/records/volume.ts';
 import { writeRow } from '../../../rows/records/write.ts';
 import { lostWorkWarnings } from '../../../views/queries/lost-jobs.ts';
-
-export function closeFailovers(state: State, open: readonly Taken[]): void {
-  for (const { aside, ...one } of open)
-    recordFailover(state, { ...one, isLossAccepted: true, isDataAccepted: aside !== undefined });
-}
+import { handoverWarnings, whyTwoWriters } from '../../../model/volumes/handover.ts';
 
 /** `name`: a volume that has failed over, or the set-aside volume of its former primary. */
 export function acceptFailover(state: State, name: string): { notes: string[] } | Failure {
@@ -97,23 +84,24 @@ export function revertTo(
   if (why !== undefined) return failure('BUSY', why);
   const notes = [
     `the data with the writes since ${secondText(first.at)} is now set aside as a separate volume, which \`shoal volume ls\` shows`,
+    ...new Set(all.flatMap(({ of, host }) => handoverWarnings(state, [of], host))),
     ...mismatchWarnings(state, all),
     ...lostWorkWarnings(state, all.map(dataIn)),
   ];
   const volumes = all.map(({ of }) => of).sort();
-  const refusal = refuseUnfenced(state, all);
+  const refusal = refuseTwoWriters(state, all);
   if (refusal) return refusal;
   const byHost = Map.groupBy(all, ({ host }) => host);
   for (const ofHost of byHost.values()) failOverWith(state, ofHost);
   return { volumes, host: [...byHost.keys()].map((host) => hostName(state, host)).join(' and '), notes };
 }
 
-function refuseUnfenced(state: State, all: readonly SetAside[]): Failure | null {
-  const [unsafe] = all.flatMap(({ of, host }) => whyFenceFails(state, of, host) ?? []);
-  return unsafe === undefined ? null : failure('BUSY', `${unsafe}: try again when it is back`);
+function refuseTwoWriters(state: State, all: readonly SetAside[]): Failure | null {
+  const [unsafe] = all.flatMap(({ of, host }) => whyTwoWriters(state, [of], host) ?? []);
+  return unsafe === undefined ? null : failure('BUSY', `${unsafe}: try again when it is back, or after \`shoal host rm\` if it is gone for good`);
 }
 
-/** Fails over to set-aside volumes of one host, and closes the failovers that they come from. The fence holds here too (rule D31). */
+/** Fails over to set-aside volumes of one host, and closes the earlier failovers. The fence holds here too (rule D31). */
 export function goBackTo(state: State, all: readonly SetAside[], isForced: boolean): Failure | null {
   const { host } = all[0]!;
   if (all.some((one) => one.host !== host))
@@ -121,7 +109,7 @@ export function goBackTo(state: State, all: readonly SetAside[], isForced: boole
       'BUSY',
       `${all.map(({ name }) => name).join(', ')} are on different hosts: move them to one host first`,
     );
-  const refusal = isForced ? null : refuseUnfenced(state, all);
+  const refusal = isForced ? null : refuseTwoWriters(state, all);
   if (!refusal) failOverWith(state, all);
   return refusal;
 }
@@ -129,10 +117,7 @@ export function goBackTo(state: State, all: readonly SetAside[], isForced: boole
 function failOverWith(state: State, all: readonly SetAside[]): void {
   const { host } = all[0]!;
   noteOlderData(state, all.map(dataIn));
-  const undone = openVolumeFailovers(state).filter(({ aside }) =>
-    all.some(({ name }) => name === aside?.name),
-  );
-  closeFailovers(state, undone);
+  closeFailoversOf(state, all.map(({ of }) => of));
   for (const { name: fromAside, of } of all) {
     const from = hostName(state, homeOf(state, of) ?? host);
     // Hosts look at the failovers of those volumes that have such a row.

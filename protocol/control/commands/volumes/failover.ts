@@ -1,9 +1,15 @@
 /** Plans the failover of a stack: which standbys become the data, which paused primaries resume, and what that costs (rules D29, D30). */
 
-import { dangerOf, hasStandby, isWellAtHome, refuseFailover } from '../../../auction/standby/fail-over.ts';
+import {
+  hasStandby,
+  isWellAtHome,
+  refuseFailover,
+  whyForceIsNeeded,
+} from '../../../auction/standby/fail-over.ts';
 import { volumesWithStandby } from '../../../auction/standby/info.ts';
 import { hasLease } from '../../../auction/standby/lease.ts';
 import { setsOf, type VolumeSet } from '../../../auction/standby/sets.ts';
+import { ageOf } from '../../../auction/standby/standby-host.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { FailoverPlan } from '../../../base/contract/failovers.ts';
 import { failure } from '../../../base/failures/errors.ts';
@@ -14,11 +20,18 @@ import { hostName, liveHosts } from '../../../membership/verdict/view.ts';
 import { findHost, isFailure, notFound } from '../../../model/services/find.ts';
 import { failoverNameOf, failoverNameOfService } from '../../../model/volumes/failover-name.ts';
 import { lostRestoreWarnings } from '../../../model/volumes/failovers.ts';
-import { heirsAtHome, isFencedAgainst, seesMajority } from '../../../model/volumes/fenced.ts';
+import { heirsAtHome, seesMajority } from '../../../model/volumes/fenced.ts';
+import { handoverOf } from '../../../model/volumes/handover.ts';
 import { homeOf } from '../../../model/volumes/home.ts';
 import { namesOfVolumes } from '../../../model/volumes/known.ts';
 import { isUsedBy, usersOf } from '../../../model/volumes/of-slot.ts';
-import { bestStandby, lossText, standbysOf } from '../../../model/volumes/standbys.ts';
+import {
+  bestStandby,
+  type KnownStandby,
+  lossText,
+  type StandbyTimes,
+  standbysOf,
+} from '../../../model/volumes/standbys.ts';
 
 /** What happens to one set of volumes. `volume` stands for the set; `isResume`: `host` is its primary, and lifts its fence. */
 interface FailoverStep {
@@ -63,7 +76,7 @@ function stepFor(state: State, set: VolumeSet, wanted?: HostId, chosen?: HostId)
       `no host that answers has a standby copy of ${volume}: wait for ${hostName(state, primary)}, or look for a backup with \`shoal backups\``,
     );
   const refusal = refuseFailover(state, set, volume, host);
-  return refusal ?? { volume, volumes, host, isResume: false, danger: dangerOf(state, set, host) };
+  return refusal ?? { volume, volumes, host, isResume: false, danger: whyForceIsNeeded(state, set, host) };
 }
 
 /** Chooses the sets whose primary is away or paused. Only if there are none, it chooses those whose tasks fail on a live primary. */
@@ -77,7 +90,13 @@ function setsInNeed(state: State, sets: VolumeSet[]): VolumeSet[] {
   return failing.length > 0 ? failing : sets;
 }
 
-function costOf(state: State, stack: string, steps: FailoverStep[]): string {
+/** The row of a current standby has only a limit for its age, so the answer of its host counts, as in `shoal volume ls`. */
+function lossWith(state: State, standby: KnownStandby, takenAt: number | undefined): number {
+  if (takenAt === undefined || !standby.isCurrent || standby.isFinal) return standby.lostMs;
+  return Math.max(1, ageOf(state, { from: standby.from, takenAt }));
+}
+
+function costOf(state: State, stack: string, steps: FailoverStep[], times: StandbyTimes): string {
   const hostsOf = (some: FailoverStep[]) =>
     distinct(some.map(({ host }) => hostName(state, host))).join(' and ');
   const taken = steps.filter(({ isResume }) => !isResume);
@@ -86,7 +105,7 @@ function costOf(state: State, stack: string, steps: FailoverStep[]): string {
     volumes.flatMap((volume) =>
       standbysOf(state, volume)
         .filter((one) => one.host === host)
-        .map((one) => ({ ...one, volume })),
+        .map((one) => ({ ...one, volume, lostMs: lossWith(state, one, times.get(host)?.get(volume)) })),
     ),
   );
   const parts = resumed.length > 0 ? [`${stack} resumes on ${hostsOf(resumed)} without fencing`] : [];
@@ -107,13 +126,9 @@ function notesOf(state: State, stack: string, steps: FailoverStep[]): string[] {
   const taken = steps.filter(({ isResume }) => !isResume);
   if (taken.length === 0) return [];
   const notes = taken.flatMap(({ volume, host, danger }) => {
-    const primary = hostName(state, homeOf(state, volume) ?? host);
     const faults = standbysOf(state, volume).flatMap((one) => (one.host === host && one.fault) || []);
     if (danger !== null || !isPrimaryAway(state, volume)) return faults;
-    const fate = isFencedAgainst(state, volume, host)
-      ? `the failover waits until ${primary} is sure to have stopped writing`
-      : `make sure that ${primary} is off: if it is only disconnected, it keeps writing until it learns of the failover`;
-    return [...faults, fate];
+    return faults.concat(handoverOf(state, volume, host).text ?? []);
   });
   const others = namesOfVolumes(state)
     .filter((volume) => failoverNameOf(state, volume) === stack && !isSetAside(volume))
@@ -134,6 +149,7 @@ export function planFailover(
   state: State,
   stack: string,
   to?: string,
+  times: StandbyTimes = new Map(),
 ): { plan: FailoverPlan; steps: FailoverStep[] } | Failure {
   const wanted = to === undefined ? undefined : findHost(state, to);
   if (isFailure(wanted)) return wanted;
@@ -150,7 +166,7 @@ export function planFailover(
   }
   if (steps.length === 0) return refusals[0]!;
   const plan = {
-    cost: costOf(state, stack, steps),
+    cost: costOf(state, stack, steps, times),
     danger: distinct(steps.flatMap(({ danger }) => danger ?? [])).join('; ') || null,
     volumes: steps.flatMap(({ volumes, host }) =>
       volumes.map((name) => ({ name, host: hostName(state, host) })),

@@ -18,6 +18,7 @@ import { keptInDrain } from '../../../model/volumes/anonymous.ts';
 import { homeOf, isCreated, isSuperseded, writeHome } from '../../../model/volumes/home.ts';
 import { mustInstall } from '../../../model/volumes/volume-failover.ts';
 import { refuseAnonymous } from './volumes.ts';
+import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 
 /** Volumes that move together, since their tasks need all of them. */
 export interface Move {
@@ -106,6 +107,7 @@ export function moveVolumes(
   if (uncopied !== undefined)
     return failure('BUSY', `${uncopied} got its first data during the move: run the command again`);
   const from = hostName(state, state.self);
+  closeFailoversOf(state, volumes);
   for (const name of volumes) {
     writeHome(state, name, to, isCreated(state, name), { movedFrom: state.self });
     happened(state, { kind: 'volume.moved', host: to, from, detail: name, by, caller: state.out.caller });

@@ -15,7 +15,6 @@ import { isFailure } from '../../../model/services/find.ts';
 import { groupSlots } from '../../../model/services/groups.ts';
 import { readService } from '../../../model/services/read.ts';
 import { beginCommand } from '../../../model/services/write.ts';
-import { whySecondWriter } from '../../../model/volumes/fenced.ts';
 import { homeOf, isCreated, writeHome } from '../../../model/volumes/home.ts';
 import { isOnEachHost } from '../../../model/volumes/known.ts';
 import { isLostHome } from '../../../model/volumes/lost.ts';
@@ -25,6 +24,7 @@ import { copyOf } from '../copy-state.ts';
 import { carryOut } from '../execute.ts';
 import { labelHost } from '../hosts/host-settings.ts';
 import { loseVolume } from './restore.ts';
+import { refuseHandover } from '../../../model/volumes/handover.ts';
 
 export interface SavedData {
   name: string;
@@ -122,8 +122,8 @@ function presentOf(state: State, volume: string, { filled, heard }: DataFindings
   if (home !== null) {
     const [isLost, isSeen] = [isLostHost(state, home), heard.includes(home)];
     if (!isLost && (!isSeen || filled[volume]?.includes(home))) return { action: 'keep', host: home, isSeen };
-    const unsafe = whySecondWriter(state, volume, state.self);
-    if (unsafe !== null) return { action: 'refuse', why: unsafe };
+    const unsafe = refuseHandover(state, volume, isLost ? state.self : home);
+    if (unsafe !== null) return { action: 'refuse', why: unsafe.message };
     const advice = failoverAdvice(state, volume);
     if (advice !== null)
       return {

@@ -18,6 +18,7 @@ import { SUCCEEDS_GROUP } from '../../../model/volumes/writers.ts';
 import { NO_CONTAINER, RUN } from '../../../rows/records/claim.ts';
 import { membersOf } from '../../../views/queries/stacks.ts';
 import { applyChange } from '../../change/apply.ts';
+import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 
 export function loseVolume(
   state: State,
@@ -28,8 +29,10 @@ export function loseVolume(
   return null;
 }
 
-export const noteRestored = (state: State, restored: Extract<Command, { command: 'volumeRestored' }>): null =>
-  noteOlderData(state, [restored]);
+export function noteRestored(state: State, restored: Extract<Command, { command: 'volumeRestored' }>): null {
+  closeFailoversOf(state, [restored.volume]);
+  return noteOlderData(state, [restored]);
+}
 
 /** Call this in the batch that creates the services. Otherwise both would start on one volume, as services of one file. */
 export function restoreSuccessions(state: State, succeeds: Readonly<Record<string, string[]>> = {}): void {

@@ -25,6 +25,7 @@ import { isFailingOver } from '../../../model/volumes/volume-failover.ts';
 import { isRemovedHost } from '../../../rows/records/merge.ts';
 import { idsOf } from '../../../rows/records/table.ts';
 import { isVolumeName, volumeOfId } from '../../../rows/records/volume.ts';
+import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 
 type CommandOf<C extends Command['command']> = Extract<Command, { command: C }>;
 
@@ -62,6 +63,7 @@ export function useVolume(
       'UNREACHABLE',
       `${hostName(state, host)} does not answer, and is not known to have ${volume}`,
     );
+  if (homeOf(state, volume) !== host) closeFailoversOf(state, [volume]);
   writeHome(state, volume, host, true);
   if (isShared !== undefined) writeSharing(state, volume, isShared);
   return null;
@@ -100,14 +102,6 @@ export function forgetVolume(
   if (advice !== null) return failure('BUSY', `${volume} does not need to start empty: ${advice}`);
   giveUpCopy(state, volume, host);
   return null;
-}
-
-/**
- * Frees the volumes on file servers whose home was the removed host. The operator has confirmed that it is
- * off, so other hosts may write them (rule D7).
- */
-export function freeRemoteVolumes(state: State, lost: HostId): void {
-  for (const name of remoteVolumesAt(state, lost)) writeHome(state, name, null, false);
 }
 
 /** Lists the volumes on file servers that only this host may write. */

@@ -71,6 +71,19 @@ it('one replica waits for its lost host until an operator says that this host is
   expect(holders(mesh)).toHaveLength(1);
 });
 
+it('the removal of a stalled host does not free the volume that it still writes', () => {
+  const mesh = readyMesh(3);
+  deploy(mesh, hostOf(mesh, 1), using(1));
+  atRest(mesh, 10_000);
+  const stalled = holders(mesh)[0]!;
+  stalled.disk.isFull = true;
+  runFor(mesh, 50_000);
+  const other = mesh.hosts.find((host) => host !== stalled)!;
+  commandOk(mesh, other, { command: 'removeHost', host: stalled.name });
+  runFor(mesh, 10_000);
+  expect(holders(mesh).filter((host) => host !== stalled)).toHaveLength(0);
+});
+
 it('`volume use` also says that the lost host is off, and names the next one', () => {
   const mesh = readyMesh(3);
   deploy(mesh, hostOf(mesh, 1), using(1));
