@@ -23,10 +23,10 @@ const parsePattern = (text: string): RegExp => {
   }
 };
 
-async function print(context: Context, names: string[], options: LogOptions): Promise<void> {
+async function print(context: Context, names: string[], options: LogOptions): Promise<number> {
   const project = names.length === 0 && options.host === undefined ? await projectHere(context.io) : null;
   const meant = project ? [`stack:${project.stack}`] : names;
-  await showLogs(context, meant, { ...defaultsOf('shoal', 'logs'), ...options });
+  return showLogs(context, meant, { ...defaultsOf('shoal', 'logs'), ...options });
 }
 
 export const examples: CommandModule['examples'] = [

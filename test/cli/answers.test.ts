@@ -259,6 +259,15 @@ describe('detailed answers', () => {
     expect(missing.out).toContain('x A: there is no such name (NXDOMAIN)');
   });
 
+  it('of `logs` end with 1 if no task was reached', async () => {
+    agent.answers['GET /services/:service/logs'] = (_, response) => {
+      const remark = { task: 'web.1', host: 'beta', stream: 'shoal', line: 'no log', isFailure: true };
+      response.writeHead(200).end(`${JSON.stringify(remark)}\n`);
+      return WRITTEN;
+    };
+    expect(await ask('logs', 'web')).toMatchObject({ code: 1, out: '' });
+  });
+
   it('of `logs` print standard output and standard error separately', async () => {
     agent.answers['GET /services/:service/logs'] = (_, response) => {
       const line = (stream: string, text: string): string =>

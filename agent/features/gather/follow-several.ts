@@ -4,7 +4,7 @@ import type { HostId } from '../../../protocol/base/identity.ts';
 import { delay } from '../../base/waiting.ts';
 import { followLogs, logOf } from './follow-logs.ts';
 import { inOrder } from './in-order.ts';
-import type { Logging, LogQuery } from './log-reader.ts';
+import type { Logging, LogOutcome, LogQuery } from './log-reader.ts';
 import type { Chosen } from './targets.ts';
 
 const LOOK_MS = 1_000;
@@ -31,10 +31,13 @@ export async function readSeveral(
 ): Promise<void> {
   const query = { ...common, silent: new Set<HostId>() };
   if (!query.follow) {
+    const outcome: LogOutcome = { isReached: false };
     const logs = withoutParts(find() ?? []).map(({ service, slot, hostId }) =>
-      logOf(member, service.id, { ...query, slot, hostId }, signal),
+      logOf(member, service.id, { ...query, slot, hostId, outcome }, signal),
     );
     for await (const line of inOrder(logs)) await write(line);
+    if (outcome.lastFault && !outcome.isReached)
+      await write({ ...outcome.lastFault, line: 'no log could be read: `shoal status` shows what is wrong', isFailure: true });
     return;
   }
   const begun = new Map<string, Promise<void>>();

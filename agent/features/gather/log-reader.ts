@@ -39,6 +39,14 @@ export interface LogQuery {
   sinceMs: number | undefined;
   /** hosts already reported as not answering, shared by all logs that are read together */
   silent: Set<HostId>;
+  outcome?: LogOutcome;
+}
+
+/** Is shared by all logs that are read together. */
+export interface LogOutcome {
+  /** a log has given a line, or was read to its end */
+  isReached: boolean;
+  lastFault?: LogLine;
 }
 
 type Origin = Pick<TaskContainer, 'task' | 'host' | 'hostId'> & { taskId?: string };
@@ -87,17 +95,16 @@ export function logReader(member: Logging, query: LogQuery, signal: AbortSignal)
   /** by container id */
   const read = new Map<string, Progress>();
   const { silent } = query;
+  const outcome: LogOutcome = query.outcome ?? { isReached: false };
   const originOf = ({ task, host, hostId, taskId }: Origin): Pick<LogLine, 'task' | 'host' | 'ids'> => ({
     task,
     host,
     ...(query.withIds && { ids: { host: hostId, task: taskId } }),
   });
-  const say = (source: Origin, line: string): LogLine => ({
-    ...originOf(source),
-    stream: 'shoal',
-    line,
-    at: null,
-  });
+  const say = (source: Origin, line: string): LogLine => {
+    outcome.lastFault = { ...originOf(source), stream: 'shoal', line, at: null };
+    return outcome.lastFault;
+  };
 
   async function* readOn(source: TaskContainer, tail = query.tail): AsyncGenerator<LogLine> {
     const progress = read.get(source.containerId) ?? newProgress();
@@ -112,6 +119,7 @@ export function logReader(member: Logging, query: LogQuery, signal: AbortSignal)
     } catch (error) {
       if (!signal.aborted) yield* tellProblem(source, progress, error);
     } finally {
+      outcome.isReached ||= progress.isWhole || progress.ofStamp > 0;
       progress.isReading = false;
       progress.notBefore = performance.now() + AGAIN_MS;
     }

@@ -1,5 +1,5 @@
 import type { LogLine } from '../../../protocol/base/contract/api.ts';
-import { UsageError } from '../../base/failure.ts';
+import { EXIT, UsageError } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { endOnInterrupt } from '../../base/process/interrupt.ts';
 import type { Context } from '../../connection/context.ts';
@@ -35,11 +35,12 @@ const headOf = (context: Context, { prefix = true, timestamps }: LogOptions, lin
 
 const NOTHING_TO_FOLLOW = '--previous shows exited tasks, which write no new lines: omit --follow';
 
+/** Returns the exit code. */
 export const showLogs = async (
   context: Context,
   names: readonly string[],
   options: LogOptions,
-): Promise<void> => {
+): Promise<number> => {
   const { follow, previous, tail, since, host } = options;
   if (names.length === 0 && host === undefined)
     throw new UsageError('specify a service, a task, a stack or a host to read logs from');
@@ -50,8 +51,11 @@ export const showLogs = async (
   const query = { follow, previous, tail, sinceMs: since, host };
   const service = names.length === 0 ? `host:${host}` : names.join();
   const print = logPrinter(context, (line) => headOf(context, options, line));
+  let hasFailed = false;
   for await (const line of context.logs({ params: { service }, query })) {
     const isMoved = options.isMerged && !context.json && line.stream === 'stderr';
     if (isWanted(line, options)) await print(isMoved ? { ...line, stream: 'stdout' } : line);
+    if (line.isFailure) hasFailed = true;
   }
+  return hasFailed ? EXIT.failed : EXIT.done;
 };

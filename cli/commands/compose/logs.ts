@@ -2,7 +2,7 @@
 
 import { defaultsOf } from '../../actions/defaults.ts';
 import { showLogs } from '../../actions/tasks/logs.ts';
-import { UsageError } from '../../base/failure.ts';
+import { EXIT, UsageError } from '../../base/failure.ts';
 import { createStyle } from '../../base/output/output.ts';
 import { parseMoment } from '../../base/text/moment.ts';
 import type { Context } from '../../connection/context.ts';
@@ -23,13 +23,15 @@ interface Options {
   color?: boolean;
 }
 
-async function print(context: Context, project: Project, named: string[], options: Options): Promise<void> {
+async function print(context: Context, project: Project, named: string[], options: Options): Promise<number> {
   const { index, tail, logPrefix, color, ...same } = options;
   if (index !== undefined && named.length !== 1) throw new UsageError('--index needs exactly one service');
   await project.announce();
   const services = await project.deployed(named);
-  if (services.length === 0)
-    return context.tell('note: there are no logs, since nothing of this is deployed');
+  if (services.length === 0) {
+    context.tell('note: there are no logs, since nothing of this is deployed');
+ return EXIT.done;
+}
   const names = services.map((service) => (index === undefined ? service.name : replicaOf(service, index)));
   const style = color === false ? createStyle(context.io.stdout, { NO_COLOR: '1' }) : context.style;
   const chosen = {
@@ -38,7 +40,7 @@ async function print(context: Context, project: Project, named: string[], option
     tail: tail === 'all' ? undefined : tail,
     prefix: logPrefix,
   };
-  await showLogs({ ...context, style }, names, chosen);
+  return showLogs({ ...context, style }, names, chosen);
 }
 
 export const logs: Subcommand = {

@@ -48,6 +48,8 @@ export interface LogLine {
   line: string;
   /** only for lines of more than 4 million characters: the line goes on in the next piece of this task and stream */
   isPartial?: true;
+  /** only for the last remark of logs that are not followed: reading has failed, and no task was reached */
+  isFailure?: true;
   /** time of writing by the host's clock, ISO in UTC with up to nine decimals */
   at: string | null;
   /** only for readers in the agent that ask for it; remarks about a whole host have no task */
