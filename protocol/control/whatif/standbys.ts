@@ -27,7 +27,7 @@ import { spanText } from '../../rows/trust/certificate.ts';
 const ageText = (ms: Millis): string => (ms < 300_000 ? `${Math.ceil(ms / 1_000)} s` : spanText(ms));
 
 /** Null if no live host would have a standby, or if the host with the data is only drained. */
-export function standbyText(trial: State, slot: Slot, times: StandbyTimes): string | null {
+export function standbyFate(trial: State, slot: Slot, times: StandbyTimes): { text: string; isAuto?: true } | null {
   const volume = volumeToFailOver(trial, slot);
   if (volume === undefined) return null;
   const [home, best] = [homeOf(trial, volume), bestStandby(trial, volume)];
@@ -39,9 +39,9 @@ export function standbyText(trial: State, slot: Slot, times: StandbyTimes): stri
   const set = setOf(trial, volume);
   const { settings } = set;
   const why = best.fault ?? whyNotThere(trial, set, volume, best.host);
-  if (why !== null) return `${copy}, but failover would not be possible: ${why}`;
+  if (why !== null) return { text: `${copy}, but failover would not be possible: ${why}` };
   if (whyTwoWriters(trial, [volume], best.host) !== null)
-    return `${copy}, but \`${failoverCommand(trial, volume)}\` would need --force, since the primary might still be writing`;
+    return { text: `${copy}, but \`${failoverCommand(trial, volume)}\` would need --force, since the primary might still be writing` };
   const isAuto =
     settings?.isAuto &&
     ageMs <= settings.maxAgeMs &&
@@ -49,8 +49,8 @@ export function standbyText(trial: State, slot: Slot, times: StandbyTimes): stri
     (!settings.isFenced || planOf(trial, volume)?.fence?.heirs.includes(best.host)) &&
     2 * liveHosts(trial).length > presentHosts(trial).length;
   return isAuto
-    ? `${copy}, and failover would happen after ${timeWord(Math.max(settings.afterMs, settings.isFenced ? GRANT_MS : 0))}`
-    : `${copy}, and \`${failoverCommand(trial, volume)}\` would fail over to it`;
+    ? { text: `${copy}, and failover would happen after ${timeWord(Math.max(settings.afterMs, settings.isFenced ? GRANT_MS : 0))}`, isAuto: true }
+    : { text: `${copy}, and \`${failoverCommand(trial, volume)}\` would fail over to it` };
 }
 
 /** Says which volumes of the lost hosts would come back from another moment than the rest of their stack, and which tasks would be frozen. */

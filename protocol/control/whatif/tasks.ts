@@ -26,7 +26,7 @@ import { entriesOf } from '../../rows/records/table.ts';
 import { whyNowhere } from '../../views/queries/open-task.ts';
 import { IMAGE_FILTER } from './images.ts';
 import type { Vacancy } from './place.ts';
-import { standbyText } from './standbys.ts';
+import { standbyFate } from './standbys.ts';
 import { NOBODY } from './trial.ts';
 
 export interface Fate extends WhatIfTask {
@@ -68,13 +68,13 @@ export function fateOf(snapshot: State, trial: State, vacancy: Vacancy, times: S
   const { service, view } = vacancy;
   const claim = entriesOf(snapshot.table, 'claim', view.slot).find((one) => isRunning(snapshot, one));
   const ending = endingOf(trial, vacancy, claim);
-  const standby = ending.outcome === 'data' ? standbyText(trial, view.slot, times) : null;
+  const standby = ending.outcome === 'data' ? standbyFate(trial, view.slot, times) : null;
   return fate(
     snapshot,
     service,
     view.slot,
     claim,
-    standby ? { ...ending, why: `${ending.why}; ${standby}` } : ending,
+    standby ? { ...ending, why: `${ending.why}; ${standby.text}`, serves: standby.isAuto ?? false } : ending,
   );
 }
 

@@ -1,8 +1,29 @@
 /** A disk that a host's agent or engine needs, or one with the data of its tasks, is nearly full. */
 import type { HostId } from '../../base/identity.ts';
+import { isFolder } from '../../base/formats/folder.ts';
+import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { volumesAt } from '../../model/volumes/advice.ts';
+import { allAside } from '../../model/volumes/aside.ts';
+import { usersOf } from '../../model/volumes/of-slot.ts';
 import { fullDiskOf } from '../../membership/verdict/full-disk.ts';
 import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts';
 import { type Check, shoal } from './finding.ts';
+
+/** Names the volumes that services use on a host. Null: there are none. */
+export function dataText(state: State, host: HostId): string | null {
+  const used = volumesAt(state, host).filter((volume) => usersOf(state, volume).length > 0);
+  return used.length > 0 ? `${hostName(state, host)} has the data of ${fewOf(used.sort(), 4)}` : null;
+}
+
+/** No prune deletes set-aside volumes, so they pile up. */
+function asideAdvice(state: State, host: HostId): string[] {
+  const [oldest] = allAside(state)
+    .filter((one) => one.host === host && !one.isGone && !isFolder(one.name))
+    .sort((a, b) => a.at - b.at);
+  if (!oldest) return [];
+  return [`if you no longer need its oldest set-aside data, \`${shoal('volume', 'rm', oldest.name)}\` deletes that`];
+}
 
 export const diskFull: Check<HostId> = (state, host) => {
   const disk = fullDiskOf(state, host);
@@ -10,12 +31,17 @@ export const diskFull: Check<HostId> = (state, host) => {
   // `dataDiskFull` names this disk.
   if (hostBody(state, host)?.fullDataDisks?.some((one) => one.isOfVolumes && one.usedMille >= disk.usedMille))
     return null;
+  const ways = [
+    disk.isFull ? 'the host accepts no new tasks' : 'shoal prefers other hosts for new tasks',
+    `\`${shoal('image', 'prune')}\` deletes unused images`,
+    ...asideAdvice(state, host),
+  ];
   return {
     kind: 'disk-full',
     severity: disk.isFull ? 'critical' : 'warning',
     text: `the disk of ${hostName(state, host)} is ${disk.usedMille / 10} % full`,
-    cause: null,
-    done: disk.isFull ? 'the host accepts no new tasks' : 'shoal prefers other hosts for new tasks',
+    cause: dataText(state, host),
+    done: ways.join('; '),
     command: shoal('volume', 'ls', '--size'),
   };
 };
@@ -28,7 +54,7 @@ export const dataDiskFull: Check<HostId> = (state, host) => {
   const causes = [
     ...(first.isOfFiles ? ['it has too many files, and few inodes are left'] : []),
     ...(first.isOfVolumes
-      ? [`\`${shoal('host', 'volumes', name)} SIZE\` grows the file that holds the volumes`]
+      ? [`\`${shoal('host', 'volumes', name)} SIZE\` grows the file that holds the volumes`, ...asideAdvice(state, host)]
       : []),
     ...disks.slice(1).map(({ names, usedMille }) => `the disk of ${names} is ${usedMille / 10} % full`),
   ];

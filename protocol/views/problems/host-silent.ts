@@ -2,6 +2,7 @@
 import type { HostState } from '../../base/contract/hosts.ts';
 import type { HostId } from '../../base/identity.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
+import { dataText } from './disk-full.ts';
 import { type Check, shoal } from './finding.ts';
 
 const UNATTENDED = 'its tasks stay as long as they answer, and other hosts take over the rest';
@@ -20,11 +21,12 @@ export const hostSilent: Check<HostId> = (state, host) => {
   const words = WORDS[hostState(state, host)];
   if (!words) return null;
   const [[cause, done], name] = [words, hostName(state, host)];
+  const data = hostState(state, host) === 'stalled' ? dataText(state, host) : null;
   return {
     kind: 'host-silent',
     severity: 'warning',
     text: `${name} is not responding`,
-    cause,
+    cause: data ? `${cause}; ${data}` : cause,
     done,
     command: shoal('inspect', name),
   };

@@ -9,7 +9,7 @@ import { listProblems } from '../../../protocol/views/problems/index.ts';
 import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
 import { listRisks } from '../../../protocol/views/risks/index.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
-import { deploy, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
+import { commandOk, deploy, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { withStandbys } from '../../../sim/workload/standbys.ts';
 import { readyMesh } from '../mesh/scenario.ts';
 
@@ -25,13 +25,36 @@ const problems = (host: Host) => listProblems(stateOf(host)).filter(({ kind }) =
 const lines = (host: Host): string[] =>
   standbyLines(volumeInfo(stateOf(host), 'data'), () => 'N').map(({ text }) => text);
 
-function whyOf(host: Host, lose: Host[], times?: StandbyTimes): string | null | undefined {
+function caseOf(host: Host, lose: Host[], times?: StandbyTimes) {
   const steps = whatIf(stateOf(host), [{ lose: lose.map(({ id }) => id), drain: [] }], new Map(), times);
   for (;;) {
     const step = steps.next();
-    if (step.done) return step.value.cases[0]?.tasks[0]?.why;
+    if (step.done) return step.value.cases[0];
   }
 }
+
+const whyOf = (...question: Parameters<typeof caseOf>) => caseOf(...question)?.tasks[0]?.why;
+
+it.each([true, false])('calls an outage brief only if a failover ends it by itself: %s', (isAuto) => {
+  const { primary } = story(3, { isAuto, isFenced: isAuto });
+  expect(caseOf(primary, [primary])?.dark).toMatchObject([{ name: 'db', isBrief: isAuto }]);
+});
+
+it('names the data on a full disk, and what can be deleted there', () => {
+  const { mesh, primary, standbyHost } = story(2, {});
+  cutPower(primary);
+  runFor(mesh, 30_000);
+  commandOk(mesh, standbyHost, { command: 'takeOver', volume: 'data', host: standbyHost.id });
+  boot(primary);
+  runFor(mesh, 20_000);
+  const problemOf = (host: Host) => {
+    host.agent?.loop.post({ kind: 'load', cpuMille: 0, memoryMille: 0, disks: [{ usedBytes: 99, freeBytes: 1 }] });
+    runFor(mesh, 3_000);
+    return listProblems(stateOf(host)).find(({ key }) => key === `disk:${host.id}`);
+  };
+  expect(problemOf(standbyHost)?.cause).toMatch(/ of data$/);
+  expect(problemOf(primary)).toMatchObject({ cause: null, done: expect.stringContaining('shoal volume rm data-aside-') });
+});
 
 it('is a problem while the host of the standby is away', () => {
   const { mesh, primary, standbyHost } = story(2);
