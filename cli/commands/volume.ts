@@ -23,6 +23,8 @@ import type { Act, CommandModule } from './command.ts';
 
 /** An engine reads all files of its volumes to measure them, and deletes a large volume file by file. */
 const MEASURE_MS = 120_000;
+const sizeText = (size?: number | null): string => (typeof size === 'number' ? bytes(size) : '');
+
 const copyRows = (volume: VolumeInfo, isMeasured: boolean, { style }: Context): Cell[][] => {
   const service = volume.services.join(', ');
   const lost = { text: 'lost: waiting for `shoal volume restore`', paint: style.bad };
@@ -30,7 +32,7 @@ const copyRows = (volume: VolumeInfo, isMeasured: boolean, { style }: Context): 
   if (volume.copies.length === 0)
     return [[volume.name, volume.host ?? '', service, '', ...(isMeasured ? [''] : []), 'not created yet']];
   return volume.copies.map((copy) => {
-    const size = copy.bytes === null ? '' : bytes(copy.bytes);
+    const size = sizeText(copy.bytes);
     const text = copyText(volume, copy);
     const state = copy.state === 'alive' && !copy.isMissing ? text : { text, paint: style.bad };
     return [volume.name, copy.host, service, since(copy.since), ...(isMeasured ? [size] : []), state];
@@ -39,7 +41,7 @@ const copyRows = (volume: VolumeInfo, isMeasured: boolean, { style }: Context): 
 
 const standbyRows = (volume: VolumeInfo, isMeasured: boolean, { style }: Context): Cell[][] =>
   standbyLines(volume, since).map(({ copy, text, tone }) => [
-    ...[volume.name, copy?.host ?? '', volume.services.join(', '), '', ...(isMeasured ? [''] : [])],
+volume.name, copy?.host ?? '', volume.services.join(', '), '', ...(isMeasured ? [sizeText(copy?.bytes)] : []),
     tone === 'bad' ? { text, paint: style.bad } : text,
   ]);
 

@@ -1,4 +1,5 @@
 /** Volumes of both engines: created once, kept with their content, and never replaced by an empty one (rule D2). */
+import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Engine, VolumeInUse } from '../../agent/drivers/engine/engine.ts';
 import type { EngineEvent } from '../../protocol/base/engine.ts';
@@ -95,5 +96,8 @@ describe.skipIf(without)(`a Docker volume${without ? `: ${without}` : ''}`, () =
     }
     const [measured] = await engine.volumes(['data'], true);
     expect(measured?.bytes).toBeGreaterThan(0);
+    const aside = 'data-aside-20260301-140500';
+    writeFileSync(`${await engine.volumeFolder(aside)}/rows`, Buffer.alloc(100_000, 1));
+    expect((await engine.volumes([aside], true))[0]?.bytes).toBeGreaterThanOrEqual(100_000);
   });
 });

@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { syncFolder } from '../../base/state-file.ts';
+import { folderBytes } from '../../base/system/folder-size.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { freshFolder, useFolder } from '../../drivers/engine/replace-folder.ts';
 import type { Arrivals } from '../volumes/arrivals.ts';
@@ -62,6 +63,12 @@ export async function listMirrors({ engine }: Holding): Promise<ListedMirror[]> 
     const touchedAtMs = store.sessions.has(homeOf(store, volume, purpose)) ? Date.now() : recordedAtMs;
     return { volume, purpose, takenAtMs: newest?.takenAtMs ?? null, note: newest?.note, touchedAtMs };
   });
+}
+
+/** Measures a mirror with its journals. */
+export async function mirrorBytes({ engine }: Holding, volume: string, purpose: Purpose): Promise<number | null> {
+  const store = await findStore(engine);
+  return store ? folderBytes(homeOf(store, volume, purpose)) : null;
 }
 
 /** Holds a whole copy for reading; null if there is none. */

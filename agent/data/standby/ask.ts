@@ -4,10 +4,11 @@ import { standbyOf, volumesWithStandby } from '../../../protocol/auction/standby
 import type { VolumeInfo } from '../../../protocol/base/contract/volume-info.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { isoText, LAST_DATE_MS } from '../../../protocol/base/time.ts';
-import { integer, list, object } from '../../../protocol/base/wire/shape.ts';
+import { flag, integer, list, nullable, object, optional } from '../../../protocol/base/wire/shape.ts';
 import type { StandbyTimes } from '../../../protocol/model/volumes/standbys.ts';
 import { answersOf } from '../../between/calls/ask-hosts.ts';
-import { NOTHING, question } from '../../between/calls/question.ts';
+import { question } from '../../between/calls/question.ts';
+import { mirrorBytes } from '../mirror/copies.ts';
 import { MAX_VOLUMES, volumeName } from '../volumes/call-volumes.ts';
 import { reportHeld } from './held.ts';
 import type { Keeping } from './open.ts';
@@ -16,11 +17,30 @@ const ASK_MS = 2_000;
 
 export const standbysCall = question({
   call: 'standbys',
-  wanted: NOTHING,
+  wanted: object({ isMeasured: optional(flag) }),
   key: 'copies',
-  answer: list(object({ volume: volumeName, takenAt: integer(0, LAST_DATE_MS) }), MAX_VOLUMES),
-  here: (member: Keeping) => reportHeld(member),
+  answer: list(object({ volume: volumeName, takenAt: integer(0, LAST_DATE_MS), bytes: optional(nullable(integer())) }), MAX_VOLUMES),
+  async here(member: Keeping, { isMeasured }: { isMeasured?: boolean | undefined }) {
+    const copies = [];
+    for (const copy of await reportHeld(member))
+      copies.push({ ...copy, bytes: isMeasured ? await mirrorBytes(member, copy.volume, 'standby') : null });
+    return copies;
+  },
 });
+
+/** Adds the sizes of the standbys. A host of 0.5 tells none. */
+export async function withStandbySizes(member: Keeping, volumes: VolumeInfo[], ms: number): Promise<VolumeInfo[]> {
+  const hosts = new Set(volumes.flatMap(({ standby }) => standby?.copies.map(({ hostId }) => hostId) ?? []));
+  const answers = answersOf(await standbysCall.ask(member, [...hosts], ms, { isMeasured: true }));
+  return volumes.map((volume) => {
+    if (!volume.standby) return volume;
+    const copies = volume.standby.copies.map((copy) => {
+      const held = answers.find(({ host }) => host === copy.hostId)?.answer;
+      return { ...copy, bytes: held?.find((one) => one.volume === volume.name)?.bytes ?? null };
+    });
+    return { ...volume, standby: { ...volume.standby, copies } };
+  });
+}
 
 /** Hosts that do not answer are left out. */
 export async function askStandbys(member: Keeping): Promise<StandbyTimes> {
@@ -29,7 +49,7 @@ export async function askStandbys(member: Keeping): Promise<StandbyTimes> {
       (volume) => standbyOf(state, volume)?.copies.map(({ hostId }): HostId => hostId) ?? [],
     ),
   );
-  const answers = answersOf(await standbysCall.ask(member, [...new Set(hosts)], ASK_MS, {}));
+  const answers = answersOf(await standbysCall.ask(member, [...new Set(hosts)], ASK_MS, { isMeasured: false }));
   return new Map(
     answers.map(({ host, answer }) => [host, new Map(answer.map((one) => [one.volume, one.takenAt]))]),
   );

@@ -82,6 +82,8 @@ export interface VolumeInfo {
       takenAt: string | null;
       /** only if its host could not start the tasks: the reason */
       fault?: string;
+      /** only if sizes were asked for; null: its host has not measured it */
+      bytes?: number | null;
     })[];
   };
 }

@@ -8,6 +8,7 @@ import { type Bed, type Machine, play } from './mesh.ts';
 export interface Order {
   route: keyof typeof HANDLERS | keyof typeof OPERATED;
   params?: Record<string, string>;
+  query?: Record<string, string>;
   body?: object;
 }
 
@@ -21,12 +22,12 @@ export interface Asked {
   cancel: (() => void) | null;
 }
 
-export function ask({ life, member, host }: Machine, { route, params = {}, body }: Order): Asked {
+export function ask({ life, member, host }: Machine, { route, params = {}, query, body }: Order): Asked {
   let end: 'done' | 'failed' | null = null;
   const asked: Asked = { end: () => end ?? (life.isDead ? 'lost' : null), said: [], cancel: null };
   const caller = { name: null, right: 'admin' };
   const own = { name: host.name, member, keyFiles: () => null };
-  const request = { host: own, params, body, caller, query: new URLSearchParams() };
+  const request = { host: own, params, body, caller, query: new URLSearchParams(query) };
   async function hear(written: object): Promise<void> {
     const line = written as OperationLine<unknown>;
     if (life.isDead) return;

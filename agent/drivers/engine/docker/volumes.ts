@@ -8,6 +8,7 @@ import { isSetAside } from '../../../../protocol/base/formats/standby.ts';
 import { deviceOf } from '../../../../protocol/model/services/options/mounts.ts';
 import { isVolumeName } from '../../../../protocol/rows/records/volume.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
+import { folderBytes } from '../../../base/system/folder-size.ts';
 import { answers } from '../../../base/system/mounts.ts';
 import { type StoredVolume, VolumeInUse } from '../contract.ts';
 import type { FolderBook } from '../folder-book.ts';
@@ -154,19 +155,24 @@ export async function listVolumes(
   if (paths.length === names.length) return folders;
   const list = async (ms: number, request: { path: string; query?: { type: string } }): Promise<Listed[]> =>
     (field(await connection.call('list volumes', ms, request), 'Volumes') as Listed[] | null) ?? [];
-  // Docker leaves volumes with options out of its sizes.
   const measured = isMeasured
     ? await list(timing.measureMs, { path: '/system/df', query: { type: 'volume' } })
     : [];
   const sizes = new Map(measured.map(({ Name, UsageData }) => [Name, UsageData]));
   const listed = await list(timing.callMs, { path: '/volumes' });
   const wanted = new Set(names);
-  const volumes = listed
+  const found = listed
     .filter(
       ({ Name, Labels }) =>
         wanted.has(Name) || (keys.includes(Labels?.[COMPOSE_KEY] ?? '') && isVolumeName(Name)),
-    )
-    .map((volume) => ({ name: volume.Name, bytes: sizeIn(sizes.get(volume.Name)), ...contentOf(volume) }));
+    );
+  const volumes: StoredVolume[] = [];
+  for (const volume of found) {
+    let bytes = sizeIn(sizes.get(volume.Name));
+    // Docker measures no volume with options, which every set-aside volume has.
+    if (isMeasured && isPlain(volume)) bytes ??= await folderBytes(volume.Mountpoint);
+    volumes.push({ name: volume.Name, bytes, ...contentOf(volume) });
+  }
   return [...volumes, ...folders];
 }
 

@@ -19,7 +19,7 @@ import { ApiError } from '../../../base/api-error.ts';
 import type { Asked } from '../../../between/calls/ask-hosts.ts';
 import { type Listing, withPartialMoves } from '../../../data/move/call-partial.ts';
 import { removeAllPartial, removeNamedPartial } from '../../../data/move/remove-partial.ts';
-import { askStandbys, withTimes } from '../../../data/standby/ask.ts';
+import { askStandbys, withStandbySizes, withTimes } from '../../../data/standby/ask.ts';
 import { failOverByHand } from '../../../data/standby/fail-over.ts';
 import type { Keeping } from '../../../data/standby/open.ts';
 import { removeStandbys, standbysToRemove } from '../../../data/standby/remove.ts';
@@ -192,12 +192,13 @@ export async function asFound(request: Request<Parts>, listed: VolumeInfo[]): Pr
   const names = listed.map(({ name }) => name);
   const [member, isMeasured] = [memberOf(request), request.query.get('sizes') === 'true'];
   const looking = look(member, [...hosts], names, isMeasured);
+  const sized = isMeasured ? await withStandbySizes(member, listed, MEASURE_MS) : listed;
   // Measuring may take minutes, and standbys get new copies meanwhile.
   if (isMeasured) await looking;
   const [asked, times, all] = await Promise.all([
     looking,
     askStandbys(member),
-    withPartialMoves(member, listed),
+    withPartialMoves(member, sized),
   ]);
   const answers = new Map(asked.flatMap((one) => ('answer' in one ? [[one.host, one.answer] as const] : [])));
   const pauseOf = ({ name, hostId }: VolumeInfo) => {

@@ -24,6 +24,7 @@ export interface Container {
   volumes: string[];
   /** an agent has listed it as paused or stopped for a copy */
   held?: FreezeMeans | undefined;
+  isFenced?: boolean;
 }
 
 export interface Dockerd {
@@ -93,7 +94,11 @@ function driverOf(life: Life, dockerd: Dockerd, frozen: ReadonlySet<string>): Dr
         if (!keep) containers.delete(name);
         else if (found.seen.state === 'running') endContainer(found);
       }),
-    fence: async () => undefined,
+    fence: (name, isFrozen) =>
+      ask(life, () => {
+        const found = containers.get(name);
+        if (found) found.isFenced = isFrozen;
+      }),
     list: () => ask(life, () => [...containers.values()].filter(isTask).map(({ seen }) => ({ ...seen }))),
     look: (name) => ask(life, () => containers.get(name)?.seen ?? null),
     traits: async () => ({ runtimes: [], os: 'linux', arch: 'x86_64' }),

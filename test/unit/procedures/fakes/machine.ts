@@ -67,7 +67,7 @@ function fakeTime(): void {
     return late.signal;
   });
   replace(performance, 'now', ({ world }) => world.now);
-  replace(Date, 'now', ({ world }) => TRUE_WALL_MS + world.now);
+  replace(Date, 'now', ({ world }) => Math.floor(TRUE_WALL_MS + world.now));
 }
 
 const short = (path: string): string => `${basename(dirname(path))}/${basename(path)}`;
@@ -109,6 +109,7 @@ function fakeFiles(): void {
 function runTool(life: Life, program: string, args: string[]): Promise<unknown> {
   const [from = '', to = ''] = args.slice(-2);
   if (program === 'sync') return ask(life, () => undefined);
+  if (program === 'du') return ask(life, () => processes.execFileSync(program, args, { encoding: 'utf8' }));
   if (program === 'cp')
     return ask(life, () => fs.cpSync(from, to, { recursive: true }), `copy to ${short(to)}`);
   if (args[1]?.startsWith('rm -rf')) return fs.promises.rm(to, { recursive: true, force: true });
@@ -119,9 +120,10 @@ function runTool(life: Life, program: string, args: string[]): Promise<unknown> 
 
 function fakeTools(): void {
   replace(processes, 'fork', forkMirror);
-  replace(processes, 'execFile', (life, program: string, args: string[], done: (error?: Error) => void) =>
-    runTool(life, program, args).then(() => done(), done),
-  );
+  replace(processes, 'execFile', (life, program: string, args: string[], ...rest: unknown[]) => {
+    const done = rest.at(-1) as (error: Error | null, output?: unknown) => void;
+    return runTool(life, program, args).then((output) => done(null, output), done);
+  });
   replace(processes, 'spawn', (life, program: string, args: string[]) => {
     const child = Object.assign(new EventEmitter(), { stdin: new PassThrough(), stderr: new PassThrough() });
     void runTool(life, program, args).then(() => child.emit('close', 0));

@@ -40,6 +40,7 @@ interface Row {
   volume: VolumeInfo;
   copy?: VolumeCopy;
   standby?: StandbyLine;
+  size?: number | null | undefined;
   isFirst: boolean;
 }
 
@@ -52,9 +53,15 @@ function rowsOf(volume: VolumeInfo, measured: VolumeInfo | undefined): Row[] {
       const found = measured?.copies.find(
         ({ hostId, since }) => hostId === copy.hostId && since === copy.since,
       );
-      return { volume, copy: { ...found, ...copy, bytes: found?.bytes ?? null }, isFirst: at === 0 };
+      return { volume, copy: { ...found, ...copy }, size: found?.bytes, isFirst: at === 0 };
     });
 }
+
+const standbyRowsOf = (volume: VolumeInfo, measured: VolumeInfo | undefined): Row[] =>
+  standbysOf(volume).map((standby) => {
+    const found = measured?.standby?.copies.find(({ hostId }) => hostId === standby.copy?.hostId);
+    return { volume, standby, size: found?.bytes, isFirst: false };
+  });
 
 function CopyState({ volume, copy, standby }: Row) {
   if (standby) return <StandbyState volume={volume} line={standby} />;
@@ -116,8 +123,8 @@ const columnsOf = (
         {
           title: 'Size',
           isNumber: true,
-          cell: ({ copy, standby }: Row) =>
-            copy?.bytes == null ? !standby && <span class="muted">unknown</span> : bytes(copy.bytes),
+          cell: ({ size, standby }: Row) =>
+            size == null ? !standby && <span class="muted">unknown</span> : bytes(size),
         },
       ]
     : []),
@@ -186,7 +193,7 @@ export function Screen({ query }: ScreenProps) {
             .map(asked)
             .flatMap((volume): Row[] => [
               ...rowsOf(volume, measured.get(volume.name)),
-              ...standbysOf(volume).map((standby) => ({ volume, standby, isFirst: false })),
+              ...standbyRowsOf(volume, measured.get(volume.name)),
             ])}
           keyOf={({ volume, copy, standby }) =>
             `${volume.name}/${standby ? `standby/${standby.copy?.hostId}` : copy?.hostId}`
