@@ -41,7 +41,11 @@ const copyRows = (volume: VolumeInfo, isMeasured: boolean, { style }: Context): 
 
 const standbyRows = (volume: VolumeInfo, isMeasured: boolean, { style }: Context): Cell[][] =>
   standbyLines(volume, since).map(({ copy, text, tone }) => [
-volume.name, copy?.host ?? '', volume.services.join(', '), '', ...(isMeasured ? [sizeText(copy?.bytes)] : []),
+    volume.name,
+    copy?.host ?? '',
+    volume.services.join(', '),
+    '',
+    ...(isMeasured ? [sizeText(copy?.bytes)] : []),
     tone === 'bad' ? { text, paint: style.bad } : text,
   ]);
 

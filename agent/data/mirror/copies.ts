@@ -66,7 +66,11 @@ export async function listMirrors({ engine }: Holding): Promise<ListedMirror[]> 
 }
 
 /** Measures a mirror with its journals. */
-export async function mirrorBytes({ engine }: Holding, volume: string, purpose: Purpose): Promise<number | null> {
+export async function mirrorBytes(
+  { engine }: Holding,
+  volume: string,
+  purpose: Purpose,
+): Promise<number | null> {
   const store = await findStore(engine);
   return store ? folderBytes(homeOf(store, volume, purpose)) : null;
 }

@@ -19,7 +19,10 @@ export const standbysCall = question({
   call: 'standbys',
   wanted: object({ isMeasured: optional(flag) }),
   key: 'copies',
-  answer: list(object({ volume: volumeName, takenAt: integer(0, LAST_DATE_MS), bytes: optional(nullable(integer())) }), MAX_VOLUMES),
+  answer: list(
+    object({ volume: volumeName, takenAt: integer(0, LAST_DATE_MS), bytes: optional(nullable(integer())) }),
+    MAX_VOLUMES,
+  ),
   async here(member: Keeping, { isMeasured }: { isMeasured?: boolean | undefined }) {
     const copies = [];
     for (const copy of await reportHeld(member))
@@ -29,7 +32,11 @@ export const standbysCall = question({
 });
 
 /** Adds the sizes of the standbys. A host of 0.5 tells none. */
-export async function withStandbySizes(member: Keeping, volumes: VolumeInfo[], ms: number): Promise<VolumeInfo[]> {
+export async function withStandbySizes(
+  member: Keeping,
+  volumes: VolumeInfo[],
+  ms: number,
+): Promise<VolumeInfo[]> {
   const hosts = new Set(volumes.flatMap(({ standby }) => standby?.copies.map(({ hostId }) => hostId) ?? []));
   const answers = answersOf(await standbysCall.ask(member, [...hosts], ms, { isMeasured: true }));
   return volumes.map((volume) => {
@@ -49,7 +56,9 @@ export async function askStandbys(member: Keeping): Promise<StandbyTimes> {
       (volume) => standbyOf(state, volume)?.copies.map(({ hostId }): HostId => hostId) ?? [],
     ),
   );
-  const answers = answersOf(await standbysCall.ask(member, [...new Set(hosts)], ASK_MS, { isMeasured: false }));
+  const answers = answersOf(
+    await standbysCall.ask(member, [...new Set(hosts)], ASK_MS, { isMeasured: false }),
+  );
   return new Map(
     answers.map(({ host, answer }) => [host, new Map(answer.map((one) => [one.volume, one.takenAt]))]),
   );

@@ -37,7 +37,11 @@ export async function readSeveral(
     );
     for await (const line of inOrder(logs)) await write(line);
     if (outcome.lastFault && !outcome.isReached)
-      await write({ ...outcome.lastFault, line: 'no log could be read: `shoal status` shows what is wrong', isFailure: true });
+      await write({
+        ...outcome.lastFault,
+        line: 'no log could be read: `shoal status` shows what is wrong',
+        isFailure: true,
+      });
     return;
   }
   const begun = new Map<string, Promise<void>>();

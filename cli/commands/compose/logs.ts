@@ -30,8 +30,8 @@ async function print(context: Context, project: Project, named: string[], option
   const services = await project.deployed(named);
   if (services.length === 0) {
     context.tell('note: there are no logs, since nothing of this is deployed');
- return EXIT.done;
-}
+    return EXIT.done;
+  }
   const names = services.map((service) => (index === undefined ? service.name : replicaOf(service, index)));
   const style = color === false ? createStyle(context.io.stdout, { NO_COLOR: '1' }) : context.style;
   const chosen = {

@@ -27,7 +27,11 @@ import { spanText } from '../../rows/trust/certificate.ts';
 const ageText = (ms: Millis): string => (ms < 300_000 ? `${Math.ceil(ms / 1_000)} s` : spanText(ms));
 
 /** Null if no live host would have a standby, or if the host with the data is only drained. */
-export function standbyFate(trial: State, slot: Slot, times: StandbyTimes): { text: string; isAuto?: true } | null {
+export function standbyFate(
+  trial: State,
+  slot: Slot,
+  times: StandbyTimes,
+): { text: string; isAuto?: true } | null {
   const volume = volumeToFailOver(trial, slot);
   if (volume === undefined) return null;
   const [home, best] = [homeOf(trial, volume), bestStandby(trial, volume)];
@@ -41,7 +45,9 @@ export function standbyFate(trial: State, slot: Slot, times: StandbyTimes): { te
   const why = best.fault ?? whyNotThere(trial, set, volume, best.host);
   if (why !== null) return { text: `${copy}, but failover would not be possible: ${why}` };
   if (whyTwoWriters(trial, [volume], best.host) !== null)
-    return { text: `${copy}, but \`${failoverCommand(trial, volume)}\` would need --force, since the primary might still be writing` };
+    return {
+      text: `${copy}, but \`${failoverCommand(trial, volume)}\` would need --force, since the primary might still be writing`,
+    };
   const isAuto =
     settings?.isAuto &&
     ageMs <= settings.maxAgeMs &&
@@ -49,7 +55,10 @@ export function standbyFate(trial: State, slot: Slot, times: StandbyTimes): { te
     (!settings.isFenced || planOf(trial, volume)?.fence?.heirs.includes(best.host)) &&
     2 * liveHosts(trial).length > presentHosts(trial).length;
   return isAuto
-    ? { text: `${copy}, and failover would happen after ${timeWord(Math.max(settings.afterMs, settings.isFenced ? GRANT_MS : 0))}`, isAuto: true }
+    ? {
+        text: `${copy}, and failover would happen after ${timeWord(Math.max(settings.afterMs, settings.isFenced ? GRANT_MS : 0))}`,
+        isAuto: true,
+      }
     : { text: `${copy}, and \`${failoverCommand(trial, volume)}\` would fail over to it` };
 }
 

@@ -1,13 +1,14 @@
 /** A disk that a host's agent or engine needs, or one with the data of its tasks, is nearly full. */
-import type { HostId } from '../../base/identity.ts';
+
 import { isFolder } from '../../base/formats/folder.ts';
+import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
+import { fullDiskOf } from '../../membership/verdict/full-disk.ts';
+import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts';
 import { volumesAt } from '../../model/volumes/advice.ts';
 import { allAside } from '../../model/volumes/aside.ts';
 import { usersOf } from '../../model/volumes/of-slot.ts';
-import { fullDiskOf } from '../../membership/verdict/full-disk.ts';
-import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts';
 import { type Check, shoal } from './finding.ts';
 
 /** Names the volumes that services use on a host. Null: there are none. */
@@ -22,7 +23,9 @@ function asideAdvice(state: State, host: HostId): string[] {
     .filter((one) => one.host === host && !one.isGone && !isFolder(one.name))
     .sort((a, b) => a.at - b.at);
   if (!oldest) return [];
-  return [`if you no longer need its oldest set-aside data, \`${shoal('volume', 'rm', oldest.name)}\` deletes that`];
+  return [
+    `if you no longer need its oldest set-aside data, \`${shoal('volume', 'rm', oldest.name)}\` deletes that`,
+  ];
 }
 
 export const diskFull: Check<HostId> = (state, host) => {
@@ -54,7 +57,10 @@ export const dataDiskFull: Check<HostId> = (state, host) => {
   const causes = [
     ...(first.isOfFiles ? ['it has too many files, and few inodes are left'] : []),
     ...(first.isOfVolumes
-      ? [`\`${shoal('host', 'volumes', name)} SIZE\` grows the file that holds the volumes`, ...asideAdvice(state, host)]
+      ? [
+          `\`${shoal('host', 'volumes', name)} SIZE\` grows the file that holds the volumes`,
+          ...asideAdvice(state, host),
+        ]
       : []),
     ...disks.slice(1).map(({ names, usedMille }) => `the disk of ${names} is ${usedMille / 10} % full`),
   ];

@@ -15,23 +15,41 @@ fakeMachine();
 
 it('measures a standby', async () => {
   const { bed, deploy, homeOf } = await newMesh(2);
-  await deploy('s', [service('s_db', 'v1', ['s_d'], {}, standbyLabels({ s_d: { copies: 1, everyMs: 2_000 } }))]);
+  await deploy('s', [
+    service('s_db', 'v1', ['s_d'], {}, standbyLabels({ s_d: { copies: 1, everyMs: 2_000 } })),
+  ]);
   writeFiles(folderOf(homeOf('s_d').docker, 's_d'), { rows: 'x'.repeat(100_000) });
   await play(bed, 5_000);
-  const [volume] = await carryOut<VolumeInfo[]>(bed, homeOf('s_d'), { route: 'GET /volumes', query: { sizes: 'true' } });
+  const [volume] = await carryOut<VolumeInfo[]>(bed, homeOf('s_d'), {
+    route: 'GET /volumes',
+    query: { sizes: 'true' },
+  });
   expect(volume?.standby?.copies[0]?.bytes).toBeGreaterThanOrEqual(100_000);
 });
 
-it.each([1, 2])('fails to read logs only if no task is reached, though all are silent: %i tasks', async (Replicas) => {
-  const { bed, deploy, state } = await newMesh(2);
-  await deploy('s', [{ ...service('s_web', 'v1', []), Mode: { Replicated: { Replicas } } }]);
-  const [asker, lost] = [...bed.machines.values()].sort((a, b) => a.docker.containers.size - b.docker.containers.size);
-  kill(bed, lost!);
-  const member = { ...asker!.member, engine: { ...asker!.member.engine, logs: async function* () {} } };
-  const chosen = [...state().services.values()].map((one) => ({ service: one, slot: null, hostId: null }));
-  const query = { follow: false, untilEnd: false, previous: false, tail: undefined, sinceMs: undefined };
-  const lines: LogLine[] = [];
-  enter(asker!.life, () => readSeveral(member as never, () => chosen, query, member.closing, async (line) => void lines.push(line)));
-  await play(bed, 10_000);
-  expect(lines.map(({ isFailure }) => isFailure)).toEqual(Replicas === 1 ? [undefined, true] : [undefined]);
-});
+it.each([1, 2])(
+  'fails to read logs only if no task is reached, though all are silent: %i tasks',
+  async (Replicas) => {
+    const { bed, deploy, state } = await newMesh(2);
+    await deploy('s', [{ ...service('s_web', 'v1', []), Mode: { Replicated: { Replicas } } }]);
+    const [asker, lost] = [...bed.machines.values()].sort(
+      (a, b) => a.docker.containers.size - b.docker.containers.size,
+    );
+    kill(bed, lost!);
+    const member = { ...asker!.member, engine: { ...asker!.member.engine, logs: async function* () {} } };
+    const chosen = [...state().services.values()].map((one) => ({ service: one, slot: null, hostId: null }));
+    const query = { follow: false, untilEnd: false, previous: false, tail: undefined, sinceMs: undefined };
+    const lines: LogLine[] = [];
+    enter(asker!.life, () =>
+      readSeveral(
+        member as never,
+        () => chosen,
+        query,
+        member.closing,
+        async (line) => void lines.push(line),
+      ),
+    );
+    await play(bed, 10_000);
+    expect(lines.map(({ isFailure }) => isFailure)).toEqual(Replicas === 1 ? [undefined, true] : [undefined]);
+  },
+);

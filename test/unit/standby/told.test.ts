@@ -48,12 +48,20 @@ it('names the data on a full disk, and what can be deleted there', () => {
   boot(primary);
   runFor(mesh, 20_000);
   const problemOf = (host: Host) => {
-    host.agent?.loop.post({ kind: 'load', cpuMille: 0, memoryMille: 0, disks: [{ usedBytes: 99, freeBytes: 1 }] });
+    host.agent?.loop.post({
+      kind: 'load',
+      cpuMille: 0,
+      memoryMille: 0,
+      disks: [{ usedBytes: 99, freeBytes: 1 }],
+    });
     runFor(mesh, 3_000);
     return listProblems(stateOf(host)).find(({ key }) => key === `disk:${host.id}`);
   };
   expect(problemOf(standbyHost)?.cause).toMatch(/ of data$/);
-  expect(problemOf(primary)).toMatchObject({ cause: null, done: expect.stringContaining('shoal volume rm data-aside-') });
+  expect(problemOf(primary)).toMatchObject({
+    cause: null,
+    done: expect.stringContaining('shoal volume rm data-aside-'),
+  });
 });
 
 it('is a problem while the host of the standby is away', () => {

@@ -161,11 +161,10 @@ export async function listVolumes(
   const sizes = new Map(measured.map(({ Name, UsageData }) => [Name, UsageData]));
   const listed = await list(timing.callMs, { path: '/volumes' });
   const wanted = new Set(names);
-  const found = listed
-    .filter(
-      ({ Name, Labels }) =>
-        wanted.has(Name) || (keys.includes(Labels?.[COMPOSE_KEY] ?? '') && isVolumeName(Name)),
-    );
+  const found = listed.filter(
+    ({ Name, Labels }) =>
+      wanted.has(Name) || (keys.includes(Labels?.[COMPOSE_KEY] ?? '') && isVolumeName(Name)),
+  );
   const volumes: StoredVolume[] = [];
   for (const volume of found) {
     let bytes = sizeIn(sizes.get(volume.Name));

@@ -11,6 +11,7 @@ import { unfitHostFault } from '../../../../protocol/control/commands/volumes/vo
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { findHost, notFound } from '../../../../protocol/model/services/find.ts';
 import { forgetAdvice, isOut } from '../../../../protocol/model/volumes/advice.ts';
+import { handoverWarnings, refuseHandover } from '../../../../protocol/model/volumes/handover.ts';
 import { holdersOf, homeOf } from '../../../../protocol/model/volumes/home.ts';
 import { bestStandby } from '../../../../protocol/model/volumes/standbys.ts';
 import { isFailingOver } from '../../../../protocol/model/volumes/volume-failover.ts';
@@ -33,7 +34,6 @@ import { refuseWorker } from '../../../features/inputs/worker.ts';
 import type { Answer } from '../../../loop/core.ts';
 import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
 import { failovers } from './failovers.ts';
-import { handoverWarnings, refuseHandover } from '../../../../protocol/model/volumes/handover.ts';
 
 export type Parts = Keeping & Listing;
 type Reverted = Routes['POST /volumes/:volume/revert']['out'];
