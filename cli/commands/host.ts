@@ -3,6 +3,7 @@
 import { type Command, Option } from 'commander';
 import { EXIT, UsageError } from '../base/failure.ts';
 import { tree } from '../base/output/output.ts';
+import { ask } from '../connection/confirm.ts';
 import { type Context, show } from '../connection/context.ts';
 import { bandwidthOption } from '../follow/moving.ts';
 import { tellResults } from '../follow/results.ts';
@@ -15,7 +16,6 @@ import { siteOption } from './arguments/site.ts';
 import { type Act, type CommandModule, collect, spelling, subcommand } from './command.ts';
 import * as hosts from './hosts.ts';
 import * as ps from './ps.ts';
-import { ask } from '../connection/confirm.ts';
 
 const inspect = async (context: Context, host: string): Promise<void> => {
   show(context, await context.call('GET /hosts/:host', { params: { host } }), tree);
@@ -45,7 +45,9 @@ interface RemoveOptions {
 /** Asks if the hosts have data that services use. Scripts rely on `host rm`, so only a terminal gets the question. */
 async function mayRemove(context: Context, names: string[]): Promise<boolean> {
   if (!context.io.stdin?.isTTY || context.json) return true;
-  const found = await Promise.all(names.map((host) => context.call('GET /hosts/:host', { params: { host } })));
+  const found = await Promise.all(
+    names.map((host) => context.call('GET /hosts/:host', { params: { host } })),
+  );
   const { data: volumes } = await context.call('GET /volumes', {});
   const used = volumes
     .filter(({ services, isRemote }) => services.length > 0 && !isRemote)
@@ -241,7 +243,5 @@ export const define: CommandModule['define'] = (command, act) => {
     .argument('<hosts...>', 'names or ids of the hosts')
     .option('--force', 'remove the host even if it is still running')
     .option('--yes', 'do not ask before removing a host whose data is in use')
-    .action((names: string[], options: RemoveOptions) =>
-      act((context) => remove(context, names, options)),
-    );
+    .action((names: string[], options: RemoveOptions) => act((context) => remove(context, names, options)));
 };

@@ -6,6 +6,7 @@ import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Refill } from '../../../protocol/control/commands/volumes/refill.ts';
 import { refuseAnonymous } from '../../../protocol/control/commands/volumes/volumes.ts';
 import { findHost } from '../../../protocol/model/services/find.ts';
+import { refuseHandover } from '../../../protocol/model/volumes/handover.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import { lostWorkWarnings } from '../../../protocol/views/queries/lost-jobs.ts';
 import { ApiError } from '../../base/api-error.ts';
@@ -21,7 +22,6 @@ import { choiceBody, formerNote, keptText, lostJobNotes, planData, refuseWorkerH
 import { fillVolume } from './fill.ts';
 import { findVolumeBackup, secondOf } from './find.ts';
 import type { Restoring } from './write.ts';
-import { refuseHandover } from '../../../protocol/model/volumes/handover.ts';
 
 const restoreBody = choiceBody.extend({
   host: z.string().min(1).optional(),

@@ -16,6 +16,7 @@ import { databasesOf } from '../../model/volumes/anonymous.ts';
 import { recordFailover } from '../../model/volumes/aside.ts';
 import { failoverCommand, failoverNameOf } from '../../model/volumes/failover-name.ts';
 import { heirsAtHome, isFencedAgainst } from '../../model/volumes/fenced.ts';
+import { handoverOf, whyTwoWriters, writerOf } from '../../model/volumes/handover.ts';
 import { homeOf, isCreated, lastFailover, writeHome } from '../../model/volumes/home.ts';
 import { isLostHost, lossText, standbysOf } from '../../model/volumes/standbys.ts';
 import { writeFailover } from '../../model/volumes/volume-failover.ts';
@@ -24,7 +25,6 @@ import { isClear } from './lease.ts';
 import { planRepeats } from './repeat-jobs.ts';
 import { isWellOn, setOf, sourceOf, type VolumeSet } from './sets.ts';
 import { mergeSets, setsInSamePause } from './together.ts';
-import { handoverOf, whyTwoWriters, writerOf } from '../../model/volumes/handover.ts';
 
 /** True if `shoal volume use` with this host means its standby. */
 export const hasStandby = (state: State, volume: string, host: HostId): boolean =>

@@ -91,7 +91,13 @@ function restoreCommand(state: State, volume: string, lost: HostId, hostFlag: st
 }
 
 /** Puts a restore before the `other` way out. Shoal cannot know of a tar, so it suggests one only if there is no standby. */
-function withRestore(state: State, volume: string, lost: HostId, other: string | null, hostFlag = ''): string {
+function withRestore(
+  state: State,
+  volume: string,
+  lost: HostId,
+  other: string | null,
+  hostFlag = '',
+): string {
   const command = restoreCommand(state, volume, lost, hostFlag);
   if (command === null && other !== null && bestStandby(state, volume)) return other;
   const restore = command

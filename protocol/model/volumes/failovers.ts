@@ -58,12 +58,16 @@ export function lostRestoreWarnings(
 /** Words the lost writes of these failovers: one span for each gap, the oldest first, rounded outwards to whole seconds. */
 export function lostWritesText(volumeFailovers: readonly Taken[]): string {
   const gaps: { since: number | null; end: number }[] = [];
-  for (const { since, until, aside } of volumeFailovers.toSorted((a, b) => (a.since ?? -1) - (b.since ?? -1))) {
+  for (const { since, until, aside } of volumeFailovers.toSorted(
+    (a, b) => (a.since ?? -1) - (b.since ?? -1),
+  )) {
     const end = Math.max(since ?? 0, aside?.at ?? until ?? 0) + 999;
     const last = gaps.at(-1);
     if (last && (since ?? 0) <= last.end) last.end = Math.max(last.end, end);
     else gaps.push({ since, end });
   }
   const startText = (since: number | null) => (since === null ? 'its last standby copy' : secondText(since));
-  return gaps.map(({ since, end }) => `the writes from ${startText(since)} to ${secondText(end)}`).join(' and ');
+  return gaps
+    .map(({ since, end }) => `the writes from ${startText(since)} to ${secondText(end)}`)
+    .join(' and ');
 }

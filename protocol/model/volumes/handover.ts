@@ -50,9 +50,13 @@ export function handoverOf(state: State, volume: string, next: HostId): Handover
   const primary = homeOf(state, volume) ?? next;
   if (primary === next) return { canWrite: 'no', text: null };
   const name = hostName(state, primary);
-  const yes = (why: string): Handover => ({ canWrite: 'yes', text: `${name} may still be writing, since ${why}` });
+  const yes = (why: string): Handover => ({
+    canWrite: 'yes',
+    text: `${name} may still be writing, since ${why}`,
+  });
   const isFenced = isFencedAgainst(state, volume, next);
-  const isLost = ['failed', 'left'].includes(hostState(state, primary)) || isRemovedHost(state.table, primary);
+  const isLost =
+    ['failed', 'left'].includes(hostState(state, primary)) || isRemovedHost(state.table, primary);
   if (isFenced && !seesMajority(state))
     return yes(`${hostName(state, state.self)} cannot reach a majority of the hosts`);
   if (liveHosts(state).includes(primary))
@@ -61,7 +65,8 @@ export function handoverOf(state: State, volume: string, next: HostId): Handover
     return yes('its agent does not answer or cannot write to its disk, and nothing else pauses its tasks');
   if (isFenced && !heirsAtHome(state, volume).includes(next))
     return yes(`it has not confirmed that it will pause its tasks for ${hostName(state, next)}`);
-  if (isFenced) return { canWrite: 'no', text: `the failover waits until ${name} is sure to have stopped writing` };
+  if (isFenced)
+    return { canWrite: 'no', text: `the failover waits until ${name} is sure to have stopped writing` };
   if (lacksAgent(state, primary)) return { canWrite: 'no', text: null };
   return {
     canWrite: 'unknown',

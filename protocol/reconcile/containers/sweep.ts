@@ -10,6 +10,7 @@ import { itemOf, ownCandidateNow } from '../../auction/placement/candidates.ts';
 import { room } from '../../auction/placement/constraints/room.ts';
 import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
 import { isDesired, unheardHolders, viewSlot } from '../../auction/placement/slots.ts';
+import { reasonToStop } from '../../auction/placement/stopping.ts';
 import { isFrozen } from '../../auction/standby/fence.ts';
 import type { ClaimId, ObservedContainer } from '../../base/engine.ts';
 import { claimId, slotService, splitClaimId } from '../../base/slot.ts';
@@ -24,7 +25,6 @@ import { keptContainers, mayKeep } from './kept.ts';
 import { onContainer } from './observe.ts';
 import { stopGraceOf } from './plan.ts';
 import { alwaysRestarts } from './restart-policy.ts';
-import { reasonToStop } from '../../auction/placement/stopping.ts';
 
 /**
  * Writes claims for running containers that have no claim. This comes before any bid, since these containers
@@ -80,7 +80,10 @@ export function removeEnded(state: State): void {
     state.local.ending.set(name, { claim, stopAt: state.now, graceMs, asked: true });
     const kill = !isSpent && isFrozen(state, container);
     const keep = !isSpent && state.services.has(slotService(claim));
-    emit(state, { kind: 'engine', op: { op: 'stop', name, claim, graceMs, ...(keep && { keep }), ...(kill && { kill }) } });
+    emit(state, {
+      kind: 'engine',
+      op: { op: 'stop', name, claim, graceMs, ...(keep && { keep }), ...(kill && { kill }) },
+    });
   }
 }
 

@@ -1,20 +1,20 @@
 /** The failover of a stack has given up writes, and no person has dealt with that (rules F10, D27). */
 
+import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { hlcWall } from '../../base/time.ts';
+import { hostState } from '../../membership/verdict/view.ts';
+import { isOut } from '../../model/volumes/advice.ts';
+import type { Taken } from '../../model/volumes/aside.ts';
 import {
   type Failover,
   isUndoable,
   lostRestoreWarnings,
   lostWritesText,
 } from '../../model/volumes/failovers.ts';
+import { latestHome } from '../../model/volumes/home-row.ts';
 import { jobsAfterFailovers } from '../queries/failover.ts';
 import { type Check, shoal } from './finding.ts';
-import type { State } from '../../base/state.ts';
-import type { Taken } from '../../model/volumes/aside.ts';
-import { hostState } from '../../membership/verdict/view.ts';
-import { isOut } from '../../model/volumes/advice.ts';
-import { latestHome } from '../../model/volumes/home-row.ts';
 
 const listed = (names: string[]): string => fewOf([...new Set(names)].sort(), 4);
 

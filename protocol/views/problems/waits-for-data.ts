@@ -6,13 +6,13 @@ import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostName, isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import { failoverNameOf } from '../../model/volumes/failover-name.ts';
+import { whyTwoWriters } from '../../model/volumes/handover.ts';
 import { homesElsewhere } from '../../model/volumes/home.ts';
 import { lostVolumesOf } from '../../model/volumes/lost.ts';
 import { bestStandby, isFailoverDue, volumeToFailOver } from '../../model/volumes/standbys.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, severityOf, shoal, taskText } from './finding.ts';
 import { missingTasks } from './late.ts';
-import { whyTwoWriters } from '../../model/volumes/handover.ts';
 
 export const waitsForData: Check<ServiceReport> = (state, report) => {
   const { service, info } = report;
@@ -49,7 +49,8 @@ function adviceOnStandby(state: State, volume: string): Partial<Problem> {
   if (!standby) return {};
   const stack = failoverNameOf(state, volume);
   const failover: Problem['failover'] = { stack, actions: ['start'] };
-  if (whyTwoWriters(state, [volume], standby.host) !== null) return { failover, command: shoal('host', 'ls') };
+  if (whyTwoWriters(state, [volume], standby.host) !== null)
+    return { failover, command: shoal('host', 'ls') };
   if (isFailoverDue(standby))
     return { failover, done: `shoal will fail over to ${hostName(state, standby.host)} by itself` };
   return { failover, command: shoal('failover', stack) };

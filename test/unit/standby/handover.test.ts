@@ -7,11 +7,11 @@ import { planFailover } from '../../../protocol/control/commands/volumes/failove
 import { hostState, noteChanged } from '../../../protocol/membership/verdict/view.ts';
 import type { Taken } from '../../../protocol/model/volumes/aside.ts';
 import { lostWritesText } from '../../../protocol/model/volumes/failovers.ts';
+import { refuseHandover } from '../../../protocol/model/volumes/handover.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
 import { command, commandOk, heal, runFor, runUntilTrue, split, stateOf } from '../../../sim/mesh/mesh.ts';
 import { AUTO, FENCED, problemsAt, story, taskAt, watch } from './story.ts';
-import { refuseHandover } from '../../../protocol/model/volumes/handover.ts';
 
 const failOver = ({ name }: Host): Command => ({ command: 'takeOver', volume: 'data', host: name });
 const alertsAt = (host: Host) => problemsAt(host, 'taken-over', 'set-aside');
@@ -63,7 +63,9 @@ it('the cost of a failover has the age that the standby host has answered', () =
   const state = stateOf(standbyHost);
   state.membership.peers.get(primary.id)!.state = 'stalled';
   noteChanged(state, primary.id);
-  const times = new Map([[standbyHost.id, new Map(['data', 'logs'].map((one) => [one, state.wall - 3_500]))]]);
+  const times = new Map([
+    [standbyHost.id, new Map(['data', 'logs'].map((one) => [one, state.wall - 3_500]))],
+  ]);
   expect(planFailover(state, 'db', undefined, times)).toMatchObject({
     plan: { cost: expect.stringContaining('the last 4 s') },
   });

@@ -196,7 +196,10 @@ describe('an undo that loses a migration', () => {
     runFor(mesh, 20_000);
     expect([jobStarts(), reported(standbyHost)]).toEqual([[], LOST]);
     const period = expect.stringMatching(/^the writes from .* UTC to .* UTC$/);
-    expect(planKeep(stateOf(standbyHost), 'm')).toMatchObject({ setAsideWrites: [period], notes: expect.arrayContaining([expect.stringContaining('shoal volume rm')]) });
+    expect(planKeep(stateOf(standbyHost), 'm')).toMatchObject({
+      setAsideWrites: [period],
+      notes: expect.arrayContaining([expect.stringContaining('shoal volume rm')]),
+    });
   });
 
   it('is over after a rollback of the service that awaits the job', () => {

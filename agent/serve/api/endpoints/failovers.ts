@@ -6,6 +6,7 @@ import { planFailover } from '../../../../protocol/control/commands/volumes/fail
 import { homeOf } from '../../../../protocol/model/volumes/home.ts';
 import { failoverProgress } from '../../../../protocol/views/queries/failover.ts';
 import { ApiError } from '../../../base/api-error.ts';
+import { askStandbys } from '../../../data/standby/ask.ts';
 import { failOverByHand } from '../../../data/standby/fail-over.ts';
 import type { Keeping } from '../../../data/standby/open.ts';
 import { askVolumes } from '../../../data/volumes/call-volumes.ts';
@@ -14,7 +15,6 @@ import { orFail } from '../../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
 import type { Answer } from '../../../loop/core.ts';
 import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
-import { askStandbys } from '../../../data/standby/ask.ts';
 
 const LOOK_MS = 5_000;
 const wish = { action: z.enum(['start', 'keep', 'undo']).optional(), to: z.string().min(1).optional() };

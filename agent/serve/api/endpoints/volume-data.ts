@@ -9,6 +9,7 @@ import type { State } from '../../../../protocol/base/state.ts';
 import { refuseAnonymous } from '../../../../protocol/control/commands/volumes/volumes.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { findHost, notFound } from '../../../../protocol/model/services/find.ts';
+import { refuseHandover } from '../../../../protocol/model/volumes/handover.ts';
 import { filledHome, holdersOf } from '../../../../protocol/model/volumes/home.ts';
 import { isOnEachHost } from '../../../../protocol/model/volumes/known.ts';
 import { lostOn } from '../../../../protocol/model/volumes/lost.ts';
@@ -29,7 +30,6 @@ import { orFail } from '../../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
 import { command, memberOf, type Request, read } from '../../requests/handler.ts';
 import { beginThere } from '../session.ts';
-import { refuseHandover } from '../../../../protocol/model/volumes/handover.ts';
 
 type Parts = Asking & Snapshotting & { engine: Arrivals };
 

@@ -11,14 +11,14 @@ import { tooOldHosts, tooOldNotes } from '../../../membership/verdict/level.ts';
 import { hostName, hostState, knownHosts, liveHosts, sortedNames } from '../../../membership/verdict/view.ts';
 import { isOperator, secretsOf } from '../../../model/objects/readers.ts';
 import { findHost, isFailure } from '../../../model/services/find.ts';
-import { volumesAt, lostHomeNotes } from '../../../model/volumes/advice.ts';
+import { lostHomeNotes, volumesAt } from '../../../model/volumes/advice.ts';
+import { hasUnattendedWriter } from '../../../model/volumes/handover.ts';
+import { writeHome } from '../../../model/volumes/home.ts';
 import { removalOf } from '../../../rows/records/node.ts';
 import { writeAt } from '../../../rows/records/write.ts';
 import { endedFailoverNotes } from '../../../views/risks/failover.ts';
 import { endInviteOf } from '../../invites/records.ts';
 import { remoteVolumesAt } from '../volumes/volumes.ts';
-import { hasUnattendedWriter } from '../../../model/volumes/handover.ts';
-import { writeHome } from '../../../model/volumes/home.ts';
 
 export function removeHosts(
   state: State,
@@ -52,7 +52,9 @@ function removeOne(state: State, host: HostId): string[] {
   takeOverFinished(state, host);
   const notes = volumesAt(state, host)
     .filter((volume) => hasUnattendedWriter(state, volume))
-    .map((volume) => `${name} may still be writing to ${volume}: switch it off before another host takes over`);
+    .map(
+      (volume) => `${name} may still be writing to ${volume}: switch it off before another host takes over`,
+    );
   // A volume on a file server is free only if the host has stopped writing it (rule D7).
   for (const volume of remoteVolumesAt(state, host)) {
     if (isLive(state, host) || hasUnattendedWriter(state, volume))

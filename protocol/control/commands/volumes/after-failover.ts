@@ -8,21 +8,22 @@ import { hlcWall } from '../../../base/time.ts';
 import { secondText } from '../../../base/words/volume-info.ts';
 import { hostName, hostState } from '../../../membership/verdict/view.ts';
 import { isFailure } from '../../../model/services/find.ts';
-import { closeFailovers,
+import { isOut } from '../../../model/volumes/advice.ts';
+import {
   allAside,
   allFailovers,
+  closeFailovers,
   isOpenFailover,
   type SetAside,
   type Taken,
 } from '../../../model/volumes/aside.ts';
 import { isUndoable, lostWritesText, stackOfFailover } from '../../../model/volumes/failovers.ts';
+import { handoverWarnings, whyTwoWriters } from '../../../model/volumes/handover.ts';
 import { homeSince, lastFailover } from '../../../model/volumes/home.ts';
 import { dataIn, mismatchWarnings } from '../../../model/volumes/way-back.ts';
 import { lostWorkWarnings } from '../../../views/queries/lost-jobs.ts';
 import { goBackTo, whyNoWayBack } from './aside.ts';
 import { refuseStack } from './failover.ts';
-import { handoverWarnings, whyTwoWriters } from '../../../model/volumes/handover.ts';
-import { isOut } from '../../../model/volumes/advice.ts';
 
 /** The failovers of volumes from one host count as one if they date its loss within this time. */
 const SAME_LOSS_MS = 60_000;
@@ -58,13 +59,20 @@ export function planKeep(state: State, stack: string): FailoverPlan | Failure {
   const undone = all
     .filter(({ isUndo, aside }) => isUndo && aside?.isGone === false)
     .filter(({ volume, stamp }) => stamp !== lastFailover(state, volume));
-  const asides = leftBehind(state, all).filter(({ name }) => !undone.some(({ aside }) => aside?.name === name));
+  const asides = leftBehind(state, all).filter(
+    ({ name }) => !undone.some(({ aside }) => aside?.name === name),
+  );
   const reached = asides.filter(({ host }) => hostState(state, host) === 'alive');
   const notes = [
     ...open.flatMap(({ aside, from, fromId }) =>
-      aside || isOut(state, fromId) ? [] : `if ${from} returns, its data is set aside, and you get an alert if it has later writes`,
+      aside || isOut(state, fromId)
+        ? []
+        : `if ${from} returns, its data is set aside, and you get an alert if it has later writes`,
     ),
-    ...undone.map((one) => `an undo has set aside ${lostWritesText([one])}, and only \`shoal volume rm ${one.aside?.name}\` deletes them`),
+    ...undone.map(
+      (one) =>
+        `an undo has set aside ${lostWritesText([one])}, and only \`shoal volume rm ${one.aside?.name}\` deletes them`,
+    ),
     ...asides.flatMap((one) =>
       reached.includes(one) ? [] : `${one.name} stays on ${hostName(state, one.host)}, which does not answer`,
     ),
@@ -106,7 +114,10 @@ function formerData(state: State, stack: string): SetAside[] | Failure {
       `${last.from} no longer has its data of ${gone.volume}: \`shoal backups\` shows whether there is a backup`,
     );
   if (together.some(({ aside, fromId }) => isOut(state, aside?.host ?? fromId)))
-    return failure('NOT_FOUND', `an undo needs the data on ${last.from}, which is no longer in the mesh: --keep accepts the loss`);
+    return failure(
+      'NOT_FOUND',
+      `an undo needs the data on ${last.from}, which is no longer in the mesh: --keep accepts the loss`,
+    );
   const asides = together.flatMap(({ aside }) => aside ?? []);
   if (asides.length < together.length) {
     const why =
@@ -135,7 +146,10 @@ export function planUndo(state: State, stack: string): { plan: FailoverPlan; asi
     danger: why === null ? null : forcedText(state, why, host),
     volumes: names.map((name) => ({ name, host: there })),
     setAside: [],
-    notes: ['the present data is set aside, and nothing is deleted', ...(why === null ? handoverWarnings(state, names, host) : [])],
+    notes: [
+      'the present data is set aside, and nothing is deleted',
+      ...(why === null ? handoverWarnings(state, names, host) : []),
+    ],
   };
   return { plan, asides };
 }

@@ -10,7 +10,16 @@ import type { State } from '../../../base/state.ts';
 import { secondText } from '../../../base/words/volume-info.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
 import { hostName, hostState, hostWord } from '../../../membership/verdict/view.ts';
-import { closeFailovers, closeFailoversOf, allAside, asideOf, copyBack, openVolumeFailovers, type SetAside } from '../../../model/volumes/aside.ts';
+import {
+  allAside,
+  asideOf,
+  closeFailovers,
+  closeFailoversOf,
+  copyBack,
+  openVolumeFailovers,
+  type SetAside,
+} from '../../../model/volumes/aside.ts';
+import { handoverWarnings, whyTwoWriters } from '../../../model/volumes/handover.ts';
 import { homeOf, isCreated, isSuperseded } from '../../../model/volumes/home.ts';
 import { isOnEachHost } from '../../../model/volumes/known.ts';
 import { usersOf } from '../../../model/volumes/of-slot.ts';
@@ -20,7 +29,6 @@ import { asideWith, dataIn, mismatchWarnings } from '../../../model/volumes/way-
 import { volumeId } from '../../../rows/records/volume.ts';
 import { writeRow } from '../../../rows/records/write.ts';
 import { lostWorkWarnings } from '../../../views/queries/lost-jobs.ts';
-import { handoverWarnings, whyTwoWriters } from '../../../model/volumes/handover.ts';
 
 /** `name`: a volume that has failed over, or the set-aside volume of its former primary. */
 export function acceptFailover(state: State, name: string): { notes: string[] } | Failure {
@@ -98,7 +106,12 @@ export function revertTo(
 
 function refuseTwoWriters(state: State, all: readonly SetAside[]): Failure | null {
   const [unsafe] = all.flatMap(({ of, host }) => whyTwoWriters(state, [of], host) ?? []);
-  return unsafe === undefined ? null : failure('BUSY', `${unsafe}: try again when it is back, or after \`shoal host rm\` if it is gone for good`);
+  return unsafe === undefined
+    ? null
+    : failure(
+        'BUSY',
+        `${unsafe}: try again when it is back, or after \`shoal host rm\` if it is gone for good`,
+      );
 }
 
 /** Fails over to set-aside volumes of one host, and closes the earlier failovers. The fence holds here too (rule D31). */
@@ -117,7 +130,10 @@ export function goBackTo(state: State, all: readonly SetAside[], isForced: boole
 function failOverWith(state: State, all: readonly SetAside[]): void {
   const { host } = all[0]!;
   noteOlderData(state, all.map(dataIn));
-  closeFailoversOf(state, all.map(({ of }) => of));
+  closeFailoversOf(
+    state,
+    all.map(({ of }) => of),
+  );
   for (const { name: fromAside, of } of all) {
     const from = hostName(state, homeOf(state, of) ?? host);
     // Hosts look at the failovers of those volumes that have such a row.

@@ -15,10 +15,10 @@ import { confirmedSiteOf } from '../../../membership/verdict/sites.ts';
 import { hostName, hostState, liveHosts } from '../../../membership/verdict/view.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { keptInDrain } from '../../../model/volumes/anonymous.ts';
+import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 import { homeOf, isCreated, isSuperseded, writeHome } from '../../../model/volumes/home.ts';
 import { mustInstall } from '../../../model/volumes/volume-failover.ts';
 import { refuseAnonymous } from './volumes.ts';
-import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 
 /** Volumes that move together, since their tasks need all of them. */
 export interface Move {

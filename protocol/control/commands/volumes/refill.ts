@@ -15,6 +15,7 @@ import { isFailure } from '../../../model/services/find.ts';
 import { groupSlots } from '../../../model/services/groups.ts';
 import { readService } from '../../../model/services/read.ts';
 import { beginCommand } from '../../../model/services/write.ts';
+import { refuseHandover } from '../../../model/volumes/handover.ts';
 import { homeOf, isCreated, writeHome } from '../../../model/volumes/home.ts';
 import { isOnEachHost } from '../../../model/volumes/known.ts';
 import { isLostHome } from '../../../model/volumes/lost.ts';
@@ -24,7 +25,6 @@ import { copyOf } from '../copy-state.ts';
 import { carryOut } from '../execute.ts';
 import { labelHost } from '../hosts/host-settings.ts';
 import { loseVolume } from './restore.ts';
-import { refuseHandover } from '../../../model/volumes/handover.ts';
 
 export interface SavedData {
   name: string;

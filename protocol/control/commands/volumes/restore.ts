@@ -11,6 +11,7 @@ import { hostBody } from '../../../membership/verdict/view.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { idOfName, isAtStop, type Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
+import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 import { writeHome, writeSharing } from '../../../model/volumes/home.ts';
 import { lostHome } from '../../../model/volumes/lost.ts';
 import { writeLostWork } from '../../../model/volumes/lost-work.ts';
@@ -18,7 +19,6 @@ import { SUCCEEDS_GROUP } from '../../../model/volumes/writers.ts';
 import { NO_CONTAINER, RUN } from '../../../rows/records/claim.ts';
 import { membersOf } from '../../../views/queries/stacks.ts';
 import { applyChange } from '../../change/apply.ts';
-import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 
 export function loseVolume(
   state: State,

@@ -10,6 +10,7 @@ import type { State } from '../../../base/state.ts';
 import { hostName, hostState } from '../../../membership/verdict/view.ts';
 import { findHost, isFailure, notFound } from '../../../model/services/find.ts';
 import { isOut } from '../../../model/volumes/advice.ts';
+import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 import {
   copiesOf,
   filledHome,
@@ -25,7 +26,6 @@ import { isFailingOver } from '../../../model/volumes/volume-failover.ts';
 import { isRemovedHost } from '../../../rows/records/merge.ts';
 import { idsOf } from '../../../rows/records/table.ts';
 import { isVolumeName, volumeOfId } from '../../../rows/records/volume.ts';
-import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 
 type CommandOf<C extends Command['command']> = Extract<Command, { command: C }>;
 

@@ -126,7 +126,12 @@ it.each(['full', 'hung'])(
     else hang(primary.disk);
     runUntilTrue(mesh, 45_000, () => isSeenAs(mesh, primary, 'stalled'));
     expect(writerNames(mesh)).toEqual([primary.name]);
-    commandOk(mesh, standbyHost, { command: 'takeOver', volume: 'data', host: standbyHost.name, isForced: true });
+    commandOk(mesh, standbyHost, {
+      command: 'takeOver',
+      volume: 'data',
+      host: standbyHost.name,
+      isForced: true,
+    });
     runFor(mesh, 2_000);
     expect(writerNames(mesh)).not.toContain(primary.name);
     expect(watchWriters(mesh, 70_000).at(-1)).toBe(standbyHost.name);
