@@ -44,11 +44,11 @@ function overview(all: readonly BackupInfo[], style: Style): string {
 
 function details(info: BackupInfo, style: Style): string {
   const { volumes, schedule, timezone, keep, backups } = info;
-  const rows = backups.map(({ id, at, dataAt }) => [
+  const rows = backups.map(({ id, at, dataAt, isSuperseded }) => [
     id.slice(0, 8),
     secondOf(at),
     dataAt ? secondOf(dataAt) : '',
-    since(dataAt ?? at),
+    `${since(dataAt ?? at)}${isSuperseded ? ' (superseded)' : ''}`,
   ]);
   const more = info.count - backups.length;
   return [

@@ -163,7 +163,9 @@ type Order =
   /** a restore on this host has put the former files of `of` into this volume */
   | { command: 'volumeAside'; volume: string; of: string; batch?: number | undefined }
   /** a restore has given this volume the data of the moment `since`; 0: not known */
-  | { command: 'volumeRestored'; volume: string; since: number }
+  | { command: 'volumeRestored'; volume: string; since: number; at?: number | undefined }
+  /** the restore of these volumes is complete, so their backups may need a successor */
+  | { command: 'renewBackups'; restored: string[] }
   /** the files of this volume come from tasks with these hostnames */
   | { command: 'nameTasks'; volume: string; hostnames: Hostnames }
   /** all whole standbys on this host's disk, after each change */
@@ -182,8 +184,8 @@ type Order =
   | { command: 'forgetVolume'; volume: string; host?: string | undefined }
   /** no host has this volume of a backup; `hostName`: the host that had it */
   | { command: 'loseVolume'; volume: string; hostName: string; isShared?: boolean }
-  /** drops the waiting releases of a stopped stack, and counts these jobs as finished */
-  | { command: 'settleRestore'; stack: string; jobs: string[] }
+  /** drops the waiting releases of a stopped stack, and counts these jobs as finished at `endedAt` */
+  | { command: 'settleRestore'; stack: string; jobs: string[]; endedAt?: number }
   /** this copy was deleted */
   | { command: 'endVolume'; volume: string; host: HostId }
   /** this host has deleted its copy of a volume */

@@ -6,6 +6,7 @@ import type { BackupAction, BackupResult } from '../../../protocol/control/dutie
 import { hostnamesOf } from '../../../protocol/model/volumes/hostnames.ts';
 import { type Part, partsOf } from '../../../protocol/views/backups/contents.ts';
 import { type BackupPlan, backupPlans, repositoryOf } from '../../../protocol/views/backups/plans.ts';
+import { isNewestSuperseded } from '../../../protocol/views/backups/superseded.ts';
 import { trialOf } from '../../../protocol/views/backups/trial.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { askStep, initCommand, missingRepository } from './ask.ts';
@@ -101,10 +102,11 @@ async function backUp(
   // Deleting locks the repository, so the mesh's last snapshot does it for all its stacks.
   const deletes = isScheduled && (plan.kind === 'mesh' || !plan.isOfMesh);
   const keep = deletes ? plan.settings.keep : undefined;
+  const supersedes = read((state) => isNewestSuperseded(state, plan));
   const result = await askStep(
     member,
     first,
-    { ...common, ...definition, step: 'finish', volumes, keep },
+    { ...common, ...definition, step: 'finish', volumes, keep, supersedes },
     signal,
   );
   return {

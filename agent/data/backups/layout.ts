@@ -9,6 +9,7 @@ import { type ResticHost, type ResticOptions, runRestic } from './restic.ts';
 
 export const MANIFEST_PATH = '/backup/manifest.json';
 export const MANIFEST_TAG = 'manifest';
+export const SUPERSEDES_TAG = 'supersedes';
 
 export const pathOf = (volume: string): string =>
   isFolder(volume) ? `/folders${volume}` : `/volumes/${volume}`;
@@ -56,6 +57,8 @@ export interface Snapshot extends Run {
   isManifest: boolean;
   /** for a manifest: the moment of its newest data, unless an older version has made it */
   dataAt?: number | undefined;
+  /** for a manifest: a person had gone back from the data of the backup before it */
+  supersedes?: boolean | undefined;
 }
 
 export const dataAtOf = ({ at, volumes }: Pick<Manifest, 'at' | 'volumes'>): number =>
@@ -95,6 +98,7 @@ export async function listSnapshots(
         dataAt,
         mesh,
         isManifest: tags?.includes(MANIFEST_TAG) === true,
+        supersedes: tags?.includes(SUPERSEDES_TAG),
       };
     })
     .sort((a, b) => a.at - b.at);

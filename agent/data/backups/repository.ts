@@ -6,6 +6,7 @@ import type { BackupResult } from '../../../protocol/control/duties/types/backup
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { fetchImage } from '../../features/images/fetch.ts';
 import { placesTaken } from './ahead.ts';
+import { withoutDisplaced } from './displaced.ts';
 import { LOCKED, NO_REPOSITORY, ResticFailed } from './failure.ts';
 import {
   dataAtOf,
@@ -14,6 +15,7 @@ import {
   MANIFEST_TAG,
   type Manifest,
   type Snapshot,
+  SUPERSEDES_TAG,
 } from './layout.ts';
 import type { BackingUp, StepOf, StepOptions } from './request.ts';
 import { runRestic, stopRestic } from './restic.ts';
@@ -79,7 +81,7 @@ export async function finishBackup(
   request: StepOf<'finish'>,
   options: StepOptions,
 ): Promise<Omit<BackupResult, 'pauseMs'>> {
-  const { repository, run, volumes, stack, mesh } = request;
+  const { repository, run, volumes, stack, mesh, supersedes } = request;
   const images: Awaited<ReturnType<typeof saveImage>>[] = [];
   for (const image of request.images) images.push(await saveImage(member, request, image, options));
   const found = await listFor(member, request, options);
@@ -103,16 +105,13 @@ export async function finishBackup(
   };
   const files = { [MANIFEST_PATH]: JSON.stringify(manifest) };
   const dataAt = dataAtOf(manifest);
-  const last = await makeSnapshot(
-    member,
-    request,
-    [`--tag=${MANIFEST_TAG}`, `--tag=data=${dataAt}`, MANIFEST_PATH],
-    {
-      ...options,
-      files,
-    },
-  );
-  const all = [...found, { ...run, id: last.snapshot, dataAt, paths: [MANIFEST_PATH], isManifest: true }];
+  const tags = [MANIFEST_TAG, `data=${dataAt}`, ...(supersedes ? [SUPERSEDES_TAG] : [])];
+  const args = [...tags.map((tag) => `--tag=${tag}`), MANIFEST_PATH];
+  const last = await makeSnapshot(member, request, args, { ...options, files });
+  const all = [
+    ...found,
+    { ...run, id: last.snapshot, dataAt, supersedes, paths: [MANIFEST_PATH], isManifest: true },
+  ];
   const { gone, warning } = await deleteOld(member, request, all, options);
   const ofStacks = all.filter(({ id, name, isManifest }) => isManifest && name !== run.name && gone.has(id));
   const manifests = all
@@ -178,7 +177,8 @@ async function deleteOld(
       const groups: { remove: { id: string }[] | null }[] = JSON.parse(
         await restic('forget', '--json', '--dry-run', '--no-lock', ...filter, ...rules),
       );
-      const old = new Set(groups.flatMap(({ remove }) => remove ?? []).map(({ id }) => id));
+      const chosen = groups.flatMap(({ remove }) => remove ?? []).map(({ id }) => id);
+      const old = withoutDisplaced(all, chosen);
       // restic only chooses. With a clock that was set back, it would delete the new backup.
       const isSpared = (at: number): boolean => !keep.last && !keep.hourly && run.at - at < DAY_MS;
       await forget(own.filter(({ id, at }) => old.has(id) && !isSpared(at)).map(({ id }) => id));

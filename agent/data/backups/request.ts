@@ -71,6 +71,7 @@ export const stepBody = z.discriminatedUnion('step', [
     stack: z.unknown(),
     mesh: z.unknown().optional(),
     keep: keepBody.optional(),
+    supersedes: z.boolean().optional(),
     /** the stacks to which `keep` applies too */
     stacks: z.array(z.string()).optional(),
   }),

@@ -61,6 +61,11 @@ export function readDefinition(manifest: Manifest): Definition {
   return { stack: manifest.name, stored: { ...rest, volumes }, saved, isEncrypted, expires };
 }
 
+export function withSpecs(definition: Definition, change: (spec: ServiceSpec) => ServiceSpec): Definition {
+  const services = definition.stored.services.map((one) => ({ ...one, spec: change(one.spec) }));
+  return { ...definition, stored: { ...definition.stored, services } };
+}
+
 /** Leaves out the services that a deploy has removed, since they are not lost. A renamed one would run beside its successor. */
 export function withoutPruned(state: State, definition: Definition): Definition {
   const { stack, stored } = definition;

@@ -3,6 +3,7 @@
 import type { Repository } from '../../../protocol/base/contract/backups.ts';
 import { unknownOutcome } from '../../../protocol/base/formats/backups.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
+import { usersOf } from '../../../protocol/model/volumes/of-slot.ts';
 import { ApiError, Unsure } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { type Report, withOutcome } from '../../between/operations/operation.ts';
@@ -43,7 +44,9 @@ export async function fillVolume(
     },
   );
   await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
-  await commandAt(member, { command: 'volumeRestored', volume, since: saved.takenAt });
+  // A new volume beside the original, as that of a clone, has no past to record.
+  if (volume === saved.name || mayReplace || member.loop.read((state) => usersOf(state, volume).length > 0))
+    await commandAt(member, { command: 'volumeRestored', volume, since: saved.takenAt, at: written?.at });
   await noteMoment(member, volume, Math.floor(saved.takenAt));
   return written?.note ? [written.note] : [];
 }
@@ -65,7 +68,11 @@ async function writeAt(member: Restoring, host: HostId, body: Wanted, report: Re
   const failure = (on: string, error: unknown) =>
     new ApiError('NOT_RUNNING', `cannot restore ${name} on ${on}: ${firstLineOf(error)}`);
   const step = { call: 'readBackup', body, here: writeFromBackup(member, body, signal), failure };
-  return stepAt<{ note?: string; isKept?: boolean } | undefined>(member, host, step, report, signal).finally(
-    () => report({ progress: [] }),
-  );
+  return stepAt<{ note?: string; at?: number; isKept?: boolean } | undefined>(
+    member,
+    host,
+    step,
+    report,
+    signal,
+  ).finally(() => report({ progress: [] }));
 }

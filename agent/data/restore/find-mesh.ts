@@ -98,13 +98,14 @@ export async function findMesh(
     const chosen = await choose(
       member,
       own.map((one) => ({ ...one, repository })),
-      { atMs },
+      { atMs, from },
       cancelled,
     );
     if (!chosen)
       return void found.notes.push(
         `${repository.to} has no backup of the ${kind} ${name} from that mesh and time`,
       );
+    found.notes.push(...chosen.notes.map((note) => `${name}: ${note}`));
     const backup = { repository, isOfMesh: hasMesh(list), manifest: chosen.manifest };
     if (kind === 'stack') found.stacks.push({ ...backup, definition: readDefinition(chosen.manifest) });
     else found.volumes.push(backup);

@@ -3,7 +3,9 @@
 import type { Repository } from '../../../protocol/base/contract/backups.ts';
 import type { BackupChoice } from '../../../protocol/base/contract/recover.ts';
 import type { State } from '../../../protocol/base/state.ts';
+import { whyHeld } from '../../../protocol/model/objects/mesh-backup.ts';
 import { isOfSource, usersOf } from '../../../protocol/model/volumes/of-slot.ts';
+import { isDiscarded, returnsOf } from '../../../protocol/model/volumes/returns.ts';
 import {
   type BackupPlan,
   backupPlans,
@@ -49,23 +51,38 @@ export function refuseUnknownOrder(all: readonly Pick<Snapshot, 'at'>[], now: nu
 
 /**
  * Reads the newest of these backups whose data is of `atMs` or before, or whose start is that very second (rule G9). Only the manifest
- * has the moment of each volume. `of`: the volumes that count.
+ * has the moment of each volume. `of`: the volumes that count. Without a time, a superseded backup is the last choice (rule G12).
  */
 export async function choose<One extends Snapshot & { repository: Repository }>(
   member: Restoring,
   all: readonly One[],
-  { atMs = Number.POSITIVE_INFINITY, of }: { atMs?: number | undefined; of?: string },
+  { atMs = Number.POSITIVE_INFINITY, from, of }: BackupChoice & { of?: string },
   signal: AbortSignal,
-): Promise<(One & { manifest: Manifest }) | null> {
+): Promise<(One & { manifest: Manifest; notes: string[] }) | null> {
   if (!Number.isFinite(atMs)) refuseUnknownOrder(all, Date.now());
+  let skipped: (One & { manifest: Manifest }) | undefined;
   for (const one of all.filter(({ at, dataAt = at }) => floored(Math.min(at, dataAt)) <= atMs).reverse()) {
     const manifest = await readManifest(member, one.repository, one.id, signal);
     const volumes = manifest.volumes.filter(({ name }) => name === (of ?? name));
-    if (floored(one.at) === atMs || floored(dataAtOf({ at: one.at, volumes })) <= atMs)
-      return { ...one, manifest };
+    if (floored(one.at) !== atMs && floored(dataAtOf({ at: one.at, volumes })) > atMs) continue;
+    // Whoever names the repository of another mesh, or is still taking it over, wants the newest data of that mesh.
+    const isHeld = member.loop.read((state) => whyHeld(state, one.repository.to)) !== null;
+    const isForeign = (from !== undefined || isHeld) && one.mesh !== member.identity.mesh;
+    if (isForeign || !hasDiscarded(member, volumes))
+      return { ...one, manifest, notes: skipped ? [skippedNote(skipped)] : [] };
+    skipped ??= { ...one, manifest };
+    if (Number.isFinite(atMs)) break;
   }
-  return null;
+  return skipped ? { ...skipped, notes: [SUPERSEDED] } : null;
 }
+
+const hasDiscarded = ({ loop }: Restoring, volumes: readonly SavedVolume[]): boolean =>
+  loop.read((state) => volumes.some(({ name, takenAt }) => isDiscarded(returnsOf(state, name), takenAt)));
+
+const SUPERSEDED = 'this backup is superseded: it has data that an earlier restore, undo or revert replaced';
+
+const skippedNote = ({ at }: Snapshot): string =>
+  `a newer backup is skipped, since a restore, undo or revert replaced its data: --at ${secondOf(at)} chooses it`;
 
 /** Returns at least one repository, and each address once. */
 function ownRepositories(
@@ -128,7 +145,7 @@ export async function findStackBackup(
   stack: string,
   { from, atMs }: BackupChoice,
   signal: AbortSignal,
-): Promise<FoundBackup & { foreign: Snapshot | undefined }> {
+): Promise<FoundBackup & { foreign: Snapshot | undefined; notes: string[] }> {
   const subject = `the stack ${stack}`;
   const isOwn = ({ kind, name }: Snapshot | BackupPlan): boolean => kind === 'stack' && name === stack;
   const repository = from ?? ownRepositories(member, subject, isOwn)[0]!;
@@ -137,12 +154,12 @@ export async function findStackBackup(
   const chosen = await choose(
     member,
     own.map((one) => ({ ...one, repository })),
-    { atMs },
+    { atMs, from },
     signal,
   );
   if (!chosen) throw noBackup(subject, repository.to, all, own);
   const foreign = own.findLast(({ mesh, at }) => mesh !== chosen.mesh && at <= chosen.at);
-  return { repository, isOfMesh: hasMesh(all), foreign, manifest: chosen.manifest };
+  return { repository, isOfMesh: hasMesh(all), foreign, manifest: chosen.manifest, notes: chosen.notes };
 }
 
 /** Lists the backups that other meshes have made of a stack or volume in its repository, the oldest first. */
@@ -175,7 +192,7 @@ export async function findVolumeBackup(
   volume: string,
   { from, atMs }: BackupChoice,
   signal: AbortSignal,
-): Promise<FoundBackup & { saved: SavedVolume; unread: string[] }> {
+): Promise<FoundBackup & { saved: SavedVolume; unread: string[]; notes: string[] }> {
   const covers = (plan: BackupPlan, state: State): boolean =>
     plan.settings.volume === undefined
       ? servicesOfPlan(state, plan).some((service) => usersOf(state, volume).includes(service))
@@ -194,7 +211,7 @@ export async function findVolumeBackup(
       holding(all, volume).map((one) => ({ ...one, repository, isOfMesh: hasMesh(all) })),
     )
     .sort((a, b) => a.at - b.at);
-  const chosen = await choose(member, own, { atMs, of: volume }, signal);
+  const chosen = await choose(member, own, { atMs, from, of: volume }, signal);
   const addresses = repositories.map(({ to }) => to).join(' with ');
   if (!chosen)
     throw (
@@ -206,12 +223,12 @@ export async function findVolumeBackup(
         own,
       )
     );
-  const { repository, isOfMesh, id, manifest } = chosen;
+  const { repository, isOfMesh, id, manifest, notes } = chosen;
   const saved = manifest.volumes.find(({ name }) => name === volume);
   if (!saved)
     throw new ApiError(
       'NOT_FOUND',
       `the backup ${id.slice(0, 8)} does not contain ${volume}: choose an earlier time`,
     );
-  return { repository, isOfMesh, manifest, saved, unread: failures.map(firstLineOf) };
+  return { repository, isOfMesh, manifest, saved, notes, unread: failures.map(firstLineOf) };
 }

@@ -5,10 +5,9 @@ import type { StackItem } from '../../../protocol/base/contract/recover.ts';
 import type { Wanted } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { isFolder } from '../../../protocol/base/formats/folder.ts';
-import { BACKUP_LABEL, STOPPED_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { STOPPED_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { STOP } from '../../../protocol/base/formats/stop.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { withAccessRuleOf, withExposed } from '../../../protocol/control/change/labels.ts';
 import { runsOnce } from '../../../protocol/control/commands/services/stack-rollback.ts';
 import { isAtStop, isGlobal, type Service } from '../../../protocol/model/services/read.ts';
 import { withLabels } from '../../../protocol/model/services/write.ts';
@@ -19,8 +18,9 @@ import { withOutcome } from '../../between/operations/operation.ts';
 import { commandAt } from '../../loop/core.ts';
 import { declares, writes } from '../mesh-backup/volumes.ts';
 import { offersRename, offersRevert } from '../tar/former.ts';
-import type { Definition } from './definition.ts';
+import { type Definition, withSpecs } from './definition.ts';
 import { secondOf } from './find.ts';
+import { withPresentProtection } from './protection.ts';
 import { replaceRelease } from './release.ts';
 import {
   planSteps,
@@ -40,20 +40,13 @@ function jobsOf(state: State, stack: string): Service[] {
   return members.filter((one) => runsOnce(state, one, members));
 }
 
-function withSpecs(definition: Definition, change: (spec: ServiceSpec) => ServiceSpec): Definition {
-  const services = definition.stored.services.map((one) => ({ ...one, spec: change(one.spec) }));
-  return { ...definition, stored: { ...definition.stored, services } };
-}
-
-/** Added domains, access rules and backup settings are no part of a release. A global job stays whole, since no host can finish it for another. */
-function withPresentSettings(state: State, stack: string, saved: ServiceSpec): ServiceSpec {
-  const held = membersOf(state, stack).find(({ name }) => name === saved.Name);
-  if (!held) return saved;
-  const spec = isGlobal(held.spec) && jobsOf(state, stack).includes(held) ? held.spec : saved;
-  return withLabels(withAccessRuleOf(held.spec, withExposed(held.spec, spec)), {
-    [BACKUP_LABEL]: held.spec.Labels?.[BACKUP_LABEL],
-    [STOPPED_LABEL]: saved.Labels?.[STOPPED_LABEL],
-  });
+/** A global job stays whole, since no host can finish it for another. */
+function specToRestore(state: State, { stack, stored }: Definition, saved: ServiceSpec): ServiceSpec {
+  const job = jobsOf(state, stack).find(({ name, spec }) => name === saved.Name && isGlobal(spec));
+  if (job) return withLabels(job.spec, { [STOPPED_LABEL]: saved.Labels?.[STOPPED_LABEL] });
+  const present = membersOf(state, stack).map(({ spec }) => spec);
+  const after = stored.services.map(({ spec }) => spec);
+  return withPresentProtection(saved, present, after);
 }
 
 /** The question names only this stack, so no other may lose its writes unawares. */
@@ -86,7 +79,7 @@ const start = async ({ routes }: Work, names: string[]): Promise<Wanted[]> =>
   names.length === 0 ? [] : (await routes.call('POST /start', { body: { names } })).data;
 
 /** Replaces the release of the stopped stack, and starts what ran at the time of the backup. */
-async function startRelease(work: Work, definition: Definition, added: string[]) {
+async function startRelease(work: Work, definition: Definition, added: string[], backupAt: number) {
   const { member, routes } = work;
   const { stack, stored } = definition;
   const { read } = member.loop;
@@ -102,7 +95,7 @@ async function startRelease(work: Work, definition: Definition, added: string[])
   );
   if (added.length > 0) await commandAt(member, { command: 'removeServices', services: added });
   const jobs = [...new Set([...before, ...jobsNow()])].filter((name) => !added.includes(name));
-  await commandAt(member, { command: 'settleRestore', stack, jobs });
+  await commandAt(member, { command: 'settleRestore', stack, jobs, endedAt: Math.floor(backupAt) });
   const running = stored.services.filter(({ spec }) => !spec.Labels?.[STOPPED_LABEL]);
   const notes = jobs.map(
     (job) =>
@@ -126,7 +119,7 @@ export async function overwriteStack(work: Work, backup: StackBackup, supplies: 
   const { stack, stored } = backup.definition;
   const members = member.loop.read((state) => membersOf(state, stack));
   const definition = withSpecs(backup.definition, (spec) =>
-    member.loop.read((state) => withPresentSettings(state, stack, spec)),
+    member.loop.read((state) => specToRestore(state, backup.definition, spec)),
   );
   const added = namesOf(members).filter((name) => !namesOf(stored.services).includes(name));
   const removals = added.map(
@@ -142,7 +135,7 @@ export async function overwriteStack(work: Work, backup: StackBackup, supplies: 
   try {
     await stop(work, stack);
     const reported = await restoreVolumes(work, steps, filled);
-    const { notes, services } = await startRelease(work, definition, added);
+    const { notes, services } = await startRelease(work, definition, added, backup.manifest.at);
     if (reported.some(offersRevert)) notes.push(undoNote(stack, filled, reported));
     return { steps, items, notes, services };
   } catch (error) {

@@ -5,6 +5,7 @@ import type { StackItem } from '../../../protocol/base/contract/recover.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { usesOf } from '../../../protocol/model/files/uses.ts';
 import { backupSecretsOf } from '../../../protocol/model/services/backups.ts';
+import { listChanges } from '../../../protocol/model/services/changes.ts';
 import { lostOn } from '../../../protocol/model/volumes/lost.ts';
 import { backupVolumes } from '../../../protocol/views/queries/backup.ts';
 import { membersOf } from '../../../protocol/views/queries/stacks.ts';
@@ -22,6 +23,19 @@ function goesBack({ type, name }: Change, stack: string, { services }: Backup): 
   if (type === 'secret' && specs.flatMap(backupSecretsOf).includes(name)) return false;
   const others = specs.filter(({ Labels }) => Labels?.[STACK_LABEL] !== stack);
   return !others.flatMap(usesOf).some((use) => use.kind === type && use.name === name);
+}
+
+/** Words the changes of a service as a deploy does. A file only counts if its content goes back, whichever version the backup names. */
+function withDetail(change: Change, { stored }: Definition, held: Backup, files: readonly Change[]): Change {
+  const present = held.services.find(({ name }) => name === change.name);
+  if (!present || change.action === 'impossible') return change;
+  const texts = listChanges(present.spec, stored.services[change.at]!.spec).flatMap((one) => {
+    if (one.kind !== 'config' && one.kind !== 'secret') return change.action === 'same' ? [] : one.text;
+    const written = files.filter(({ type, action }) => type === one.kind && action === 'update');
+    const names = (one.names ?? []).filter((name) => written.some((file) => file.name === name));
+    return names.length > 0 ? `${one.kind} ${names.join(', ')}` : [];
+  });
+  return texts.length > 0 ? { ...change, action: 'update', detail: texts.join('; ') } : change;
 }
 
 /** Writes all services in one command, after their files. */
@@ -46,7 +60,7 @@ export async function replaceRelease(
     action === 'impossible' ? [] : stored.services[at]!.spec,
   );
   if (!dryRun) await deployStored(routes, stored, specs);
-  return [...results, ...services].map(itemOf);
+  return [...results, ...services.map((one) => withDetail(one, definition, held, others))].map(itemOf);
 }
 
 /** Services that a file has restored wait for their data, and must not start on the data of another release. Null: these do not wait. */

@@ -10,7 +10,7 @@ import type { OwnRoutes, RouteRequest } from '../../between/operations/own-route
 import type { Planned } from '../../between/operations/registry.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
-import type { Answer } from '../../loop/core.ts';
+import { type Answer, commandAt } from '../../loop/core.ts';
 import { dataAtOf } from '../backups/layout.ts';
 import { noteMoment } from '../backups/mesh-settings.ts';
 import { withRenamedHosts } from '../mesh-backup/renamed.ts';
@@ -25,9 +25,11 @@ import {
   restoreDefinition,
   specsToCreate,
   withoutPruned,
+  withSpecs,
 } from './definition.ts';
 import { findStackBackup, secondOf } from './find.ts';
 import { overwriteStack } from './overwrite.ts';
+import { withPresentProtection } from './protection.ts';
 import { forRehearsal } from './rehearsal.ts';
 import { replaceWaitingRelease } from './release.ts';
 import {
@@ -107,6 +109,7 @@ async function restore(work: StackWork, backup: Found): Promise<RestoredStack> {
   const { steps, items, notes, services } = await way(work, backup, supplies);
   if (!dryRun && (work.overwrite || !exists))
     await noteMoment(member, `stack:${stack}`, Math.floor(manifest.at));
+  if (!dryRun) await commandAt(member, { command: 'renewBackups', restored: namesOf(steps, 'fill') });
   const isForeign = work.resume && stored.mesh !== member.identity.mesh;
   return {
     stack,
@@ -117,6 +120,7 @@ async function restore(work: StackWork, backup: Found): Promise<RestoredStack> {
       ...items.map((item) => withLender(item, backup)),
     ],
     notes: [
+      ...backup.notes,
       ...notes,
       ...notesOf(member, backup, steps),
       ...services.flatMap(({ result }) => result.notes ?? []),
@@ -129,7 +133,9 @@ async function restore(work: StackWork, backup: Found): Promise<RestoredStack> {
 async function completeStack(work: StackWork, backup: Found, supplies: Supply[]) {
   const { member, routes, dryRun, cancelled } = work;
   const { definition: whole, manifest } = backup;
-  const definition = work.resume ? member.loop.read((state) => withoutPruned(state, whole)) : whole;
+  const wanted = work.resume ? member.loop.read((state) => withoutPruned(state, whole)) : whole;
+  const present = member.loop.read((state) => membersOf(state, whole.stack)).map(({ spec }) => spec);
+  const definition = withSpecs(wanted, (spec) => withPresentProtection(spec, present, present));
   const specs = specsToCreate(definition.stored, await changesOf(routes, definition));
   const steps = await planSteps(work, specs, supplies);
   if (!work.keepData && !work.resume) refuseKept(member, definition.stack, steps);

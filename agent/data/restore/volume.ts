@@ -16,7 +16,7 @@ import type { Planned } from '../../between/operations/registry.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
-import type { Answer } from '../../loop/core.ts';
+import { type Answer, commandAt } from '../../loop/core.ts';
 import { tasksToRestart } from '../volumes/users.ts';
 import { choiceBody, formerNote, keptText, lostJobNotes, planData, refuseWorkerHome } from './data.ts';
 import { fillVolume } from './fill.ts';
@@ -47,12 +47,8 @@ export function beginVolumeRestore(
     isCancellable: true,
     async run(report, cancelled) {
       report({ step: `reading the backups of ${original}` });
-      const { repository, isOfMesh, saved, unread } = await findVolumeBackup(
-        member,
-        original,
-        choice,
-        cancelled,
-      );
+      const found = await findVolumeBackup(member, original, choice, cancelled);
+      const { repository, isOfMesh, saved, unread } = found;
       const wanted = { name: volume, hostName: saved.host, repository, isOfMesh };
       const plan = await planData(member, [], [wanted]);
       const refill = plan[0]!;
@@ -72,9 +68,11 @@ export function beginVolumeRestore(
         report,
         cancelled,
       );
+      await commandAt(member, { command: 'renewBackups', restored: [volume] });
       const former = refill.action === 'fill' ? refill.former : refill.action === 'keep' && refill.host;
       const notes = former && former !== host ? [formerNote(member, volume, former)] : [];
       notes.push(
+        ...found.notes,
         ...kept,
         ...jobs,
         ...unread.map((why) => `another repository may have a newer backup of ${original}: ${why}`),

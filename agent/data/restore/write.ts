@@ -71,7 +71,7 @@ export const writeFromBackup =
     const wanted = readBody(wantedBody, body);
     const [writing, { target }] = [{ member, wanted, report, signal }, wanted];
     if (!('image' in target))
-      return { note: await (target.isFile ? writeFile : writeFolder)(writing, target) };
+      return { note: await (target.isFile ? writeFile : writeFolder)(writing, target), at: Date.now() };
     member.images.hold(target.image);
     const isKept = await member.engine.hasImage(target.image);
     if (!isKept) await writeImage(writing, target.image);

@@ -4,6 +4,7 @@ import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
 import type { Service } from '../../model/services/read.ts';
 import { type LostWork, lostWorkOf, writeLostWork } from '../../model/volumes/lost-work.ts';
+import { recordReturn } from '../../model/volumes/returns.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { firstEndOf, isRolledBack, runsOf, worksOn } from './repeat-jobs.ts';
 
@@ -11,6 +12,8 @@ export interface OlderData {
   volume: string;
   /** the moment of the data that comes back; 0: not known */
   since: Millis;
+  /** when it came back, by the clock of the volume's host; absent: now */
+  at?: Millis | undefined;
 }
 
 const jobsOn = (state: State, data: readonly OlderData[]): Service[] =>
@@ -38,6 +41,8 @@ export const jobsLostBy = (state: State, data: readonly OlderData[]): Service[] 
   jobsOn(state, data).filter((job) => lossesBy(state, job, data).length > 0 && !isRolledBack(state, job));
 
 export function noteOlderData(state: State, data: readonly OlderData[]): null {
+  const now = Math.max(state.wall, hlcWall(state.meta.hlc));
+  for (const { volume, since, at = now } of data) recordReturn(state, volume, { since, at });
   for (const job of jobsOn(state, data)) {
     const known = lostWorkOf(state, job, runsOf(state, job));
     const others = known.filter((one) => !data.some(({ volume }) => volume === one.volume));

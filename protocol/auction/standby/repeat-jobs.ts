@@ -15,6 +15,7 @@ import {
   type Repeat,
   repeatOf,
 } from '../../model/volumes/repeat.ts';
+import { lastReturnAt } from '../../model/volumes/returns.ts';
 import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
 import { isAwaitedJob } from '../placement/former-runs.ts';
 import { dueRepeat, neededBy, slotsThatWrite } from '../placement/repeats.ts';
@@ -78,9 +79,12 @@ function mustRepeat(state: State, job: Service, taken: readonly Taken[]): boolea
   const lossy = taken.filter(({ finalMark }) => finalMark === undefined);
   if (lossy.length === 0) return isRepeating(state, job);
   const oldest = Math.min(...lossy.map(({ since }) => since));
+  // A person has chosen the data after this run, so none of its writes were left in memory.
+  const isSettled = (run: ClaimBody): boolean =>
+    lossy.every(({ volume, since }) => endOf(run) < Math.min(since, lastReturnAt(state, volume)));
   // A run that is under way may have done a part of its work on the data that is given up.
   const isLost = (run: ClaimBody): boolean =>
-    run.finished ? mayBeMissing(run, oldest) : run.run >= RUN.started;
+    run.finished ? mayBeMissing(run, oldest) && !isSettled(run) : run.run >= RUN.started;
   return isRepeating(state, job) || runsOf(state, job).some(isLost);
 }
 

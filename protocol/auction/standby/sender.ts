@@ -10,6 +10,7 @@ import { happened } from '../../membership/verdict/happened.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { isAtStop } from '../../model/services/read.ts';
 import { homeOf } from '../../model/volumes/home.ts';
+import { lastReturnAt } from '../../model/volumes/returns.ts';
 import { standbyRow } from '../../model/volumes/standbys.ts';
 import { MAX_WHY, type StandbyPlan } from '../../rows/records/standby.ts';
 import { isStopping } from '../placement/stopping.ts';
@@ -40,7 +41,7 @@ export function planSends(state: State): StandbySend[] {
     const isReady = (host: HostId): boolean =>
       liveHosts(state).includes(host) &&
       volumes.every((one) => standbyRow(state, one, host)?.accepts === sourceOf(state, one)?.since);
-    const jobEndedAt = lastJobEnd(state, set);
+    const jobEndedAt = Math.max(lastJobEnd(state, set), ...volumes.map((one) => lastReturnAt(state, one)));
     return {
       volumes,
       to: standbyHosts.filter(isReady),

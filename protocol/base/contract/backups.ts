@@ -78,6 +78,8 @@ export interface ListedBackup {
   at: string;
   /** ISO time of its newest data; absent if an older version has made it */
   dataAt?: string;
+  /** a restore, undo or revert has gone back from its data, so `latest` skips it */
+  isSuperseded?: true;
 }
 
 interface BackupRun {

@@ -48,7 +48,7 @@ export interface StandbySend {
   line: number;
   /** the tasks have ended by a stop. A change begins a sync at once. */
   isStill?: true;
-  /** the last end of a job that a service of the stack awaits, in Unix ms. A new value begins a sync at once (rule J9). */
+  /** the last end of a restore, or of a job that a service of the stack awaits, in Unix ms. A new value begins a sync at once (rule J9). */
   jobEndedAt?: number;
   /** the mark of each volume that no task uses any more, in the order of `volumes`. A change begins a sync at once (rule D40). */
   finalMarks?: (number | null)[] | undefined;

@@ -56,6 +56,7 @@ import { scaleService, updateService } from './services/update.ts';
 import { keepFailover, undoFailover } from './volumes/after-failover.ts';
 import { acceptFailover, revertTo } from './volumes/aside.ts';
 import { moveVolumes } from './volumes/move.ts';
+import { renewBackups } from './volumes/renew-backups.ts';
 import { loseVolume, noteRestored, settleRestore } from './volumes/restore.ts';
 import { forgetVolume, useVolume } from './volumes/volumes.ts';
 
@@ -213,7 +214,7 @@ function execute(state: State, command: Decision): unknown | Failure {
 type Of<Name extends Command['command']> = Command & { command: Name };
 type OnVolume = Extract<
   Command,
-  { volume: string } | { command: 'moveVolumes' | 'keepFailover' | 'undoFailover' }
+  { volume: string } | { command: 'moveVolumes' | 'renewBackups' | 'keepFailover' | 'undoFailover' }
 >;
 type OnServices = Of<
   | 'deploy'
@@ -287,6 +288,8 @@ function executeOnVolume(state: State, command: OnVolume): unknown | Failure {
       });
     case 'volumeRestored':
       return noteRestored(state, command);
+    case 'renewBackups':
+      return renewBackups(state, command.restored);
     case 'nameTasks':
       return writeHostnames(state, command.volume, command.hostnames);
     case 'moveVolumes':

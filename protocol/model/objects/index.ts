@@ -9,6 +9,7 @@ import { backupRequest } from './types/backup-request.ts';
 import { certificate } from './types/certificate.ts';
 import { challenge } from './types/challenge.ts';
 import { config } from './types/config.ts';
+import { dataReturns } from './types/data-returns.ts';
 import { dnsZone, zoneCheck } from './types/dns-zone.ts';
 import { domainSettings } from './types/domain-settings.ts';
 import { drillResult } from './types/drill-result.ts';
@@ -58,6 +59,7 @@ export const TYPES: ObjectType[] = [
   meshBackupKey,
   drillResult,
   failover,
+  dataReturns,
   stackDeploys,
   stackFile,
   dnsZone,

@@ -89,7 +89,7 @@ export const awaitsStacks = (state: State, { kind }: BackupPlan): boolean =>
   stacksOfMesh(state).some((plan) => {
     const { error, isRunning, isLate } = backupStanding(state, plan);
     const { request, isDue } = demandOf(state, plan);
-    return request !== null || (!isLate && (isRunning || (isDue && error === null)));
+    return (request !== null && !request.isRenewal) || (!isLate && (isRunning || (isDue && error === null)));
   });
 
 const MAX_GRACE_MS = 3_600_000;

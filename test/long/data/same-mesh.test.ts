@@ -49,6 +49,10 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
   const inside = (script: string, service = 'blog_db') => shoal('exec', service, 'sh', '-c', script);
   const backUp = async (): Promise<BackupInfo> =>
     JSON.parse(await shoal('backups', 'run', 'blog', '--json')).data;
+  const listed = async () =>
+    (await api(bed.host(1)).call('GET /backups/:name', { params: { name: 'blog' } })).data.backups;
+  const untilRenewed = () =>
+    until('a backup has the present data', 3 * HEAL_MS, async () => !(await listed())[0]!.isSuperseded);
   /** the files of the repository that have the content of `big` */
   const largePacks = () =>
     readdirSync(join(server.folder, 'data'), { recursive: true, withFileTypes: true })
@@ -195,6 +199,8 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
   it('goes back to an earlier backup with --overwrite, with owners, modes and links', async () => {
     await shoal('volume', 'restore', 'blog_data', '--at', first.at, '--overwrite');
     expect(await inside(LOOK)).toBe(first.look);
+    await untilRenewed();
+    expect((await listed()).map(({ isSuperseded = false }) => isSuperseded)).toEqual([false, true, false]);
   });
 
   it('sets the replaced files aside, also for a tar, and one command goes back to them', async () => {
@@ -202,16 +208,17 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
     const tar = ['sh', '-c', 'shoal volume backup beside | shoal volume restore blog_data'];
     const { code } = await bed.exec(1, tar);
     expect([code, await inside('cat /data/note')]).toEqual([0, 'second']);
+    await untilRenewed();
     const asides = (await volumesAt(bed.host(1))).filter(({ aside }) => aside?.kind === 'restore');
     expect(asides.map(({ aside }) => aside?.of)).toEqual(['blog_data', 'blog_data']);
     const newer = asides.toSorted((a, b) => Date.parse(a.aside!.at) - Date.parse(b.aside!.at)).at(-1)!;
     await shoal('volume', 'revert', newer.name);
     await expect.poll(() => inside('cat /data/note'), { timeout: HEAL_MS }).toBe('fourth');
+    await untilRenewed();
   });
 
   it('takes no backup whose data is from after --at, unless that time names it', async () => {
-    const [last, earlier] = (await api(bed.host(1)).call('GET /backups/:name', { params: { name: 'blog' } }))
-      .data.backups;
+    const [last, earlier] = await listed();
     const restored = async (ms: number, as: string): Promise<string> =>
       JSON.parse(
         await shoal(
@@ -267,7 +274,7 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
       images: [{ result: 'kept' }],
     });
     expect([await inside('cat /data/note'), await inside('cat /data/photo', 'blog_web')]).toEqual([
-      'second',
+      'first',
       'a newer photo',
     ]);
   });

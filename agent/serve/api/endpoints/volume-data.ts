@@ -80,7 +80,9 @@ export async function beginVolumeData(request: Request<Parts>): Promise<ExecSess
         await command(request, { command: 'useVolume', volume, host: found.hostId, isThere: true });
       // A tar does not tell the moment of its data. The files are in place, so a refusal must not fail the restore.
       if (code === 0 && found.role === 'operator')
-        await command(request, { command: 'volumeRestored', volume, since: 0 }).catch(() => undefined);
+        await command(request, { command: 'volumeRestored', volume, since: 0 })
+          .then(() => command(request, { command: 'renewBackups', restored: [volume] }))
+          .catch(() => undefined);
       return code;
     },
   };

@@ -29,6 +29,7 @@ import { asideWith, dataIn, mismatchWarnings } from '../../../model/volumes/way-
 import { volumeId } from '../../../rows/records/volume.ts';
 import { writeRow } from '../../../rows/records/write.ts';
 import { lostWorkWarnings } from '../../../views/queries/lost-jobs.ts';
+import { renewBackups } from './renew-backups.ts';
 
 /** `name`: a volume that has failed over, or the set-aside volume of its former primary. */
 export function acceptFailover(state: State, name: string): { notes: string[] } | Failure {
@@ -130,10 +131,9 @@ export function goBackTo(state: State, all: readonly SetAside[], isForced: boole
 function failOverWith(state: State, all: readonly SetAside[]): void {
   const { host } = all[0]!;
   noteOlderData(state, all.map(dataIn));
-  closeFailoversOf(
-    state,
-    all.map(({ of }) => of),
-  );
+  const volumes = all.map(({ of }) => of);
+  renewBackups(state, volumes);
+  closeFailoversOf(state, volumes);
   for (const { name: fromAside, of } of all) {
     const from = hostName(state, homeOf(state, of) ?? host);
     // Hosts look at the failovers of those volumes that have such a row.

@@ -46,7 +46,7 @@ export function restoreSuccessions(state: State, succeeds: Readonly<Record<strin
 /** The restored data has what these jobs wrote. A release that waits for one of them is newer than that data, so it must not start. */
 export function settleRestore(
   state: State,
-  { stack, jobs }: Extract<Command, { command: 'settleRestore' }>,
+  { stack, jobs, endedAt }: Extract<Command, { command: 'settleRestore' }>,
 ): Failure | null {
   const stopped = membersOf(state, stack).filter(isAtStop);
   const waiting = stopped.filter(({ next }) => next?.spec);
@@ -55,11 +55,11 @@ export function settleRestore(
     services: waiting.map((held) => ({ held, spec: held.spec, part: 'drop' })),
   });
   if (isFailure(applied)) return applied;
-  for (const service of stopped) if (jobs.includes(service.name)) recordFinished(state, service);
+  for (const service of stopped) if (jobs.includes(service.name)) recordFinished(state, service, endedAt);
   return null;
 }
 
-function recordFinished(state: State, job: Service): void {
+function recordFinished(state: State, job: Service, endedAt: number | undefined): void {
   writeLostWork(state, job, []);
   for (const slot of specifiedSlots(state, job)) {
     if (wantedClaims(state, job, slot).some(({ body }) => body.finished)) continue;
@@ -69,6 +69,7 @@ function recordFinished(state: State, job: Service): void {
       ran: true,
       finished: true,
       exitCode: 0,
+      endedAt,
       ranOn: undefined,
       term: viewSlot(state, job, slot).nextTerm,
       score: 0,

@@ -19,6 +19,7 @@ import {
   MAX_LISTED,
   SHORT_ID,
 } from '../../../views/backups/standing.ts';
+import { isBackInUse } from '../../../views/backups/superseded.ts';
 import { trialOf } from '../../../views/backups/trial.ts';
 import type { Duty } from '../duty.ts';
 
@@ -67,7 +68,7 @@ export const backup: Duty<BackupPlan, BackupMemory, BackupAction, BackupResult> 
   look(state, { subject: plan, memory: held }) {
     const memory = held ?? { ...NOTHING_YET, since: Math.floor(firstSeen(plan)), backups: [] };
     const { request, isDue } = demandOf(state, plan);
-    const isUrgent = request !== null;
+    const isUrgent = request !== null && (!request.isRenewal || isDue || isBackInUse(state, plan));
     if (!isUrgent && !isDue && memory.begun === null) return { memory };
     if (whyHeld(state, plan.settings.to) !== null || awaitsStacks(state, plan)) return { memory };
     // Only the trial creates a repository (rule U11).

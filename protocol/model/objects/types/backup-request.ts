@@ -1,12 +1,18 @@
 /** An operator's latest request for a backup now, under the name of the stack or volume. */
 
 import { MESH_BACKUP } from '../../../base/formats/backups.ts';
-import { flag, object, text } from '../../../base/wire/shape.ts';
+import { flag, object, optional, text } from '../../../base/wire/shape.ts';
 import { type ObjectType, PLAIN_NAMES } from '../type.ts';
 
-export const backupRequest: ObjectType<{ id: string; plan: string; mayInit: boolean }> = {
+/** `isRenewal`: a restore, undo or revert has asked, so the backup waits until that data is in use */
+export const backupRequest: ObjectType<{
+  id: string;
+  plan: string;
+  mayInit: boolean;
+  isRenewal?: boolean | undefined;
+}> = {
   type: 'backup-request',
-  shape: object({ id: text(64), plan: text(64), mayInit: flag }),
+  shape: object({ id: text(64), plan: text(64), mayInit: flag, isRenewal: optional(flag) }),
   names: { ...PLAIN_NAMES, pattern: new RegExp(`^${MESH_BACKUP}$|${PLAIN_NAMES.pattern.source}`) },
   equalNames: 'newer',
   sealedFor: null,

@@ -2,8 +2,9 @@
 
 import { useState } from 'preact/hooks';
 import type { BackupInfo } from '../../../../../protocol/base/contract/backups.ts';
-import { deletedText } from '../../../../../protocol/base/formats/backups.ts';
+import { deletedText, secondOf } from '../../../../../protocol/base/formats/backups.ts';
 import { bytes } from '../../../../../protocol/base/text/bytes.ts';
+import { fewOf } from '../../../../../protocol/base/text/few-of.ts';
 import { stream } from '../../connection/index.ts';
 import {
   Age,
@@ -35,10 +36,18 @@ const TONES: Record<BackupInfo['state'], Tone> = {
 const begin = (name: string): Promise<void> =>
   untilFirstStep((listener) => stream('POST /backups/:name/run', { params: { name }, body: {} }, listener));
 
-const remarksOf = ({ error, last, leftOut, isHeld }: BackupInfo): string[] => [
+function supersededRemarks(backups: BackupInfo['backups']): string[] {
+  const times = backups.flatMap(({ at, dataAt = at, isSuperseded }) =>
+    isSuperseded ? secondOf(dataAt) : [],
+  );
+  return times.length > 0 ? [`Superseded, since you went back to other data: ${fewOf(times)}`] : [];
+}
+
+const remarksOf = ({ error, last, leftOut, isHeld, backups }: BackupInfo): string[] => [
   ...(error === null ? [] : [isHeld ? error : `The last attempt failed: ${error}`]),
   ...(last?.warning ? [`Old backups were not deleted: ${last.warning}`] : []),
   ...(last?.deleted?.length ? [`The last backup has deleted ${deletedText(last.deleted)}`] : []),
+  ...supersededRemarks(backups),
   ...leftOut.map(({ name, why }) => `${name} is skipped, since ${why}`),
 ];
 

@@ -63,7 +63,13 @@ export function RecoverButton({ volume, protection }: ProtectionProps) {
       >
         {verb}
       </Button>
-      {isOpen && backup && <RestoreDialog volume={volume} at={backup.last?.at} onClose={close} />}
+      {isOpen && backup && (
+        <RestoreDialog
+          volume={volume}
+          at={(backup.backups.find((one) => !one.isSuperseded) ?? backup.last)?.at}
+          onClose={close}
+        />
+      )}
       {isOpen && !backup && <Advice volume={volume} onClose={close} />}
     </>
   );

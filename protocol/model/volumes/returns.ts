@@ -1,0 +1,34 @@
+/** Records each restore, undo and revert of a volume, and tells which of its past a person has discarded (rule G12). */
+
+import { hashText } from '../../base/random.ts';
+import type { State } from '../../base/state.ts';
+import type { Millis } from '../../base/time.ts';
+import { put, read } from '../objects/store.ts';
+import { type DataReturn, dataReturns, MAX_RETURNS } from '../objects/types/data-returns.ts';
+
+/** The path of a bind mount is not a valid name for an object. */
+const nameOf = (volume: string): string => hashText(volume, 16);
+
+export const returnsOf = (state: State, volume: string): DataReturn[] =>
+  read(state, dataReturns, nameOf(volume)) ?? [];
+
+/** 0: the volume has never gone back. */
+export const lastReturnAt = (state: State, volume: string): Millis =>
+  returnsOf(state, volume).at(-1)?.at ?? 0;
+
+export function recordReturn(state: State, volume: string, { since, at }: DataReturn): void {
+  const all = [...returnsOf(state, volume), { since: Math.ceil(since), at: Math.ceil(at) }];
+  put(state, dataReturns, nameOf(volume), all.slice(-MAX_RETURNS));
+}
+
+/** True if the present data does not descend from the data of this moment. */
+export function isDiscarded(returns: readonly DataReturn[], moment: Millis): boolean {
+  let reached = Number.POSITIVE_INFINITY;
+  for (const { since, at } of returns.toReversed()) {
+    // A later return has gone back to before this one, and so has undone it.
+    if (at >= reached) continue;
+    if (since < moment && moment < at) return true;
+    reached = since;
+  }
+  return false;
+}

@@ -1,0 +1,34 @@
+/** Finds the listed backups whose data a person has gone back from, and tells when a new one can follow them (rule G12). */
+
+import type { State } from '../../base/state.ts';
+import { isAtStop } from '../../model/services/read.ts';
+import { isSuperseded } from '../../model/volumes/home.ts';
+import { isDiscarded, returnsOf } from '../../model/volumes/returns.ts';
+import { mustInstall } from '../../model/volumes/volume-failover.ts';
+import { contentsOf, partsOf } from './contents.ts';
+import { type BackupPlan, servicesOfPlan } from './plans.ts';
+import { memoryOf } from './standing.ts';
+
+/** The list lacks the moment of each volume, which lies between the start of a backup and its newest data. */
+export function supersededIds(state: State, plan: BackupPlan): string[] {
+  const ofVolumes = contentsOf(state, plan).volumes.map(({ name }) => returnsOf(state, name));
+  return (memoryOf(state, plan)?.backups ?? [])
+    .filter(({ at, dataAt = at }) =>
+      ofVolumes.some((all) => isDiscarded(all, at) && isDiscarded(all, dataAt)),
+    )
+    .map(({ id }) => id);
+}
+
+export function isNewestSuperseded(state: State, plan: BackupPlan): boolean {
+  const newest = memoryOf(state, plan)?.backups[0];
+  return newest !== undefined && supersededIds(state, plan).includes(newest.id);
+}
+
+/** True once the returning data is in place and in use. A stopped stack may still lack the release of that data. */
+export function isBackInUse(state: State, plan: BackupPlan): boolean {
+  const parts = partsOf(state, plan);
+  if (typeof parts === 'string' || servicesOfPlan(state, plan).every(isAtStop)) return false;
+  return !parts.some(({ host, volumes }) =>
+    volumes.some((volume) => isSuperseded(state, volume, host) || mustInstall(state, volume, host)),
+  );
+}

@@ -1,0 +1,102 @@
+/** A restore keeps the present protection, and `latest` follows the data in use (rules G11, G12). */
+
+import { expect, it } from 'vitest';
+import { withoutDisplaced } from '../../../agent/data/backups/displaced.ts';
+import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
+import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
+import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
+import type { DataReturn } from '../../../protocol/model/objects/types/data-returns.ts';
+import { withLabels } from '../../../protocol/model/services/write.ts';
+import { allAside } from '../../../protocol/model/volumes/aside.ts';
+import { isDiscarded } from '../../../protocol/model/volumes/returns.ts';
+import { membersOf } from '../../../protocol/views/queries/stacks.ts';
+import { crm, service, withCrm } from './crm.ts';
+import { fakeMachine } from './fakes/machine.ts';
+import { play, pullPlug } from './mesh.ts';
+
+fakeMachine();
+
+const fenced = (volume: string) =>
+  standbyLabels({ [volume]: { copies: 1, everyMs: 20_000, isAuto: true, isFenced: true, afterMs: 20_000 } });
+
+it('keeps automatic failover, also for a renamed service, and that failover repeats no migration', async () => {
+  const mesh = await withCrm(3);
+  const [db, migrate] = crm('v2');
+  const web = service('crm_web', 'v2', ['crm_uploads'], {}, fenced('crm_uploads'));
+  const services = [withLabels(db!, fenced('crm_db')), migrate, web];
+  await mesh.order('POST /deploy', { stack: 'crm', services, prune: true });
+  const { items } = await mesh.restore('crm', { overwrite: true });
+  const labels = Object.fromEntries(
+    membersOf(mesh.state(), 'crm').map(({ name, spec }) => [name, spec.Labels]),
+  );
+  expect(labels).toMatchObject({ crm_db: fenced('crm_db'), crm_app: fenced('crm_uploads') });
+  expect(items).toContainEqual({ type: 'service', name: 'crm_db', result: 'unchanged', detail: null });
+  expect(items).toContainEqual({
+    type: 'service',
+    name: 'crm_migrate',
+    result: 'restored',
+    detail: 'labels',
+  });
+  mesh.started.length = 0;
+  pullPlug(mesh.bed, mesh.homeOf('crm_db'));
+  await play(mesh.bed, 90_000);
+  expect(mesh.started).toContain('crm_db v1');
+  expect(mesh.started.join()).not.toContain('migrate');
+});
+
+it.each([true, false])('does not bring rejected data back; a new backup succeeds: %s', async (succeeds) => {
+  const mesh = await withCrm();
+  const listed = async () =>
+    (await mesh.order<BackupInfo>('GET /backups/:name', undefined, { name: 'crm' })).backups;
+  mesh.write('damaged');
+  await mesh.backUp('crm');
+  const [damaged, good] = await listed();
+  mesh.bed.repository.isReadOnly = !succeeds;
+  await mesh.restore('crm', { overwrite: true, atMs: Date.parse(good!.dataAt!) });
+  await mesh.restore('crm', { overwrite: true });
+  expect(mesh.read()).toEqual(['first', 'first']);
+  const backups = await listed();
+  expect(backups).toHaveLength(succeeds ? 3 : 2);
+  expect(backups.filter(({ isSuperseded }) => isSuperseded)).toMatchObject([{ id: damaged!.id }]);
+  expect(mesh.bed.repository.snapshots!.at(-1)!.tags.includes('supersedes')).toBe(succeeds);
+  await mesh.restore('crm', { overwrite: true, atMs: Date.parse(damaged!.dataAt!) });
+  expect(mesh.read()).toEqual(['damaged', 'damaged']);
+});
+
+it('takes the mark back at a revert, and backs up the data that has returned', async () => {
+  const mesh = await withCrm();
+  const atMs = mesh.state().wall - 5_000;
+  mesh.write('second');
+  await mesh.backUp('crm');
+  mesh.write('third');
+  await mesh.restore('crm', { overwrite: true, atMs });
+  await mesh.order('POST /volumes/:volume/revert', undefined, { volume: allAside(mesh.state())[0]!.name });
+  const { backups } = await mesh.order<BackupInfo>('GET /backups/:name', undefined, { name: 'crm' });
+  expect(backups.map(({ isSuperseded = false }) => isSuperseded)).toEqual([false, true, false, false]);
+  await mesh.restore('crm', { overwrite: true });
+  expect(mesh.read()).toEqual(['third', 'third']);
+});
+
+it.each([1, 2, 3, 4, 5])('discards exactly the writes that the present data lacks: seed %i', (seed) => {
+  const random = createRandom(seed);
+  const returns: DataReturn[] = [];
+  const backups = [[0]];
+  let writes = [0];
+  for (let at = 1; at < 60; at++) {
+    if (nextBelow(random, 3) === 0) {
+      writes = backups[nextBelow(random, backups.length)]!;
+      returns.push({ since: writes.at(-1)!, at });
+    } else {
+      writes = [...writes, at];
+      backups.push(writes);
+    }
+    expect(backups.map((one) => one.at(-1)!).filter((one) => !isDiscarded(returns, one))).toEqual(writes);
+  }
+});
+
+it('keeps a superseded backup as long as the one that has taken its place', () => {
+  const common = { name: 'crm', kind: 'stack' as const, mesh: 'm', paths: [], isManifest: true };
+  const all = [...'abcde'].map((id, at) => ({ ...common, id, at, supersedes: 'cd'.includes(id) }));
+  expect([...withoutDisplaced(all, [...'abc'])]).toEqual(['a']);
+  expect([...withoutDisplaced(all, [...'abcd'])]).toEqual([...'abcd']);
+});
