@@ -11,7 +11,9 @@ import {
   type Refill,
   type SavedData,
 } from '../../../protocol/control/commands/volumes/refill.ts';
+import { hostState } from '../../../protocol/membership/verdict/view.ts';
 import { mayOpen } from '../../../protocol/model/objects/mesh-backup.ts';
+import { isOut } from '../../../protocol/model/volumes/advice.ts';
 import { isWorker } from '../../../protocol/rows/records/member.ts';
 import { jobsAfterLoss } from '../../../protocol/views/queries/lost-jobs.ts';
 import { ApiError } from '../../base/api-error.ts';
@@ -70,13 +72,13 @@ export async function planData(
   );
 }
 
-/** Throws before a worker would get the password of a whole mesh. */
-export function refuseWorkerHome(
-  member: Restoring,
-  { isOfMesh }: Source,
-  volume: string,
-  host: HostId,
-): void {
+/** Throws before a worker would get the password of a whole mesh, or a stalled host would stop tasks that it cannot start again. */
+export function refuseTarget(member: Restoring, { isOfMesh }: Source, volume: string, host: HostId): void {
+  if (member.loop.read((state) => hostState(state, host)) === 'stalled')
+    throw new ApiError(
+      'NOT_RUNNING',
+      `${volume} cannot be restored on ${peerOf(member, host).name}, whose agent hangs or cannot write to its disk: repair that host first`,
+    );
   if (!isOfMesh || !member.loop.read(({ table }) => isWorker(table, host))) return;
   throw new ApiError(
     'NOT_ALLOWED',
@@ -95,6 +97,8 @@ export function keptText(
 
 export function formerNote(member: Restoring, volume: string, former: HostId): string {
   const { name } = peerOf(member, former);
+  if (member.loop.read((state) => isOut(state, former)))
+    return `the copy of ${volume} on ${name}, which is no longer in the mesh, may be newer than the backup`;
   return `the copy of ${volume} on ${name} may be newer than the backup. It is kept: if ${name} comes back, \`shoal volume use ${volume} ${name}\` switches to that copy`;
 }
 

@@ -19,7 +19,7 @@ import type { Report } from '../../between/operations/operation.ts';
 import type { OwnRoutes } from '../../between/operations/own-routes.ts';
 import { type Answer, commandAt } from '../../loop/core.ts';
 import type { StoredBackup } from '../mesh-backup/request.ts';
-import { findData, formerNote, keptText, planData, refuseWorkerHome, type Source } from './data.ts';
+import { findData, formerNote, keptText, planData, refuseTarget, type Source } from './data.ts';
 import type { Definition } from './definition.ts';
 import { fillVolume, loadImage } from './fill.ts';
 import type { FoundBackup, SavedVolume } from './find.ts';
@@ -75,7 +75,7 @@ export async function planSteps(
         'NOT_RUNNING',
         `${keptText(member, supply.name, refill)}: try again when it is back`,
       );
-    refuseWorkerHome(member, supply, supply.name, refill.host);
+    refuseTarget(member, supply, supply.name, refill.host);
     return { ...supply, ...refill, action: 'fill' };
   });
 }

@@ -18,7 +18,7 @@ import { orFail } from '../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
 import { type Answer, commandAt } from '../../loop/core.ts';
 import { tasksToRestart } from '../volumes/users.ts';
-import { choiceBody, formerNote, keptText, lostJobNotes, planData, refuseWorkerHome } from './data.ts';
+import { choiceBody, formerNote, keptText, lostJobNotes, planData, refuseTarget } from './data.ts';
 import { fillVolume } from './fill.ts';
 import { findVolumeBackup, secondOf } from './find.ts';
 import type { Restoring } from './write.ts';
@@ -53,7 +53,7 @@ export function beginVolumeRestore(
       const plan = await planData(member, [], [wanted]);
       const refill = plan[0]!;
       const host = targetOf(member, volume, refill, given, overwrite);
-      refuseWorkerHome(member, wanted, volume, host);
+      refuseTarget(member, wanted, volume, host);
       orFail(member.loop.read((state) => refuseHandover(state, volume, host)));
       const jobs = lostJobNotes(member, [volume], saved.takenAt);
       const { name } = peerOf(member, host);

@@ -36,6 +36,7 @@ import { beginArrival, makeFresh, swap } from '../tar/write.ts';
 import type { Arrivals } from '../volumes/arrivals.ts';
 import type { Looking } from '../volumes/call-volumes.ts';
 import { decide } from '../volumes/decide.ts';
+import { stopUsers } from '../volumes/stop-users.ts';
 
 const volumeTarget = z.object({
   volume: z.string().refine(isVolumeName, 'this is not a valid volume name'),
@@ -170,7 +171,7 @@ async function writeFile(writing: Writing, into: VolumeTarget): Promise<string |
   let note: string | undefined;
   try {
     await restore(writing, { ...into, source, target: TARGET });
-    const freeze = await member.engine.freezeVolume(volume, 'stop');
+    const freeze = await stopUsers(member.engine, volume);
     try {
       const found = statSync(real, { throwIfNoEntry: false });
       if (found && (found.isDirectory() || !mayReplace)) refuseData(real);

@@ -16,6 +16,7 @@ import {
 } from '../../drivers/engine/replace-folder.ts';
 import { roomIn } from '../../drivers/engine/writing.ts';
 import type { Arrival, Arrivals } from '../volumes/arrivals.ts';
+import { stopUsers } from '../volumes/stop-users.ts';
 import type { VolumeCarrier } from './carrier.ts';
 import { type Keeper, prepareAside } from './former.ts';
 import { syncDisk } from './tar.ts';
@@ -115,7 +116,7 @@ export async function swap(
   { folder, real }: Arrival,
   { isRestore, keeper, whileStopped, beforeStart }: Swap,
 ): Promise<string | undefined> {
-  const freeze = await engine.freezeVolume(volume, 'stop');
+  const freeze = await stopUsers(engine, volume);
   try {
     whileStopped?.();
     await freeze.commit();

@@ -222,3 +222,10 @@ export interface EngineSetup {
 
 /** A volume of the container that was to start is written by another container, is being copied, or is not the folder with its data (rules D16, D14, D25). */
 export class StartBlocked extends Error {}
+
+/** Another copy has frozen the volume. */
+export class VolumeFrozen extends Error {
+  constructor(volume: string) {
+    super(`volume ${volume} is already being copied`);
+  }
+}

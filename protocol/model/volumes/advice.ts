@@ -7,7 +7,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
 import { secondText } from '../../base/words/volume-info.ts';
-import { hostName, hostState, hostWord, presentHosts } from '../../membership/verdict/view.ts';
+import { hostName, hostState, hostWord, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { meshBackupOf } from '../objects/mesh-backup.ts';
@@ -16,6 +16,7 @@ import { allAside } from './aside.ts';
 import { copiesOf, holdersOf, homeOf, isCreated, leftBehindAt } from './home.ts';
 import { isOnEachHost, namesOfVolumes } from './known.ts';
 import { isOfSource, isRemoteVolume, madeOf, usersOf } from './of-slot.ts';
+import { hasKnownBackup } from './saved.ts';
 import { bestStandby, failoverAdvice } from './standbys.ts';
 
 /** True for a host that no task may wait for, since it does not come back by itself. */
@@ -82,15 +83,19 @@ function restoreCommand(state: State, volume: string, lost: HostId, hostFlag: st
       (isFolder(volume) || volume.startsWith(`${stack}_`))
     );
   });
-  // A stack's restore gives way to a standby.
-  if (owner && failoverAdvice(state, volume) === null) return `shoal restore ${owner.stack}`;
+  // A stack's restore gives way to a standby, and replaces no older copy.
+  const isTaken =
+    isOut(state, lost) && liveHosts(state).every((host) => holdersOf(state, volume).includes(host));
+  if (owner && !isTaken && failoverAdvice(state, volume) === null) return `shoal restore ${owner.stack}`;
   const isSaved = users.some(({ spec }) =>
     [...backupSettingsOf(spec), ...(ofMesh ? [ofMesh] : [])].some(hasIt),
   );
-  return isSaved ? `shoal volume restore ${volume} --at latest${hostFlag}` : null;
+  return isSaved
+    ? `shoal volume restore ${volume} --at latest${hostFlag}${isTaken ? ' --overwrite' : ''}`
+    : null;
 }
 
-/** Puts a restore before the `other` way out. Shoal cannot know of a tar, so it suggests one only if there is no standby. */
+/** Puts a restore before the `other` way out. A backup that shoal does not know of, such as a tar, is suggested only if there is no standby. */
 function withRestore(
   state: State,
   volume: string,
@@ -99,10 +104,10 @@ function withRestore(
   hostFlag = '',
 ): string {
   const command = restoreCommand(state, volume, lost, hostFlag);
-  if (command === null && other !== null && bestStandby(state, volume)) return other;
-  const restore = command
-    ? `\`${command}\` restores a backup`
-    : `\`shoal volume restore ${volume}${hostFlag} < FILE\` restores a backup if you have made one`;
+  const isKnown = command !== null && hasKnownBackup(state, volume);
+  if (!isKnown && other !== null && bestStandby(state, volume)) return other;
+  const line = command ?? `shoal volume restore ${volume}${hostFlag} < FILE`;
+  const restore = `\`${line}\` restores a backup${isKnown ? '' : ' if you have made one'}`;
   return other === null ? restore : `${restore}, or ${other}`;
 }
 

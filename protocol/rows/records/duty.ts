@@ -61,7 +61,7 @@ export interface Remembered<Memory> {
   unite?(later: Memory, other: Memory): Memory;
 }
 
-export const dutyId = (type: string, { name }: Subject): string =>
+export const dutyId = (type: string, { name }: Pick<Subject, 'name'>): string =>
   `${type} ${name.replaceAll('/', ' ')}`.slice(0, 300);
 
 /** Returns the rows of a duty, the highest turn first. Rows of workers do not count, or a worker could silence alerts. */

@@ -12,6 +12,7 @@ import {
   lostRestoreWarnings,
   lostWritesText,
 } from '../../model/volumes/failovers.ts';
+import { whyTwoWriters } from '../../model/volumes/handover.ts';
 import { latestHome } from '../../model/volumes/home-row.ts';
 import { jobsAfterFailovers } from '../queries/failover.ts';
 import { type Check, shoal } from './finding.ts';
@@ -21,6 +22,7 @@ const listed = (names: string[]): string => fewOf([...new Set(names)].sort(), 4)
 /** An undo needs the host of the former data. A restore or a move rewrites the row of the home, and an undo would discard that choice. */
 function fitsUndo(state: State, one: Taken): boolean {
   if (!one.aside || hostState(state, one.aside.host) !== 'alive') return false;
+  if (whyTwoWriters(state, [one.volume], one.aside.host) !== null) return false;
   return isUndoable(state, one) && latestHome(state.table, one.volume)?.isStandby === true;
 }
 

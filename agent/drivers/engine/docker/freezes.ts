@@ -10,6 +10,7 @@ import {
   type FreezeMeans,
   StartBlocked,
   type VolumeFreeze,
+  VolumeFrozen,
 } from '../contract.ts';
 import { isOurs, type Labels, type Owner } from '../owner.ts';
 import type { Timing } from '../timing.ts';
@@ -162,7 +163,7 @@ async function freeze(freezer: Freezer, volume: string, means: FreezeMeans): Pro
   const { frozen, list, observer } = freezer;
   // A move must not fail because a standby is being taken just now.
   if (frozen.has(volume)) await freezer.brief;
-  if (frozen.has(volume)) throw new CallFailed(`volume ${volume} is already being copied`);
+  if (frozen.has(volume)) throw new VolumeFrozen(volume);
   const own = new Set<string>();
   const lapses = list.lapses();
   const release = async (): Promise<void> => {
@@ -229,7 +230,7 @@ async function freezeWriters(
   // Nothing would thaw the groups if the agent's own container were killed.
   if (await ownContainer(connection, timing.callMs)) return null;
   const busy = volumes.find((volume) => frozen.has(volume));
-  if (busy !== undefined) throw new CallFailed(`volume ${busy} is already being copied`);
+  if (busy !== undefined) throw new VolumeFrozen(busy);
   const over = Promise.withResolvers<void>();
   const undo: (() => void)[] = [over.resolve, ...volumes.map((volume) => () => frozen.delete(volume))];
   const thaw = async (): Promise<void> => {

@@ -6,6 +6,7 @@ import {
   type FreezeMeans,
   StartBlocked,
   type VolumeFreeze,
+  VolumeFrozen,
   VolumeInUse,
 } from '../contract.ts';
 import { signalGroup } from './group.ts';
@@ -41,7 +42,7 @@ export function processFreezes(host: ProcessHost): Freezes {
 
   async function freeze(volume: string, means: FreezeMeans = 'pause'): Promise<VolumeFreeze> {
     const folder = volumeFolder(host.root, volume);
-    if (held.has(folder)) throw new Error(`volume ${volume} is already being copied`);
+    if (held.has(folder)) throw new VolumeFrozen(volume);
     const users = usersOf(folder);
     const paused = means === 'pause' ? users : [];
     const resumes = paused.map(pause);

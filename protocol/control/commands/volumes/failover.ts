@@ -44,9 +44,11 @@ interface FailoverStep {
 
 const distinct = (texts: string[]): string[] => [...new Set(texts)];
 
-/** A volume that was added lately may have no standby yet, so it cannot stand for its set. */
-const mainVolume = (state: State, { volumes }: VolumeSet): string =>
-  volumes.find((volume) => standbysOf(state, volume).length > 0) ?? volumes[0] ?? '';
+/** A volume that was added lately may have no standby yet, and a restored one may have left the lost primary. Neither can stand for its set. */
+function mainVolume(state: State, { volumes }: VolumeSet): string {
+  const copied = volumes.filter((volume) => standbysOf(state, volume).length > 0);
+  return copied.find((volume) => isPrimaryAway(state, volume)) ?? copied[0] ?? volumes[0] ?? '';
+}
 
 const isPrimaryAway = (state: State, volume: string): boolean =>
   !liveHosts(state).includes(homeOf(state, volume) ?? state.self);

@@ -1,17 +1,33 @@
+import { stopAllowanceMs } from '../../../auction/placement/stopping.ts';
 import { whyNoLease } from '../../../auction/standby/fence.ts';
+import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
-import { hostWord } from '../../../membership/verdict/view.ts';
-import { volumesOf } from '../../../model/volumes/of-slot.ts';
+import { hostWord, liveHosts } from '../../../membership/verdict/view.ts';
+import { latestHome } from '../../../model/volumes/home-row.ts';
+import { usersOf, volumesOf } from '../../../model/volumes/of-slot.ts';
 import { formerPrimary, mustInstall } from '../../../model/volumes/volume-failover.ts';
 import { type Gate, waitFor } from './gate.ts';
 
 const MAX_ERROR = 200;
+
+/**
+ * True after an undo or a revert, until the live former primary has stopped its tasks and set its data aside (rule D31).
+ * The wait has a limit, since that host may be unable to rename its folder.
+ */
+function isBeingGivenUp(state: State, volume: string): boolean {
+  const home = latestHome(state.table, volume);
+  if (!home?.fromAside || home.awaitsLease) return false;
+  if (!liveHosts(state).includes(formerPrimary(state, volume) ?? '')) return false;
+  return Math.abs(state.wall - home.since) < stopAllowanceMs(state, usersOf(state, volume));
+}
 
 /** Waits after a failover until the standby is in the volume's place (rule F4), and for the lease on a fenced volume (rule F8). */
 export const standby: Gate = (state, { service, work }) => {
   const volumes = volumesOf(state, service, work.slot).map(({ name }) => name);
   const volume = volumes.find((name) => mustInstall(state, name));
   if (volume === undefined) {
+    const busy = volumes.find((name) => isBeingGivenUp(state, name));
+    if (busy !== undefined) return waitFor(`the previous primary of ${busy} to stop writing`);
     const why = whyNoLease(state, volumes);
     return why === null ? 'go' : { wait: { kind: 'other-writer', text: `waiting: ${why}` } };
   }

@@ -1,7 +1,7 @@
 /** A container engine whose volumes are real folders, and whose containers are entries of a map. It outlives its agents. */
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { type FreezeMeans, StartBlocked } from '../../../../agent/drivers/engine/contract.ts';
+import { type FreezeMeans, StartBlocked, VolumeFrozen } from '../../../../agent/drivers/engine/contract.ts';
 import { type Engine, VolumeInUse } from '../../../../agent/drivers/engine/engine.ts';
 import { emptiness } from '../../../../agent/drivers/engine/folders.ts';
 import { missingVolume } from '../../../../agent/drivers/engine/missing-volume.ts';
@@ -121,7 +121,7 @@ export function fakeEngine(life: Life, dockerd: Dockerd, info: EngineInfo): Engi
 
   async function freezeVolume(volume: string, means: FreezeMeans = 'pause') {
     const hold = (): Container[] => {
-      if (frozen.has(volume)) throw new Error(`volume ${volume} is being copied already`);
+      if (frozen.has(volume)) throw new VolumeFrozen(volume);
       frozen.add(volume);
       const users = usersOf(dockerd, volume).filter(({ held }) => !held);
       for (const user of users) {

@@ -1,0 +1,10 @@
+/** Stops the containers of a volume whose files are about to be replaced. */
+import { retry } from '../../base/waiting.ts';
+import { VolumeFrozen } from '../../drivers/engine/contract.ts';
+import type { Engine } from '../../drivers/engine/engine.ts';
+
+const PACE = { everyMs: 100, forMs: 30_000, when: (error: unknown) => error instanceof VolumeFrozen };
+
+/** The restore of one volume begins a sync, which pauses the next one too. The engine waits for that only if it has frozen the cgroups itself. */
+export const stopUsers = (engine: Pick<Engine, 'freezeVolume'>, volume: string) =>
+  retry(() => engine.freezeVolume(volume, 'stop'), PACE);
