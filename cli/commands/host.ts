@@ -1,9 +1,8 @@
 /** `shoal host ls|ps|add|upgrade|volumes|inspect|drain|pause|activate|label|remove`: commands for single hosts. */
 
 import { type Command, Option } from 'commander';
-import { EXIT, UsageError } from '../base/failure.ts';
+import { UsageError } from '../base/failure.ts';
 import { tree } from '../base/output/output.ts';
-import { ask } from '../connection/confirm.ts';
 import { type Context, show } from '../connection/context.ts';
 import { bandwidthOption } from '../follow/moving.ts';
 import { tellResults } from '../follow/results.ts';
@@ -37,33 +36,7 @@ const setAvailability = async (
   show(context, answer, ({ name }) => `${name} ${said}`);
 };
 
-interface RemoveOptions {
-  force?: boolean;
-  yes?: boolean;
-}
-
-/** Asks if the hosts have data that services use. Scripts rely on `host rm`, so only a terminal gets the question. */
-async function mayRemove(context: Context, names: string[]): Promise<boolean> {
-  if (!context.io.stdin?.isTTY || context.json) return true;
-  const found = await Promise.all(
-    names.map((host) => context.call('GET /hosts/:host', { params: { host } })),
-  );
-  const { data: volumes } = await context.call('GET /volumes', {});
-  const used = volumes
-    .filter(({ services, isRemote }) => services.length > 0 && !isRemote)
-    .filter(({ hostId }) => found.some(({ data }) => data.id === hostId))
-    .map(({ name }) => name);
-  if (used.length === 0) return true;
-  const what = `takes the data of ${used.join(', ')} out of the mesh, and no standby copy will take over by itself`;
-  return ask(context, what, `Removing ${names.join(', ')} ${what}. Continue?`);
-}
-
-const remove = async (context: Context, names: string[], { force, yes }: RemoveOptions): Promise<number> => {
-  if (!force && !yes && !(await mayRemove(context, names))) {
-    context.tell('nothing was changed');
-    return EXIT.failed;
-  }
-  const [host = '', ...others] = names;
+const remove = async (context: Context, [host = '', ...others]: string[], force: boolean): Promise<void> => {
   const query = { ...(others.length > 0 && { others: others.join(',') }), ...(force && { force }) };
   const answer = await context.call('DELETE /hosts/:host', { params: { host }, query });
   const { removed, hosts: all = [removed], secrets = [] } = answer.data;
@@ -73,7 +46,6 @@ const remove = async (context: Context, names: string[], { force, yes }: RemoveO
     context.tell(
       `note: ${removed} had access to ${secrets.join(', ')}: change them if someone else may have access to that host's disk. \`shoal doctor\` says how`,
     );
-  return EXIT.done;
 };
 
 const parseLabels = (texts: readonly string[]): Record<string, string> => {
@@ -242,6 +214,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .description('remove hosts from the mesh permanently, and revoke their keys')
     .argument('<hosts...>', 'names or ids of the hosts')
     .option('--force', 'remove the host even if it is still running')
-    .option('--yes', 'do not ask before removing a host whose data is in use')
-    .action((names: string[], options: RemoveOptions) => act((context) => remove(context, names, options)));
+    .action((names: string[], { force = false }: { force?: boolean }) =>
+      act((context) => remove(context, names, force)),
+    );
 };
