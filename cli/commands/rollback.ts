@@ -7,7 +7,7 @@ import { CommandError, EXIT, UsageError } from '../base/failure.ts';
 import { oneLine } from '../base/output/output.ts';
 import { ask } from '../connection/confirm.ts';
 import type { Context } from '../connection/context.ts';
-import { follow, followAll } from '../follow/wait/changes.ts';
+import { follow, followAll, withEarlierProblems } from '../follow/wait/changes.ts';
 import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../follow/wait/settle.ts';
 import { type CommandModule, STACKS } from './command.ts';
 
@@ -44,6 +44,7 @@ async function rollbackStack(context: Context, stack: string, options: Options):
     if (!(await ask(context, what, `This ${what}. Continue?`))) return EXIT.failed;
   }
   const body = { deploy: plan.deploy.number, force: plan.asks.length > 0 };
+  const waitOptions = await withEarlierProblems(context, options);
   const answer = await context.call('POST /stacks/:stack/rollback', {
     params,
     body,
@@ -53,7 +54,7 @@ async function rollbackStack(context: Context, stack: string, options: Options):
   const envelope = { ...answer, data: { ...done, services: services.map(({ result }) => result) } };
   if (!context.json)
     for (const { service, why } of done.stays) context.tell(`note: ${service}: ${oneLine(why)}`);
-  if (services.length > 0) return followAll(context, services, options, envelope);
+  if (services.length > 0) return followAll(context, services, waitOptions, envelope);
   const message = `deploy ${plan.deploy.number} of ${stack} has nothing left to roll back: \`shoal history ${stack}\` lists what it changed, which you can undo by deploying the previous compose file`;
   throw new CommandError({ code: 'BAD_REQUEST', message });
 }
@@ -80,12 +81,13 @@ export const define: CommandModule['define'] = (command, act) => {
         const { to } = options;
         if (to !== undefined) await refuseGoneImage(context, service, to);
         const body = to === undefined ? {} : { to };
+        const waitOptions = await withEarlierProblems(context, options);
         const answer = context.call('POST /services/:service/rollback', {
           params: { service },
           body,
           query: monitorQuery(options),
         });
-        return follow(context, answer, options);
+        return follow(context, answer, waitOptions);
       }),
     );
 };

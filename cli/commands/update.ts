@@ -9,7 +9,7 @@ import type { PullChoice } from '../../protocol/base/contract/spec.ts';
 import { EXIT, UsageError } from '../base/failure.ts';
 import { type Context, show } from '../connection/context.ts';
 import { resultTable } from '../follow/results.ts';
-import { follow, settleAll } from '../follow/wait/changes.ts';
+import { follow, settleAll, withEarlierProblems } from '../follow/wait/changes.ts';
 import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../follow/wait/settle.ts';
 import { pullOption } from './arguments/pull-option.ts';
 import { type CommandModule, collect, sameAs } from './command.ts';
@@ -84,16 +84,17 @@ const update = async (context: Context, names: readonly string[], options: Optio
       'there is nothing to change: specify --image, --env, --env-rm, --replicas or --force',
     );
   const several = force && given.length === 1 ? await severalOf(context, names) : undefined;
-  if (several) return replaceAll(context, several, options);
+  if (several) return replaceAll(context, several, await withEarlierProblems(context, options));
   const [service = ''] = names;
   if (names.length > 1)
     throw new UsageError('several services can only be updated with --force, without any other change');
+  const waitOptions = await withEarlierProblems(context, options);
   const answer = context.call('POST /services/:service/update', {
     params: { service },
     body,
     query: monitorQuery(options),
   });
-  return follow(context, answer, options);
+  return follow(context, answer, waitOptions);
 };
 
 export const examples: CommandModule['examples'] = [

@@ -130,6 +130,33 @@ it.each<[ReturnType<App>, string]>([
   expect(shop.status().differences).toMatchObject([{ kind, subject: { name: 'shop_web' } }]);
 });
 
+it('new failures are named although the previous version had few visitors', () => {
+  let requests = 0;
+  const app: App = ({ version }) => ({
+    ...(version === 3 && ++requests % 3 === 0 ? ERROR : OK),
+    path: '/item',
+  });
+  const shop = visitedSites(1, [{ domain: 'shop.test', perSecond: 1, app }]);
+  shop.visit(80);
+  for (const [version, seconds] of [
+    [2, 12],
+    [3, 50],
+  ] as const) {
+    shop.deploy(version);
+    runFor(shop.mesh, 70_000);
+    shop.visit(seconds);
+  }
+  expect(shop.status()).toMatchObject({ troubles: [], differences: [{ kind: 'more-failures' }] });
+});
+
+it.each([401, 403, 404, 500])('a recovery from %i is named only if it admits more visitors', (status) => {
+  const shop = released(1, ({ path }) => (path === '/' ? { status } : OK));
+  shop.deploy(3);
+  shop.visit(50);
+  const kinds = shop.status().differences?.map(({ kind }) => kind);
+  expect(kinds).toEqual(status < 404 ? ['changed-answers'] : undefined);
+});
+
 it.each([502, 503])('a release that answers only %i is bad after its first minute', (status) => {
   const shop = released(1, () => ({ status }));
   shop.visit(30);

@@ -144,6 +144,39 @@ it.each(['a loop', 'a rejection'] as const)(
   },
 );
 
+it.each([
+  ['restart', true],
+  ['update', true],
+  ['rollback', true],
+  ['deploy', false],
+  ['update with another closed port', false],
+])('beside a stale domain on a closed port, %s only warns: %s', async (command, isDone) => {
+  const { mesh, state, deploy, expose, run } = await site('a closed port', 1);
+  let wanted = expose('http://a.test:80, http://stale.test:81');
+  deploy(2);
+  await run(200);
+  const before = lookAt(state()).services;
+  const host = hostOf(mesh, 1);
+  if (command.endsWith('port')) expose('http://typo.test:82');
+  if (command === 'restart') die(host.engine, running(host.engine)[0]!.name, 0);
+  else if (command === 'rollback') {
+    const { result } = commandOk(mesh, host, { command, service: 'app' });
+    wanted = wantedOf([wanted[0]!.spec], [Object(result).data as DeployResult]);
+  } else wanted = deploy(3);
+  const judge = createWait(wanted, {
+    before,
+    ...(command === 'restart' && { ...RESTART_WATCH, tasks: ['app.1', 'app.2'] }),
+    ...(command === 'deploy' && { domains: 'all' as const }),
+  });
+  let end: ReturnType<typeof judge>;
+  do {
+    await run(1);
+    end = judge(mesh.world.now, lookAt(state()));
+  } while (!end.isOver);
+  expect(end.standings).toMatchObject([{ isDone, problems: isDone ? [] : [{ kind: 'not-listening' }] }]);
+  expect(warningsOf(end.standings)).toHaveLength(isDone ? 1 : 0);
+});
+
 it('the right port ends all problems of the wrong one', async () => {
   const { state, expose, fail, run } = await site('a closed port', 1);
   expose('http://a.test:81');

@@ -4,6 +4,7 @@ import {
   type AnswerClass,
   type AnswerTable,
   countAnswer,
+  deniesAccess,
   noAnswers,
   WHOLE_DOMAIN,
 } from '../../../protocol/network/domains/answers.ts';
@@ -78,6 +79,7 @@ export function answerCounter() {
     for (const path of [WHOLE_DOMAIN, ...pathStarts(line.method, line.path)]) {
       paths[path] ??= noAnswers();
       countAnswer(paths[path], answerClass, line.waited ?? 0);
+      if (answerClass === 'refused' && deniesAccess(line.status)) paths[path].denied += 1;
     }
   }
 

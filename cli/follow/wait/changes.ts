@@ -3,13 +3,20 @@ import type { Wanted } from '../../../protocol/base/contract/results.ts';
 import { EXIT } from '../../base/failure.ts';
 import { type Context, show } from '../../connection/context.ts';
 import { resultTable, tellResults } from '../results.ts';
-import { type ReleaseOptions, settle } from './settle.ts';
+import { type SettleOptions, settle } from './settle.ts';
+
+/** Call this before the change, since a new version hides the problems of the present one. */
+export async function withEarlierProblems(context: Context, options: SettleOptions): Promise<SettleOptions> {
+  if (options.detach) return options;
+  const { data: before } = await context.call('GET /services', { query: { outcome: true } });
+  return { ...options, scope: { before } };
+}
 
 /** Prints the change, then waits until the tasks run. */
 export const follow = async (
   context: Context,
   answer: Promise<Envelope<DeployResult>>,
-  waitOptions: ReleaseOptions,
+  waitOptions: SettleOptions,
 ): Promise<number> => {
   const envelope = await answer;
   const result = envelope.data;
@@ -24,7 +31,7 @@ export const follow = async (
 export const settleAll = async (
   context: Context,
   results: readonly DeployResult[],
-  waitOptions: ReleaseOptions,
+  waitOptions: SettleOptions,
   envelope: Envelope<unknown>,
 ): Promise<number> => {
   const wanted = results.map(async (result) => {
@@ -38,7 +45,7 @@ export const settleAll = async (
 export async function followAll(
   context: Context,
   wanted: Wanted[],
-  options: ReleaseOptions,
+  options: SettleOptions,
   envelope: Envelope<unknown>,
 ): Promise<number> {
   const results = wanted.map(({ result }) => result);

@@ -30,7 +30,7 @@ export interface ReleaseOptions {
   detach?: boolean;
 }
 
-interface SettleOptions extends ReleaseOptions {
+export interface SettleOptions extends ReleaseOptions {
   scope?: Scope;
   /** hides the progress lines of a wait that goes well */
   isQuiet?: boolean;

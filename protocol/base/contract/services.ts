@@ -85,6 +85,8 @@ export type Weight = 'fails' | 'delays' | 'warns';
 
 export interface WeighedProblem extends Problem {
   weight: Weight;
+  /** for `not-listening`: the closed ports that domains lead to */
+  ports?: number[];
 }
 
 export interface Outcome {

@@ -8,7 +8,7 @@ import { isSettled, makesVersion, type Standing } from './standing.ts';
 export interface Scope {
   /** the domains that must work; absent: a domain's problem counts only if it is new */
   domains?: 'all' | readonly string[];
-  /** the services before the command; absent: as at the first look */
+  /** the services before the command; the first look counts too, unless the command has restarted `tasks` */
   before?: readonly ServiceInfo[];
   /** the command makes no version, and waits only for the tasks of these names */
   tasks?: readonly string[];
@@ -36,6 +36,13 @@ function answersFor({ domains, before = [] }: Scope, { key, kind, subject }: Pro
   return !before.some(({ outcome }) => outcome?.problems.some((old) => old.key === key && old.kind === kind));
 }
 
+/** A domain's closed port is a problem of its service, but is excused like one of the domain. */
+function wasClosed({ domains, before = [] }: Scope, { key, ports = [] }: WeighedProblem): boolean {
+  if (domains || ports.length === 0) return false;
+  const earlier = before.flatMap(({ outcome }) => outcome?.problems ?? []).filter((old) => old.key === key);
+  return ports.every((port) => earlier.some((old) => old.ports?.includes(port)));
+}
+
 /** `standings` has the order of `wanted`. Services that run fail only once all do, since any of them may be the fix. */
 export function withOutcomes(
   standings: readonly Standing[],
@@ -52,7 +59,7 @@ export function withOutcomes(
     // Scaling or starting a bad release has still done what was asked.
     const isJudged = isNew || result.result === 'unchanged';
     const counts = (problem: WeighedProblem): boolean => {
-      if (problem.weight === 'warns') return false;
+      if (problem.weight === 'warns' || wasClosed(scope, problem)) return false;
       if (problem.kind === 'rolled-back') return wentBack;
       if (problem.subject.type === 'domain') return isJudged && answersFor(scope, problem);
       if (!isDone) return true;

@@ -81,9 +81,9 @@ export function createWait(
   let lastAt: number | undefined;
   let completeAt: number | undefined;
   let spentMs = 0;
-  let { before } = limits;
+  let before = limits.tasks && limits.before;
   return (now, look, silence = 'the agent does not answer') => {
-    before ??= look?.services;
+    before ??= look?.services.concat(limits.before ?? []);
     standings = look
       ? withOutcomes(
           wanted.map((one) => standingOf(now, look, one)),

@@ -6,6 +6,8 @@ export const noAnswers = () => ({
   redirect: 0,
   /** 4xx */
   refused: 0,
+  /** those of `refused` that deny access */
+  denied: 0,
   /** a task's server error, or its rejection of all visitors, at a path that has worked */
   error: 0,
   /** 502 to 504 at such a path, which a gateway in a task also sends while its server starts */
@@ -20,11 +22,13 @@ export const noAnswers = () => ({
 });
 
 export type Answers = ReturnType<typeof noAnswers>;
-export type AnswerClass = Exclude<keyof Answers, 'logMs' | 'logMsSquared'>;
+export type AnswerClass = Exclude<keyof Answers, 'denied' | 'logMs' | 'logMsSquared'>;
 /** By domain, and then by the names of `pathStarts`. */
 export type AnswerTable = Record<string, Record<string, Answers>>;
 /** The name under which all paths of a domain count. */
 export const WHOLE_DOMAIN = '';
+
+export const deniesAccess = (status: number): boolean => status === 401 || status === 403;
 
 export function countAnswer(answers: Answers, answerClass: AnswerClass, ms: number): void {
   answers[answerClass] += 1;
@@ -40,6 +44,7 @@ export function sumAnswers(counts: readonly Answers[], weight = 1): Answers {
     sum.ok += weight * count.ok;
     sum.redirect += weight * count.redirect;
     sum.refused += weight * count.refused;
+    sum.denied += weight * count.denied;
     sum.error += weight * count.error;
     sum.gateway += weight * count.gateway;
     sum.stray += weight * count.stray;

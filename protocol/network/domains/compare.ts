@@ -27,6 +27,8 @@ export const changedClass: Comparison = (before, now) => {
   const was = usualClass(before);
   const is = usualClass(now);
   if (!was || !is || was === is || now[is] < MIN_ANSWERS) return undefined;
+  // A recovery needs no warning, but a page that has lost its protection does.
+  if (was === 'refused' && is === 'ok' && before.denied === 0) return undefined;
   if (riseOf([before[is], allIn(before)], [now[is], allIn(now)]) < NOTABLE) return undefined;
   const change = `answered ${STATUSES[was]}, and now answers ${STATUSES[is]}`;
   return { kind: 'changed-answers', change, size: now[is] };

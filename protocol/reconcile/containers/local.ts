@@ -84,6 +84,8 @@ export interface PathWatch {
   usual: Answers;
   mixed: Answers;
   own: Answers;
+  /** the answers of the last release that worked, filled up with those of earlier ones if they are few */
+  earlier: Answers;
   recent: (PathCount & { at: Millis })[];
   /** the counts that the next release will be compared with */
   baseline?: PathCount | undefined;

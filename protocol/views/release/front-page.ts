@@ -6,6 +6,7 @@ import type { State } from '../../base/state.ts';
 import { isEngineGone } from '../../membership/verdict/endpoints.ts';
 import { hostState } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
+import { deniesAccess } from '../../network/domains/answers.ts';
 import type { Domain } from '../../network/domains/routes.ts';
 import { domainFault, domainUnreachable } from '../problems/domain-fault.ts';
 import { requestsFail } from '../problems/requests-fail.ts';
@@ -33,6 +34,10 @@ function answerText({ status, to }: PageAnswer, answers: string, redirects: stri
   return `${redirects} to ${to}${status >= 200 && status < 400 ? '' : `, which ${result}`}`;
 }
 
+/** A page that denied access and now answers may have lost its protection. */
+const hasRecovered = (before: PageAnswer, { status }: PageAnswer): boolean =>
+  before.status >= 400 && !deniesAccess(before.status) && status >= 200 && status < 300;
+
 /** Flaws are left out, since they are problems. */
 export function frontPageDifferences(state: State, service: Service): string[] {
   const ofPages = probeResults(state, service).flatMap(({ page, answer, before }) => {
@@ -40,7 +45,7 @@ export function frontPageDifferences(state: State, service: Service): string[] {
     const asked = page.route ? `GET ${page.name}${page.route.path}/` : `GET / at port ${page.port}`;
     const now = answerText(answer, 'answers', 'redirects');
     if (before)
-      return areAlike(before, answer)
+      return areAlike(before, answer) || hasRecovered(before, answer)
         ? []
         : `${asked} ${answerText(before, 'answered', 'redirected')}, and now ${now}`;
     if (!page.route || answer.status !== 400) return [];

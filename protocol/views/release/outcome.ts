@@ -9,6 +9,7 @@ import type { Service } from '../../model/services/read.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
 import { domainProblems, serviceProblems, WEIGHTS } from '../problems/index.ts';
 import { alarmsOf } from '../problems/requests-fail.ts';
+import { closedPorts } from '../queries/closed-ports.ts';
 import { routeFaults } from '../queries/domains.ts';
 import { rejectionOf } from '../queries/probed.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
@@ -53,11 +54,17 @@ function weightForDomain(state: State, service: Service, domain: Domain, { key, 
   return routes.some((one) => routeFaults(state, one).length > 0) ? 'delays' : 'warns';
 }
 
+function withPorts(state: State, service: Service, problem: Problem): Problem & { ports?: number[] } {
+  if (problem.kind !== 'not-listening') return problem;
+  const closed = closedPorts(state, service).filter(({ isLasting }) => isLasting);
+  return { ...problem, ports: [...new Set(closed.map(({ route }) => route.port))] };
+}
+
 function weighedProblems(state: State, report: ServiceReport, domains: Domain[]): Outcome['problems'] {
   const { service } = report;
   const weigh = (problem: Problem, weight: Weight | undefined) => (weight ? [{ ...problem, weight }] : []);
   const own = serviceProblems(state, report).flatMap((one) =>
-    weigh(one, weightForService(state, report, one)),
+    weigh(withPorts(state, service, one), weightForService(state, report, one)),
   );
   const ofDomains = domains.flatMap((domain) =>
     domainProblems(state, domain).flatMap((one) => weigh(one, weightForDomain(state, service, domain, one))),

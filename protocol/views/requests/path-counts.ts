@@ -31,6 +31,9 @@ const NOTICE_MS = 20_000;
 /** Beyond this many answers, the earlier ones count half. */
 const MAX_ANSWERS = 2_000;
 
+/** This many answers show how often a path fails. */
+export const ENOUGH_ANSWERS = 100;
+
 const newWatch = (domain: string, path: string): PathWatch => ({
   domain,
   path,
@@ -40,6 +43,7 @@ const newWatch = (domain: string, path: string): PathWatch => ({
   usual: noAnswers(),
   mixed: noAnswers(),
   own: noAnswers(),
+  earlier: noAnswers(),
 });
 
 export const pathCountOf = (answers: Answers): PathCount => ({
@@ -68,11 +72,18 @@ export function countPaths(state: State, counts: AnswerTable): void {
   }
 }
 
+function filledUp(own: Answers, earlier: Answers): Answers {
+  const missing = ENOUGH_ANSWERS - allIn(own);
+  if (missing <= 0) return own;
+  return sumAnswers([own, sumAnswers([earlier], missing / Math.max(missing, allIn(earlier)))]);
+}
+
 function beginRelease(watch: PathWatch, release: string): void {
   const own = sumAnswers([watch.own, watch.fresh ?? noAnswers()]);
   const { good, failed } = pathCountOf(own);
   const hasWorked = !watch.isBlamed && failed <= good;
   if (hasWorked) watch.usual = allIn(own) >= MIN_RECENT_REQUESTS ? own : sumAnswers([watch.usual, own]);
+  if (hasWorked) watch.earlier = filledUp(own, watch.earlier);
   watch.own = noAnswers();
   watch.mixed = noAnswers();
   watch.fresh = undefined;
@@ -82,14 +93,15 @@ function beginRelease(watch: PathWatch, release: string): void {
   watch.isBlamed = false;
 }
 
-export function differenceOf({ path, usual, mixed, own }: PathWatch): Difference | undefined {
-  if (path === WHOLE_DOMAIN) return moreFailures(usual, own);
+export function differenceOf({ path, usual, earlier, mixed, own }: PathWatch): Difference | undefined {
+  // A few answers without a failure prove little, so those of earlier releases add to the proof.
+  const failures =
+    moreFailures(usual, own) ?? (failedIn(usual) === 0 ? moreFailures(earlier, own) : undefined);
+  if (failures || path === WHOLE_DOMAIN) return failures;
   const compare = (now: Answers) => changedClass(usual, now) ?? slower(usual, now);
   // When a deploy ends, most answers of the new tasks are still those beside the old ones.
   const isEarly = allIn(own) < MIN_RECENT_REQUESTS;
-  return (
-    moreFailures(usual, own) ?? compare(own) ?? (isEarly ? compare(sumAnswers([mixed, own])) : undefined)
-  );
+  return compare(own) ?? (isEarly ? compare(sumAnswers([mixed, own])) : undefined);
 }
 
 /** Takes in the requests since the last review. */

@@ -23,9 +23,8 @@ import { MAX_PATH_REPORTS, type PathDifference, type PathReport } from '../../ro
 import { largestOf } from '../release/differences.ts';
 import { failingPathOf, recentlyFailed } from '../trial/failing-path.ts';
 import type { Application, Survey } from './application.ts';
-import { differenceOf, pathCountOf, pathKey, updatePath } from './path-counts.ts';
+import { differenceOf, ENOUGH_ANSWERS, pathCountOf, pathKey, updatePath } from './path-counts.ts';
 
-const ENOUGH_ANSWERS = 100;
 const REPORT_MS = 30_000;
 /** Time for the other proxies to add their counts. */
 const CONFIRM_MS = 6_000;

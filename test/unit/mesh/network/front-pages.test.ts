@@ -56,6 +56,15 @@ it.each(['start-first', 'stop-first'])('names a changed answer after an update w
   ]);
 });
 
+it.each([401, 403, 404])('names a recovery from %i only if it admits more visitors', async (status) => {
+  const { tell, state, held, run } = probedMesh(1, (image) => ({ status: image === 'web:1' ? status : 200 }));
+  for (const image of ['web:1', 'web:2']) {
+    tell(site(image));
+    await run(40);
+  }
+  expect(frontPageDifferences(state(), held('www_web')!)).toHaveLength(status === 404 ? 0 : 1);
+});
+
 it.each([
   [80, {}, ['http://localhost:80/']],
   [5432, {}, []],
