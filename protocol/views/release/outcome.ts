@@ -57,7 +57,7 @@ function weightForDomain(state: State, service: Service, domain: Domain, { key, 
 function withPorts(state: State, service: Service, problem: Problem): Problem & { ports?: number[] } {
   if (problem.kind !== 'not-listening') return problem;
   const closed = closedPorts(state, service).filter(({ isLasting }) => isLasting);
-  return { ...problem, ports: [...new Set(closed.map(({ route }) => route.port))] };
+  return { ...problem, ports: [...new Set(closed.flatMap(({ route }) => route.port ?? []))] };
 }
 
 function weighedProblems(state: State, report: ServiceReport, domains: Domain[]): Outcome['problems'] {
