@@ -4,6 +4,7 @@ import type { Repository } from '../../../protocol/base/contract/backups.ts';
 import { unknownOutcome } from '../../../protocol/base/formats/backups.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { usersOf } from '../../../protocol/model/volumes/of-slot.ts';
+import { isNewToMesh } from '../../../protocol/model/volumes/returns.ts';
 import { ApiError, Unsure } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { type Report, withOutcome } from '../../between/operations/operation.ts';
@@ -37,6 +38,7 @@ export async function fillVolume(
 ): Promise<string[]> {
   const { snapshot, path, bytes, isFile = false, hostnames } = saved;
   const target = { volume, bytes, isFile, mayReplace, isInner, batch, hostnames };
+  const isFirst = !mayReplace && member.loop.read((state) => isNewToMesh(state, volume));
   const written = await writeAt(member, host, { repository, snapshot, path, target }, report, signal).catch(
     (error) => {
       if (error instanceof Unsure) throw withOutcome(error, unknownOutcome(volume));
@@ -46,7 +48,13 @@ export async function fillVolume(
   await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
   // A new volume beside the original, as that of a clone, has no past to record.
   if (volume === saved.name || mayReplace || member.loop.read((state) => usersOf(state, volume).length > 0))
-    await commandAt(member, { command: 'volumeRestored', volume, since: saved.takenAt, at: written?.at });
+    await commandAt(member, {
+      command: 'volumeRestored',
+      volume,
+      since: saved.takenAt,
+      at: written?.at,
+      isFirst,
+    });
   await noteMoment(member, volume, Math.floor(saved.takenAt));
   return written?.note ? [written.note] : [];
 }
