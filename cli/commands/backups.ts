@@ -42,13 +42,16 @@ function overview(all: readonly BackupInfo[], style: Style): string {
   return [table(head, rows, style), ...all.flatMap(remarksOf)].join('\n');
 }
 
+const supersededText = (volumes?: string[]): string =>
+  volumes ? ` (superseded for ${volumes.join(', ')})` : ' (superseded)';
+
 function details(info: BackupInfo, style: Style): string {
   const { volumes, schedule, timezone, keep, backups } = info;
-  const rows = backups.map(({ id, at, dataAt, isSuperseded }) => [
+  const rows = backups.map(({ id, at, dataAt, isSuperseded, supersededFor }) => [
     id.slice(0, 8),
     secondOf(at),
     dataAt ? secondOf(dataAt) : '',
-    `${since(dataAt ?? at)}${isSuperseded ? ' (superseded)' : ''}`,
+    `${since(dataAt ?? at)}${isSuperseded ? supersededText(supersededFor) : ''}`,
   ]);
   const more = info.count - backups.length;
   return [

@@ -162,8 +162,8 @@ type Order =
   | { command: 'acceptTakeover' | 'revertVolume'; volume: string }
   /** a restore on this host has put the former files of `of` into this volume */
   | { command: 'volumeAside'; volume: string; of: string; batch?: number | undefined }
-  /** a restore has given this volume the data of the moment `since`; 0: not known. `isFirst`: this mesh had no data of it */
-  | { command: 'volumeRestored'; volume: string; since: number; at?: number | undefined; isFirst?: boolean }
+  /** a restore has given this volume the data of the moment `since`; 0: not known. `rejectsNothing`: it only replaces lost data */
+  | { command: 'volumeRestored'; volume: string; since: number; at?: number | undefined; rejectsNothing?: boolean }
   /** the restore of these volumes is complete, so their backups may need a successor */
   | { command: 'renewBackups'; restored: string[] }
   /** the files of this volume come from tasks with these hostnames */

@@ -18,7 +18,7 @@ import { findPlatforms } from '../../features/gather/platforms.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
 import { type Answer, commandAt } from '../../loop/core.ts';
 import { fillVolume } from '../restore/fill.ts';
-import { type FoundBackup, findVolumeBackup } from '../restore/find.ts';
+import { type FoundBackup, findVolumeBackup, isRejected, type SavedVolume } from '../restore/find.ts';
 import { askVolumes } from '../volumes/call-volumes.ts';
 import { findVolumes } from '../volumes/find.ts';
 import { removeVolumes } from './remove.ts';
@@ -57,7 +57,7 @@ const cloned = ({ member }: Work, { volume, as, from, host }: Copy, takenAt: num
   takenAt: isoText(takenAt),
 });
 
-/** Volumes that one backup holds all come from it, even if a newer one ends meanwhile. */
+/** Volumes that one backup holds all come from it, even if a newer one ends meanwhile, unless one of them has gone back (rule G12). */
 async function fillFromBackups(work: Work, copies: readonly Copy[], made: ClonedVolume[]): Promise<void> {
   const { member, report, signal } = work;
   const found: FoundBackup[] = [];
@@ -65,12 +65,14 @@ async function fillFromBackups(work: Work, copies: readonly Copy[], made: Cloned
     const { volume, as, host, isShared } = copy;
     const isOwn = ({ name }: { name: string }): boolean => name === volume;
     report({ step: `restoring ${volume} from its last backup on ${peerOf(member, host).name}` });
-    let backup = found.find(({ manifest }) => manifest.volumes.some(isOwn));
+    const isGood = (one: SavedVolume): boolean => isOwn(one) && !isRejected(member, one);
+    let backup = found.find(({ manifest }) => manifest.volumes.some(isGood));
     if (!backup) {
       const { unread, ...newest } = await findVolumeBackup(member, volume, {}, signal);
       for (const why of unread) report({ note: `another backup of ${volume} could not be read: ${why}` });
       backup = newest;
-      found.push(backup);
+      // A backup that this volume has skipped may be the latest of the next one.
+      if (newest.notes.length === 0) found.push(backup);
     }
     const saved = backup.manifest.volumes.find(isOwn)!;
     if (saved.isFile) throw new ApiError('BAD_REQUEST', noFolder(volume));

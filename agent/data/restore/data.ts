@@ -11,9 +11,9 @@ import {
   type Refill,
   type SavedData,
 } from '../../../protocol/control/commands/volumes/refill.ts';
-import { hostState } from '../../../protocol/membership/verdict/view.ts';
 import { mayOpen } from '../../../protocol/model/objects/mesh-backup.ts';
 import { isOut } from '../../../protocol/model/volumes/advice.ts';
+import { refuseStalled } from '../../../protocol/model/volumes/handover.ts';
 import { isWorker } from '../../../protocol/rows/records/member.ts';
 import { jobsAfterLoss } from '../../../protocol/views/queries/lost-jobs.ts';
 import { ApiError } from '../../base/api-error.ts';
@@ -74,11 +74,7 @@ export async function planData(
 
 /** Throws before a worker would get the password of a whole mesh, or a stalled host would stop tasks that it cannot start again. */
 export function refuseTarget(member: Restoring, { isOfMesh }: Source, volume: string, host: HostId): void {
-  if (member.loop.read((state) => hostState(state, host)) === 'stalled')
-    throw new ApiError(
-      'NOT_RUNNING',
-      `${volume} cannot be restored on ${peerOf(member, host).name}, whose agent hangs or cannot write to its disk: repair that host first`,
-    );
+  orFail(member.loop.read((state) => refuseStalled(state, volume, host)));
   if (!isOfMesh || !member.loop.read(({ table }) => isWorker(table, host))) return;
   throw new ApiError(
     'NOT_ALLOWED',

@@ -4,7 +4,6 @@ import type { Repository } from '../../../protocol/base/contract/backups.ts';
 import { unknownOutcome } from '../../../protocol/base/formats/backups.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { usersOf } from '../../../protocol/model/volumes/of-slot.ts';
-import { isNewToMesh } from '../../../protocol/model/volumes/returns.ts';
 import { ApiError, Unsure } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { type Report, withOutcome } from '../../between/operations/operation.ts';
@@ -27,18 +26,19 @@ export interface Fill {
   isInner?: boolean;
   /** is the same for volumes whose previous files belong together */
   batch?: number;
+  /** nobody has named a time, or asked to overwrite data */
+  rejectsNothing?: boolean;
 }
 
 /** Writes the files, and makes their host the volume's home. Returns the note on the former files. Throws one line; the volume is then as it was, unless that says otherwise. */
 export async function fillVolume(
   member: Restoring,
-  { repository, saved, volume, host, isShared, batch, isInner = false, mayReplace = isInner }: Fill,
+  { repository, saved, volume, host, isShared, batch, rejectsNothing, isInner = false, mayReplace = isInner }: Fill,
   report: Report,
   signal: AbortSignal,
 ): Promise<string[]> {
   const { snapshot, path, bytes, isFile = false, hostnames } = saved;
   const target = { volume, bytes, isFile, mayReplace, isInner, batch, hostnames };
-  const isFirst = !mayReplace && member.loop.read((state) => isNewToMesh(state, volume));
   const written = await writeAt(member, host, { repository, snapshot, path, target }, report, signal).catch(
     (error) => {
       if (error instanceof Unsure) throw withOutcome(error, unknownOutcome(volume));
@@ -53,7 +53,7 @@ export async function fillVolume(
       volume,
       since: saved.takenAt,
       at: written?.at,
-      isFirst,
+      rejectsNothing,
     });
   await noteMoment(member, volume, Math.floor(saved.takenAt));
   return written?.note ? [written.note] : [];

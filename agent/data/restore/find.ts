@@ -49,16 +49,23 @@ export function refuseUnknownOrder(all: readonly Pick<Snapshot, 'at'>[], now: nu
   );
 }
 
+interface Chosen {
+  manifest: Manifest;
+  notes: string[];
+  /** the volumes that come from an earlier backup than the rest, with the start of that backup */
+  earlier?: { name: string; at: number }[];
+}
+
 /**
  * Reads the newest of these backups whose data is of `atMs` or before, or whose start is that very second (rule G9). Only the manifest
- * has the moment of each volume. `of`: the volumes that count. Without a time, a superseded backup is the last choice (rule G12).
+ * has the moment of each volume. `of`: the volumes that count. Without a time, a volume's superseded backups are its last choice (rule G12).
  */
 export async function choose<One extends Snapshot & { repository: Repository }>(
   member: Restoring,
   all: readonly One[],
   { atMs = Number.POSITIVE_INFINITY, from, of }: BackupChoice & { of?: string },
   signal: AbortSignal,
-): Promise<(One & { manifest: Manifest; notes: string[] }) | null> {
+): Promise<(One & Chosen) | null> {
   if (!Number.isFinite(atMs)) refuseUnknownOrder(all, Date.now());
   let skipped: (One & { manifest: Manifest }) | undefined;
   for (const one of all.filter(({ at, dataAt = at }) => floored(Math.min(at, dataAt)) <= atMs).reverse()) {
@@ -68,16 +75,50 @@ export async function choose<One extends Snapshot & { repository: Repository }>(
     // Whoever names the repository of another mesh, or is still taking it over, wants the newest data of that mesh.
     const isHeld = member.loop.read((state) => whyHeld(state, one.repository.to)) !== null;
     const isForeign = (from !== undefined || isHeld) && one.mesh !== member.identity.mesh;
-    if (isForeign || !hasDiscarded(member, volumes))
-      return { ...one, manifest, notes: skipped ? [skippedNote(skipped)] : [] };
-    skipped ??= { ...one, manifest };
+    const good = volumes.filter((volume) => isForeign || !isRejected(member, volume));
+    const chosen = { ...one, manifest, notes: skipped ? [skippedNote(skipped)] : [] };
+    if (good.length === volumes.length) return chosen;
+    skipped ??= chosen;
     if (Number.isFinite(atMs)) break;
+    if (stillMounted(member, volumes).some((volume) => good.includes(volume))) {
+      const latestOf = (name: string) => choose(member, all, { from, of: name }, signal);
+      return { ...one, ...(await withEarlier(member, chosen, latestOf)) };
+    }
   }
   return skipped ? { ...skipped, notes: [SUPERSEDED] } : null;
 }
 
-const hasDiscarded = ({ loop }: Restoring, volumes: readonly SavedVolume[]): boolean =>
-  loop.read((state) => volumes.some(({ name, takenAt }) => isDiscarded(returnsOf(state, name), takenAt)));
+export const isRejected = ({ loop }: Restoring, { name, takenAt }: SavedVolume): boolean =>
+  loop.read((state) => isDiscarded(returnsOf(state, name), takenAt));
+
+/** Leaves out the volumes that only a rejected release had. For a removed stack, all volumes count. */
+function stillMounted({ loop }: Restoring, volumes: SavedVolume[]): SavedVolume[] {
+  const mounted = loop.read((state) => volumes.filter(({ name }) => usersOf(state, name).length > 0));
+  return mounted.length > 0 ? mounted : volumes;
+}
+
+/** Replaces each superseded volume of a stack's backup with its own latest backup. */
+async function withEarlier(
+  member: Restoring,
+  { manifest, notes }: Chosen,
+  latestOf: (volume: string) => Promise<Chosen | null>,
+): Promise<Chosen> {
+  const earlier: Chosen['earlier'] = [];
+  for (const [index, volume] of manifest.volumes.entries()) {
+    if (!isRejected(member, volume)) continue;
+    const { name } = volume;
+    const latest = (await latestOf(name))?.manifest;
+    const saved = latest?.volumes.find((one) => one.name === name && !isRejected(member, one));
+    notes.push(`${name}: ${saved ? earlierNote(saved) : SUPERSEDED}`);
+    if (!latest || !saved) continue;
+    manifest.volumes[index] = saved;
+    earlier.push({ name, at: latest.at });
+  }
+  return { manifest, notes, earlier };
+}
+
+const earlierNote = ({ takenAt }: SavedVolume): string =>
+  `its latest backup is from ${secondOf(takenAt)}, since a restore, undo or revert replaced its newer data`;
 
 const SUPERSEDED = 'this backup is superseded: it has data that an earlier restore, undo or revert replaced';
 
@@ -145,7 +186,7 @@ export async function findStackBackup(
   stack: string,
   { from, atMs }: BackupChoice,
   signal: AbortSignal,
-): Promise<FoundBackup & { foreign: Snapshot | undefined; notes: string[] }> {
+): Promise<FoundBackup & Chosen & { foreign: Snapshot | undefined }> {
   const subject = `the stack ${stack}`;
   const isOwn = ({ kind, name }: Snapshot | BackupPlan): boolean => kind === 'stack' && name === stack;
   const repository = from ?? ownRepositories(member, subject, isOwn)[0]!;
@@ -159,7 +200,8 @@ export async function findStackBackup(
   );
   if (!chosen) throw noBackup(subject, repository.to, all, own);
   const foreign = own.findLast(({ mesh, at }) => mesh !== chosen.mesh && at <= chosen.at);
-  return { repository, isOfMesh: hasMesh(all), foreign, manifest: chosen.manifest, notes: chosen.notes };
+  const { manifest, notes, earlier } = chosen;
+  return { repository, isOfMesh: hasMesh(all), foreign, manifest, notes, earlier };
 }
 
 /** Lists the backups that other meshes have made of a stack or volume in its repository, the oldest first. */

@@ -103,8 +103,9 @@ async function restore(work: StackWork, backup: Found): Promise<RestoredStack> {
   const { stack, stored, saved } = definition;
   refusePlain(member, definition);
   const supplies = suppliesOf(backup, stored.volumes).filter(({ name }) => saved.includes(name));
-  if (!dryRun) report({ message: `the backup is from ${secondOf(dataAtOf(manifest))}` });
   const exists = member.loop.read((state) => membersOf(state, stack).length > 0);
+  if (work.overwrite) refuseMixed(backup);
+  if (!dryRun) report({ message: `the backup is from ${secondOf(dataAtOf(manifest))}` });
   const way = work.overwrite && exists ? overwriteStack : completeStack;
   const { steps, items, notes, services } = await way(work, backup, supplies);
   if (!dryRun && (work.overwrite || !exists))
@@ -129,6 +130,19 @@ async function restore(work: StackWork, backup: Found): Promise<RestoredStack> {
   };
 }
 
+/** A release fits only the data of its own backup, so a person must choose one (rule G12). */
+function refuseMixed({ earlier = [], manifest, definition: { stack, saved } }: Found): void {
+  const own = earlier.filter(({ name }) => saved.includes(name));
+  if (own.length === 0) return;
+  const names = own.map(({ name }) => name).join(', ');
+  const oldest = Math.min(...own.map(({ at }) => at));
+  const command = (at: number): string => `\`shoal restore ${stack} --at ${secondOf(at)} --overwrite\``;
+  throw new ApiError(
+    'BAD_REQUEST',
+    `no backup is the latest for all of ${stack}, since only ${names} went back in time: ${command(oldest)} takes the other volumes back that far too, ${command(manifest.at)} brings the replaced data back, and \`shoal volume restore\` restores a single volume`,
+  );
+}
+
 /** Brings back what the mesh lacks. */
 async function completeStack(work: StackWork, backup: Found, supplies: Supply[]) {
   const { member, routes, dryRun, cancelled } = work;
@@ -139,7 +153,8 @@ async function completeStack(work: StackWork, backup: Found, supplies: Supply[])
   const specs = specsToCreate(definition.stored, await changesOf(routes, definition));
   const steps = await planSteps(work, specs, supplies);
   if (!work.keepData && !work.resume) refuseKept(member, definition.stack, steps);
-  const notes = lostJobNotes(member, namesOf(steps, 'fill'), dataAtOf(manifest));
+  const moments = steps.flatMap(({ action, saved }) => (action === 'fill' ? saved.takenAt : []));
+  const notes = lostJobNotes(member, namesOf(steps, 'fill'), Math.min(dataAtOf(manifest), ...moments));
   const filled: string[] = [];
   try {
     const images = await restoreImages(work, backup);
@@ -150,7 +165,8 @@ async function completeStack(work: StackWork, backup: Found, supplies: Supply[])
     return { steps, items: [...images, ...(replaced ?? items)], notes, services };
   } catch (error) {
     if (filled.length === 0) throw error;
-    const flags = `${work.resume || work.overwrite ? '' : '--keep-data '}--at ${secondOf(manifest.at)}`;
+    const at = backup.earlier?.length ? 'latest' : secondOf(manifest.at);
+    const flags = `${work.resume || work.overwrite ? '' : '--keep-data '}--at ${at}`;
     throw withOutcome(
       error,
       `${filled.join(', ')} restored completely: to continue, repeat the command with ${flags}`,

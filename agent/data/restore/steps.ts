@@ -9,6 +9,7 @@ import { shellWord } from '../../../protocol/base/text/shell-word.ts';
 import type { Labelling, Refill, SavedData } from '../../../protocol/control/commands/volumes/refill.ts';
 import { backupSettingsOf } from '../../../protocol/model/services/backups.ts';
 import { isBuilt } from '../../../protocol/model/services/options/built.ts';
+import { repairOrRemove } from '../../../protocol/model/volumes/handover.ts';
 import { homeOf, isCreated } from '../../../protocol/model/volumes/home.ts';
 import { lostOn } from '../../../protocol/model/volumes/lost.ts';
 import { isOfSource } from '../../../protocol/model/volumes/of-slot.ts';
@@ -31,6 +32,8 @@ export interface Work {
   dryRun: boolean;
   /** volumes with data are replaced */
   overwrite?: boolean;
+  /** the time that a person has named */
+  atMs?: number | undefined;
   report: Report;
   cancelled: AbortSignal;
 }
@@ -73,7 +76,7 @@ export async function planSteps(
     if (refill.action === 'keep' && !refill.isSeen)
       throw new ApiError(
         'NOT_RUNNING',
-        `${keptText(member, supply.name, refill)}: try again when it is back`,
+        `${keptText(member, supply.name, refill)}: ${member.loop.read((state) => repairOrRemove(state, [refill.host]))}`,
       );
     refuseTarget(member, supply, supply.name, refill.host);
     return { ...supply, ...refill, action: 'fill' };
@@ -90,6 +93,7 @@ export async function restoreVolumes(
   const hosts = new Map<string, HostId>();
   const notes: string[] = [];
   const batch = Math.floor(Date.now());
+  const rejectsNothing = !overwrite && work.atMs === undefined;
   // If the restore breaks off, a deploy waits for these volumes, and the next try knows that no deploy has created them.
   for (const { action, name: volume, hostName, isShared } of steps)
     if (
@@ -103,7 +107,7 @@ export async function restoreVolumes(
     if (step.action === 'fill') {
       report({ step: `restoring ${volume} on ${peerOf(member, host).name}` });
       const isInner = filled.some((outer) => volume.startsWith(`${outer}/`) && hosts.get(outer) === host);
-      const fill = { ...step, volume, isInner, batch, mayReplace: overwrite || isInner };
+      const fill = { ...step, volume, isInner, batch, rejectsNothing, mayReplace: overwrite || isInner };
       for (const note of await fillVolume(member, fill, report, cancelled)) {
         report({ note });
         notes.push(note);

@@ -62,9 +62,10 @@ export function beginVolumeRestore(
       const data = [{ volume, since: saved.takenAt }];
       for (const note of member.loop.read((state) => lostWorkWarnings(state, data))) report({ note });
       const tasks = member.loop.read((state) => tasksToRestart(state, volume, host));
+      const rejectsNothing = !overwrite && choice.atMs === undefined;
       const kept = await fillVolume(
         member,
-        { repository, saved, volume, host, mayReplace: overwrite },
+        { repository, saved, volume, host, mayReplace: overwrite, rejectsNothing },
         report,
         cancelled,
       );

@@ -14,8 +14,8 @@ export interface OlderData {
   since: Millis;
   /** when it came back, by the clock of the volume's host; absent: now */
   at?: Millis | undefined;
-  /** this mesh had no data of the volume, so nobody has discarded any */
-  isFirst?: boolean;
+  /** it only replaces data that was lost, so no backup is superseded */
+  rejectsNothing?: boolean;
 }
 
 const jobsOn = (state: State, data: readonly OlderData[]): Service[] =>
@@ -44,8 +44,8 @@ export const jobsLostBy = (state: State, data: readonly OlderData[]): Service[] 
 
 export function noteOlderData(state: State, data: readonly OlderData[]): null {
   const now = Math.max(state.wall, hlcWall(state.meta.hlc));
-  for (const { volume, since, at = now, isFirst } of data)
-    recordReturn(state, volume, { since: isFirst ? at : since, at });
+  for (const { volume, since, at = now, rejectsNothing } of data)
+    recordReturn(state, volume, { since: rejectsNothing ? at : since, at });
   for (const job of jobsOn(state, data)) {
     const known = lostWorkOf(state, job, runsOf(state, job));
     const others = known.filter((one) => !data.some(({ volume }) => volume === one.volume));

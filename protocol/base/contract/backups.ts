@@ -80,6 +80,8 @@ export interface ListedBackup {
   dataAt?: string;
   /** a restore, undo or revert has gone back from its data, so `latest` skips it */
   isSuperseded?: true;
+  /** the volumes for which it is superseded; absent if that holds for all of them */
+  supersededFor?: string[];
 }
 
 interface BackupRun {

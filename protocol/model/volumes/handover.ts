@@ -5,7 +5,7 @@ import { failure } from '../../base/failures/errors.ts';
 import type { HostId } from '../../base/identity.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { hostBody, hostName, hostState, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
+import { hostBody, hostName, hostState, hostWord, liveHosts, presentHosts, sortedNames } from '../../membership/verdict/view.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { claimsOfOrigin } from '../../rows/records/table.ts';
@@ -87,6 +87,23 @@ export function handoverWarnings(state: State, volumes: readonly string[], next:
   return [...new Set(doubts.flatMap(({ text }) => text ?? []))];
 }
 
+/** Names both ways past hosts that block a command. */
+export function repairOrRemove(state: State, hosts: HostId[]): string {
+  const words = hosts.map((host) => hostWord(state, host)).join(' ');
+  return `repair ${sortedNames(state, hosts).join(' and ')}, or switch ${hosts.length > 1 ? 'them' : 'it'} off for good and run \`shoal host rm ${words}\` on a working host`;
+}
+
+/** Guards the target of a restore: a stalled host would stop tasks that it cannot start again. */
+export function refuseStalled(state: State, volume: string, host: HostId): Failure | null {
+  const isStalled =
+    host === state.self ? state.commands.readOnly !== null : hostState(state, host) === 'stalled';
+  if (!isStalled || isRemovedHost(state.table, host)) return null;
+  return failure(
+    'NOT_RUNNING',
+    `${volume} cannot be restored on ${hostName(state, host)}, whose agent hangs or cannot write to its disk: ${repairOrRemove(state, [host])}`,
+  );
+}
+
 /**
  * Guards a restore, and the choice of an older copy. These may go to any host, since a failed primary gets no lease from a
  * majority that knows its successor. Force does not stand in for that majority.
@@ -98,9 +115,8 @@ export function refuseHandover(state: State, volume: string, next: HostId, isFor
   const isRefused = keepsLease || (!isForced && hasUnattendedWriter(state, volume));
   const why = isRefused ? whyTwoWriters(state, [volume], next) : null;
   if (why === null) return null;
-  const name = hostName(state, primary);
   return failure(
     'NOT_ALLOWED',
-    `${volume} is ${keepsLease ? 'fenced' : 'in use'}, and ${why}: bring ${name} back, or run \`shoal host rm ${name}\` if it is gone for good`,
+    `${volume} is ${keepsLease ? 'fenced' : 'in use'}, and ${why}: ${repairOrRemove(state, [primary])}`,
   );
 }

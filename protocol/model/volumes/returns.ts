@@ -5,8 +5,6 @@ import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { put, read } from '../objects/store.ts';
 import { type DataReturn, dataReturns, MAX_RETURNS } from '../objects/types/data-returns.ts';
-import { latestHome } from './home-row.ts';
-import { lostOn } from './lost.ts';
 
 /** The path of a bind mount is not a valid name for an object. */
 const nameOf = (volume: string): string => hashText(volume, 16);
@@ -17,10 +15,6 @@ export const returnsOf = (state: State, volume: string): DataReturn[] =>
 /** 0: the volume has never gone back. */
 export const lastReturnAt = (state: State, volume: string): Millis =>
   returnsOf(state, volume).at(-1)?.at ?? 0;
-
-/** True if this mesh knows the volume at most from a backup, as after the loss of all hosts. */
-export const isNewToMesh = (state: State, volume: string): boolean =>
-  !latestHome(state.table, volume) || lostOn(state, volume) !== null;
 
 export function recordReturn(state: State, volume: string, { since, at }: DataReturn): void {
   const all = [...returnsOf(state, volume), { since: Math.ceil(since), at: Math.ceil(at) }];

@@ -15,7 +15,7 @@ import {
   SHORT_ID,
   ticksOf,
 } from './standing.ts';
-import { supersededIds } from './superseded.ts';
+import { supersededMarks } from './superseded.ts';
 import { trialOf } from './trial.ts';
 
 function stateOf({ memory, error, isRunning, isLate }: BackupStanding): BackupInfo['state'] {
@@ -42,7 +42,6 @@ export function backupInfo(state: State, plan: BackupPlan): BackupInfo {
   const error = trial.error ?? standing.error;
   const gone = new Set(memoryOf(state, { name: MESH_BACKUP, id: idOfPlan('mesh', to) })?.gone);
   const kept = backups.filter(({ id }) => !gone.has(id.slice(0, SHORT_ID)));
-  const superseded = supersededIds(state, plan);
   return {
     name,
     kind,
@@ -60,9 +59,6 @@ export function backupInfo(state: State, plan: BackupPlan): BackupInfo {
     next: Number.isFinite(next) && held === null ? isoText(next) : null,
     last: last && { ...last, at: isoText(last.at), deleted: (last.deleted ?? []).map(shown) },
     count: count - backups.length + kept.length,
-    backups: kept.map((one) => ({
-      ...shown(one),
-      ...(superseded.includes(one.id) && { isSuperseded: true }),
-    })),
+    backups: kept.map((one) => ({ ...shown(one), ...supersededMarks(state, volumes, one) })),
   };
 }

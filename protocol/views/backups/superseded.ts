@@ -1,5 +1,6 @@
 /** Finds the listed backups whose data a person has gone back from, and tells when a new one can follow them (rule G12). */
 
+import type { ListedBackup } from '../../base/contract/backups.ts';
 import type { State } from '../../base/state.ts';
 import { isAtStop } from '../../model/services/read.ts';
 import { isSuperseded } from '../../model/volumes/home.ts';
@@ -7,21 +8,24 @@ import { isDiscarded, returnsOf } from '../../model/volumes/returns.ts';
 import { mustInstall } from '../../model/volumes/volume-failover.ts';
 import { contentsOf, partsOf } from './contents.ts';
 import { type BackupPlan, servicesOfPlan } from './plans.ts';
-import { memoryOf } from './standing.ts';
+import { type BackupMemory, memoryOf } from './standing.ts';
 
 /** The list lacks the moment of each volume, which lies between the start of a backup and its newest data. */
-export function supersededIds(state: State, plan: BackupPlan): string[] {
-  const ofVolumes = contentsOf(state, plan).volumes.map(({ name }) => returnsOf(state, name));
-  return (memoryOf(state, plan)?.backups ?? [])
-    .filter(({ at, dataAt = at }) =>
-      ofVolumes.some((all) => isDiscarded(all, at) && isDiscarded(all, dataAt)),
-    )
-    .map(({ id }) => id);
+export function supersededMarks(
+  state: State,
+  volumes: readonly { name: string }[],
+  { at, dataAt = at }: BackupMemory['backups'][number],
+): Pick<ListedBackup, 'isSuperseded' | 'supersededFor'> | null {
+  const names = volumes
+    .map(({ name }) => name)
+    .filter((name) => [at, dataAt].every((moment) => isDiscarded(returnsOf(state, name), moment)));
+  if (names.length === 0) return null;
+  return { isSuperseded: true, ...(names.length < volumes.length && { supersededFor: names }) };
 }
 
 export function isNewestSuperseded(state: State, plan: BackupPlan): boolean {
   const newest = memoryOf(state, plan)?.backups[0];
-  return newest !== undefined && supersededIds(state, plan).includes(newest.id);
+  return newest !== undefined && supersededMarks(state, contentsOf(state, plan).volumes, newest) !== null;
 }
 
 /** True once the returning data is in place and in use. A stopped stack may still lack the release of that data. */

@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { withoutDisplaced } from '../../../agent/data/backups/displaced.ts';
+import { beginVolumeData } from '../../../agent/serve/api/endpoints/volume-data.ts';
 import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
 import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
 import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
@@ -10,7 +11,8 @@ import { withLabels } from '../../../protocol/model/services/write.ts';
 import { allAside } from '../../../protocol/model/volumes/aside.ts';
 import { isDiscarded } from '../../../protocol/model/volumes/returns.ts';
 import { membersOf } from '../../../protocol/views/queries/stacks.ts';
-import { crm, service, withCrm } from './crm.ts';
+import { ask } from './ask.ts';
+import { CRM, crm, service, withCrm } from './crm.ts';
 import { fakeMachine } from './fakes/machine.ts';
 import { play, pullPlug } from './mesh.ts';
 
@@ -75,6 +77,40 @@ it('takes the mark back at a revert, and backs up the data that has returned', a
   expect(backups.map(({ isSuperseded = false }) => isSuperseded)).toEqual([false, true, false, false]);
   await mesh.restore('crm', { overwrite: true });
   expect(mesh.read()).toEqual(['third', 'third']);
+});
+
+it('marks a backup only for the volume that has gone back', async () => {
+  const mesh = await withCrm();
+  const atMs = mesh.state().wall - 5_000;
+  await mesh.backUp('crm');
+  await mesh.order('POST /volumes/:volume/restore', { overwrite: true, atMs }, { volume: 'crm_db' });
+  const { backups } = await mesh.order<BackupInfo>('GET /backups/:name', undefined, { name: 'crm' });
+  expect(backups.map(({ supersededFor }) => supersededFor)).toEqual([undefined, ['crm_db'], undefined]);
+});
+
+it('counts the restore of a deleted stack at an earlier time as going back', async () => {
+  const mesh = await withCrm();
+  const atMs = mesh.state().wall - 5_000;
+  mesh.write('damaged');
+  await mesh.backUp('crm');
+  for (const { Name } of crm('v1')) await mesh.order('DELETE /services/:service', undefined, { service: Name });
+  for (const volume of CRM) await mesh.order('DELETE /volumes/:volume', undefined, { volume });
+  await mesh.restore('crm', { atMs });
+  await mesh.restore('crm', { overwrite: true });
+  expect(mesh.read()).toEqual(['first', 'first']);
+});
+
+it('refuses a tar for a stalled host, whichever host is asked', async () => {
+  const { bed, homeOf } = await withCrm(2);
+  const primary = homeOf('crm_db');
+  const { name, disk } = primary.host;
+  disk.isFull = true;
+  ask(primary, { route: 'POST /hosts/:host/labels', params: { host: name }, body: { set: { a: 'b' }, remove: [] } });
+  await play(bed, 15_000);
+  for (const { member } of bed.machines.values()) {
+    const request = { host: { member }, body: { volume: 'crm_db', action: 'write' } };
+    await expect(beginVolumeData(request as never)).rejects.toThrow(`shoal host rm ${name}`);
+  }
 });
 
 it.each([1, 2, 3, 4, 5])('discards exactly the writes that the present data lacks: seed %i', (seed) => {

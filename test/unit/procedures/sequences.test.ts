@@ -6,6 +6,7 @@ import { newMesh } from './crm.ts';
 import { fakeMachine } from './fakes/machine.ts';
 import { checkStatus } from './sequences/laws.ts';
 import { openOracle, wallOf } from './sequences/oracle.ts';
+import { adviceIn } from './sequences/reading.ts';
 import { deploy, drawStep, STEPS, type StepName } from './sequences/steps.ts';
 import { PROTECTIONS, type Protection, problemsIn, type Week } from './sequences/week.ts';
 
@@ -18,12 +19,13 @@ const SEEDS = (process.env['SHOAL_SEQUENCES'] ?? '55,56,70,78').split(',').flatM
   return Array.from({ length: last - first + 1 }, (_, at) => first + at);
 });
 
-async function beginWeek(seed: number, protection: Protection): Promise<Week> {
+async function beginWeek(seed: number, protection: Protection, hasBadRepository = false): Promise<Week> {
   const { bed } = await newMesh(3);
   const draws = fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 10 * LENGTH });
   const week: Week = {
     bed,
     protection,
+    hasBadRepository,
     oracle: openOracle(bed),
     pick: (choices) => choices[draws.pop()! % choices.length]!,
     removed: new Set(),
@@ -58,7 +60,32 @@ it.each<[Protection, StepName[]]>([
   for (const name of names) await take(week, name);
 });
 
+it.each<[StepName[]]>([[['restore', 'obey']], [['cut', 'restoreLost']]])(
+  'keeps the laws after the restore of one volume: %j',
+  async (names) => {
+    const week = await beginWeek(0, 'none', true);
+    for (const name of ['backup', 'backup', 'restoreDb', ...names] as const) await take(week, name);
+    expect(week.diary.at(-1)).toContain(': done');
+  },
+);
+
+it.each<[Protection, StepName[], StepName, string[]]>([
+  ['none', ['backup'], 'restore', ['host rm']],
+  ['manual', ['cut', 'failover', 'repair'], 'revert', ['host rm']],
+  ['fenced', ['cut', 'failover', 'repair'], 'revert', ['host rm', 'failover']],
+])('leads away from a stalled primary with the standby %s: %j, %s', async (protection, before, last, way) => {
+  const week = await beginWeek(0, protection);
+  for (const name of [...before, 'fill', last] as const) await take(week, name);
+  for (const command of way) {
+    expect(week.diary.at(-1)).toContain(': refused');
+    week.advice = adviceIn(week.diary.at(-1)!);
+    expect(week.advice).toEqual([expect.stringContaining(command)]);
+    for (const name of ['obey', last] as const) await take(week, name);
+  }
+  expect(week.diary.at(-1)).toContain(': done');
+});
+
 it.each(SEEDS)('keeps the laws with seed %i', async (seed) => {
-  const week = await beginWeek(seed, PROTECTIONS[seed % PROTECTIONS.length]!);
+  const week = await beginWeek(seed, PROTECTIONS[seed % PROTECTIONS.length]!, seed >= 100 && seed % 3 > 0);
   for (let count = 0; count < LENGTH; count++) await take(week, drawStep(week));
 });

@@ -9,7 +9,7 @@ import type { State } from '../../../../protocol/base/state.ts';
 import { refuseAnonymous } from '../../../../protocol/control/commands/volumes/volumes.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { findHost, notFound } from '../../../../protocol/model/services/find.ts';
-import { refuseHandover } from '../../../../protocol/model/volumes/handover.ts';
+import { refuseHandover, refuseStalled } from '../../../../protocol/model/volumes/handover.ts';
 import { filledHome, holdersOf } from '../../../../protocol/model/volumes/home.ts';
 import { isOnEachHost } from '../../../../protocol/model/volumes/known.ts';
 import { lostOn } from '../../../../protocol/model/volumes/lost.ts';
@@ -47,6 +47,7 @@ export async function beginVolumeData(request: Request<Parts>): Promise<ExecSess
     const hostId = orFail(host === undefined ? hostOf(state, volume, action) : findHost(state, host));
     const isHome = isOnEachHost(state, volume) || volumeInfo(state, volume).hostId === hostId;
     if (action === 'write' && !isHome) orFail(refuseAnonymous(state, volume));
+    if (action === 'write') orFail(refuseStalled(state, volume, hostId));
     return { hostId, name: hostName(state, hostId), isHome, role: state.identity.role };
   });
   const becomesHome = action === 'write' && !found.isHome;

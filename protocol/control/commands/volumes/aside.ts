@@ -9,7 +9,7 @@ import { failure } from '../../../base/failures/errors.ts';
 import type { State } from '../../../base/state.ts';
 import { secondText } from '../../../base/words/volume-info.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
-import { hostName, hostState, hostWord } from '../../../membership/verdict/view.ts';
+import { hostName, hostState, hostWord, liveHosts, presentHosts } from '../../../membership/verdict/view.ts';
 import {
   allAside,
   asideOf,
@@ -19,11 +19,12 @@ import {
   openVolumeFailovers,
   type SetAside,
 } from '../../../model/volumes/aside.ts';
-import { handoverWarnings, whyTwoWriters } from '../../../model/volumes/handover.ts';
+import { isFencedAgainst, seesMajority } from '../../../model/volumes/fenced.ts';
+import { handoverWarnings, repairOrRemove, whyTwoWriters } from '../../../model/volumes/handover.ts';
 import { homeOf, isCreated, isSuperseded } from '../../../model/volumes/home.ts';
 import { isOnEachHost } from '../../../model/volumes/known.ts';
 import { usersOf } from '../../../model/volumes/of-slot.ts';
-import { standbyRow } from '../../../model/volumes/standbys.ts';
+import { failoverAdvice, isLostHost, standbyRow } from '../../../model/volumes/standbys.ts';
 import { mustInstall } from '../../../model/volumes/volume-failover.ts';
 import { asideWith, dataIn, mismatchWarnings } from '../../../model/volumes/way-back.ts';
 import { volumeId } from '../../../rows/records/volume.ts';
@@ -106,13 +107,21 @@ export function revertTo(
 }
 
 function refuseTwoWriters(state: State, all: readonly SetAside[]): Failure | null {
-  const [unsafe] = all.flatMap(({ of, host }) => whyTwoWriters(state, [of], host) ?? []);
-  return unsafe === undefined
-    ? null
-    : failure(
-        'BUSY',
-        `${unsafe}: try again when it is back, or after \`shoal host rm\` if it is gone for good`,
-      );
+  for (const aside of all) {
+    const unsafe = whyTwoWriters(state, [aside.of], aside.host);
+    if (unsafe !== null) return failure('BUSY', `${unsafe}: ${wayOut(state, aside)}`);
+  }
+  return null;
+}
+
+function wayOut(state: State, { of, host }: SetAside): string {
+  const silent = presentHosts(state).filter((one) => !liveHosts(state).includes(one));
+  if (isFencedAgainst(state, of, host) && !seesMajority(state)) return repairOrRemove(state, silent);
+  const primary = homeOf(state, of) ?? host;
+  if (!isLostHost(state, primary)) return repairOrRemove(state, [primary]);
+  // The fence of a lost primary holds only for its heirs, and a removal does not change that.
+  const advice = failoverAdvice(state, of) ?? '`shoal ps` lists your options';
+  return `first give ${of} a working primary; ${advice}`;
 }
 
 /** Fails over to set-aside volumes of one host, and closes the earlier failovers. The fence holds here too (rule D31). */

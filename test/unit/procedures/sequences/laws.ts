@@ -1,18 +1,20 @@
 /**
  * Runs a command, and checks the laws of data:
  * 1. A restore leaves the protection as it is, and lists the changes that a deploy would.
- * 2. `latest` brings back no write that a person has gone back from, if another backup exists.
+ * 2. For each volume, `latest` brings back no write that a person has gone back from, if another backup exists. It loses no
+ *    write that a backup of the data in use has.
  * 3. Without force, no two hosts write one volume. Every lost write lies in an announced span.
  * 4. Every advised command is accepted, and every announced failover happens. On hosts that are well, the task runs.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { pathOf } from '../../../../agent/data/backups/layout.ts';
 import type { FailoverPlan } from '../../../../protocol/base/contract/failovers.ts';
 import type { RestoredStack } from '../../../../protocol/base/contract/recover.ts';
 import type { DeployPlan } from '../../../../protocol/base/contract/results.ts';
 import { BACKUP_LABEL, FENCED_LABEL, STANDBY_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { isoText } from '../../../../protocol/base/time.ts';
 import { play, pullPlug } from '../mesh.ts';
-import { UPLOADS } from '../shop.ts';
+import { DB, UPLOADS } from '../shop.ts';
 import { wallOf, writersOf, writesIn } from './oracle.ts';
 import { adviceIn, ordersOf, promisesFailover, spansIn } from './reading.ts';
 import {
@@ -36,22 +38,37 @@ const timesOf = ({ oracle }: Week, writes: number[]): string =>
   [Math.min(...writes), Math.max(...writes)].map((number) => isoText(oracle.times[number]!)).join(' to ');
 const isServed = ({ bed }: Week): boolean => writersOf(bed).some(({ machine }) => isWell(machine));
 
-/** Lists the writes of each whole backup. */
-function backupsIn({ bed }: Week): number[][] {
+/** Lists the writes to a volume in each whole backup. */
+function backupsIn({ bed }: Week, volume: string): number[][] {
   const all = bed.repository.snapshots ?? [];
+  const manifests = all.flatMap(({ tags, files }) => (tags.includes('manifest') ? Object.values(files) : []));
   return all
-    .filter(({ tags }) => tags.includes('manifest'))
-    .map(({ files }) =>
-      all.filter(({ id }) => Object.values(files).join().includes(id)).flatMap((one) => writesIn(one.files)),
-    );
+    .filter(({ id, paths }) => paths.includes(pathOf(volume)) && manifests.join().includes(id))
+    .map(({ files }) => writesIn(files));
+}
+
+/** Call this before a restore of `latest`, and its result afterwards. */
+function watchLatest(week: Week, volume: string): () => void {
+  const { oracle, faults } = week;
+  const isRejected = (number: number): boolean => oracle.rejected.has(number);
+  const backups = backupsIn(week, volume);
+  const hasGoodBackup = backups.some((writes) => !writes.some(isRejected));
+  const inUse = backups.findLast((writes) => writes.every((number) => oracle.present.has(number))) ?? [];
+  return () => {
+    const saved = new Set(backups.flat());
+    const back = oracle.returned.filter((number) => isRejected(number) && saved.has(number));
+    if (hasGoodBackup && back.length > 0)
+      faults.push(`2: the rejected writes of ${timesOf(week, back)} are back in ${volume}`);
+    const gone = inUse.filter((number) => !oracle.present.has(number));
+    if (gone.length > 0) faults.push(`2: ${volume} lacks the saved writes of ${timesOf(week, gone)}`);
+  };
 }
 
 /** Call this before a restore, and its result afterwards. */
 async function watchRestore(week: Week, isLatest: boolean) {
-  const { oracle, faults } = week;
+  const { faults } = week;
   const protection = protectionIn(week);
-  const isRejected = (number: number): boolean => oracle.rejected.has(number);
-  const hasGoodBackup = backupsIn(week).some((writes) => !writes.some(isRejected));
+  const checks = isLatest ? [DB, UPLOADS].map((volume) => watchLatest(week, volume)) : [];
   const changes = new Map<string, string[]>();
   for (const image of RELEASES) {
     const order = {
@@ -67,9 +84,7 @@ async function watchRestore(week: Week, isLatest: boolean) {
     const wanted = changes.get(specIn(week).TaskTemplate.ContainerSpec.Image)?.join(', ');
     if (row && row.result !== 'kept' && (row.detail ?? '') !== wanted)
       faults.push(`1: the table says "${row.detail}", and a deploy "${wanted}"`);
-    const back = oracle.returned.filter(isRejected);
-    if (isLatest && hasGoodBackup && back.length > 0)
-      faults.push(`2: the rejected writes of ${timesOf(week, back)} are back`);
+    for (const check of checks) check();
     week.announced.push([Date.parse(at), wallOf(week.bed)]);
   };
 }

@@ -37,6 +37,8 @@ const ifBroken =
   (week: Week) =>
     brokenIn(week) ? weight : otherwise;
 const ifSaved = (weight: number) => (week: Week) => (week.backups.length > 0 ? weight : 0);
+const ifUnrenewed = (weight: number) => (week: Week) =>
+  week.hasBadRepository && week.backups.length > 1 ? weight : 0;
 const ifFailedOver = (weight: number) => (week: Week) =>
   allFailovers(stateIn(week)).length > 0 ? weight : 0;
 const command = (weight: Step['weight'], line: (week: Week) => string): Step => ({
@@ -84,7 +86,9 @@ export const STEPS = {
   backup: {
     weight: ifBroken(1, 5),
     async take(week) {
+      week.bed.repository.isReadOnly = false;
       if (await run(week, 'backups run shop')) week.backups.push(isoText(wallOf(week.bed) - 2_000));
+      week.bed.repository.isReadOnly = week.hasBadRepository;
     },
   },
   restore: command(ifSaved(3), () => 'restore shop --at latest --overwrite'),
@@ -95,6 +99,8 @@ export const STEPS = {
     ({ pick, backups }) =>
       `volume restore ${pick([DB, UPLOADS])} --at ${pick(['latest', ...backups])} --overwrite`,
   ),
+  restoreDb: command(ifUnrenewed(6), ({ backups }) => `volume restore ${DB} --at ${backups[0]} --overwrite`),
+  restoreLost: command(ifUnrenewed(4), () => 'restore shop'),
   revert: command(
     (week) => Math.min(3, asidesIn(week).length),
     (week) => `volume revert ${week.pick(asidesIn(week)).name}`,

@@ -20,6 +20,8 @@ export interface Week {
   oracle: Oracle;
   pick<T>(choices: readonly T[]): T;
   protection: Protection;
+  /** only the operator's own backups succeed, so none follows a restore */
+  hasBadRepository: boolean;
   removed: Set<string>;
   /** the ISO times at which the operator's backups had ended */
   backups: string[];

@@ -37,8 +37,8 @@ const begin = (name: string): Promise<void> =>
   untilFirstStep((listener) => stream('POST /backups/:name/run', { params: { name }, body: {} }, listener));
 
 function supersededRemarks(backups: BackupInfo['backups']): string[] {
-  const times = backups.flatMap(({ at, dataAt = at, isSuperseded }) =>
-    isSuperseded ? secondOf(dataAt) : [],
+  const times = backups.flatMap(({ at, dataAt = at, isSuperseded, supersededFor }) =>
+    isSuperseded ? secondOf(dataAt) + (supersededFor ? ` (only ${supersededFor.join(', ')})` : '') : [],
   );
   return times.length > 0 ? [`Superseded, since you went back to other data: ${fewOf(times)}`] : [];
 }

@@ -1,5 +1,6 @@
 /** The button of a volume whose host is lost. A standby comes before a backup, since it is younger. */
 import { useState } from 'preact/hooks';
+import type { ListedBackup } from '../../../../../protocol/base/contract/backups.ts';
 import type { VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import { FailoverButton } from '../../parts/failover.tsx';
@@ -12,6 +13,9 @@ function isLost(volume: VolumeInfo): boolean {
   const state = homeState(volume);
   return volume.lostOn !== undefined || state === 'failed' || state === 'left';
 }
+
+const isSupersededFor = ({ name }: VolumeInfo, backup: ListedBackup): boolean =>
+  backup.supersededFor?.includes(name) ?? backup.isSuperseded === true;
 
 /** Of several stacks that mount the volume, the one that gave it its name counts. A service without a stack stands for itself. */
 function stackOf({ name, usedBy }: VolumeInfo): string {
@@ -66,7 +70,7 @@ export function RecoverButton({ volume, protection }: ProtectionProps) {
       {isOpen && backup && (
         <RestoreDialog
           volume={volume}
-          at={(backup.backups.find((one) => !one.isSuperseded) ?? backup.last)?.at}
+          at={(backup.backups.find((one) => !isSupersededFor(volume, one)) ?? backup.last)?.at}
           onClose={close}
         />
       )}
