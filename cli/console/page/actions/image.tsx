@@ -5,7 +5,7 @@ import { call } from '../connection/index.ts';
 import { Confirm, Field } from '../parts/index.ts';
 import { type ActionProps, Effects, hurts, useChange } from './change.tsx';
 import { releaseEffects } from './effects.ts';
-import { followRelease } from './outcomes.ts';
+import { release } from './outcomes.ts';
 
 export function ChangeImage({ service, onClose }: ActionProps) {
   const change = useChange(service);
@@ -20,13 +20,13 @@ export function ChangeImage({ service, onClose }: ActionProps) {
   );
   const how = former?.details?.replacement ?? change.update;
   const effects = how && releaseEffects(change.subject, how);
-  const run = async () => {
-    const answer = await call('POST /services/:service/update', {
-      params: { service: id },
-      body: { image, version },
-    });
-    followRelease(`Update ${name} to ${image}`, answer);
-  };
+  const run = () =>
+    release(id, `Update ${name} to ${image}`, () =>
+      call('POST /services/:service/update', {
+        params: { service: id },
+        body: { image, version },
+      }),
+    );
   return (
     <Confirm
       title={`Change the image of ${name}`}

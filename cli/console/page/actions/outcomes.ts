@@ -67,13 +67,26 @@ function notesOf(answer: Envelope<{ notes?: string[] }>): string[] {
   return [...(data.notes ?? []), ...(saved ? [saved] : [])];
 }
 
-export function followRelease(title: string, answer: Envelope<DeployResult>): void {
-  const { result, id } = answer.data;
+/** Call this before the change, since a new version hides the problems of the present one. */
+export async function earlierProblems(ids: readonly string[]): Promise<Scope> {
+  const looks = await Promise.all(ids.map((id) => look(id, 0)));
+  return { before: looks.flatMap((one) => one?.services ?? []) };
+}
+
+/** Makes a new version of a service with `send`, and follows it. Returns once the change is made, or throws its refusal. */
+export async function release(
+  id: string,
+  title: string,
+  send: () => Promise<Envelope<DeployResult>>,
+): Promise<void> {
+  const scope = await earlierProblems([id]);
+  const answer = await send();
+  const { result } = answer.data;
   const notes = [
     ...(result === 'unchanged' ? ['the service was already up to date'] : []),
     ...notesOf(answer),
   ];
-  void follow([answer.data], begin(id, title, notes), {}, 0);
+  void follow([answer.data], begin(id, title, notes), scope, 0);
 }
 
 export function followScale(title: string, answer: Envelope<ServiceInfo & { notes?: string[] }>): void {
@@ -88,6 +101,7 @@ export function followAll(
   title: string,
   answer: Envelope<unknown>,
   wanted: readonly Wanted[],
+  scope: Scope = {},
 ): void {
   const results = wanted.map(({ result }) => result);
   const show = begin(
@@ -97,7 +111,7 @@ export function followAll(
   );
   void (results.some((one) => hasChange(one, 'stopped'))
     ? followStop(results, show)
-    : follow(results, show, {}, 0));
+    : follow(results, show, scope, 0));
 }
 
 async function followStop(results: readonly DeployResult[], show: Show): Promise<void> {
@@ -198,12 +212,12 @@ const restartTask = ({ name }: TaskInfo) => call('POST /tasks/:task/restart', { 
 export async function restartTasks(title: string, tasks: readonly TaskInfo[]): Promise<void> {
   const [first] = tasks;
   if (!first) return;
-  const before = await look(first.serviceId, 0);
+  const { before } = await earlierProblems([first.serviceId]);
   await restartTask(first);
   const show = begin(first.serviceId, title, []);
   const warn = (event: Event): void => event.preventDefault();
   addEventListener('beforeunload', warn);
-  void followRestarts(tasks, show, before?.services).finally(() => removeEventListener('beforeunload', warn));
+  void followRestarts(tasks, show, before).finally(() => removeEventListener('beforeunload', warn));
 }
 
 async function followRestarts(

@@ -4,7 +4,7 @@ import { call } from '../connection/index.ts';
 import { byName, Confirm, Notice } from '../parts/index.ts';
 import { type ActionProps, Effects, hurts, useChange } from './change.tsx';
 import { releaseEffects, restartEffects } from './effects.ts';
-import { followRelease, restartTasks } from './outcomes.ts';
+import { release, restartTasks } from './outcomes.ts';
 
 /** `task`: the name of the only task to restart. */
 export function Restart({ service, task, onClose }: ActionProps & { task?: string | undefined }) {
@@ -44,13 +44,13 @@ export function RunAgain({ service, onClose }: ActionProps) {
   const change = useChange(service);
   const { id, name, version } = change.read;
   const effects = change.update && releaseEffects(change.subject, change.update);
-  const run = async () => {
-    const answer = await call('POST /services/:service/update', {
-      params: { service: id },
-      body: { force: true, version },
-    });
-    followRelease(`Run ${name} again`, answer);
-  };
+  const run = () =>
+    release(id, `Run ${name} again`, () =>
+      call('POST /services/:service/update', {
+        params: { service: id },
+        body: { force: true, version },
+      }),
+    );
   return (
     <Confirm
       title={`Run ${name} again`}

@@ -7,7 +7,7 @@ import { Confirm, Field, Notice, useCall } from '../parts/index.ts';
 import { type ActionProps, Effects, hurts, useChange } from './change.tsx';
 import { Differences } from './differences.tsx';
 import { rollbackEffects } from './effects.ts';
-import { followRelease } from './outcomes.ts';
+import { release } from './outcomes.ts';
 
 /** `to`: the version that is chosen at first; by default the latest one that has not failed. */
 export function Rollback({ service, to, onClose }: ActionProps & { to?: number | undefined }) {
@@ -25,9 +25,8 @@ export function Rollback({ service, to, onClose }: ActionProps & { to?: number |
     rollbackEffects(change.subject, chosen.details.replacement, change.update);
   const run = async () => {
     const body = { to: chosen!.number, version };
-    followRelease(
-      `Roll ${name} back to version ${body.to}`,
-      await call('POST /services/:service/rollback', { params: { service: id }, body }),
+    await release(id, `Roll ${name} back to version ${body.to}`, () =>
+      call('POST /services/:service/rollback', { params: { service: id }, body }),
     );
   };
   return (

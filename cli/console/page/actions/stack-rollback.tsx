@@ -1,18 +1,20 @@
 /** Takes back the last deploy of a stack. */
-import { call } from '../connection/index.ts';
+import { call, mesh } from '../connection/index.ts';
 import { Age, Confirm, Facts, Failed, Loading, listed, Notice, useCall } from '../parts/index.ts';
-import { followAll } from './outcomes.ts';
+import { earlierProblems, followAll } from './outcomes.ts';
 
 export function StackRollback({ stack, onClose }: { stack: string; onClose: () => void }) {
   const params = { stack };
   const { data: plan, error, reload } = useCall('GET /stacks/:stack/rollback', { params });
   const isRisky = Boolean(plan?.asks.length);
   const run = async () => {
+    const services = mesh.value?.services.filter((one) => one.stack === stack) ?? [];
+    const scope = await earlierProblems(services.map(({ id }) => id));
     const answer = await call('POST /stacks/:stack/rollback', {
       params,
       body: { deploy: plan?.deploy.number, force: isRisky },
     });
-    followAll(`stack:${stack}`, `Roll back ${stack}`, answer, answer.data.services);
+    followAll(`stack:${stack}`, `Roll back ${stack}`, answer, answer.data.services, scope);
   };
   return (
     <Confirm

@@ -6,7 +6,7 @@ import { Confirm, Field } from '../parts/index.ts';
 import { type ActionProps, Effects, hurts, useChange } from './change.tsx';
 import { Differences } from './differences.tsx';
 import { releaseEffects } from './effects.ts';
-import { followRelease } from './outcomes.ts';
+import { release } from './outcomes.ts';
 
 /** `values`: the present variables, as far as the user has asked to see them. */
 type Props = ActionProps & { variable: string; values: ReadonlyMap<string, string> };
@@ -24,9 +24,8 @@ export function ChangeVariable({ service, variable, values, onClose }: Props) {
   const effects = change.update && releaseEffects(change.subject, change.update);
   const run = async () => {
     const body = { version, ...(isRemoved ? { envRemove: [key] } : { envAdd: [`${key}=${value}`] }) };
-    followRelease(
-      `${isRemoved ? 'Remove' : 'Set'} ${key}`,
-      await call('POST /services/:service/update', { params: { service: id }, body }),
+    await release(id, `${isRemoved ? 'Remove' : 'Set'} ${key}`, () =>
+      call('POST /services/:service/update', { params: { service: id }, body }),
     );
   };
   const text = { class: 'mono', spellcheck: false, autocapitalize: 'off', autocomplete: 'off' } as const;
