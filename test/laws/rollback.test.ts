@@ -8,6 +8,7 @@ import { copyOf } from '../../protocol/control/commands/copy-state.ts';
 import { carryOut } from '../../protocol/control/commands/execute.ts';
 import { changesOf } from '../../protocol/model/services/changes.ts';
 import { stackConfig } from '../../protocol/views/queries/stacks.ts';
+import { swarmService } from '../../protocol/views/swarm/services.ts';
 import { runFor } from '../../sim/mesh/mesh.ts';
 import { STAFF } from '../unit/mesh/network/route-changes.ts';
 import { starts } from '../unit/mesh/scenario.ts';
@@ -25,8 +26,13 @@ function shop() {
   };
   const deploy = (...services: ServiceSpec[]) => must(deploying('shop', services, { prune: true }));
   const stored = () => world.held('shop_web')!.spec;
+  const shown = () => swarmService(world.state(), world.held('shop_web')!);
+  const ofDocker = (given = shown().PreviousSpec!, isRollback = true): Command => {
+    const { id, version } = world.held('shop_web')!;
+    return { command: 'deploy', stack: null, services: [given], edit: { id, version, isRollback } };
+  };
   must(STAFF, 0);
-  return { ...world, must, deploy, stored };
+  return { ...world, must, deploy, stored, shown, ofDocker };
 }
 
 const web = (Image: string, Labels = {}, rest = {}) => spec('shop_web', { Image }, { Labels, ...rest });
@@ -64,16 +70,17 @@ describe.each(SEEDS)('with seed %i', (seed) => {
     ['only settings', OF_STACK, 'web:1', 1],
     ['a repeated failure', OF_STACK, 'web:fail-1', 2],
     ['a service', OF_WEB, 'web:2', 1],
+    ["Docker's client", null, 'web:2', 1],
     ['two versions', { ...OF_WEB, to: 1 }, 'web:2', 1],
   ])('the rollback of %s equals a deploy of the earlier file', (what, rollback, image, tries) => {
     const [earlier, later] = draw(fc.tuple(drawnFile, drawnFile), seed * 100 + what.length);
-    const { deploy, must, stored, state } = shop();
+    const { deploy, must, stored, state, ofDocker } = shop();
     deploy(...fileOf('web:1', 'a.test', earlier, { ...earlier, access: 'public' }));
     must({ command: 'storeStackFile', stack: 'shop', text: 'earlier' }, 0);
     for (let at = 0; at < tries; at++) deploy(...fileOf(image, 'b.test', later, later));
     must({ command: 'storeStackFile', stack: 'shop', text: 'later' }, 0);
-    if ('to' in rollback) deploy(...fileOf('web:3', 'c.test', later, later));
-    must(rollback);
+    if (rollback && 'to' in rollback) deploy(...fileOf('web:3', 'c.test', later, later));
+    must(rollback ?? ofDocker());
     if (rollback === OF_STACK) {
       const again = copyOf(state());
       again.gossip.outbox.clear();
@@ -98,6 +105,24 @@ it("a service's rollback does not undo its stack's, but undoes its own", () => {
   expect(teams).toEqual(['bad', 'good', 'bad']);
 });
 
+it("Docker's rollback toggles to PreviousSpec, and undoes an edit but no rollback of the stack", () => {
+  const { deploy, must, tell, stored, shown, ofDocker } = shop();
+  for (const team of ['good', 'bad']) deploy(web(`web:${team}`, { team }));
+  for (const team of ['good', 'bad']) {
+    const { PreviousSpec } = shown();
+    must(ofDocker());
+    expect(shown().Spec).toEqual(PreviousSpec);
+    expect([stored().Labels?.['team'], shown().UpdateStatus?.State]).toEqual([team, 'rollback_completed']);
+  }
+  const before = stored();
+  must(ofDocker({ ...before, Mode: { Replicated: { Replicas: 3 } } }, false));
+  must(ofDocker());
+  expect(stored().Mode).toEqual(before.Mode);
+  deploy(web('web:worse'));
+  must(OF_STACK);
+  expect(tell(ofDocker())).toContain('--to');
+});
+
 it('a service that had finished runs again only if the rollback names it', () => {
   const { deploy, must, stored, mesh } = shop();
   deploy(web('import:ok-1', { 'shoal.finishes': 'true' }));
@@ -110,17 +135,17 @@ it('a service that had finished runs again only if the rollback names it', () =>
   expect([stored().TaskTemplate.ContainerSpec.Image, starts(mesh)]).toEqual(['import:ok-1', before + 1]);
 });
 
-describe.each([OF_STACK, OF_WEB])('$command', (rollback) => {
+describe.each([OF_STACK, OF_WEB, null])('%j', (rollback) => {
   it.each([
     ['was private', 'staff', []],
     ['is taken', 'public', [spec('shop_new', {}, { Labels: { 'shoal.host': 'a.test' } })]],
   ])('goes on without a pruned dependency, and a domain that %s', (_why, access, added) => {
-    const { deploy, must, stored } = shop();
+    const { deploy, must, stored, ofDocker } = shop();
     const dependency = { 'shoal.depends-on': 'shop_db:service_started' };
     deploy(web('web:1', { 'shoal.host': 'a.test', 'shoal.access': access, ...dependency }), spec('shop_db'));
     deploy(web('web:2', { 'shoal.host': 'b.test', 'shoal.access': 'public' }), ...added);
     const before = stored();
-    must(rollback);
+    must(rollback ?? ofDocker());
     expect(changesOf(before, stored())).toEqual(['image web:2 -> web:1']);
   });
 });

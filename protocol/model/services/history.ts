@@ -262,6 +262,13 @@ const hasGoneBack =
   ({ generations }: Version): boolean =>
     entriesOf(table, 'rollout', id).some(({ body }) => generations.includes(body.back?.from ?? ''));
 
+export function versionBefore(state: State, id: string): Version | undefined {
+  const previous = previousVersion(state.table, id);
+  if (!previous) return undefined;
+  const versions = versionsOf(state, id);
+  return versions.findLast((one) => isSameMade(one, previous)) ?? versions.at(-1);
+}
+
 /** The version with this number, for a rollback; null if it is no longer kept. */
 export const versionNumbered = (state: State, id: string, number: number): Version | null =>
   versionsOf(state, id).find((version) => version.number === number) ?? null;

@@ -1,6 +1,6 @@
 /**
  * Keeps the whole specification from before a Docker client changed it. Docker's rollback takes back replicas
- * and labels too, while the history has only the container settings.
+ * too, and changes that make no version, while the history has neither.
  */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
@@ -9,11 +9,12 @@ import { type Hlc, hlcWall, stampedAt } from '../../base/time.ts';
 import { entriesOf, latest, type Table } from '../../rows/records/table.ts';
 import { rowSizeFault } from '../../rows/records/write.ts';
 import { isReadable } from './check.ts';
-import { previousVersion, withMade } from './history.ts';
+import { versionBefore, withMade } from './history.ts';
 import { KEPT_GROUP } from './kept-defaults.ts';
 import { ORIGINS_GROUP } from './origins.ts';
 import { PLATFORMS_GROUP } from './platforms.ts';
 import { GROUPS, type Service } from './read.ts';
+import { withSettings } from './release-settings.ts';
 import { RUN_NOW_GROUP } from './schedule.ts';
 import { writeGroup } from './write.ts';
 
@@ -22,7 +23,7 @@ const GROUP = 'Former.spec';
 
 interface LastEdit {
   stamp: Hlc;
-  /** the specification that a rollback returns to */
+  /** the specification that a Docker client has replaced; undefined after a change by `shoal` */
   before: ServiceSpec | undefined;
   isRollback: boolean;
   /** the service has rolled back automatically since this edit */
@@ -30,7 +31,7 @@ interface LastEdit {
 }
 
 /** Describes the last change by an operator, with whatever client. */
-export function lastEdit(table: Table, { id, spec, back, alike, generation }: Service): LastEdit {
+export function lastEdit(table: Table, { id, back, alike, generation }: Service): LastEdit {
   const rows = entriesOf(table, 'service', id).filter(
     ({ row }) => ![GROUPS.pin, KEPT_GROUP, ORIGINS_GROUP, PLATFORMS_GROUP, RUN_NOW_GROUP].includes(row.group),
   );
@@ -40,12 +41,19 @@ export function lastEdit(table: Table, { id, spec, back, alike, generation }: Se
   const entry = latest(table, 'service', id, GROUP);
   const isFormerAgain = alike.length > 0 && stampedAt(generation) === stamp;
   const { before, isRollback = isFormerAgain } = Object(entry?.row.hlc === stamp && entry.body.value);
-  const made = previousVersion(table, id);
-  const known = isReadable(before) ? before : made ? withMade(spec, made) : undefined;
+  const known = isReadable(before) ? before : undefined;
   return { stamp, before: known, isRollback: isRollback === true, hasFailed: false };
 }
 
-/** A specification that is too large for one row is left out. A rollback then takes back the containers alone. */
+/** What Docker's rollback returns to. */
+export function previousSpecOf(state: State, service: Service): ServiceSpec | undefined {
+  const { before, hasFailed } = lastEdit(state.table, service);
+  if (before || hasFailed) return before;
+  const version = versionBefore(state, service.id);
+  return version && withSettings(withMade(service.spec, version), version.settings);
+}
+
+/** A specification that is too large for one row is left out. A rollback then goes by the history. */
 export function writeEdit(
   state: State,
   id: string,

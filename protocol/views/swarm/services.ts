@@ -6,7 +6,7 @@ import type { PortConfig, ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { hlcWall, stampedAt } from '../../base/time.ts';
 import { saysDnsrr } from '../../model/services/addresses.ts';
-import { lastEdit } from '../../model/services/last-edit.ts';
+import { previousSpecOf } from '../../model/services/last-edit.ts';
 import { concurrencyOf, isJob, type Service } from '../../model/services/read.ts';
 import { networksOf } from '../../network/overlay/circles.ts';
 import { RUN } from '../../rows/records/claim.ts';
@@ -36,7 +36,7 @@ export function swarmService(state: State, service: Service, isCounted = false):
   const { id, name, spec, version, createdAt, updatedAt, generation } = service;
   const views = desiredSlots(state, service).map((slot) => viewSlot(state, service, slot));
   const Spec = shownSpec(state, { ...spec, Name: name });
-  const { before } = lastEdit(state.table, service);
+  const before = previousSpecOf(state, service);
   const LastExecution = dateText(hlcWall(stampedAt(generation)));
   return {
     ...swarmObject(id, version, createdAt, updatedAt),

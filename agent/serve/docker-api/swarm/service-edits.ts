@@ -9,7 +9,7 @@ import { anonymousWarning } from '../../../../protocol/base/words/anonymous-note
 import type { Edit } from '../../../../protocol/control/commands/deploy/edit-service.ts';
 import { refuseLostFiles } from '../../../../protocol/control/guards/lost-files.ts';
 import { imageIn } from '../../../../protocol/model/services/image.ts';
-import { lastEdit } from '../../../../protocol/model/services/last-edit.ts';
+import { previousSpecOf } from '../../../../protocol/model/services/last-edit.ts';
 import type { Service } from '../../../../protocol/model/services/read.ts';
 import { isServiceOverwritten } from '../../../../protocol/model/services/rows.ts';
 import { SERVICE_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
@@ -79,7 +79,7 @@ const warningsOf = (findings: DeployResult['findings'] = []): string[] =>
   findings.filter(({ level }) => level !== 'info').map(({ text }) => text);
 
 function previousSpec(request: DockerRequest, held: Service): ServiceSpec {
-  const { before } = look(request, ({ table }) => lastEdit(table, held));
+  const before = look(request, (state) => previousSpecOf(state, held));
   if (!before) throw new DockerError(400, `service ${held.name} does not have a previous spec`);
   return look(request, (state) => refuseLostFiles(state, before) ?? { ...before, Name: held.name });
 }

@@ -12,6 +12,7 @@ import { idOfName, portsOf, readService, sharedPortsOf } from '../../../model/se
 import { meshRange } from '../../../views/swarm/cluster.ts';
 import { nameTaken, STALE } from '../../../views/swarm/objects.ts';
 import { addNotes } from '../../notes/findings.ts';
+import { rollbackService } from '../services/rollback.ts';
 import { deploy } from './deploy.ts';
 import { settlePorts } from './ports.ts';
 
@@ -24,6 +25,11 @@ export function editService(state: State, command: Deploy, edit: Edit): DeployRe
   const taken = command.services.find(({ Name }) => idOfName(state.table, Name) !== held?.id);
   if (taken) return nameTaken('service', taken.Name);
   const earlier = held && lastEdit(state.table, held).before;
+  // A change by `shoal` is undone as by `shoal rollback`, which keeps the service's protection (rule C51).
+  if (edit !== 'new' && edit.isRollback && !earlier) {
+    const result = rollbackService(state, { command: 'rollback', service: edit.id, user: command.user });
+    return isFailure(result) ? result : [result];
+  }
   const services = command.services.map((spec) => withPortNumbers(state, spec, held?.spec));
   const results = deploy(state, { ...command, services }, (written) => {
     const isChanged = written.some(({ result }) => result === 'updated');

@@ -10,11 +10,9 @@ import { findService, isFailure } from '../../../model/services/find.ts';
 import {
   historyOf,
   isRollback,
-  isSameMade,
-  previousVersion,
   type Version,
+  versionBefore,
   versionNumbered,
-  versionsOf,
   withMade,
 } from '../../../model/services/history.ts';
 import type { Service } from '../../../model/services/read.ts';
@@ -50,7 +48,7 @@ export function rollbackService(
     });
     return isFailure(dropped) ? dropped : resultOf(dropped);
   }
-  const made = to === undefined ? versionBefore(state, service) : versionNumbered(state, service.id, to);
+  const made = to === undefined ? versionBefore(state, service.id) : versionNumbered(state, service.id, to);
   if (!made) return failure('BAD_REQUEST', `${service.name} has no ${missing(state, service, to)}`);
   if (to === undefined && isUndone(state, service, made.number))
     return failure(
@@ -64,13 +62,6 @@ export function rollbackService(
       `${service.name} goes forward to version ${made.number} again, since its last change was a return to an earlier version`,
     ]);
   return result;
-}
-
-function versionBefore(state: State, { id }: Service): Version | undefined {
-  const previous = previousVersion(state.table, id);
-  if (!previous) return undefined;
-  const versions = versionsOf(state, id);
-  return versions.findLast((one) => isSameMade(one, previous)) ?? versions.at(-1);
 }
 
 function returnTo(
