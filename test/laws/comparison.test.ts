@@ -56,6 +56,56 @@ it.each(SEEDS)('good releases pass: seed %i', (seed) => {
   expect([...alarms]).toEqual([]);
 });
 
+const redirect = (location: string) => ({ status: 302, location });
+const EMPTY = { ...OK, size: 0 };
+
+/** Visitors get the same from both versions of these, or more from the second. */
+const ALIKE: (typeof GOOD)[string][] = [
+  ({ version }) => ({ ...OK, size: 100 * version }),
+  ({ version }) => (version > 1 ? OK : EMPTY),
+  ({ version }) => ({ ...(version > 1 ? EMPTY : OK), method: 'HEAD' }),
+  ({ version }) => (version > 1 ? { status: 204, size: 0 } : OK),
+  ({ version }) => (version > 1 ? { status: 304, size: 0 } : OK),
+  ({ chance }, size) => (chance < size ? EMPTY : OK),
+  ({ chance }, size) => redirect(chance < size ? '/login' : '/home'),
+  ({ chance, version }) => redirect(`/posts/${'a'.repeat(version)}-${'b'.repeat(40 * chance)}`),
+  ({ version }) => redirect(version > 1 ? '/login/' : '/login'),
+];
+
+it.each(SEEDS)('answers that keep their form get no warning: seed %i', (seed) => {
+  const random = createRandom(seed);
+  const sites = [...ALIKE, ...ALIKE].map((app, at): Site => {
+    const size = nextFraction(random);
+    const perSecond = 0.3 * 20 ** nextFraction(random);
+    return { domain: `alike-${at}.test`, perSecond, app: (request) => app(request, size) };
+  });
+  const shop = visitedSites(seed, sites);
+  shop.visit(60);
+  shop.deploy(2);
+  shop.visit(60, () => expect(shop.status().differences).toBeUndefined());
+});
+
+it.each(SEEDS)('answers that change their form are named, and fail nothing: seed %i', (seed) => {
+  const apps: Record<string, App> = {
+    'empty.test': ({ version }) => (version > 1 ? EMPTY : OK),
+    'host.test': ({ version }) => redirect(version > 1 ? 'http://localhost/login' : '/login'),
+    // Most visitors are signed in, and get the page.
+    'path.test': ({ version, chance }) => (chance < 0.7 ? OK : redirect(version > 1 ? '/gone' : '/login')),
+  };
+  const sites = Object.entries(apps).map(([domain, app]): Site => {
+    return { domain, perSecond: 4, app: (request) => (request.path === '/orders/17' ? app(request) : OK) };
+  });
+  const shop = visitedSites(seed, sites);
+  shop.visit(60);
+  shop.deploy(2);
+  shop.visit(70);
+  const { troubles, differences = [] } = shop.status();
+  const named = differences.map(({ kind, text }) => `${kind} ${text.split(' ')[1]}`).sort();
+  expect(named).toEqual(sites.map(({ domain }) => `changed-answers ${domain}/orders/*`));
+  expect(troubles).toEqual([]);
+  expect(JSON.stringify(differences)).not.toMatch(/login|gone/);
+});
+
 /** Only version 2 answers as `bad` does. */
 function released(seed: number, bad: App, perSecond = 4) {
   const app: App = (request) => (request.version === 2 ? bad(request) : OK);

@@ -1,12 +1,16 @@
 /** Sorts the lines of a proxy's log into one table of answers for each domain and path (rule E11). */
 
+import { hash32 } from '../../../protocol/base/random.ts';
 import {
   type AnswerClass,
   type AnswerTable,
   countAnswer,
+  countForm,
   deniesAccess,
+  EMPTY,
   noAnswers,
   WHOLE_DOMAIN,
+  WITH_BODY,
 } from '../../../protocol/network/domains/answers.ts';
 import { MAX_PATHS, pathStarts, withoutIds } from '../../../protocol/network/domains/paths.ts';
 
@@ -18,6 +22,10 @@ interface Line {
   /** the milliseconds until a task answered; null if none did */
   waited: number | null;
   hasHung: boolean;
+  /** the bytes of the body */
+  size?: number | undefined;
+  /** what the log keeps of the `Location` header */
+  location?: string | undefined;
 }
 
 /** A server answers so to a method or version that it does not know, which is no failure. */
@@ -32,6 +40,17 @@ const MAX_PLACE_LENGTH = 200;
 
 const placeOf = ({ domain, path }: Line): string =>
   domain + withoutIds(path.slice(0, MAX_PLACE_LENGTH).split('/', 3).join('/'));
+
+function bodyOf({ method, status, size }: Line): string | null {
+  if (status !== 200 || method === 'HEAD' || size === undefined) return null;
+  return size > 0 ? WITH_BODY : EMPTY;
+}
+
+/** The scheme, a last slash, and whether the address is written in full make no other target. */
+function targetOf({ domain, path, location }: Line): string | null {
+  const url = location === undefined ? null : URL.parse(location, `http://${domain}${path}`);
+  return url && `to ${hash32(url.host + withoutIds(url.pathname).replace(/\/#|\/$/g, ''))}`;
+}
 
 export function answerCounter() {
   /** the last good status at the first two segments of each path */
@@ -76,10 +95,15 @@ export function answerCounter() {
     if (answerClass === null) return;
     const paths = table.get(line.domain) ?? {};
     table.set(line.domain, paths);
+    const body = bodyOf(line);
+    const target = answerClass === 'redirect' && targetOf(line);
     for (const path of [WHOLE_DOMAIN, ...pathStarts(line.method, line.path)]) {
       paths[path] ??= noAnswers();
       countAnswer(paths[path], answerClass, line.waited ?? 0);
       if (answerClass === 'refused' && deniesAccess(line.status)) paths[path].denied += 1;
+      if (path === WHOLE_DOMAIN) continue;
+      if (body) countForm(paths[path].bodies, body);
+      if (target) countForm(paths[path].targets, target);
     }
   }
 

@@ -49,7 +49,7 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
 
   const tail = logTail(path, (line, isOld) => {
     const fields = Object(tryOr(null, () => JSON.parse(line)));
-    const { domain, method = 'GET', path: asked, status, waited, duration } = fields;
+    const { domain, method = 'GET', path: asked, status, waited, duration, size, location } = fields;
     const { weight, isFair } = weigh(fields);
     if (typeof domain !== 'string' || typeof status !== 'number') return;
     const isOfTask = typeof waited === 'number';
@@ -61,6 +61,8 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
       status,
       waited: isOfTask ? waited : null,
       hasHung,
+      size: typeof size === 'number' ? size : undefined,
+      location: typeof location === 'string' ? location : undefined,
     };
     const isOutage = findOutage(domain, status, weight);
     if ((isFair || isOutage) && !isOld) answers.count(answer, performance.now());

@@ -1,5 +1,18 @@
 /** The one table in which a proxy counts answers. Under load it counts a fair sample, and never an estimate (rule E11). */
 
+/** Counts the answers of one class by their form, which is what else a visitor notices. It never leaves its host. */
+export type Forms = Record<string, number>;
+export const WITH_BODY = 'body';
+export const EMPTY = 'empty';
+/** The name under which all forms after the first `MAX_FORMS` count. */
+export const OTHER_FORMS = 'other';
+const MAX_FORMS = 4;
+
+export function countForm(forms: Forms, form: string, count = 1): void {
+  const name = form in forms || Object.keys(forms).length < MAX_FORMS ? form : OTHER_FORMS;
+  forms[name] = (forms[name] ?? 0) + count;
+}
+
 export const noAnswers = () => ({
   /** 2xx, and also 101 and 304 */
   ok: 0,
@@ -19,10 +32,14 @@ export const noAnswers = () => ({
   /** the sums of the logarithms of the good answers' milliseconds, and of their squares */
   logMs: 0,
   logMsSquared: 0,
+  /** those of `ok` that should have a body, by whether they have one */
+  bodies: {} as Forms,
+  /** those of `redirect`, by a hash of their target */
+  targets: {} as Forms,
 });
 
 export type Answers = ReturnType<typeof noAnswers>;
-export type AnswerClass = Exclude<keyof Answers, 'denied' | 'logMs' | 'logMsSquared'>;
+export type AnswerClass = Exclude<keyof Answers, 'denied' | 'logMs' | 'logMsSquared' | 'bodies' | 'targets'>;
 /** By domain, and then by the names of `pathStarts`. */
 export type AnswerTable = Record<string, Record<string, Answers>>;
 /** The name under which all paths of a domain count. */
@@ -51,6 +68,8 @@ export function sumAnswers(counts: readonly Answers[], weight = 1): Answers {
     sum.none += weight * count.none;
     sum.logMs += weight * count.logMs;
     sum.logMsSquared += weight * count.logMsSquared;
+    for (const form in count.bodies) countForm(sum.bodies, form, weight * count.bodies[form]!);
+    for (const form in count.targets) countForm(sum.targets, form, weight * count.targets[form]!);
   }
   return sum;
 }

@@ -1,7 +1,16 @@
 /** Finds how the answers at a path differ from those of the previous release, beyond chance (rule C59). */
 
 import type { DifferenceKind } from '../../base/contract/findings.ts';
-import { type Answers, allIn, failedShare, goodIn, riseOf } from './answers.ts';
+import {
+  type Answers,
+  allIn,
+  type Forms,
+  failedShare,
+  goodIn,
+  OTHER_FORMS,
+  riseOf,
+  WITH_BODY,
+} from './answers.ts';
 
 export interface Difference {
   kind: DifferenceKind;
@@ -33,6 +42,30 @@ export const changedClass: Comparison = (before, now) => {
   const change = `answered ${STATUSES[was]}, and now answers ${STATUSES[is]}`;
   return { kind: 'changed-answers', change, size: now[is] };
 };
+
+/** Where answers had several forms, these depend on the visitors and say nothing about a release. */
+const STEADY_SHARE = 0.9;
+
+function formAbove(share: number, forms: Forms) {
+  const all = Object.values(forms).reduce((sum, count) => sum + count, 0);
+  const found = Object.entries(forms).find(([form, count]) => form !== OTHER_FORMS && count > share * all);
+  return found && { form: found[0], count: found[1], all };
+}
+
+function newForm(before: Forms, now: Forms, change: string): Difference | undefined {
+  const was = formAbove(STEADY_SHARE, before);
+  const is = formAbove(0.5, now);
+  // A page that gets its body back has recovered.
+  if (!was || !is || is.form === was.form || is.form === WITH_BODY) return undefined;
+  if (Math.min(was.count, is.count) < MIN_ANSWERS) return undefined;
+  if (riseOf([was.all - was.count, was.all], [is.count, is.all]) < NOTABLE) return undefined;
+  return { kind: 'changed-answers', change, size: is.count };
+}
+
+/** The words name no target, since a target may be meant for one visitor alone. */
+export const changedForm: Comparison = (before, now) =>
+  newForm(before.bodies, now.bodies, 'answered with content, and now answers 200 with an empty body') ??
+  newForm(before.targets, now.targets, 'now redirects to a different address');
 
 export const moreFailures: Comparison = (before, now) => {
   const [failedBefore, allBefore] = failedShare(before);

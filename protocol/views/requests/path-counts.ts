@@ -11,7 +11,13 @@ import {
   sumAnswers,
   WHOLE_DOMAIN,
 } from '../../network/domains/answers.ts';
-import { changedClass, type Difference, moreFailures, slower } from '../../network/domains/compare.ts';
+import {
+  changedClass,
+  changedForm,
+  type Difference,
+  moreFailures,
+  slower,
+} from '../../network/domains/compare.ts';
 import {
   isWorking,
   MAX_PATHS,
@@ -98,7 +104,7 @@ export function differenceOf({ path, usual, earlier, mixed, own }: PathWatch): D
   const failures =
     moreFailures(usual, own) ?? (failedIn(usual) === 0 ? moreFailures(earlier, own) : undefined);
   if (failures || path === WHOLE_DOMAIN) return failures;
-  const compare = (now: Answers) => changedClass(usual, now) ?? slower(usual, now);
+  const compare = (now: Answers) => changedClass(usual, now) ?? changedForm(usual, now) ?? slower(usual, now);
   // When a deploy ends, most answers of the new tasks are still those beside the old ones.
   const isEarly = allIn(own) < MIN_RECENT_REQUESTS;
   return compare(own) ?? (isEarly ? compare(sumAnswers([mixed, own])) : undefined);

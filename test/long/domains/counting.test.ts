@@ -1,5 +1,6 @@
 // The agent counts the requests of a real Caddy: exactly at low rates, and from a sample under load (rule E11).
-import { Agent, get } from 'node:http';
+import { readFileSync } from 'node:fs';
+import { Agent, get, type RequestListener } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import fc from 'fast-check';
@@ -11,13 +12,17 @@ import { sumAnswers } from '../../../protocol/network/domains/answers.ts';
 import { pathCountOf } from '../../../protocol/views/requests/path-counts.ts';
 import { CADDY } from '../../hosts/public/images.ts';
 import { ready } from '../../hosts/public/world.ts';
+import { hostOf } from '../../unit/mesh/scenario.ts';
+import { visitedSites } from '../../unit/mesh/visited-sites.ts';
 import { startProxy, startTask } from './loopback.ts';
 
-async function startCounting() {
-  const { to } = await startTask(({ url, socket }, response) => {
-    if (url === '/drop') socket.destroy();
-    else response.writeHead(url === '/error' ? 500 : 200).end('page');
-  });
+const PLAIN: RequestListener = ({ url, socket }, response) => {
+  if (url === '/drop') socket.destroy();
+  else response.writeHead(url === '/error' ? 500 : 200).end('page');
+};
+
+async function startCounting(listener = PLAIN) {
+  const { to } = await startTask(listener);
   const { ask, port, folder } = await startProxy(CADDY, '2.8', [
     { path: '/stopped', to: { isStopped: true } },
     { path: '', to },
@@ -41,8 +46,57 @@ async function startCounting() {
       const options = { host: '127.0.0.1', port, path, agent, headers: { host: 'app.test' } };
       get(options, (answer) => answer.resume().on('end', resolve)).on('error', reject);
     });
-  return { ask, send, requests, countOf };
+  return { ask, send, requests, countOf, posted, folder };
 }
+
+type Reply = [status: number, body: string, location?: string];
+const PAGE: Reply = [200, 'page'];
+
+/** Version 2 is good, and version 3 breaks the first three paths. */
+const shopOf = (version: number, round: number): Record<string, Reply> => ({
+  '/cart': version < 3 ? PAGE : [200, ''],
+  '/account': [302, '', `/v1/${version < 3 ? 'login' : 'gone'}/?state=secret${round}`],
+  '/item': version === 3 && round % 3 === 0 ? [500, 'error'] : PAGE,
+  '/cached': version === 1 ? PAGE : [304, ''],
+  '/full': [302, '', version === 1 ? '/login' : 'https://app.test/login/'],
+  '/reset': [302, '', `/secret${version}/secretX/secretofmanyletters/edit;session=secret`],
+  '/sso': [302, '', `https://user:secret@id.test/auth#secret${version}`],
+});
+
+it.skipIf(!ready.ok)(
+  'changed answers are named from the log, which has no secret of a redirect',
+  async () => {
+    let replies: Record<string, Reply> = {};
+    const { send, requests, posted, folder } = await startCounting(({ url }, response) => {
+      const [status, body, location] = replies[url!]!;
+      response.writeHead(status, location ? { location } : {}).end(body);
+    });
+    const shop = visitedSites(1, [{ domain: 'app.test', perSecond: 0, app: () => ({ status: 200 }) }]);
+    let sent = 0;
+    const named = [];
+    for (const version of [1, 2, 3]) {
+      shop.deploy(version);
+      shop.visit(70);
+      // The logger's window ends meanwhile, so that it keeps each of these requests.
+      await pause(1_100);
+      for (let round = 0; round < 27; round++) {
+        replies = shopOf(version, round);
+        sent += (await Promise.all(Object.keys(replies).map(send))).length;
+      }
+      await expect.poll(() => requests.totals()[0]?.all).toBe(sent);
+      for (const event of posted.splice(0)) hostOf(shop.mesh, 2).agent?.loop.post(event);
+      shop.visit(15);
+      const { troubles, differences = [] } = shop.status();
+      expect(troubles).toEqual([]);
+      named.push(differences.map(({ kind, text }) => `${kind} ${text.split(' ')[1]}`).sort());
+    }
+    const changed = ['changed-answers app.test/account', 'changed-answers app.test/cart'];
+    expect(named).toEqual([[], [], [...changed, 'more-failures app.test/item']]);
+    const log = readFileSync(join(folder, REQUESTS_FILE), 'utf8');
+    expect(log).toContain('"https://id.test/auth"');
+    expect(log).not.toContain('secret');
+  },
+);
 
 describe.skipIf(!ready.ok)('the count of requests', () => {
   it('is exact at a low rate, has a dropped request as failed, and leaves out a stopped service', async () => {

@@ -16,6 +16,9 @@ export type App = (request: { version: number; path: string; age: number; chance
   status: number;
   ms?: number;
   path?: string;
+  method?: string;
+  size?: number;
+  location?: string;
 };
 
 export interface Site {
@@ -52,7 +55,7 @@ export function visitedSites(seed: number, sites: Site[], more: Partial<ServiceS
         const age = (state().wall - (task?.since ?? 0)) / 1_000;
         const answer = task ? app({ version, path, age, chance: nextFraction(random) }) : { status: 502 };
         const waited = task ? (answer.ms ?? 300) * (0.5 + nextFraction(random)) : null;
-        const line = { domain, method: 'GET', path: answer.path ?? path, status: answer.status, waited };
+        const line = { domain, method: 'GET', path, size: 100, ...answer, waited };
         counter.count({ ...line, hasHung: false }, mesh.world.now);
       }
     hostOf(mesh, 2).agent?.loop.post({ kind: 'requests', counts: counter.take() });

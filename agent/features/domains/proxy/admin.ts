@@ -17,7 +17,17 @@ const ERRORS = 'http.log.error';
 const PROXYING = 'http.handlers.reverse_proxy';
 export const REQUESTS_FILE = 'requests.log';
 
-/** One short line for each request: no client, no header, and of the path only its first three parts (rule E11). */
+/** Caddy drops these parts of a `Location`, except for the groups. What is left is its origin and the plain words of its path. */
+const IDS_AND_SECRETS = [
+  // the user and the password
+  '^((?:[\\w+.-]+:)?//)(?:[^/?#]*@)?([^/?#]*)',
+  // the query, the fragment and parameters
+  '[?#;].*',
+  // a segment with a digit or a symbol, with a capital letter inside, or with more than 15 characters
+  '(?:[^/?#;]*[^/?#;A-Za-z._-]|[^/?#;]+[A-Z]|[^/?#;]{16})[^/?#;]*/?',
+].join('|');
+
+/** One short line for each request: no client, no header of the request, and of the path only its first three parts (rule E11). */
 const requestLog = (id: string): object => ({
   include: [ACCESS],
   sampling: SAMPLING,
@@ -33,12 +43,10 @@ const requestLog = (id: string): object => ({
     wrap: { format: 'json', time_key: timeKey(id), level_key: '', name_key: '', message_key: '' },
     fields: {
       ...Object.fromEntries(
-        ['request', 'resp_headers', 'user_id', 'bytes_read', 'size'].map((key) => [
-          key,
-          { filter: 'delete' },
-        ]),
+        ['request', 'resp_headers', 'user_id', 'bytes_read'].map((key) => [key, { filter: 'delete' }]),
       ),
       path: { filter: 'regexp', regexp: '(?s)^(/?[^/]{0,40}(/[^/]{0,40}){0,2}).*', value: '$1' },
+      location: { filter: 'regexp', regexp: IDS_AND_SECRETS, value: '$1$2' },
     },
   },
 });

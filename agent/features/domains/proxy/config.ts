@@ -160,6 +160,7 @@ const logged = (domain: string): object[] =>
     method: '{http.request.method}',
     path: '{http.request.uri.path}',
     waited: '{http.reverse_proxy.upstream.latency_ms}',
+    location: '{http.response.header.Location}',
   }).map(([key, value]) => ({ handler: 'log_append', key, value }));
 
 /** An entry of the core's list. Both servers match it, and the one with its scheme serves it. */
