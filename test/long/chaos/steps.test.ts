@@ -6,7 +6,7 @@ import { available } from '../../hosts/setup.ts';
 
 const STEPS = [
   'partition:owner+scale:staging',
-  'power-loss:owner+deploy:staging+lock',
+  'power-loss:owner+deploy:staging+access-rule',
   'restore:production+bad-release:staging',
 ].join(',');
 
