@@ -12,6 +12,7 @@ import { CONFIG_EXAMPLE } from './pages/agent.ts';
 import { SECTIONS } from './pages/compose.ts';
 import { commandsSection, FROM_COMPOSE, withCommands } from './pages/from-compose.ts';
 import { PAGES, pathOf, render } from './pages/index.ts';
+import { LIMITS, sizesSection } from './pages/sizes.ts';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
@@ -25,6 +26,11 @@ test('the section "Commands" of docs/from-compose.md is up to date, and short', 
   expect(page, 'run `npm run docs` and commit the result').toBe(withCommands(page));
   expect(page).toContain(commandsSection());
   expect(commandsSection().match(/\S+/g)?.length).toBeLessThanOrEqual(250);
+});
+
+test('the table of sizes and timers is up to date', () => {
+  expect(read(LIMITS), 'run `npm run docs` and commit the result').toContain(`${sizesSection()}## `);
+  expect(sizesSection()).not.toMatch(/undefined|NaN/);
 });
 
 test('the page of the API has exactly the routes that the agent serves, each with its answer', () => {

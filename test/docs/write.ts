@@ -1,9 +1,10 @@
-/** `npm run docs`: writes the generated pages of docs/reference/, and a section of docs/from-compose.md. */
+/** `npm run docs`: writes the generated pages of docs/reference/, and a section each of two other pages. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ROOT } from '../style/tree.ts';
 import { FROM_COMPOSE, withCommands } from './pages/from-compose.ts';
 import { PAGES, pathOf, render } from './pages/index.ts';
+import { LIMITS, withSizes } from './pages/sizes.ts';
 
 function write(path: string, text: string): void {
   const file = join(ROOT, path);
@@ -15,3 +16,4 @@ function write(path: string, text: string): void {
 
 for (const name of Object.keys(PAGES)) write(pathOf(name), await render(name));
 write(FROM_COMPOSE, withCommands(readFileSync(join(ROOT, FROM_COMPOSE), 'utf8')));
+write(LIMITS, withSizes(readFileSync(join(ROOT, LIMITS), 'utf8')));

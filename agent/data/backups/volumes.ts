@@ -10,7 +10,7 @@ import { type Copier, fileCopier, folderCopier, isSingleFile } from './copies.ts
 import type { BackingUp, StepOf, StepOptions } from './request.ts';
 import { type SavedPart, saveSources } from './snapshot.ts';
 
-const COMMAND_MS = 3_600_000;
+export const COMMAND_MS = 3_600_000;
 const LOOK_MS = 250;
 
 /** Gives up on a command that hangs. The command itself goes on, since Docker cannot end it. */

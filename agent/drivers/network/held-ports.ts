@@ -11,7 +11,7 @@ import { holderText } from '../../base/system/port-holder.ts';
 type Port = Pick<Entry, 'protocol' | 'port'>;
 
 /** Each port takes a file descriptor, and a member could ask for all there are. */
-const MAX_PORTS = 1_000;
+export const MAX_HELD_PORTS = 1_000;
 
 export interface HeldPorts {
   /** binds these ports and gives up all others; returns the names of those that this agent has */
@@ -45,7 +45,7 @@ export function openHeldPorts(
   };
   return {
     hold: async (all) => {
-      const wanted = all.slice(0, MAX_PORTS);
+      const wanted = all.slice(0, MAX_HELD_PORTS);
       const names = new Set(wanted.map(portName));
       for (const name of faults.keys()) if (!names.has(name)) faults.delete(name);
       for (const [name, release] of held) {
@@ -54,7 +54,8 @@ export function openHeldPorts(
         held.delete(name);
       }
       await Promise.all(wanted.filter((port) => !held.has(portName(port))).map(take));
-      if (all.length > MAX_PORTS) faults.set('more', `only the first ${MAX_PORTS} published ports are open`);
+      if (all.length > MAX_HELD_PORTS)
+        faults.set('more', `only the first ${MAX_HELD_PORTS} published ports are open`);
       return new Set(held.keys());
     },
     faults: () => [...faults.values()],

@@ -28,7 +28,7 @@ import { writeRow } from '../../rows/records/write.ts';
 import { startOver } from './resume.ts';
 
 /** These times count from the beginning. Tasks and visitors have this long to leave. */
-const MAX_LEAVING_MS = 75_000;
+export const MAX_LEAVING_MS = 75_000;
 /** From now on no task waits for its dependants, and no sync for a job, so that a minute is left for the data. */
 const MAX_ORDERED_MS = 100_000;
 /** The machine has not gone down after all. */

@@ -6,7 +6,7 @@ import { tarSplitter } from '../../../../protocol/base/formats/tar.ts';
 import type { WithRoom } from './room.ts';
 
 /** Limits an archive, and also its image when unpacked. */
-const MAX_GIB = 32;
+export const MAX_GIB = 32;
 const MAX_FILES = 2_000;
 const PIECE_BYTES = 256 * 1024;
 

@@ -16,7 +16,7 @@ import { newId, removeService } from '../../../model/services/write.ts';
  * Limit on the total size of all file versions in the mesh. Hosts keep 32 MiB of rows from one host
  * (`config.ts`), so one host could write all files.
  */
-const MAX_MESH_BYTES = 16 * 1024 * 1024;
+export const MAX_MESH_BYTES = 16 * 1024 * 1024;
 
 /** Versions for new content, which are not written yet. */
 export interface Prepared {

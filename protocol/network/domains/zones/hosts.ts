@@ -14,7 +14,7 @@ import { isImageSet, settingsOf } from '../documents.ts';
 import { MAX_ADDRESSES, type ZoneMemory } from './zone.ts';
 
 /** A host must be alive this long before it is added, and failed or silent this long before it is removed. */
-const STEADY_MS = 30_000;
+export const STEADY_MS = 30_000;
 export const GONE_MS = 15_000;
 
 /** From the best to the worst. `fresh`: not yet steady; `doubted`: neither alive nor lost. */
