@@ -24,6 +24,7 @@ install_command() {
   local version folder
   version=$(sed -n 's/^  "version": "\(.*\)",$/\1/p' "$GITHUB_ACTION_PATH/package.json")
   folder=$(mktemp -d "$RUNNER_TEMP/shoal.XXXXXX")
+  # On GitHub Enterprise Server the default names that server, so the job has to set SHOAL_RELEASES.
   export SHOAL_RELEASES=${SHOAL_RELEASES:-$ACTION_RELEASES}
   curl --fail --silent --show-error --location --globoff --proto '=https' --retry 2 --connect-timeout 15 --speed-time 30 \
     --netrc-optional "${SHOAL_RELEASES%/}/download/v$version/get.sh" | cat >"$folder/get.sh" ||

@@ -3,7 +3,10 @@ import { startSum } from '../../between/bulk/trailer.ts';
 import { OUTPUT_ALONE } from '../../drivers/engine/copy.ts';
 import type { Engine, ExecOutput, ExecSession } from '../../drivers/engine/engine.ts';
 
-/** Yields the archive of an image without the layers in the receiver's `chains`. */
+/**
+ * Yields the archive of an image without the layers in the receiver's `chains`.
+ * Docker before 25 needs twice the image's size in its temporary folder for this.
+ */
 export async function* imageArchive(
   engine: Pick<Engine, 'imageLayers' | 'saveImage'>,
   image: string,

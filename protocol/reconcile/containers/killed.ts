@@ -1,4 +1,7 @@
-/** Notes that a container had to be killed, since it has not ended within its grace period. */
+/**
+ * Notes that a container had to be killed, since it has not ended within its grace period. No kill is noted for a container that is
+ * removed at once, as with a removed service or a nearly full disk.
+ */
 
 import { ofTask } from '../../auction/placement/task-name.ts';
 import type { ObservedContainer } from '../../base/engine.ts';

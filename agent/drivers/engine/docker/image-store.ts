@@ -63,6 +63,7 @@ export function imageStore(connection: Connection, { callMs, removeMs }: Timing)
       await connection.call(`tag image ${name}`, callMs, request);
     },
     async remove({ id, names }) {
+      // Docker also removes an untagged base image together with the last image that was built on it.
       for (const name of [...names, id])
         await connection
           .call(`remove image ${name}`, removeMs, { method: 'DELETE', path: pathOf(name) })

@@ -24,7 +24,8 @@ const GRPC = { header: { 'Content-Type': ['application/grpc', 'application/grpc+
 /**
  * Sets `{second}` to the last digit of the Unix time. Requests go to another local address each second, so Caddy
  * opens new connections, which the kernel routes to the current tasks. Otherwise Caddy would keep using its
- * connections to a task that is about to stop (rule E5).
+ * connections to a task that is about to stop (rule E5). The addresses repeat every ten seconds, so a connection
+ * whose request ends after a multiple of that may be reused, and bring a few more requests to an unhealthy task.
  */
 export const SECOND = {
   handler: 'map',
