@@ -7,7 +7,7 @@ type Labels = Record<string, string>;
 
 /** Labels of hosts that shoal reads, and that are not its own. */
 const COMMON: Labels = {
-  zone: 'DNS prefers tasks on hosts with the same `zone` as the client, after those on its own host.',
+  zone: 'DNS prefers tasks on hosts with the same `zone` as the client.',
   role: '`manager` or `worker`, for constraints on `node.role`. Every host has a role until some host has it as this label.',
 };
 
