@@ -1,6 +1,7 @@
 /**
  * Routes by which replies go back to the host that has taken a connection, and leave the mesh there (rule E2). A client knows only
  * that host, so a reply from another one would mean nothing to it.
+ * If somebody deletes our `ip rule` entries, these replies have no route until the next full check, for up to five minutes.
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { z } from 'zod';
