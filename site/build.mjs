@@ -4,7 +4,7 @@ import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } 
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ROOT, runMain, SetupError } from '../cli/setup.mjs';
-import { forSite, llmsText, sitePath } from './pages.mjs';
+import { forSite, frontPage, llmsText, sitePath } from './pages.mjs';
 
 const SITE = join(ROOT, 'site');
 const DOCS = join(ROOT, 'docs');
@@ -42,6 +42,7 @@ await runMain('npm run site', () => {
   const pages = new Map(
     paths.map((path) => [sitePath(path), forSite(path, readFileSync(join(DOCS, path), 'utf8'), options)]),
   );
+  pages.set('index.md', frontPage(readFileSync(join(SITE, 'front.md'), 'utf8'), options));
   rmSync(SOURCES, { recursive: true, force: true });
   cpSync(DOCS, SOURCES, { recursive: true, filter: (path) => !path.endsWith('.md') });
   for (const [path, text] of pages) writeFileSync(join(SOURCES, path), text);

@@ -8,7 +8,7 @@ const LINK = /\[(?<text>(?:`[^`\n]*`|[^[\]`])*)\]\((?<target>[^\s)]+)\)/g;
 /** Code is matched too, so that nothing within it counts as a link or a comment. */
 const PART = new RegExp([BLOCK, SPAN, COMMENT, LINK].map(({ source }) => source).join('|'), 'gm');
 
-export const sitePath = (path) => path.replace(/\bREADME\.md/, 'index.md');
+export const sitePath = (path) => path.replace(/\bREADME\.md/, 'contents.md');
 
 function linkOf(page, { text, target }, { repository, ref }) {
   if (/^(#|\w+:)/.test(target)) return `[${text}](${target})`;
@@ -32,7 +32,22 @@ export function forSite(page, markdown, options) {
   });
 }
 
-/** Groups the pages as the first page lists them. Those of its introduction join the first group. */
+/** Makes the front page from `front.md`, whose links are relative to `site/`. */
+export function frontPage(markdown, options) {
+  const settings = '---\npageClass: front\naside: false\nsearch: false\n---\n';
+  return settings + forSite('index.md', markdown.replaceAll('](../docs/', '](./'), options);
+}
+
+/** Reads each page's search words from its line in `docs/README.md`: the title, and what follows the colon. */
+export function keywordsOf(contents) {
+  const lines = contents.matchAll(/^\* \[([^\]]+)\]\(([\w/-]+)\.md\)(?:: (.+))?$/gm);
+  return [...lines].map(([, title, page, words = '']) => ({
+    link: `/${page}.html`,
+    words: `${title} ${words.replaceAll('`', '')}`,
+  }));
+}
+
+/** Groups the pages as `docs/README.md` lists them. Those of its introduction join the first group. */
 export function menuOf(index) {
   const pagesIn = (text) =>
     [...text.matchAll(LINK)]
@@ -55,7 +70,7 @@ function firstSentence(markdown) {
 
 export function llmsText({ name, version, description }, pages, url = '') {
   const line = ({ text, link }) => `- [${text}](${url}${link}): ${firstSentence(pages.get(link.slice(1)))}`;
-  const sections = menuOf(pages.get('index.md')).map(
+  const sections = menuOf(pages.get('contents.md')).map(
     ({ text, items }) => `## ${text}\n\n${items.map(line).join('\n')}`,
   );
   const start = `This is the manual of version ${version}. Before you run commands, read [Scripts and coding agents](${url}/reference/json.md#scripts-and-coding-agents).`;

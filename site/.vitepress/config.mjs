@@ -2,9 +2,11 @@
 import { readFileSync } from 'node:fs';
 import manifest from '../../package.json';
 import { anchorOf } from '../../test/docs/markdown.ts';
-import { menuOf } from '../pages.mjs';
+import { keywordsOf, menuOf } from '../pages.mjs';
 
 const read = (path) => readFileSync(new URL(path, import.meta.url), 'utf8');
+const contents = read('../.build/contents.md');
+const keywords = keywordsOf(contents);
 
 /** Vue would evaluate `{{ }}`, and the theme would turn `:100:` into a picture. */
 function keepText(markdown) {
@@ -31,6 +33,18 @@ function labelCells({ tokens }) {
 /** Puts guides before the reference. VitePress sends this function to the browser as text. */
 const boostDocument = (id) => (id.includes('/reference/') ? 1 : 2);
 
+/** The search lists sections. A page's keywords go to its first one, which has no titles above it. */
+function extractField(section, field) {
+  if (field !== 'keywords') return section[field];
+  if (section.titles.length > 0) return undefined;
+  return keywords.find(({ link }) => section.id.includes(link))?.words;
+}
+
+const miniSearch = {
+  options: { fields: ['keywords', 'title', 'titles', 'text'], extractField },
+  searchOptions: { boost: { keywords: 8, title: 4, text: 2, titles: 1 }, boostDocument },
+};
+
 export default {
   title: `${manifest.name} ${manifest.version}`,
   description: manifest.description,
@@ -51,8 +65,8 @@ export default {
     },
   },
   themeConfig: {
-    sidebar: menuOf(read('../.build/index.md')),
+    sidebar: menuOf(contents),
     outline: [2, 3],
-    search: { provider: 'local', options: { miniSearch: { searchOptions: { boostDocument } } } },
+    search: { provider: 'local', options: { miniSearch } },
   },
 };

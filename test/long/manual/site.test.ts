@@ -16,6 +16,7 @@ const DOCS = join(ROOT, 'docs');
 const BASE = '/shoal/';
 const TYPES: Record<string, string> = { '.html': 'text/html', '.js': 'text/javascript', '.css': 'text/css' };
 const PHONE = { width: 390, height: 844 };
+const DESKTOP = { width: 1280, height: 800 };
 const PAGES = globSync('**/*.md', { cwd: DOCS });
 const OUTLINES = outlinesOf(new Map(PAGES.map((page) => [page, readFileSync(join(DOCS, page), 'utf8')])));
 
@@ -47,7 +48,7 @@ interface Seen {
 
 const noBrowser = await ensureChromium(console.log);
 const seen = new Map<string | undefined, Seen>();
-const htmlOf = (page: string): string => BASE + page.replace('README', 'index').replace(/\.md$/, '.html');
+const htmlOf = (page: string): string => BASE + page.replace('README', 'contents').replace(/\.md$/, '.html');
 const seenOf = (page: string): Seen => seen.get(fileAt(htmlOf(page)))!;
 let origin: string;
 let browser: Browser;
@@ -62,7 +63,7 @@ async function buildAndRead(): Promise<void> {
   });
   browser = await chromium.launch({ executablePath: CHROMIUM });
   const tab = await browser.newPage({ viewport: PHONE, javaScriptEnabled: false });
-  for (const page of PAGES) {
+  for (const page of ['index.md', ...PAGES]) {
     await tab.goto(origin + htmlOf(page), { timeout: 120_000 });
     seen.set(fileAt(htmlOf(page)), await tab.evaluate<Seen>(READ_PAGE));
   }
@@ -106,7 +107,7 @@ describe.skipIf(noBrowser)(`the site${noBrowser ? ` (${noBrowser})` : ''}`, () =
   );
 
   it('shows templates and angle brackets as text, and no comments', () => {
-    expect(seenOf('reference/limits.md').text).toContain('{{.Task.Slot}}');
+    expect(seenOf('guides/stacks.md').text).toContain('such as {{.Node.Hostname}}');
     expect(seenOf('reference/cli.md').text).toContain('--file <file>');
     expect(seenOf('reference/cli.md').text).not.toContain('Do not edit');
   });
@@ -117,7 +118,7 @@ describe.skipIf(noBrowser)(`the site${noBrowser ? ` (${noBrowser})` : ''}`, () =
     const text = `[\`a\`](../LICENSE) \`[b](../b)\`\n${block}`;
     expect(forSite('a.md', text, {})).toBe(`\`a\` \`[b](../b)\`\n${block}`);
     expect(forSite('a.md', block, { repository: `${origin}/a/b` })).toContain(`${origin}/a/b/releases a/b\n`);
-    expect(seenOf('index.md').links).toContain(`${origin}/owner/name/blob/v1/CHANGELOG.md`);
+    expect(seenOf('README.md').links).toContain(`${origin}/owner/name/blob/v1/CHANGELOG.md`);
   });
 
   it('lists every page in llms.txt, with a sentence', async () => {
@@ -126,6 +127,41 @@ describe.skipIf(noBrowser)(`the site${noBrowser ? ` (${noBrowser})` : ''}`, () =
     const pages = PAGES.filter((page) => !page.startsWith('README'));
     expect(listed.sort()).toEqual(pages.map((page) => origin + BASE + page).sort());
     expect(text.match(/(?<=\]\()[^)]+/g)?.filter(isDead)).toEqual([]);
+  });
+
+  it.each([PHONE, DESKTOP])(
+    'says what shoal is, with its picture, in a first screen of $width px',
+    async (viewport) => {
+      const tab = await browser.newPage({ viewport, javaScriptEnabled: false });
+      await tab.goto(origin + BASE, { timeout: 120_000 });
+      expect(await tab.locator('h1 + p').textContent()).toContain('shoal runs your Compose files');
+      expect(await tab.evaluate('document.querySelector("main img").naturalWidth')).toBeGreaterThan(0);
+      const picture = (await tab.locator('main img').boundingBox())!;
+      expect(picture.y + picture.height / 2).toBeLessThan(viewport.height);
+      await tab.close();
+    },
+  );
+
+  it('has the first commands and the reasons on its front page, which fits a phone and has no dead link', () => {
+    const { text, ids, links, width } = seenOf('index.md');
+    expect(text).toMatch(/shoal host add .+shoal deploy .+shoal domain add /s);
+    expect(ids).toContain('why-choose-shoal');
+    expect(links).toContain(origin + htmlOf('README.md'));
+    expect(links.filter(isDead)).toEqual([]);
+    expect(width).toBeLessThanOrEqual(PHONE.width);
+  });
+
+  it.each([
+    ['cron', 'guides/jobs.md'],
+    ['ssl', 'guides/domains-and-https.md'],
+    ['own nginx', 'guides/domains-and-https.md'],
+  ])('answers a search for "%s" with %s first', async (word, page) => {
+    const tab = await browser.newPage({ viewport: DESKTOP });
+    tab.setDefaultTimeout(120_000);
+    await tab.goto(origin + BASE);
+    await search(tab, word);
+    expect(await tab.locator('a.result').first().getAttribute('href')).toContain(htmlOf(page));
+    await tab.close();
   });
 
   it('finds "rollback" on a phone, and opens the guide', async () => {
