@@ -34,7 +34,7 @@ import { openWireGuard } from './wireguard.ts';
 import { removeDevice } from './wireguard-device.ts';
 import type { WireGuardOptions } from './wireguard-file.ts';
 
-/** The documentation promises repair within five seconds. */
+/** Whatever another program has changed is repaired within five seconds. */
 const LOOK_EVERY_S = 4;
 /** Changes within this time are handled together, as containers come and go in groups. The first one is handled at once. */
 const GATHER_MS = 50;
