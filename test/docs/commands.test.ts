@@ -15,6 +15,8 @@ for (const [name, { load }] of Object.entries(COMMANDS))
   (await load()).define(program.command(name), async () => {});
 program.commands.forEach(addSynonyms);
 
+const FRONT_PAGES = ['README.md', 'site/front.md'];
+
 /** A call ends at a comment, a pipe, a redirection or `--`. */
 const CALL = /(?:^ *(?:\$ )?(?:\w+=\S+ )?|\| |&& )shoal ((?:(?! [#|<>&]| -- ).)*)/gm;
 const QUOTED = /'[^'\n]*'|"[^"\n]*"/g;
@@ -56,14 +58,18 @@ const callsIn = (text: string): string[] =>
 
 test('the manual shows only real commands and flags', () => {
   const calls = [...outlinesOf(readTree())]
-    .filter(([path]) => path === 'README.md' || path.startsWith('docs/'))
+    .filter(([path]) => FRONT_PAGES.includes(path) || path.startsWith('docs/'))
     .flatMap(([path, { blocks }]) =>
       blocks.flatMap(({ language, line, text }) => {
         const typed = text.split('\n').filter((one) => language === 'sh' || one.startsWith('$ '));
         return callsIn(typed.join('\n')).map((call) => ({ place: `${path}:${line}`, fault: faultOf(call) }));
       }),
     );
-  expect(calls.length).toBeGreaterThan(0);
+  for (const path of [...FRONT_PAGES, 'docs/'])
+    expect(
+      calls.filter(({ place }) => place.startsWith(path)),
+      path,
+    ).not.toEqual([]);
   expect(calls.filter(({ fault }) => fault !== undefined)).toEqual([]);
 });
 

@@ -11,6 +11,7 @@ import { httpStatus } from '../../../protocol/base/failures/errors.ts';
 import { EXEC_FRAME, EXEC_PROTOCOL } from '../../../protocol/base/formats/exec-frames.ts';
 import { declarationOf, type Route, routeGroups, routesOf, typesIn } from '../contract.ts';
 import { type Blocks, code, fenced, linkTo, plain, table } from '../markdown.ts';
+import { problemKinds } from './problems.ts';
 import { stateStream } from './state-stream.ts';
 
 const ERRORS: Record<ErrorCode, string> = {
@@ -147,7 +148,14 @@ const operations = (): Blocks => [
 export function api(): Blocks {
   const routes = routesOf();
   const groups = routeGroups();
-  const headings = [...groups.keys(), 'Rights', 'Errors', 'Upgraded connections', 'Types'];
+  const headings = [
+    ...groups.keys(),
+    'Kinds of problems',
+    'Rights',
+    'Errors',
+    'Upgraded connections',
+    'Types',
+  ];
   return [
     ...introduction(),
     headings.map((heading) => `* ${linkTo(heading)}`).join('\n'),
@@ -157,6 +165,7 @@ export function api(): Blocks {
       ...(heading === 'The state as a stream' ? stateStream() : []),
       ...routes.filter(({ name }) => names.includes(name)).flatMap(routeBlocks),
     ]),
+    ...problemKinds(),
     ...rights(),
     '## Errors',
     'An error is `{ "error": { "code": "NOT_FOUND", "message": "..." } }`. The message is one line for people.',
