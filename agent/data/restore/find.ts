@@ -71,6 +71,7 @@ export async function choose<One extends Snapshot & { repository: Repository }>(
   for (const one of all.filter(({ at, dataAt = at }) => floored(Math.min(at, dataAt)) <= atMs).reverse()) {
     const manifest = await readManifest(member, one.repository, one.id, signal);
     const volumes = manifest.volumes.filter(({ name }) => name === (of ?? name));
+    if (skipped && of !== undefined && volumes.length === 0) continue;
     if (floored(one.at) !== atMs && floored(dataAtOf({ at: one.at, volumes })) > atMs) continue;
     // Whoever names the repository of another mesh, or is still taking it over, wants the newest data of that mesh.
     const isHeld = member.loop.read((state) => whyHeld(state, one.repository.to)) !== null;

@@ -295,10 +295,10 @@ async function awaitGroup(
   }
 }
 
-function notesOf({ member }: Work, { stacks, steps }: MeshPlan, groups: readonly Group[]): string[] {
+function notesOf(work: Work, { stacks, steps }: MeshPlan, groups: readonly Group[]): string[] {
   const notes = stacks.flatMap(({ definition, manifest }) =>
     newerDataNotes(
-      member,
+      work,
       definition,
       steps.filter(({ saved }) => manifest.volumes.includes(saved)),
     ),

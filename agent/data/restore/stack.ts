@@ -123,7 +123,7 @@ async function restore(work: StackWork, backup: Found): Promise<RestoredStack> {
     notes: [
       ...backup.notes,
       ...notes,
-      ...notesOf(member, backup, steps),
+      ...notesOf(work, backup, steps),
       ...services.flatMap(({ result }) => result.notes ?? []),
     ],
     services,
@@ -194,9 +194,10 @@ function withLender(item: StackItem, { manifest }: Found): StackItem {
   return { ...item, detail: item.result === 'missing' ? `${why}: ${advice}` : why };
 }
 
-function notesOf(member: Restoring, { definition, foreign }: Found, steps: readonly Step[]): string[] {
+function notesOf(work: Work, { definition, foreign }: Found, steps: readonly Step[]): string[] {
   const { stack, stored } = definition;
-  const notes = newerDataNotes(member, definition, steps);
+  const { member } = work;
+  const notes = newerDataNotes(work, definition, steps);
   const [filled, kept] = [namesOf(steps, 'fill'), namesOf(steps, 'keep')];
   if (filled.length > 0 && kept.length > 0)
     notes.push(

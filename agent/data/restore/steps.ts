@@ -13,6 +13,7 @@ import { repairOrRemove } from '../../../protocol/model/volumes/handover.ts';
 import { homeOf, isCreated } from '../../../protocol/model/volumes/home.ts';
 import { lostOn } from '../../../protocol/model/volumes/lost.ts';
 import { isOfSource } from '../../../protocol/model/volumes/of-slot.ts';
+import { lastReturnAt } from '../../../protocol/model/volumes/returns.ts';
 import { backupVolumes } from '../../../protocol/views/queries/backup.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { peerOf } from '../../between/calls/reach.ts';
@@ -23,7 +24,7 @@ import type { StoredBackup } from '../mesh-backup/request.ts';
 import { findData, formerNote, keptText, planData, refuseTarget, type Source } from './data.ts';
 import type { Definition } from './definition.ts';
 import { fillVolume, loadImage } from './fill.ts';
-import type { FoundBackup, SavedVolume } from './find.ts';
+import { type FoundBackup, type SavedVolume, secondOf } from './find.ts';
 import type { Restoring } from './write.ts';
 
 export interface Work {
@@ -83,6 +84,8 @@ export async function planSteps(
   });
 }
 
+const goesBack = ({ overwrite, atMs }: Work): boolean => overwrite || atMs !== undefined;
+
 /** Adds each volume to `filled` once it is whole. Returns the notes on the previous files, which it has reported already. */
 export async function restoreVolumes(
   work: Work,
@@ -93,7 +96,7 @@ export async function restoreVolumes(
   const hosts = new Map<string, HostId>();
   const notes: string[] = [];
   const batch = Math.floor(Date.now());
-  const rejectsNothing = !overwrite && work.atMs === undefined;
+  const rejectsNothing = !goesBack(work);
   // If the restore breaks off, a deploy waits for these volumes, and the next try knows that no deploy has created them.
   for (const { action, name: volume, hostName, isShared } of steps)
     if (
@@ -167,10 +170,18 @@ export function volumeItem(member: Restoring, step: Step, isForeign: boolean): S
   return { ...item, result: 'missing', detail };
 }
 
+/** The value of `--at` for the newest backup from before this restore. `latest` skips those that the restore supersedes (rule G12). */
+function timeBefore(work: Work, volume: string): string {
+  if (!goesBack(work)) return 'latest';
+  const restoredAt = work.dryRun ? 0 : work.member.loop.read((state) => lastReturnAt(state, volume));
+  // The backup of the restored data may begin within the same second.
+  return secondOf((restoredAt || Date.now()) - 1_000);
+}
+
 /** Names the data that may be newer than what a stack's backup brings. */
-export function newerDataNotes(member: Restoring, { stored }: Definition, steps: readonly Step[]): string[] {
+export function newerDataNotes(work: Work, { stored }: Definition, steps: readonly Step[]): string[] {
   const notes = steps.flatMap((step) =>
-    step.action === 'fill' && step.former ? formerNote(member, step.saved.name, step.former) : [],
+    step.action === 'fill' && step.former ? formerNote(work.member, step.saved.name, step.former) : [],
   );
   const withOwn = stored.services.flatMap(({ spec }) =>
     backupSettingsOf(spec).flatMap(({ volume }) => volume ?? []),
@@ -178,7 +189,7 @@ export function newerDataNotes(member: Restoring, { stored }: Definition, steps:
   for (const { action, saved } of steps)
     if (action === 'fill' && withOwn.some((source) => isOfSource(source, saved.name)))
       notes.push(
-        `${saved.name} also has backups of its own, which may be newer: \`shoal volume restore ${saved.name} --at latest --overwrite\` restores the newest`,
+        `${saved.name} also has backups of its own, which may be newer: \`shoal volume restore ${saved.name} --at ${timeBefore(work, saved.name)} --overwrite\` restores the newest`,
       );
   return notes;
 }

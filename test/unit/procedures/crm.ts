@@ -9,7 +9,7 @@ import type { RestoredMesh } from '../../../protocol/base/contract/recover.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { MESH_BACKUP } from '../../../protocol/base/formats/backups.ts';
 import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { stateOf } from '../../../sim/mesh/mesh.ts';
+import { type MeshOptions, stateOf } from '../../../sim/mesh/mesh.ts';
 import { carryOut, type Order } from './ask.ts';
 import { endContainer, folderOf, hasVolume, runningOn } from './fakes/engine.ts';
 import { readFiles, writeFiles } from './fakes/files.ts';
@@ -52,10 +52,10 @@ export const crm = (release: string, task = {}): ServiceSpec[] => [
 ];
 
 /** Migrations end at once, and fail in the release `bad`. */
-export async function newMesh(hosts: number) {
+export async function newMesh(hosts: number, options: Partial<MeshOptions> = {}) {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'shoal-restores-')));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  const bed = createBed(root, { hosts });
+  const bed = createBed(root, { hosts, ...options });
   const started: string[] = [];
   bed.onStart = (_, container) => {
     const run = container.labels['run'] ?? '';
@@ -94,8 +94,8 @@ export async function newMesh(hosts: number) {
 }
 export type Mesh = Awaited<ReturnType<typeof newMesh>>;
 
-export async function withCrm(hosts = 1): Promise<Mesh> {
-  const mesh = await newMesh(hosts);
+export async function withCrm(hosts = 1, options: Partial<MeshOptions> = {}): Promise<Mesh> {
+  const mesh = await newMesh(hosts, options);
   await mesh.order('POST /backups', { repository: from });
   await mesh.deploy('crm', crm('v1'));
   mesh.write('first');

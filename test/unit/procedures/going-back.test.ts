@@ -1,9 +1,12 @@
 /** A restore keeps the present protection, and `latest` follows the data in use (rules G11, G12). */
 
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { withoutDisplaced } from '../../../agent/data/backups/displaced.ts';
 import { beginVolumeData } from '../../../agent/serve/api/endpoints/volume-data.ts';
+import { parseRange } from '../../../protocol/base/addresses/range.ts';
 import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
+import type { Drill } from '../../../protocol/base/contract/clones.ts';
+import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
 import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
 import type { DataReturn } from '../../../protocol/model/objects/types/data-returns.ts';
@@ -12,7 +15,7 @@ import { allAside } from '../../../protocol/model/volumes/aside.ts';
 import { isDiscarded } from '../../../protocol/model/volumes/returns.ts';
 import { membersOf } from '../../../protocol/views/queries/stacks.ts';
 import { ask } from './ask.ts';
-import { CRM, crm, service, withCrm } from './crm.ts';
+import { CRM, crm, from, type Mesh, service, successorOf, withCrm } from './crm.ts';
 import { fakeMachine } from './fakes/machine.ts';
 import { play, pullPlug } from './mesh.ts';
 
@@ -88,13 +91,84 @@ it('marks a backup only for the volume that has gone back', async () => {
   expect(backups.map(({ supersededFor }) => supersededFor)).toEqual([undefined, ['crm_db'], undefined]);
 });
 
+async function deleteCrm(mesh: Mesh): Promise<void> {
+  for (const { name } of membersOf(mesh.state(), 'crm'))
+    await mesh.order('DELETE /services/:service', undefined, { service: name });
+  for (const volume of CRM) await mesh.order('DELETE /volumes/:volume', undefined, { volume });
+}
+
+describe.each(CRM)('after only %s went back', (volume) => {
+  const inUse = CRM.map((one) => (one === volume ? 'first' : 'second'));
+
+  /** One backup in between lacks the volume. */
+  async function goneBack(isRenewed: boolean) {
+    const mesh = await withCrm(1, { range: parseRange('10.200.0.0/16')! });
+    const atMs = mesh.state().wall - 5_000;
+    await mesh.deploy('crm', [service(volume === 'crm_db' ? 'crm_db' : 'crm_app', 'v2', [])]);
+    await mesh.backUp('crm');
+    const services = [service('crm_db', 'v3', ['crm_db']), service('crm_app', 'v3', ['crm_uploads'])];
+    await mesh.order('POST /deploy', { stack: 'crm', services, prune: true });
+    mesh.write('second');
+    const secondAt = mesh.state().wall - 5_000;
+    await mesh.backUp('crm');
+    mesh.bed.repository.isReadOnly = !isRenewed;
+    await mesh.order('POST /volumes/:volume/restore', { overwrite: true, atMs }, { volume });
+    return { mesh, atMs, secondAt };
+  }
+
+  it('a drill and a restore of the mesh take the latest backup of each volume', async () => {
+    const { mesh, atMs, secondAt } = await goneBack(false);
+    const { volumes } = await mesh.order<Drill>('POST /stacks/:stack/drill', {}, { stack: 'crm' });
+    const moments = volumes
+      .toSorted((a, b) => a.name.localeCompare(b.name))
+      .map(({ takenAt }) => Date.parse(takenAt));
+    expect(moments.map((at) => (at < atMs ? 'first' : at > secondAt && 'second'))).toEqual(inUse);
+    await deleteCrm(mesh);
+    const { notes } = await mesh.restoreAll();
+    expect(mesh.read()).toEqual(inUse);
+    expect(notes).toContainEqual(expect.stringContaining(`crm: ${volume}: `));
+  });
+
+  it('a new mesh gets the data that was in use', async () => {
+    const fresh = await successorOf((await goneBack(true)).mesh, 1);
+    await fresh.restoreAll();
+    expect(fresh.read()).toEqual(inUse);
+  });
+});
+
+it("leads to a volume's own newer backup, which the restore of its stack has superseded", async () => {
+  const mesh = await withCrm();
+  const own = {
+    volume: 'crm_db',
+    to: 's3:s3.test/own',
+    schedule: '0 0 29 2 *',
+    password: 'crm_pass',
+    credentials: 'crm_keys',
+  };
+  const files = Object.entries({ crm_pass: 'another', crm_keys: from.credentials }).map(([name, text]) => ({
+    kind: 'secret',
+    name,
+    content: btoa(text),
+  }));
+  const services = [withLabels(crm('v1')[0]!, { [BACKUP_LABEL]: JSON.stringify([own]) })];
+  await mesh.order('POST /deploy', { stack: 'crm', services, files });
+  await mesh.backUp('crm');
+  mesh.write('second');
+  await mesh.backUp('crm_db');
+  const { notes } = await mesh.restore('crm', { overwrite: true });
+  expect(mesh.read()).toEqual(['first', 'first']);
+  const at = /volume restore crm_db --at (\S+)/.exec(notes.join())![1]!;
+  const atMs = at === 'latest' ? undefined : Date.parse(at);
+  await mesh.order('POST /volumes/:volume/restore', { overwrite: true, atMs }, { volume: 'crm_db' });
+  expect(mesh.read()).toEqual(['second', 'first']);
+});
+
 it('counts the restore of a deleted stack at an earlier time as going back', async () => {
   const mesh = await withCrm();
   const atMs = mesh.state().wall - 5_000;
   mesh.write('damaged');
   await mesh.backUp('crm');
-  for (const { Name } of crm('v1')) await mesh.order('DELETE /services/:service', undefined, { service: Name });
-  for (const volume of CRM) await mesh.order('DELETE /volumes/:volume', undefined, { volume });
+  await deleteCrm(mesh);
   await mesh.restore('crm', { atMs });
   await mesh.restore('crm', { overwrite: true });
   expect(mesh.read()).toEqual(['first', 'first']);
@@ -105,7 +179,11 @@ it('refuses a tar for a stalled host, whichever host is asked', async () => {
   const primary = homeOf('crm_db');
   const { name, disk } = primary.host;
   disk.isFull = true;
-  ask(primary, { route: 'POST /hosts/:host/labels', params: { host: name }, body: { set: { a: 'b' }, remove: [] } });
+  ask(primary, {
+    route: 'POST /hosts/:host/labels',
+    params: { host: name },
+    body: { set: { a: 'b' }, remove: [] },
+  });
   await play(bed, 15_000);
   for (const { member } of bed.machines.values()) {
     const request = { host: { member }, body: { volume: 'crm_db', action: 'write' } };
