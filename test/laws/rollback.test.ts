@@ -6,7 +6,9 @@ import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import { copyOf } from '../../protocol/control/commands/copy-state.ts';
 import { carryOut } from '../../protocol/control/commands/execute.ts';
+import { newestOf } from '../../protocol/model/objects/files/versions.ts';
 import { changesOf } from '../../protocol/model/services/changes.ts';
+import { homeOf } from '../../protocol/model/volumes/home.ts';
 import { stackConfig } from '../../protocol/views/queries/stacks.ts';
 import { swarmService } from '../../protocol/views/swarm/services.ts';
 import { runFor } from '../../sim/mesh/mesh.ts';
@@ -121,6 +123,19 @@ it("Docker's rollback toggles to PreviousSpec, and undoes an edit but no rollbac
   deploy(web('web:worse'));
   must(OF_STACK);
   expect(tell(ofDocker())).toContain('--to');
+});
+
+it("Docker's rollback gives a returning volume its home at once, and stores the client's login", () => {
+  const { deploy, state, ofDocker } = shop();
+  const Mounts = [{ Type: 'volume', Source: 'shop_data', Target: '/data' }];
+  deploy(spec('shop_web', { Image: 'web:1', Mounts }, { Mode: { Replicated: { Replicas: 0 } } }));
+  deploy(web('web:2', {}, { Mode: { Replicated: { Replicas: 1 } } }));
+  const after = copyOf(state());
+  expect(homeOf(after, 'shop_data')).toBeNull();
+  const files = [{ kind: 'login', name: 'registry.test', bytes: Buffer.from('{}'), isFolder: false }];
+  expect(carryOut(after, { ...ofDocker(), files } as never)).toMatchObject([{ result: 'updated' }]);
+  expect.soft(homeOf(after, 'shop_data')).toBe(after.self);
+  expect(newestOf(after.table, 'login', 'registry.test')).toBeDefined();
 });
 
 it('a service that had finished runs again only if the rollback names it', () => {

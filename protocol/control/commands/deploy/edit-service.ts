@@ -11,10 +11,13 @@ import { lastEdit, writeEdit } from '../../../model/services/last-edit.ts';
 import { idOfName, portsOf, readService, sharedPortsOf } from '../../../model/services/read.ts';
 import { meshRange } from '../../../views/swarm/cluster.ts';
 import { nameTaken, STALE } from '../../../views/swarm/objects.ts';
+import { owningStack } from '../../change/owning-stack.ts';
 import { addNotes } from '../../notes/findings.ts';
+import { prepareFiles } from '../objects/new-files.ts';
 import { rollbackService } from '../services/rollback.ts';
 import { deploy } from './deploy.ts';
 import { settlePorts } from './ports.ts';
+import { completeCommand } from './renewal.ts';
 
 /** The service that a client has read; `new`: no service may have the name. */
 export type Edit = 'new' | { id: string; version: number; isRollback: boolean };
@@ -25,11 +28,7 @@ export function editService(state: State, command: Deploy, edit: Edit): DeployRe
   const taken = command.services.find(({ Name }) => idOfName(state.table, Name) !== held?.id);
   if (taken) return nameTaken('service', taken.Name);
   const earlier = held && lastEdit(state.table, held).before;
-  // A change by `shoal` is undone as by `shoal rollback`, which keeps the service's protection (rule C51).
-  if (edit !== 'new' && edit.isRollback && !earlier) {
-    const result = rollbackService(state, { command: 'rollback', service: edit.id, user: command.user });
-    return isFailure(result) ? result : [result];
-  }
+  if (edit !== 'new' && edit.isRollback && !earlier) return rollBackByHistory(state, command, edit.id);
   const services = command.services.map((spec) => withPortNumbers(state, spec, held?.spec));
   const results = deploy(state, { ...command, services }, (written) => {
     const isChanged = written.some(({ result }) => result === 'updated');
@@ -39,6 +38,17 @@ export function editService(state: State, command: Deploy, edit: Edit): DeployRe
   const notes = services.flatMap((spec) => portNotes(state, spec));
   addNotes(results[0], 'host-ports', notes);
   return results;
+}
+
+/** A change by `shoal` is undone as by `shoal rollback`, which keeps the service's protection (rule C51). */
+function rollBackByHistory(state: State, command: Deploy, service: string): DeployResult[] | Failure {
+  const logins = prepareFiles(state, command.files ?? [], owningStack(state, command));
+  if (isFailure(logins)) return logins;
+  const result = rollbackService(state, { command: 'rollback', service, user: command.user });
+  if (isFailure(result)) return result;
+  logins.write();
+  completeCommand(state, command, [result]);
+  return [result];
 }
 
 /** Gives a number to each port that is to open on every host and has none. A port keeps the number that it got before. */
