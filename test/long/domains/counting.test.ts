@@ -60,7 +60,7 @@ const shopOf = (version: number, round: number): Record<string, Reply> => ({
   '/cached': version === 1 ? PAGE : [304, ''],
   '/full': [302, '', version === 1 ? '/login' : 'https://app.test/login/'],
   '/reset': [302, '', `/secret${version}/secretX/secretofmanyletters/edit;session=secret`],
-  '/sso': [302, '', `https://user:secret@id.test/auth#secret${version}`],
+  '/sso': [302, '', round > 0 ? `https://user:secret@id.test/auth#secret${version}` : '//id.test;id=secret'],
 });
 
 it.skipIf(!ready.ok)(

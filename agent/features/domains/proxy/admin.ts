@@ -20,7 +20,7 @@ export const REQUESTS_FILE = 'requests.log';
 /** Caddy drops these parts of a `Location`, except for the groups. What is left is its origin and the plain words of its path. */
 const IDS_AND_SECRETS = [
   // the user and the password
-  '^((?:[\\w+.-]+:)?//)(?:[^/?#]*@)?([^/?#]*)',
+  '^((?:[\\w+.-]+:)?//)(?:[^/?#]*@)?([^/?#;]*)',
   // the query, the fragment and parameters
   '[?#;].*',
   // a segment with a digit or a symbol, with a capital letter inside, or with more than 15 characters
