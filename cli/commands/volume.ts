@@ -18,7 +18,7 @@ import { ask, confirm } from '../connection/confirm.ts';
 import { type Context, sayJson, show } from '../connection/context.ts';
 import { bandwidthOption } from '../follow/moving.ts';
 import { tellResults } from '../follow/results.ts';
-import { type WaitOptions, withWaitOptions } from '../follow/wait/settle.ts';
+import type { WaitOptions } from '../follow/wait/settle.ts';
 import type { Act, CommandModule } from './command.ts';
 
 /** An engine reads all files of its volumes to measure them, and deletes a large volume file by file. */
@@ -265,7 +265,7 @@ const defineSaving = (command: Command, act: Act): void => {
     );
   const summary =
     'replace the files of a volume with those from a tar (plain, gzip or zstd) or a scheduled backup';
-  withBackupOptions(withWaitOptions(onVolume(command, 'restore', summary)))
+  withBackupOptions(withRestartOptions(onVolume(command, 'restore', summary)))
     .option('--host <host>', "restore onto this host; the volume's tasks then run there")
     .action((volume: string, options: RestoreOptions) =>
       act((context) => restoreAnyVolume(context, volume, options)),
@@ -294,7 +294,10 @@ export const define: CommandModule['define'] = (command, act) => {
     'choose which copy of a volume to use; to switch a stack to its standby copies, use `shoal failover`',
   )
     .argument('<host>', 'host that has the copy')
-    .option('--force', 'choose it even if the constraints rule its host out')
+    .option(
+      '--force',
+      'choose it even if the constraints rule its host out, or if tasks may still write on a primary whose agent is stalled or down',
+    )
     .action((volume: string, host: string, { force }: { force?: boolean }) =>
       act((context) => use(context, volume, host, force)),
     );

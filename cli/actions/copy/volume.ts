@@ -37,7 +37,7 @@ export const backupVolume = async (
 export const restoreVolume = async (
   context: Context,
   volume: string,
-  options: WaitOptions & { host?: string },
+  options: Partial<WaitOptions> & { host?: string },
 ): Promise<number> => {
   const { stdin } = context.io;
   if (!stdin || stdin.isTTY)

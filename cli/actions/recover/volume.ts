@@ -9,7 +9,7 @@ import { untilTasksRun } from '../copy/restored.ts';
 import { restoreVolume } from '../copy/volume.ts';
 import { type ChoiceOptions, readChoice, withChoiceOptions } from './choice.ts';
 
-export interface RestoreOptions extends ChoiceOptions, WaitOptions {
+export interface RestoreOptions extends ChoiceOptions, Partial<WaitOptions> {
   host?: string;
   as?: string;
   overwrite?: boolean;

@@ -72,20 +72,32 @@ it('a revert fails while its task still has the previous container', async () =>
   });
 });
 
-it('a revert waits for as long as its task may take to start', async () => {
-  let now = performance.now();
-  const healthyAt = now + 150_000;
-  const clock = vi.spyOn(performance, 'now').mockImplementation(() => now);
-  onTestFinished(() => clock.mockRestore());
-  const agent = await startFakeAgent({
-    'POST /volumes/:volume/revert': () => ({ volumes: ['data'], host: 'alpha', restarting: [task()] }),
-    'GET /tasks': () => {
-      now += 40_000;
-      return [
-        task({ containerId: 'new', state: now < healthyAt ? 'starting' : 'running', startLimitMs: 180_000 }),
-      ];
-    },
-  });
-  onTestFinished(agent.close);
-  expect(await shoal(['volume', 'revert', 'old'], { socket: agent.socket })).toMatchObject({ code: 0 });
-});
+it.each(['revert old', 'restore data --at latest'])(
+  'volume %s waits for as long as its task may take to start',
+  async (words) => {
+    let now = performance.now();
+    const healthyAt = now + 150_000;
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => now);
+    onTestFinished(() => clock.mockRestore());
+    const agent = await startFakeAgent({
+      'POST /volumes/:volume/revert': () => ({ volumes: ['data'], host: 'alpha', restarting: [task()] }),
+      'POST /volumes/:volume/restore': (_, response) => {
+        const data = { volume: 'data', host: 'alpha', notes: [], tasks: [task()] };
+        response.end(`${JSON.stringify({ result: { data, freshness: freshness() } })}\n`);
+        return WRITTEN;
+      },
+      'GET /tasks': () => {
+        now += 40_000;
+        return [
+          task({
+            containerId: 'new',
+            state: now < healthyAt ? 'starting' : 'running',
+            startLimitMs: 180_000,
+          }),
+        ];
+      },
+    });
+    onTestFinished(agent.close);
+    expect(await shoal(['volume', ...words.split(' ')], { socket: agent.socket })).toMatchObject({ code: 0 });
+  },
+);
