@@ -15,6 +15,7 @@ import { withDrain } from '../features/domains/drain.ts';
 import { type Images, openImages } from '../features/images/open.ts';
 import { withTransfers } from '../features/images/transfers.ts';
 import { withMesh } from '../features/images/with-mesh.ts';
+import { withWithdrawal } from '../features/withdrawal.ts';
 import type { Loop } from '../loop/loop.ts';
 import { retirable } from '../loop/retire.ts';
 import type { Member, Parts } from './parts.ts';
@@ -35,8 +36,9 @@ export function openEngineAndImages(
   const { settings, identity, inbox, log, closers } = parts;
   const images = withTransfers(openImages(settings, inbox, log));
   closers.push(async () => images.close());
+  const draining = withDrain(withChecks(openOwnEngine(parts, images), inbox), docker, inbox);
   const withImages = withMesh(
-    withDrain(withChecks(openOwnEngine(parts, images), inbox), docker, inbox),
+    withWithdrawal(draining, () => parts.member),
     images,
     async (image, count) => {
       if (!inbox.fetchImage) throw new Error('the agent is still starting');

@@ -244,6 +244,7 @@ describe('a worker', () => {
       'events',
       'history',
       'image',
+      'inService',
       'logs',
       'oldTasks',
       'platforms',

@@ -20,6 +20,7 @@ import { everySeconds } from '../../base/system/periodic.ts';
 import { chainsGone } from '../engine/docker/chains-gone.ts';
 import { CallFailed, connectDocker, type DockerTarget } from '../engine/docker/connection.ts';
 import { ensureBridge, removeBridges } from './bridge.ts';
+import { watchInService } from './in-service.ts';
 import { hasIpv6 } from './ipv6.ts';
 import { openKernel } from './kernel.ts';
 import { removeLinks, routedElsewhere } from './links.ts';
@@ -63,6 +64,8 @@ export interface Network {
   program(plan: NetworkPlan): void;
   /** checks at once, after something that may have undone the plan */
   look(): void;
+  /** lists the containers of a block to which the kernel leads new connections, or did a moment ago */
+  inService(block: Block): string[];
   /** configures a trial device of WireGuard; resolves with one line if that fails */
   tryWireGuard(): Promise<string | null>;
   /**
@@ -140,6 +143,7 @@ export function openNetwork(options: NetworkOptions): Network {
   const kernel = openKernel(underlay, changes, wireGuard, log, () => next());
   const ports = openPorts(connection, log, () => next());
   const followFlows = followTcpFlows(log);
+  const inService = watchInService();
   const tell = (): void => {
     if (!bridge) return;
     const blocked = ports.faults();
@@ -193,6 +197,7 @@ export function openNetwork(options: NetworkOptions): Network {
         await kernel.programRules(now);
         await ports.program(withPorts, false);
         followFlows(withPorts);
+        inService.follow(withPorts);
         tell();
         return await sleep(GATHER_MS);
       }
@@ -204,6 +209,7 @@ export function openNetwork(options: NetworkOptions): Network {
       const isRenewed = await kernel.lookOver(now, touched);
       await ports.program(withPorts, isRenewed || touched.rules || touched.links);
       followFlows(withPorts);
+      inService.follow(withPorts);
       succeed(await ensured, now, routed);
     } catch (error) {
       fail(error);
@@ -245,6 +251,7 @@ export function openNetwork(options: NetworkOptions): Network {
       isBridgeSure = false;
       look();
     },
+    inService: inService.within,
     tryWireGuard: wireGuard.tryOut,
     status: () => ({
       plan: plan?.whole ?? null,

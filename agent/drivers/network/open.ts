@@ -45,6 +45,7 @@ const absent = (why: string): FlatNetwork => ({
   network: {
     program: () => undefined,
     look: () => undefined,
+    inService: () => [],
     tryWireGuard: async () => `no overlay network: ${why}`,
     status: () => ({
       plan: null,

@@ -47,7 +47,7 @@ export function followTcpFlows(log: Log): (plan: NetworkPlan) => void {
 }
 
 /** Lists the containers that get new connections. */
-function servingIn({ translations = [], entries = [], backends = [] }: NetworkPlan): Set<string> {
+export function servingIn({ translations = [], entries = [], backends = [] }: NetworkPlan): Set<string> {
   const ofPorts = [...entries, ...backends].flatMap(({ to }) => to);
   return new Set([...translations.flatMap(containersBehind), ...ofPorts]);
 }

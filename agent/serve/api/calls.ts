@@ -61,6 +61,7 @@ import { prepareImage } from '../../features/images/prepare.ts';
 import { callBackCall } from '../../features/joining/call-back.ts';
 import { keepEventsCall } from '../../features/users/audit.ts';
 import { type Admitting, usersCall } from '../../features/users/hosts.ts';
+import { inServiceCall } from '../../features/withdrawal.ts';
 import type { EventRing } from '../../loop/events.ts';
 
 /** The parts that the calls need of a member that has started. */
@@ -132,6 +133,7 @@ export const CALLS: Record<string, Call> = {
   history: forReaders((context, request, stream) => serveHistory(started(context).history, request, stream)),
   // Workers fetch images too, since they run tasks.
   image: forReaders(({ engine }, request, stream) => serveImage(engine, request, stream)),
+  inService: forReaders(inServiceCall.serve),
   logs: forReaders(({ engine }, request, stream) => serveLogs(engine, request, stream)),
   platforms: forReaders(onceStarted(platformsCall.serve)),
   proxy: forReaders(({ domains }, _request, stream) => serveProxy(domains().status(), stream)),

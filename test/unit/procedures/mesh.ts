@@ -152,7 +152,11 @@ export function pullPlug(bed: Bed, machine: Machine): void {
 const LOOK_MS = 100;
 
 /** Plays virtual time until `isSo` holds. Returns false if it does not within `limitMs`. */
-export async function play({ mesh: { world } }: Bed, limitMs: number, isSo: () => unknown = () => false) {
+export async function play(
+  { mesh: { world } }: Pick<Bed, 'mesh'>,
+  limitMs: number,
+  isSo: () => unknown = () => false,
+) {
   for (const end = world.now + limitMs; !isSo(); ) {
     if (world.now >= end) return false;
     const look = world.now + LOOK_MS;
