@@ -9,7 +9,7 @@ import { type LogOptions, showLogs } from '../actions/tasks/logs.ts';
 import { parseMoment } from '../base/text/moment.ts';
 import type { Context } from '../connection/context.ts';
 import { projectHere } from './arguments/service-names.ts';
-import { parseTail } from './arguments/tail.ts';
+import { parseWholeNumber } from './arguments/whole-number.ts';
 import { type CommandModule, NAMES } from './command.ts';
 
 /** As with `journalctl`, a pattern in lower case matches either case. */
@@ -49,7 +49,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .option(
       '-n, --tail <lines>',
       'only the last lines of each task; --until and --grep then filter these lines',
-      parseTail,
+      parseWholeNumber,
     )
     .option('--since <when>', 'only lines after this time, such as 10m or 2026-01-31', (text) =>
       parseMoment(text),

@@ -12,6 +12,7 @@ import { resultTable } from '../follow/results.ts';
 import { follow, settleAll, withEarlierProblems } from '../follow/wait/changes.ts';
 import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../follow/wait/settle.ts';
 import { pullOption } from './arguments/pull-option.ts';
+import { parseWholeNumber } from './arguments/whole-number.ts';
 import { type CommandModule, collect, sameAs } from './command.ts';
 
 interface Options extends ReleaseOptions {
@@ -23,11 +24,6 @@ interface Options extends ReleaseOptions {
   replicas?: number;
   force?: boolean;
 }
-
-const parseReplicas = (text: string): number => {
-  if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError('Expected a whole number.');
-  return Number(text);
-};
 
 const parseVariable = (text: string, earlier: string[] | undefined): string[] => {
   if (!/^[^=\s]+=/.test(text)) throw new InvalidArgumentError('Expected NAME=value.');
@@ -116,7 +112,7 @@ export const define: CommandModule['define'] = (command, act) => {
       new Option('--env-add <NAME=value>', sameAs('shoal update --env')).argParser(parseVariable).hideHelp(),
     )
     .option('--env-rm <NAME>', 'remove an environment variable (repeatable)', collect)
-    .option('--replicas <n>', 'run this many tasks', parseReplicas)
+    .option('--replicas <n>', 'run this many tasks', parseWholeNumber)
     .option('--force', 'replace every task even if nothing else changes')
     .action((names: string[], options: Options) => act((context) => update(context, names, options)));
 };

@@ -9,7 +9,6 @@ import { notice } from '../base/notices.ts';
 import { log, type State } from '../base/state.ts';
 import { hlcWall } from '../base/time.ts';
 import { decode } from '../base/wire/codec.ts';
-import { bytes, object } from '../base/wire/shape.ts';
 import { agreedWall } from '../membership/verdict/clocks.ts';
 import { isRevoked, isUnlistedRow, isVoidChain } from '../membership/verdict/revoked.ts';
 import { acceptedUpTo } from '../membership/verdict/set-back.ts';
@@ -154,8 +153,6 @@ function isFinishedJob(row: Row): boolean {
 const mayWriteKind = (member: MemberIdentity, row: Row): boolean =>
   member.role === 'operator' || !isOperators(row);
 
-const memberShape = object({ chain: bytes(1, 32 * 1024) });
-
 function memberIn(state: State, row: Row, from: HostId): MemberIdentity | false {
   const chain = chainIn(row);
   const member = chain && memberFromChain(chain, row.origin, state.identity.mesh, state.crypto, state.wall);
@@ -168,7 +165,7 @@ function memberIn(state: State, row: Row, from: HostId): MemberIdentity | false 
 }
 
 const chainIn = (row: Row): Uint8Array | undefined =>
-  tryOr(undefined, () => memberShape(decode(row.body), '').chain);
+  tryOr(undefined, () => KINDS.member.parse(decode(row.body), '').chain);
 
 /** Reads the members from the certificates in the store, when the agent starts. */
 export function learnStoredMembers(state: State, hosts: HostId[]): void {

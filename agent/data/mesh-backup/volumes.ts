@@ -5,6 +5,7 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { isOnServer, isSystemPath } from '../../../protocol/base/formats/folder.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { hasTemplate, withSlot } from '../../../protocol/base/formats/templates.ts';
+import { isGlobal } from '../../../protocol/model/services/parts.ts';
 import { sharedFoldersOf } from '../../../protocol/model/services/shared-folders.ts';
 import { type Change, findPresent, type Policy, type Present } from './change.ts';
 import type { StoredBackup } from './request.ts';
@@ -38,8 +39,6 @@ export function leftAside(held: ServiceSpec, saved: ServiceSpec): string | null 
     ? `the restored service no longer mounts ${left.join(', ')}, where its latest data remains`
     : null;
 }
-
-const isGlobal = ({ Mode }: ServiceSpec): boolean => (Mode?.Global ?? Mode?.GlobalJob ?? null) !== null;
 
 const isOfSource = (source: string, volume: string): boolean =>
   hasTemplate(source)

@@ -3,7 +3,8 @@
  * change, so sizes over 8 GiB and names that are not UTF-8 stay exact.
  */
 import { PassThrough, pipeline, Readable } from 'node:stream';
-import { BLOCK, type Entry, headersOf, padded, readEntry, type Take } from './tar-headers.ts';
+import { BLOCK, padded } from '../../../protocol/base/formats/tar.ts';
+import { type Entry, headersOf, readEntry, type Take } from './tar-headers.ts';
 
 const bare = (name: string): string => name.replace(/^(\.?\/)+|\/+$/g, '').replace(/^\.$/, '');
 

@@ -1,6 +1,7 @@
 /** Reads and writes the headers of tar entries (ustar, GNU and PAX). Names are bytes, held as Latin-1 text. */
 
-export const BLOCK = 512;
+import { BLOCK, padded } from '../../../protocol/base/formats/tar.ts';
+
 /** Limit for long names and extended attributes, as in Docker's reader. */
 const MAX_EXTENDED_BYTES = 1024 * 1024;
 
@@ -33,7 +34,6 @@ const [PAX, GLOBAL_PAX, LONG_NAME, LONG_LINK] = ['x', 'g', 'L', 'K'];
 /** The tar of macOS stores the name of a sparse file in this record. */
 const SPARSE_NAME = 'GNU.sparse.name';
 
-export const padded = (size: number): number => Math.ceil(size / BLOCK) * BLOCK;
 const untilZero = (text: string): string => text.split('\0', 1)[0] ?? '';
 const read = (block: Buffer, field: Field): string => untilZero(block.toString('latin1', ...FIELDS[field]));
 /** GNU's format uses the place of the prefix for other values. */

@@ -6,7 +6,7 @@ import { EXIT, UsageError } from '../../base/failure.ts';
 import { createStyle } from '../../base/output/output.ts';
 import { parseMoment } from '../../base/text/moment.ts';
 import type { Context } from '../../connection/context.ts';
-import { parseTail } from '../arguments/tail.ts';
+import { parseWholeNumber } from '../arguments/whole-number.ts';
 import type { Project } from './project.ts';
 import { SERVICES, type Subcommand } from './subcommand.ts';
 import { replicaOf, withIndex } from './tasks.ts';
@@ -50,7 +50,7 @@ export const logs: Subcommand = {
       .argument('[services...]', SERVICES)
       .option('-f, --follow', 'keep printing new lines, including those of new tasks')
       .option('-n, --tail <lines>', 'only the last lines of each task, or all', (text) =>
-        text === 'all' ? text : parseTail(text),
+        text === 'all' ? text : parseWholeNumber(text),
       )
       .option('--since <when>', 'only lines after this time, such as 10m or 2026-01-31', (text) =>
         parseMoment(text),

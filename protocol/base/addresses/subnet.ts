@@ -41,6 +41,9 @@ export function parseIpv4(text: string): number | undefined {
 export const ipv4Bytes = (address: number): Uint8Array =>
   Uint8Array.of(address >>> 24, address >>> 16, address >>> 8, address);
 
+/** Writes an address in the usual form for a command. Another host may have written it in one that programs read differently. */
+export const canonicalIpv4 = (address = ''): string => ipv4Bytes(parseIpv4(address) ?? 0).join('.');
+
 /** Reads `172.17.0.0/16` or a single address. Undefined: anything else. */
 export function parseSubnet(text: string): Subnet | undefined {
   const [base = '', bits = '32', ...rest] = text.split('/');

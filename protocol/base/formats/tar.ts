@@ -11,7 +11,7 @@ interface TarPiece {
   isHeader: boolean;
 }
 
-const BLOCK = 512;
+export const BLOCK = 512;
 const MAX_PAX_BYTES = 1024 * 1024;
 
 /** Reads ASCII up to the first zero byte. */
@@ -20,7 +20,7 @@ export function textOf(bytes: Uint8Array): string {
   return Array.from(end < 0 ? bytes : bytes.subarray(0, end), (byte) => String.fromCharCode(byte)).join('');
 }
 
-const padded = (size: number): number => Math.ceil(size / BLOCK) * BLOCK;
+export const padded = (size: number): number => Math.ceil(size / BLOCK) * BLOCK;
 
 /** Sizes from 8 GiB on are binary, or are given in a PAX header. */
 function sizeIn(header: Uint8Array): number {

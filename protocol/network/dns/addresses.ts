@@ -3,6 +3,7 @@
 import { claimStatus } from '../../auction/claims/status.ts';
 import { lastingSlots } from '../../auction/placement/slots.ts';
 import { MAX_SLOT_ADDRESSES } from '../../base/addresses/service-block.ts';
+import { canonicalIpv4 } from '../../base/addresses/subnet.ts';
 import type { HostId } from '../../base/identity.ts';
 import { hash32 } from '../../base/random.ts';
 import { type Slot, slotIndex, slotOf } from '../../base/slot.ts';
@@ -16,7 +17,6 @@ import { RUN } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { Leases } from '../overlay/state.ts';
 import type { Translation } from '../overlay/translations.ts';
-import { plainAddress } from './entries.ts';
 import { atThisSite, slotTasks, takingTasks } from './leads.ts';
 import type { ZoneAddresses, ZoneService, ZoneSlot } from './zone-view.ts';
 
@@ -87,9 +87,9 @@ export function translationOf(service: ZoneService): Translation | null {
     block,
     slots: slots.flatMap(({ slot, number }): Translation['slots'] => {
       const task = own.get(slot);
-      return task ? [[number, plainAddress(task.containerAddress)]] : [];
+      return task ? [[number, canonicalIpv4(task.containerAddress)]] : [];
     }),
-    to: atThisSite(taking).map(({ containerAddress }) => plainAddress(containerAddress)),
+    to: atThisSite(taking).map(({ containerAddress }) => canonicalIpv4(containerAddress)),
     isSharded,
   };
 }

@@ -1,7 +1,7 @@
 /** Derives where the ports on every host and the domains lead: to the same tasks that DNS answers with. */
 
 import { addressIn } from '../../base/addresses/range.ts';
-import { ipv4Bytes, parseIpv4 } from '../../base/addresses/subnet.ts';
+import { canonicalIpv4, parseIpv4 } from '../../base/addresses/subnet.ts';
 import { slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { blockOf } from '../../model/leases.ts';
@@ -23,14 +23,11 @@ function servingTasks({ tasks }: ZoneService): ZoneTask[] {
   return [listening, sure].find(({ length }) => length > 0) ?? tasks;
 }
 
-/** The text becomes part of commands, and another host may have written it in a form that programs read differently. */
-export const plainAddress = (address = ''): string => ipv4Bytes(parseIpv4(address) ?? 0).join('.');
-
 export function entriesIn({ spec }: Service, zone: ZoneService): Entry[] {
   const ports = sharedPortsOf(spec);
   if (ports.length === 0) return [];
   const to = atThisSite(servingTasks(zone).filter(({ flat }) => flat))
-    .map(({ containerAddress }) => plainAddress(containerAddress))
+    .map(({ containerAddress }) => canonicalIpv4(containerAddress))
     .sort();
   return ports.flatMap(({ Protocol = 'tcp', TargetPort: target, PublishedPort: port = 0 }) =>
     port > 0 ? [{ protocol: Protocol, port, target, to }] : [],
@@ -88,4 +85,4 @@ function hostEnd(state: State, { host, hostAddress, isFar }: ZoneTask): string {
 }
 
 const endpoint = (address: string, port: number): string[] =>
-  parseIpv4(address) === undefined ? [] : [`${plainAddress(address)}:${port}`];
+  parseIpv4(address) === undefined ? [] : [`${canonicalIpv4(address)}:${port}`];

@@ -4,7 +4,7 @@
  */
 
 import { hasTurnedUnhealthy } from '../../auction/claims/unhealthy.ts';
-import { ipv4Bytes, parseIpv4 } from '../../base/addresses/subnet.ts';
+import { canonicalIpv4 } from '../../base/addresses/subnet.ts';
 import { METRICS_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { fromNanos, type Millis } from '../../base/time.ts';
@@ -85,10 +85,10 @@ export function placeService(state: State, service: Service): Placed {
     .map(({ address = null }) => ({ host: state.self, address }));
   const starting = startingHere(state, service.id).map(([address]) => ({ host: state.self, address }));
   const addresses = [...claimed, ...here, ...starting].flatMap(({ host, address }) =>
-    isFlat(state, host, address) ? [plain(address)] : [],
+    isFlat(state, host, address) ? [canonicalIpv4(address)] : [],
   );
   const unhealthy = claimed.flatMap(({ host, address, isUnhealthy }) =>
-    isUnhealthy && isFlat(state, host, address) ? [plain(address)] : [],
+    isUnhealthy && isFlat(state, host, address) ? [canonicalIpv4(address)] : [],
   );
   const { StopGracePeriod } = service.spec.TaskTemplate.ContainerSpec;
   return {
@@ -102,9 +102,6 @@ export function placeService(state: State, service: Service): Placed {
     ...(readsMetrics(service) && { readsMetrics: true }),
   };
 }
-
-/** Writes the address in the usual form, since another host may have written it in one that programs read differently. */
-const plain = (address: string): string => ipv4Bytes(parseIpv4(address) ?? 0).join('.');
 
 /** Collects the networks that this host's containers are on. Its kernel does not need the others. */
 export function drawCircles(placed: readonly Placed[], isOwn: (address: string) => boolean) {

@@ -1,8 +1,8 @@
 /** The report of one observer about one endpoint of a host whose agent is down or stalled (rule V11). */
 
 import { flag, integer, object, optional } from '../../base/wire/shape.ts';
+import { isSubjectGone } from './alert.ts';
 import type { RecordKind } from './kind.ts';
-import { hasEntry, ownerBody } from './table.ts';
 
 /** id = host, group = claim (`slot|generation`) */
 const parse = object({
@@ -18,9 +18,5 @@ export const probe: RecordKind<ProbeBody> = {
   retention: 'memory',
   parse,
   mayWrite: (id, _group, origin) => id !== origin,
-  isVoid: (entry, table) => {
-    if (hasEntry(table, 'node', entry.row.id, 'removed')) return true;
-    const subject = ownerBody(table, 'host', entry.row.id, 'self');
-    return subject !== undefined && subject.incarnation > entry.body.incarnation;
-  },
+  isVoid: isSubjectGone,
 };

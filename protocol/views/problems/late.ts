@@ -8,6 +8,7 @@ import { hasQueue } from '../../auction/placement/turns.ts';
 import type { TaskInfo } from '../../base/contract/services.ts';
 import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { isSettled } from '../../base/wait/standing.ts';
 import { pastTime } from '../../membership/verdict/past.ts';
 import type { Service } from '../../model/services/read.ts';
 import { RUN } from '../../rows/records/claim.ts';
@@ -18,18 +19,16 @@ import { ageOf } from '../queries/update.ts';
 /** Each step of a first start, such as the pull, may take this long. */
 const START_MS = 60_000;
 
-const isUp = ({ state }: TaskInfo): boolean => state === 'running' || state === 'finished';
-
 /** Lists the tasks of wanted slots in which nothing runs. */
 export function missingTasks({ service, info, tasks, slots }: ServiceReport): TaskInfo[] {
   if (info.running >= info.desired && !service.schedule) return [];
-  const served = new Set(tasks.filter(isUp).map(({ slot }) => slot));
+  const served = new Set(tasks.filter(isSettled).map(({ slot }) => slot));
   return tasks.filter(({ slot }) => !served.has(slot) && slots.has(slotOf(info.id, slot)));
 }
 
 /** True if the task has failed, was lost, or finds no host. */
 export function isHindered(state: State, service: Service, task: TaskInfo): boolean {
-  if (isUp(task)) return false;
+  if (isSettled(task)) return false;
   const slot = slotOf(service.id, task.slot);
   const hasSuffered = entriesOf(state.table, 'claim', slot).some(
     (claim) =>

@@ -3,7 +3,7 @@
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { ownClaim } from '../../auction/claims/write.ts';
 import { stackMates } from '../../auction/placement/dependency-down.ts';
-import { desiredSlots, type SlotView, viewSlot } from '../../auction/placement/slots.ts';
+import { viewsOf } from '../../auction/placement/watch.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import { NOT_PROBED, type Probed } from '../../base/formats/probed.ts';
 import { hash32 } from '../../base/random.ts';
@@ -30,9 +30,6 @@ export interface ProbedTask {
   isAwaited: boolean;
   results: (Probed['pages'][number] & { page: Page })[];
 }
-
-const viewsOf = (state: State, service: Service): SlotView[] =>
-  desiredSlots(state, service).map((slot) => viewSlot(state, service, slot));
 
 const serves = ({ run, finished }: ClaimBody): boolean => run === RUN.healthy && !finished;
 

@@ -2,7 +2,7 @@
 import { chownSync } from 'node:fs';
 import type { Confinement, ContainerPlan } from '../../../../protocol/base/engine.ts';
 import { isFolder } from '../../../../protocol/base/formats/folder.ts';
-import type { Mount } from '../../../../protocol/model/services/options/mounts.ts';
+import { type Mount, plannedMounts } from '../../../../protocol/model/services/options/mounts.ts';
 import { isMissing } from '../folders.ts';
 import { CallFailed, type Connection, field, text } from './connection.ts';
 
@@ -43,13 +43,8 @@ export async function forRoot<T>(
   }
 }
 
-const mountsOf = ({ options }: ContainerPlan): Mount[] => {
-  const mounts = options.HostConfig?.['Mounts'];
-  return Array.isArray(mounts) ? mounts : [];
-};
-
 export const bindSources = (plan: ContainerPlan): string[] =>
-  mountsOf(plan).flatMap((mount) => (mount.Type === 'bind' ? mount.Source : []));
+  plannedMounts(plan).flatMap((mount) => (mount.Type === 'bind' ? mount.Source : []));
 
 function bindText({ Source, Target, ReadOnly, BindOptions }: Bind, label: string): string {
   const wrong = [Source, Target].find((path) => path.includes(':'));
@@ -67,7 +62,7 @@ export function withLabels(plan: ContainerPlan, { hasSelinux }: Confinement): Co
   if (!hasSelinux) return plan;
   const files = new Set(plan.files?.map(({ target }) => target));
   const [Mounts, Binds]: [Mount[], string[]] = [[], []];
-  for (const mount of mountsOf(plan)) {
+  for (const mount of plannedMounts(plan)) {
     const label = mount.Type === 'bind' && (files.has(mount.Target) ? 'Z' : plan.relabels?.[mount.Source]);
     if (label && !isMissing(mount.Source)) Binds.push(bindText(mount, label));
     else Mounts.push(mount);

@@ -3,7 +3,11 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ContainerPlan } from '../../../../protocol/base/engine.ts';
 import { isFolder } from '../../../../protocol/base/formats/folder.ts';
-import { isAnonymous, type Mount } from '../../../../protocol/model/services/options/mounts.ts';
+import {
+  isAnonymous,
+  type Mount,
+  plannedMounts,
+} from '../../../../protocol/model/services/options/mounts.ts';
 import type { StoredVolume } from '../contract.ts';
 import { emptiness, ensureFolder, isMissing } from '../folders.ts';
 import { missingPath } from '../missing-volume.ts';
@@ -13,11 +17,6 @@ import { useFolder } from '../replace-folder.ts';
 export const folderOf = (root: string, name: string): string =>
   isFolder(name) ? name : join(root, '.volumes', name);
 
-const mountsOf = ({ options }: ContainerPlan): Mount[] => {
-  const mounts = options.HostConfig?.['Mounts'];
-  return Array.isArray(mounts) ? mounts : [];
-};
-
 /** Makes sure that the volumes and the sources of bind mounts exist. */
 export function makeVolumes(root: string, plan: ContainerPlan): void {
   for (const { name, mayCreate, made } of plan.volumes ?? []) {
@@ -25,7 +24,7 @@ export function makeVolumes(root: string, plan: ContainerPlan): void {
     useFolder(folderOf(root, name));
     ensureFolder(folderOf(root, name), mayCreate, name);
   }
-  for (const mount of mountsOf(plan)) {
+  for (const mount of plannedMounts(plan)) {
     if (isAnonymous(mount))
       throw new Error(`the volume at ${mount.Target} has no name, which only Docker allows`);
     if (mount.Type === 'bind' && isMissing(mount.Source)) throw new Error(missingPath(mount.Source));
@@ -41,7 +40,7 @@ export function volumeFolder(root: string, name: string): string {
 
 /** Variables that name the folder behind each mount: `MOUNT_VAR_DATA` for `/var/data`. */
 export const mountVariables = (root: string, plan: ContainerPlan): string[] =>
-  mountsOf(plan).flatMap((mount) =>
+  plannedMounts(plan).flatMap((mount) =>
     mount.Type === 'tmpfs' ? [] : `${variableOf(mount.Target)}=${sourceOf(root, mount)}`,
   );
 

@@ -1,5 +1,5 @@
 import type { TaskTemplate } from '../../../base/contract/spec.ts';
-import type { Requirement, VolumePlan } from '../../../base/engine.ts';
+import type { ContainerPlan, Requirement, VolumePlan } from '../../../base/engine.ts';
 import { cleanPath, isOnServer, isSystemPath, PROPAGATIONS } from '../../../base/formats/folder.ts';
 import { VOLUME_NAME } from '../../../base/formats/spec.ts';
 import { hasTemplate, withSlot } from '../../../base/formats/templates.ts';
@@ -177,6 +177,11 @@ export const folderOf = (mount: Mount): string | undefined =>
 
 export const allMountsIn = ({ ContainerSpec }: TaskTemplate): Mount[] =>
   readStored(mounts.check, ContainerSpec['Mounts'], mounts.key) ?? [];
+
+export function plannedMounts({ options }: ContainerPlan): Mount[] {
+  const given = options.HostConfig?.['Mounts'];
+  return Array.isArray(given) ? given : [];
+}
 
 /** True if every host reaches the same files, since a file server or a plugin has them. */
 export const isRemote = (made: VolumePlan['made']): boolean =>
