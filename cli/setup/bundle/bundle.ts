@@ -44,7 +44,6 @@ const LEFT_OUT = [
   'dockerode/lib/session.js',
   'dockerode/lib/buildkit.js',
   'tar-fs/',
-  '@balena/dockerignore/',
 ];
 
 /** Writes the bundle into `out`, and returns the paths of all modules in it. Throws if a source has a fault. */
@@ -128,6 +127,13 @@ const PAGE_BUILDER = /\/cli\/setup\/bundle\/page\.ts$/;
 
 const leaveOut: Plugin = {
   name: 'leave-out',
+  // Otherwise such an import would pass each test of the sources, and fail only for users.
+  resolveId: {
+    filter: { id: LEFT_OUT.map((name) => new RegExp(`^${name.replace(/\/$/, '')}(/|$)`)) },
+    handler: (library, importer) => {
+      if (importer?.endsWith('.ts')) throw new Error(`${importer} needs ${library}: take it out of LEFT_OUT`);
+    },
+  },
   load: {
     filter: { id: [PAGE_BUILDER, ...LEFT_OUT.map((name) => new RegExp(`/node_modules/${name}`))] },
     handler: (id) => (PAGE_BUILDER.test(id) ? 'export const buildPage = null;' : 'module.exports = null;'),

@@ -159,6 +159,13 @@ describe.skipIf(needs.some((need) => !need.ok))('hosts of both image stores', ()
     expect(await containers()).toEqual(before);
   });
 
+  it('make none when the bundled command deploys them with an engine that never built them', async () => {
+    const before = await containers();
+    const { data } = JSON.parse(ok(await bed.exec(1, ['shoal', 'deploy', '--json', 'site'], { cwd })));
+    expect(data).toMatchObject([{ result: 'unchanged' }]);
+    expect(await containers()).toEqual(before);
+  });
+
   it('run what the other one has built, and prune it', async () => {
     await serve(1, 'two');
     expect(await cli(bed.host(1), 'rm', '--stack', 'site')).toMatchObject({ code: 0 });
