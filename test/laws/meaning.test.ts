@@ -98,6 +98,22 @@ it.each([true, false])('`once: %s` decides for both commands, in spite of the br
     expect(deploy(family, once(isOn), 1).job).toMatchObject({ starts: isOn ? 0 : 1, notes: [] });
 });
 
+it.each(['reset-db', 'reset_db', 'db_reset', 'resetDb', 'loadFixtures', 'drop_all'])(
+  'the brake holds however the words of %s are joined',
+  (script) => {
+    const { deploy } = openProject({ ...PLAIN, scripts: [script, 'bb', 'cc', 'dd'] });
+    deploy('shoal', {}, 1);
+    expect(deploy('shoal', {}, 1).job).toMatchObject({ starts: 0, notes: ['skipped-job'] });
+  },
+);
+
+it('a migration that 0.5 has repeated in spite of such a word is still repeated', () => {
+  const project = openProject({ ...PLAIN, scripts: ['migrate_and_clean', 'bb', 'cc', 'dd'] }, OF_0_5);
+  project.deploy('shoal', {}, 1);
+  upgrade(project);
+  expect(project.deploy('shoal', {}, 1).job.starts).toBe(1);
+});
+
 const ROLLS_BACK = { deploy: { update_config: { failure_action: 'rollback' } } };
 const FOLLOWS = { depends_on: { aa: { condition: 'service_completed_successfully', restart: true } } };
 

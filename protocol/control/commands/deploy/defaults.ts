@@ -33,6 +33,12 @@ function actionOf(held: Service): string {
   return [shortName(held), Command, Args].join(' ');
 }
 
+/** `reset_db` and `resetDb` are two words, like `reset-db`. 0.5 took them for one, and a job that it has repeated keeps that. */
+function seemsToReset(action: string, runs: KeptDefaults['runs']): boolean {
+  const words = action.replace(/_|(?<=[a-z])(?=[A-Z])/g, ' ');
+  return OF_RESETS.test(action) || (runs !== 'repeated' && OF_RESETS.test(words));
+}
+
 function isBarred(state: State, command: Deploy, held: Service | undefined): boolean {
   const user = limited(command.user);
   return Boolean(user && held && whyBarred(state, user, held));
@@ -71,8 +77,8 @@ export function repeatFor(
   if (!isAwaitedJob(state, held)) return 'no';
   const due = isAdmin || mayRepeat(state, user, held) ? 'yes' : 'barred';
   if (once === 'false') return due;
-  if (!command.rerun && OF_RESETS.test(actionOf(held))) return 'braked';
   const { runs } = keptOf(state, command, held, spec);
+  if (!command.rerun && seemsToReset(actionOf(held), runs)) return 'braked';
   return runs === undefined || (runs === 'repeated' && isAdmin) ? due : 'no';
 }
 
