@@ -11,6 +11,7 @@ import { specifiedSlots, viewSlot } from '../../auction/placement/slots.ts';
 import { isBoundTo, preferredSite } from '../../auction/placement/stack-site.ts';
 import { learnService } from '../../auction/placement/standings.ts';
 import { hostOfOthers } from '../../auction/placement/together.ts';
+import { usersWith, whyNoRoom } from '../../auction/placement/volume-users.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { isFolder } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -166,7 +167,7 @@ function suitingHost(
   const hasFolder = (host: HostId): boolean => folders.some((name) => found[name]?.includes(host));
   const suiting =
     folders.length === 0 ? ranked : preferring(ranked, (host) => suitsReaders(state, host, folders));
-  const able = preferring(suiting, hasFolder);
+  const able = nearTiedData(state, preferring(suiting, hasFolder), volumes, found);
   const site = preferredSite(state, service);
   const isAtSite = (host: HostId): boolean => confirmedSiteOf(state, host) === site;
   const isBound = site !== null && isBoundTo(state, service, leader, site);
@@ -176,6 +177,25 @@ function suitingHost(
   const best = preferring(able, isAtSite);
   if (folders.length > 0 && best.includes(state.self)) return state.self;
   return hostWithMates(state, slot, best, sets, found, lacking) ?? best[0] ?? null;
+}
+
+/** Prefers the hosts with the other data of the tasks that share these volumes. A task with data on two hosts could never start. */
+function nearTiedData(
+  state: State,
+  hosts: HostId[],
+  volumes: string[],
+  found: VolumeFindings['found'],
+): HostId[] {
+  // One task mounts all of them, so the first leads to the users of the others.
+  const users = usersWith(state, volumes[0]!);
+  // A global service runs on every host, so it ties nothing together.
+  if (users.some(({ service }) => isGlobal(service.spec))) return hosts;
+  const tied = users.flatMap(({ names }) => names).filter((name) => !volumes.includes(name));
+  if (tied.length === 0) return hosts;
+  const holders = tied.flatMap((name) => homeOf(state, name) ?? found[name] ?? []);
+  const near = preferring(hosts, (host) => holders.includes(host));
+  const roomy = preferring(near, (host) => whyNoRoom(state, host, users) === null);
+  return tied.some(isFolder) ? preferring(roomy, (host) => host === state.self) : roomy;
 }
 
 const preferring = (hosts: HostId[], isBetter: (host: HostId) => boolean): HostId[] =>
