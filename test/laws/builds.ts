@@ -1,6 +1,7 @@
 /**
  * The law of builds: after exit code 0 the tasks run the folder's code, or the output names `--build`, which it may only do for an
- * image that the user has supplied. Without an edit, no container is replaced.
+ * image that the user has supplied: under a name that the file gives, or with `shoal compose build --build-arg`. Such an image
+ * is never built over. Without an edit, no container is replaced.
  */
 import { cpSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -64,6 +65,7 @@ export async function playBuilds(builder: Builder, stack: string, { tag, rounds 
   let cwd = writeProject(builder, stack, tag ? image : undefined);
   let version = 0;
   let isSupplied = false;
+  let suppliedCode: string | undefined;
   let last: { code: string; container: string } | undefined;
   for (const [round, events] of rounds.entries()) {
     for (const event of events) {
@@ -77,12 +79,14 @@ export async function playBuilds(builder: Builder, stack: string, { tag, rounds 
       } else if (event === 'prune') {
         await builder.prune(image);
         isSupplied = false;
+        suppliedCode = undefined;
       } else {
         const flags = event === 'extra' ? ['--build-arg', 'A=1'] : [];
         if (event === 'by hand') await builder.buildByHand(cwd, image);
         else expect(await builder.shoal(cwd, 'compose', 'build', ...flags)).toMatchObject({ code: 0 });
-        isSupplied = event !== 'build' || tag === 'prod';
-        last = undefined;
+        isSupplied = event === 'extra' || tag === 'prod' || (event === 'by hand' && tag !== '');
+        suppliedCode = isSupplied && event !== 'build' ? `${stack} ${version}` : undefined;
+        if (isSupplied || event === 'build') last = undefined;
       }
     }
     const { code, err } = await builder.shoal(cwd, 'deploy');
@@ -91,6 +95,7 @@ export async function playBuilds(builder: Builder, stack: string, { tag, rounds 
     const isTold = err.includes('--build');
     if (isTold) expect(isSupplied, err).toBe(true);
     else expect(now.code, err).toBe(`${stack} ${version}`);
+    if (suppliedCode) expect(now.code, err).toBe(suppliedCode);
     if (last?.code === `${stack} ${version}`) expect(now, err).toEqual(last);
     last = isTold ? undefined : now;
     isSupplied ||= tag === 'prod';

@@ -26,17 +26,21 @@ async function hasLostImage(context: Context, { id, tasks }: ServiceDetail): Pro
   return (await withGoneImages(context, data)).some(({ current, isImageGone }) => current && isImageGone);
 }
 
-const pulls = ({ spec }: ServiceDetail, { image }: ImageBuild): boolean =>
-  repositoryOf(spec.TaskTemplate.ContainerSpec.Image) === repositoryOf(image);
+/** True if the service runs this very build, or pulls its image from the same repository. */
+function uses(service: ServiceDetail, { image }: ImageBuild, held: Found): boolean {
+  const id = builtIdOf(service);
+  if (id !== undefined) return id === held.id;
+  return repositoryOf(service.spec.TaskTemplate.ContainerSpec.Image) === repositoryOf(image);
+}
 
 /** Says why this machine's image is deployed whatever the sources are. */
 function whyUnbuilt(wanted: ImageBuild, held: Found, deployed: ServiceDetail[]): string | undefined {
   const missing = missingSource(wanted);
   if (missing) return `${missing} does not exist`;
-  if (!held.isOwn) return 'you have supplied that image';
+  if (held.isSupplied) return 'you have supplied that image';
   if (!wanted.image.endsWith(':latest')) return 'that version exists already';
   // A service with another image is replaced anyway, as after the rollback of its first build.
-  const isInUse = deployed.some((service) => builtIdOf(service) || pulls(service, wanted));
+  const isInUse = deployed.some((service) => uses(service, wanted, held));
   const hasNone = isInUse && deployed.every(({ spec }) => !spec.Labels?.[SOURCES_LABEL]);
   return hasNone ? 'its service has no checksum of its sources yet' : undefined;
 }
@@ -61,7 +65,7 @@ export async function judgeSources(
   if (current) {
     if (held?.id === builtIdOf(current)) return {};
     // `shoal compose build --pull` makes a newer image of the same sources, which the next deploy is meant to ship.
-    const isMeant = held && (!held.isOwn || held.createdAt > Date.parse(current.updatedAt));
+    const isMeant = held?.isSupplied || (held?.isOwn && held.createdAt > Date.parse(current.updatedAt));
     if (!isMeant && !(await hasLostImage(context, current))) return { kept: current };
   }
   if (!held) return {};

@@ -21,8 +21,10 @@ export interface Found {
   isPublic?: boolean;
   /** shoal or Compose has built it */
   isBuilt: boolean;
-  /** shoal has built it under this name, with only the arguments of its file */
+  /** shoal has built it under this name */
   isOwn: boolean;
+  /** the user has put it under a name that the file gives, or has given shoal arguments that the file lacks */
+  isSupplied: boolean;
   createdAt: number;
   /** its names with a digest, if it may have been pushed to the registry that the file names */
   pushedAs: string[];
@@ -43,7 +45,8 @@ export const find = async (
       (key) => key === BUILT_LABEL || key === 'com.docker.compose.service',
     );
     // Images inherit labels, so only the value tells which image a label is about.
-    const isOwn = labels[BUILT_LABEL] === image && labels[EXTRA_ARGS_LABEL] !== image;
+    const isOwn = labels[BUILT_LABEL] === image;
+    const isSupplied = isOwn ? labels[EXTRA_ARGS_LABEL] === image : isNamed;
     const platform = [Os, Architecture, Architecture === 'arm' && Variant].filter(Boolean).join('/');
     const digests: string[] = isNamed ? (RepoDigests ?? []) : [];
     const pushedAs = digests.filter((one) => repositoryOf(one) === repositoryOf(image));
@@ -53,6 +56,7 @@ export const find = async (
       platform,
       isBuilt,
       isOwn,
+      isSupplied,
       createdAt: Date.parse(Created),
       pushedAs,
     };

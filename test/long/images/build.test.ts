@@ -192,7 +192,7 @@ describe.skipIf(needs.some((need) => !need.ok))('hosts of both image stores', ()
   });
 
   it.each<[number, Story]>([
-    [1, { tag: '', rounds: [[], ['edit'], ['prune', 'checkout', 'ignored']] }],
+    [1, { tag: '', rounds: [[], ['by hand', 'edit'], ['prune', 'checkout', 'ignored']] }],
     [2, { tag: '', rounds: [['build'], ['edit'], ['prune', 'checkout', 'ignored']] }],
     [1, { tag: 'latest', rounds: [['by hand', 'edit']] }],
     [2, { tag: 'prod', rounds: [[], ['edit']] }],

@@ -144,6 +144,19 @@ it('deploys a new build of the same sources, and not an old build of others', as
   expect(running().container).not.toBe(before.container);
 });
 
+it.each([SINCE_0_6.level - 1, SINCE_0_6.level])(
+  'an old image of Compose does not undo the release of another machine, at level %i',
+  async (level) => {
+    meshLevel = level;
+    docker.build(['--tag', 'old', '--label', 'com.docker.compose.service=web', join(root, 'web')]);
+    write({ 'web/code': 'two' });
+    await run('deploy');
+    docker.tags.set('shop-web:latest', docker.tags.get('old')!);
+    expect((await run('deploy')).code).toBe(0);
+    expect(running().code).toBe('two');
+  },
+);
+
 it('builds again if the checksum belongs to another image than the one that runs', async () => {
   await run('deploy');
   const { TaskTemplate } = stored!.spec;
