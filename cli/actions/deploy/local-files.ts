@@ -3,6 +3,7 @@ import { opendirSync, type Stats, statSync } from 'node:fs';
 import type { LocalFile } from '../../../protocol/base/contract/local-files.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { isEmptyFolder } from '../../../protocol/base/formats/empty-folder.ts';
+import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
 import { inodeOf } from '../../../protocol/base/formats/local-files.ts';
 import type { BindSource } from '../../compose/resolve/folders.ts';
 import { notesOf, type Told } from '../../follow/findings.ts';
@@ -17,9 +18,19 @@ export const withContent = (source: BindSource): LocalFile[] => {
   return found && hasContent ? [{ ...source, isFile: found.isFile(), inode: inodeOf(found) }] : [];
 };
 
+function withBuilds(file: LocalFile, { builds, services }: Deploy['loaded']): LocalFile {
+  const images = builds.filter(({ context }) => context === file.path).map(({ image }) => image);
+  const built = services.filter(({ TaskTemplate }) =>
+    images.includes(familiarImage(TaskTemplate.ContainerSpec.Image)),
+  );
+  return built.length > 0 ? { ...file, builtInto: built.map(({ Name }) => Name) } : file;
+}
+
 /** Throws CommandError if a task would get an empty folder in place of files. */
-export async function checkLocalFiles({ context, loaded, body }: Deploy): Promise<Told[]> {
-  const local = loaded.binds.flatMap(withContent);
+export async function checkLocalFiles({ context, loaded, body, isOldAgent }: Deploy): Promise<Told[]> {
+  const local = loaded.binds
+    .flatMap(withContent)
+    .map((file) => (isOldAgent ? file : withBuilds(file, loaded)));
   if (local.length === 0) return [];
   const { expiresMs: _expires, liveFolders: _live, project: _project, ...rest } = body;
   const { data } = await context.call('POST /deploy/local-files', { body: { ...rest, local } });

@@ -54,4 +54,6 @@ export interface LocalFile {
   isOfProject: boolean;
   /** `DEVICE:INODE:BIRTH`, by which the agent tells whether it sees the same file as the client */
   inode: string;
+  /** the services whose image is built from this folder */
+  builtInto?: string[];
 }

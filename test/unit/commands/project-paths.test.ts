@@ -53,6 +53,17 @@ it('a folder with a link that leads out of it is copied', async () => {
   expect((await run('compose up -d')).err).toContain('./backups');
 });
 
+it('advises no copy of the folder that the image is built from', async () => {
+  const { at } = project('sources', { build: '.', volumes: ['.:/app', './backups:/data'] });
+  writeFileSync(at('rows'), 'rows');
+  const { code, err } = await shoal(['deploy'], { socket: mesh.socket, cwd: at('..') });
+  const refusalOf = (path: string) => err.split('\n').find((line) => line.includes(`in place of ${path} `));
+  expect(code).toBe(1);
+  expect(refusalOf('.'), err).toContain('remove the mount');
+  expect(refusalOf('.')).not.toContain('shoal volume restore');
+  expect(refusalOf('./backups')).toContain('shoal volume restore');
+});
+
 it('only `shoal deploy` holds back dumps, and says so', () => {
   const { load, at } = project('dumps');
   writeFileSync(at('latest.sql'), 'rows');

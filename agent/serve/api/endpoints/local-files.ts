@@ -28,6 +28,7 @@ const localFile = z.strictObject({
   isFile: z.boolean(),
   isOfProject: z.boolean(),
   inode: z.string(),
+  builtInto: z.array(z.string()).optional(),
 });
 const localBody = deployBody.required({ stack: true }).extend({ local: z.array(localFile) });
 const foldersBody = z.strictObject({ folders: z.array(projectFolder) });

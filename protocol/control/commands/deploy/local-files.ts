@@ -195,7 +195,7 @@ function atHome(use: Use): Failure | string | null {
   return refusal(
     use,
     host,
-    `copy it with \`tar -C ${shellWord(path)} -cf - . | shoal volume restore ${shellWord(path)} --host ${host}\`. To start without the files of ${written}, ${create}run \`shoal volume use ${shellWord(path)} ${host}\``,
+    `copy it with \`tar -C ${shellWord(path)} -cf - . | shoal volume restore ${shellWord(path)} --host ${host}\`, but no deploy will update that copy. To start without the files of ${written}, ${create}run \`shoal volume use ${shellWord(path)} ${host}\``,
   );
 }
 
@@ -235,11 +235,19 @@ const namesOf = ({ after }: Use, hosts: readonly HostId[]): string =>
 const inPlace = ({ service, file }: Use, where: string): string =>
   `${service.name} would get an empty folder in place of ${file.written} on ${where}`;
 
-const refusal = (use: Use, where: string, otherwise: string): Failure =>
-  failure(
-    'BAD_SPEC',
-    `${inPlace(use, where)}. If the service only reads it, mount it as ${use.file.written.startsWith('.') ? '' : 'a relative path and '}read-only (:ro), and small files are deployed with it. Otherwise ${otherwise}`,
-  );
+/** A host's copy of the sources would hide the code of every later build. */
+function adviceOnSources({ service, file }: Use): string | null {
+  if (!file.builtInto?.includes(service.name)) return null;
+  return 'Its image is built from that folder, so remove the mount: let the Dockerfile copy the code, and keep any data in a named volume';
+}
+
+function refusal(use: Use, where: string, otherwise: string): Failure {
+  const relative = use.file.written.startsWith('.') ? '' : 'a relative path and ';
+  const advice =
+    adviceOnSources(use) ??
+    `If the service only reads it, mount it as ${relative}read-only (:ro), and small files are deployed with it. Otherwise ${otherwise}`;
+  return failure('BAD_SPEC', `${inPlace(use, where)}. ${advice}`);
+}
 
 const emptyNote = (use: Use, hosts: readonly HostId[]): string =>
   `${use.service.name}: ${use.file.path} has no files on ${namesOf(use, hosts)}, and the files on this machine are not copied there`;
@@ -248,5 +256,7 @@ function otherFilesNote(use: Use, hosts: readonly HostId[]): string | null {
   const { after, service, file } = use;
   const others = hosts.filter((host) => !(file.isHere && host === after.self));
   if (others.length === 0 || !file.isOfProject) return null;
-  return `${service.name} uses ${file.path} on ${namesOf(use, others)}: changes to ${file.written} on this machine do not reach it`;
+  const note = `${service.name} uses ${file.path} on ${namesOf(use, others)}: changes to ${file.written} on this machine do not reach it`;
+  const advice = adviceOnSources(use);
+  return advice ? `${note}. ${advice}` : note;
 }
