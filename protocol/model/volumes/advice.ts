@@ -7,17 +7,19 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
 import { secondText } from '../../base/words/volume-info.ts';
+import { expectedShutdown } from '../../membership/verdict/shutdown.ts';
 import { hostName, hostState, hostWord, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { meshBackupOf } from '../objects/mesh-backup.ts';
 import { backupSettingsOf } from '../services/backups.ts';
 import { allAside } from './aside.ts';
+import { refuseHandover } from './handover.ts';
 import { copiesOf, holdersOf, homeOf, isCreated, leftBehindAt } from './home.ts';
 import { isOnEachHost, namesOfVolumes } from './known.ts';
 import { isOfSource, isRemoteVolume, madeOf, usersOf } from './of-slot.ts';
 import { hasKnownBackup } from './saved.ts';
-import { bestStandby, failoverAdvice } from './standbys.ts';
+import { bestStandby, failoverAdvice, isLostHost } from './standbys.ts';
 
 /** True for a host that no task may wait for, since it does not come back by itself. */
 export const isOut = (state: State, host: HostId): boolean =>
@@ -85,7 +87,7 @@ function restoreCommand(state: State, volume: string, lost: HostId, hostFlag: st
   });
   // A stack's restore gives way to a standby, and replaces no older copy.
   const isTaken =
-    isOut(state, lost) && liveHosts(state).every((host) => holdersOf(state, volume).includes(host));
+    isLostHost(state, lost) && liveHosts(state).every((host) => holdersOf(state, volume).includes(host));
   if (owner && !isTaken && failoverAdvice(state, volume) === null) return `shoal restore ${owner.stack}`;
   const isSaved = users.some(({ spec }) =>
     [...backupSettingsOf(spec), ...(ofMesh ? [ofMesh] : [])].some(hasIt),
@@ -109,6 +111,17 @@ function withRestore(
   const line = command ?? `shoal volume restore ${volume}${hostFlag} < FILE`;
   const restore = `\`${line}\` restores a backup${isKnown ? '' : ' if you have made one'}`;
   return other === null ? restore : `${restore}, or ${other}`;
+}
+
+/** Names the restore for a volume whose host has failed, but may still return. Null: there is no backup, or a better way. */
+export function failedHomeAdvice(state: State, volume: string): string | null {
+  const home = homeOf(state, volume);
+  if (home === null || !isLostHost(state, home) || isOut(state, home) || expectedShutdown(state, home))
+    return null;
+  if (!hasKnownBackup(state, volume) || bestStandby(state, volume)) return null;
+  const command = restoreCommand(state, volume, home, ' --host HOST');
+  if (command === null || refuseHandover(state, volume, state.self) !== null) return null;
+  return `If ${hostName(state, home)} will come back, wait for it and lose nothing. If it is gone for good, \`${command}\` restores the last backup, and loses all writes since then`;
 }
 
 /** A failover or an undo sets all other copies aside, and these may be newer than any backup. What a restore has replaced was not wanted. */

@@ -5,10 +5,12 @@ import type { Problem } from '../../base/contract/problems.ts';
 import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostName, isDrained, liveHosts } from '../../membership/verdict/view.ts';
+import { failedHomeAdvice } from '../../model/volumes/advice.ts';
 import { failoverNameOf } from '../../model/volumes/failover-name.ts';
 import { whyTwoWriters } from '../../model/volumes/handover.ts';
 import { homesElsewhere } from '../../model/volumes/home.ts';
 import { lostVolumesOf } from '../../model/volumes/lost.ts';
+import { volumesOf } from '../../model/volumes/of-slot.ts';
 import { bestStandby, isFailoverDue, volumeToFailOver } from '../../model/volumes/standbys.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, severityOf, shoal, taskText } from './finding.ts';
@@ -29,6 +31,10 @@ export const waitsForData: Check<ServiceReport> = (state, report) => {
   const slot = slotOf(service.id, first.slot);
   const isAway = homesElsewhere(state, service, slot, '').some((home) => !liveHosts(state).includes(home));
   const volume = isAway ? volumeToFailOver(state, slot) : undefined;
+  const done = 'shoal does not start it on another host, where its volume would be empty';
+  const [restore] = volumesOf(state, service, slot).flatMap(
+    ({ name }) => failedHomeAdvice(state, name) ?? [],
+  );
   return {
     kind: 'waits-for-data',
     severity: severityOf(info),
@@ -37,7 +43,7 @@ export const waitsForData: Check<ServiceReport> = (state, report) => {
         ? `${first.name} is waiting for its data`
         : `${waiting.length} tasks of ${info.name} are waiting for their data`,
     cause: taskText(first),
-    done: 'shoal does not start it on another host, where its volume would be empty',
+    done: restore && volume === undefined ? `${done}. ${restore}` : done,
     command: shoal('why', info.name),
     ...(volume !== undefined && adviceOnStandby(state, volume)),
   };

@@ -2,13 +2,16 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { isoText } from '../../../protocol/base/time.ts';
+import { beginShutdown } from '../mesh/shutdown.ts';
 import { newMesh } from './crm.ts';
 import { fakeMachine } from './fakes/machine.ts';
+import { play } from './mesh.ts';
 import { checkStatus } from './sequences/laws.ts';
 import { openOracle, wallOf } from './sequences/oracle.ts';
 import { adviceIn } from './sequences/reading.ts';
 import { deploy, drawStep, STEPS, type StepName } from './sequences/steps.ts';
-import { PROTECTIONS, type Protection, problemsIn, type Week } from './sequences/week.ts';
+import { PROTECTIONS, type Protection, primaryOf, problemsIn, type Week } from './sequences/week.ts';
+import { DB } from './shop.ts';
 
 fakeMachine();
 
@@ -83,6 +86,34 @@ it.each<[Protection, StepName[], StepName, string[]]>([
     for (const name of ['obey', last] as const) await take(week, name);
   }
   expect(week.diary.at(-1)).toContain(': done');
+});
+
+it.each<[Protection, StepName[], string[]]>([
+  ['none', [], []],
+  ['none', ['backup'], ['restore shop']],
+  [
+    'none',
+    ['backup', 'cut', 'obey', 'repair', 'cut', 'obey', 'repair'],
+    [`volume restore ${DB} --at latest --host HOST --overwrite`],
+  ],
+  ['manual', ['backup'], ['failover shop']],
+])('names the way out for a failed primary with the standby %s: %j', async (protection, before, advice) => {
+  const week = await beginWeek(0, protection);
+  for (const name of [...before, 'cut'] as const) await take(week, name);
+  expect(week.advice).toEqual(advice);
+  if (advice.length === 0) return;
+  expect(problemsIn(week)).toContain('loses');
+  await take(week, 'obey');
+});
+
+it('names no restore while the primary reboots', async () => {
+  const week = await beginWeek(0, 'none');
+  await take(week, 'backup');
+  beginShutdown(week.bed.mesh, primaryOf(week)!.host);
+  await play(week.bed, 1_000);
+  await take(week, 'cut');
+  expect(problemsIn(week)).toContain('waits-for-data');
+  expect(week.advice).toEqual([]);
 });
 
 it.each(SEEDS)('keeps the laws with seed %i', async (seed) => {
