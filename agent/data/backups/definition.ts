@@ -1,5 +1,6 @@
 /** Collects what a stack's backup holds besides volumes: services, networks, configs, secrets, logins, the rules of its domains, and the names of images. */
 
+import { forNextRun } from '../../../protocol/auction/placement/job-files.ts';
 import { isOneOff } from '../../../protocol/auction/placement/one-off.ts';
 import type { Backup } from '../../../protocol/base/contract/backup.ts';
 import { titleOf } from '../../../protocol/base/formats/files.ts';
@@ -74,7 +75,7 @@ export function definitionOf(state: State, stack: string): Definition {
 
 /** Returns one version of each file: the newest that a service uses, since a rollback may have returned to an older one. */
 function filesOf(state: State, services: readonly Service[]): Version[] {
-  const uses = services.flatMap(({ spec }) => usesOf(spec));
+  const uses = services.flatMap((service) => usesOf(forNextRun(state, service)));
   const wanted = [
     ...uses,
     ...services.flatMap(({ spec }) => backupSecretsOf(spec).map((name) => ({ kind: 'secret', name }))),

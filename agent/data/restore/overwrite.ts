@@ -9,6 +9,7 @@ import { STOPPED_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { STOP } from '../../../protocol/base/formats/stop.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { runsOnce } from '../../../protocol/control/commands/services/stack-rollback.ts';
+import { newestOf } from '../../../protocol/model/objects/files/versions.ts';
 import { isAtStop, isGlobal, type Service } from '../../../protocol/model/services/read.ts';
 import { withLabels } from '../../../protocol/model/services/write.ts';
 import { membersOf } from '../../../protocol/views/queries/stacks.ts';
@@ -104,14 +105,26 @@ async function startRelease(work: Work, definition: Definition, added: string[],
   return { notes, services: await start(work, namesOf(running)) };
 }
 
-function undoNote(stack: string, filled: string[], reported: string[]): string {
+/** Lists the commands that have set content which this restore replaces. No deploy brings that content back. */
+function commandsToRepeat({ table }: State, items: readonly StackItem[]): string[] {
+  return items.flatMap(({ type, name, result }) => {
+    if (result !== 'restored' || (type !== 'config' && type !== 'secret')) return [];
+    return newestOf(table, type, name)?.stack === null ? `\`shoal ${type} set ${name}\`` : [];
+  });
+}
+
+function undoNote(stack: string, filled: string[], reported: string[], commands: string[]): string {
   const isKept = (folder: string): boolean => reported.some((note) => offersRename(note, folder));
   const folders = filled.filter(isFolder).filter(isKept).join(', ');
   const revert = 'run one of the `shoal volume revert` commands above';
   const back = folders
     ? `move the restored ${folders} away and rename the previous files back, ${revert}, which takes back all named volumes but no bind mounts`
     : `${revert}, which takes all those volumes back`;
-  return `to undo this restore, run \`shoal stop stack:${stack}\`, ${back}, and deploy the newer version again`;
+  const set =
+    commands.length > 0
+      ? `, replace the backup's values with the newer ones using ${commands.join(' and ')}`
+      : '';
+  return `to undo this restore, run \`shoal stop stack:${stack}\`, ${back}${set}, and deploy the newer version again`;
 }
 
 export async function overwriteStack(work: Work, backup: StackBackup, supplies: Supply[]) {
@@ -131,12 +144,13 @@ export async function overwriteStack(work: Work, backup: StackBackup, supplies: 
   const release = await replaceRelease(routes, definition, true);
   const items = [...(await restoreImages(work, backup)), ...release, ...removals];
   if (dryRun) return { steps, items, notes: [], services: [] };
+  const commands = member.loop.read((state) => commandsToRepeat(state, release));
   const filled: string[] = [];
   try {
     await stop(work, stack);
     const reported = await restoreVolumes(work, steps, filled);
     const { notes, services } = await startRelease(work, definition, added, backup.manifest.at);
-    if (reported.some(offersRevert)) notes.push(undoNote(stack, filled, reported));
+    if (reported.some(offersRevert)) notes.push(undoNote(stack, filled, reported, commands));
     return { steps, items, notes, services };
   } catch (error) {
     if (filled.length > 0 || steps.length === 0 || members.every(isAtStop) || error instanceof Unsure) {

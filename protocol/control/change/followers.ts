@@ -3,6 +3,7 @@
  * (rule C26).
  */
 
+import { forNextRun } from '../../auction/placement/job-files.ts';
 import type { DeployResult } from '../../base/contract/api.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
@@ -50,7 +51,7 @@ export function forced({ ownName, spec }: Service): ServiceSpec {
 
 function restart(state: State, follower: Service, after: string): DeployResult {
   const { id, name } = follower;
-  const spec = forced(follower);
+  const spec = forNextRun(state, follower, forced(follower));
   // The restart must not come before a release that still waits.
   const next = nextReleaseOf(state.table, idOfName(state.table, after) ?? '');
   const awaits = next?.spec

@@ -1,5 +1,6 @@
 /** A deployer may run an awaited job again that it may not change, but only with the stored definition (rule C67). */
 
+import { forNextRun } from '../../auction/placement/job-files.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
@@ -12,8 +13,8 @@ import { whyBarred } from './host-access.ts';
 
 const OF_A_REPEAT: string[] = [GROUPS.task, GROUPS.monitor, NEXT_GROUP];
 
-function definitionOf(service: Service) {
-  const spec = wantedSpec(service);
+function definitionOf(state: State, held: Service, service: Service) {
+  const spec = forNextRun(state, held, wantedSpec(service));
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate: 0 } };
 }
 
@@ -35,7 +36,7 @@ export function withoutRepeats(state: State, trial: State, jobs: readonly Servic
   const repeated = new Set<string>();
   for (const held of due) {
     const after = readService(trial.table, held.id);
-    if (!after || !sameValue(definitionOf(held), definitionOf(after))) continue;
+    if (!after || !sameValue(definitionOf(state, held, held), definitionOf(state, held, after))) continue;
     // A failed run would bring back a former version.
     if (asksRollback(held.spec.UpdateConfig)) continue;
     repeated.add(held.id);

@@ -5,8 +5,6 @@ import type { Target } from '../../base/contract/notify.ts';
 import type { State } from '../../base/state.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { removedHosts } from '../../rows/records/merge.ts';
-import { usesOf } from '../files/uses.ts';
-import { isJob } from '../services/read.ts';
 import { newestOf } from './files/versions.ts';
 import { removedReaders } from './keys.ts';
 import { list } from './store.ts';
@@ -17,16 +15,6 @@ import { target } from './types/target.ts';
 export function isExposed(state: State, kind: FileKind, name: string): boolean {
   const id = removedHosts(state.table).size > 0 ? newestOf(state.table, kind, name)?.id : undefined;
   return id !== undefined && removedReaders(state, id).length > 0;
-}
-
-/** Names the removed hosts that could read the newest version, or one to which a service has rolled back. */
-export function exposedTo(state: State, kind: FileKind, name: string): string[] {
-  if (removedHosts(state.table).size === 0) return [];
-  const used = [...state.services.values()]
-    .flatMap(({ spec }) => (isJob(spec) ? [] : usesOf(spec)))
-    .filter((use) => use.kind === kind && use.name === name);
-  const ids = new Set([newestOf(state.table, kind, name) ?? [], used].flat().map(({ id }) => id));
-  return readerNames(state, [...ids]);
 }
 
 /** Lists the targets of alerts whose address removed hosts could read, with the names of these hosts. */
@@ -40,7 +28,7 @@ export const exposedObjects = <T>(
     .map(({ id, name, value }) => ({ name, value, hosts: readerNames(state, [id]) }))
     .filter(({ hosts }) => hosts.length > 0);
 
-function readerNames(state: State, ids: string[]): string[] {
+export function readerNames(state: State, ids: string[]): string[] {
   const hosts = ids.flatMap((id) => removedReaders(state, id));
   return [...new Set(hosts.map((host) => hostName(state, host)))].sort();
 }

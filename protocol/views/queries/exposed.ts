@@ -3,12 +3,12 @@
 import type { FileKind } from '../../base/contract/files.ts';
 import type { State } from '../../base/state.ts';
 import { shellWord } from '../../base/text/shell-word.ts';
-import { exposedObjects, exposedTargets, exposedTo } from '../../model/objects/exposed.ts';
+import { exposedObjects, exposedTargets } from '../../model/objects/exposed.ts';
 import { versions } from '../../model/objects/files/versions.ts';
 import { dnsZone } from '../../model/objects/types/dns-zone.ts';
 import { meshBackupKey } from '../../model/objects/types/mesh-backup.ts';
 import { readDocument } from '../../network/domains/documents.ts';
-import { isBackupPassword } from './files.ts';
+import { exposedTo, isBackupPassword } from './files.ts';
 
 const removed = (hosts: string[]): string =>
   `the removed ${hosts.length === 1 ? 'host' : 'hosts'} ${hosts.join(', ')}`;

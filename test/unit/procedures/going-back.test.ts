@@ -68,6 +68,31 @@ it.each([true, false])('does not bring rejected data back; a new backup succeeds
   expect(mesh.read()).toEqual(['damaged', 'damaged']);
 });
 
+it.each([
+  ['an external secret', true, false],
+  ['an external secret that was also set before the backup', true, true],
+  ['a secret of the file', false, false],
+])('leaves nothing to deploy after it has taken back %s', async (_, isExternal, isSetBefore) => {
+  const mesh = await withCrm();
+  const file = (text: string) => ({ kind: 'secret', name: 'pw', content: btoa(text) });
+  const set = (text: string) => mesh.order('POST /files', { ...file(text), stack: null });
+  const services = crm('v1');
+  for (const { TaskTemplate } of services)
+    TaskTemplate.ContainerSpec['Secrets'] = [{ SecretName: 'pw', File: { Name: 'pw' } }];
+  const deploy = (text: string) =>
+    mesh.order('POST /deploy', { stack: 'crm', services, files: isExternal ? [] : [file(text)] });
+  if (isExternal) await set('old');
+  await deploy('old');
+  if (isSetBefore) await set('saved');
+  await mesh.backUp('crm');
+  await (isExternal ? set : deploy)('new');
+  const { notes } = await mesh.restore('crm', { overwrite: true });
+  expect.soft(notes.join().includes('`shoal secret set pw`')).toBe(isExternal);
+  mesh.started.length = 0;
+  expect(await deploy('old')).toMatchObject(services.map(() => ({ result: 'unchanged' })));
+  expect(mesh.started).toEqual([]);
+});
+
 it('takes the mark back at a revert, and backs up the data that has returned', async () => {
   const mesh = await withCrm();
   const atMs = mesh.state().wall - 5_000;

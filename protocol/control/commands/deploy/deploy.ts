@@ -40,6 +40,7 @@ import { withDefaultPort } from './default-port.ts';
 import { refuseEarlyOnce, storeKept, withKeptRestart } from './defaults.ts';
 import { withFolders } from './folders.ts';
 import { recordHandovers } from './handovers.ts';
+import { settleJobFiles } from './job-files.ts';
 import { liveFolderNotes, needsRemount, storeOrigins } from './live-folders.ts';
 import { keptBy, refusePartial, shareAsInFile } from './partial.ts';
 import { settleTag } from './pin.ts';
@@ -142,7 +143,7 @@ function readServices(
       isRestore,
     );
     if (isFailure(given)) return given;
-    checked.push(asStored(state, given, command, source));
+    checked.push(settleJobFiles(state, command, given, (spec) => asStored(state, spec, command, source)));
   }
   return checked;
 }

@@ -1,5 +1,6 @@
 /** Gives services the versions of their configs and secrets, and removes such files. */
 
+import { keepsFiles } from '../../../auction/placement/job-files.ts';
 import { isOneOff } from '../../../auction/placement/one-off.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { FileKind } from '../../../base/contract/files.ts';
@@ -10,6 +11,7 @@ import type { State } from '../../../base/state.ts';
 import { hint } from '../../../base/text/nearest.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
 import { type Use, usesOf, withVersions } from '../../../model/files/uses.ts';
+import { hasContent, readContent } from '../../../model/objects/files/content.ts';
 import { newestOf, readVersion, versions } from '../../../model/objects/files/versions.ts';
 import { FILE_TYPES } from '../../../model/objects/index.ts';
 import { remove } from '../../../model/objects/store.ts';
@@ -27,27 +29,29 @@ import { keyOf, type Prepared, prepareFiles } from './new-files.ts';
  * secret that its backup does not contain.
  */
 export function chooseVersions(
-  { table }: State,
+  state: State,
   spec: ServiceSpec,
   ids: Prepared['ids'],
   isRestore: boolean,
 ): ServiceSpec | Failure {
-  const choose = (use: Use): string => {
-    const named = readVersion(table, use.id);
-    const held =
-      named?.kind === use.kind && named.name === use.name ? named : newestOf(table, use.kind, use.name);
-    return ids.get(keyOf(use)) ?? held?.id ?? '';
-  };
-  const chosen = withVersions(spec, choose);
+  const chosen = withVersions(spec, (use) => ids.get(keyOf(use)) ?? storedVersion(state, use, isRestore));
   const missing = usesOf(chosen).find(({ id }) => id === '');
   if (!missing || isRestore) return chosen;
   const { kind, name } = missing;
-  const known = versions(table).filter((version) => version.kind === kind);
+  const known = versions(state.table).filter((version) => version.kind === kind);
   const near = hint(name, new Set(known.map((version) => version.name)));
   return failure(
     'BAD_SPEC',
     `service ${spec.Name}: no such ${kind}: ${name}${near || `; \`shoal ${kind} set ${name} FILE\` creates it`}`,
   );
+}
+
+/** A restore stores the earlier content as a new version. Its services take that one, as the next deploy will (rule D36). */
+function storedVersion(state: State, use: Use, isRestore: boolean): string {
+  const named = readVersion(state.table, use.id);
+  const newest = newestOf(state.table, use.kind, use.name)?.id ?? '';
+  if (!named || keyOf(named) !== keyOf(use)) return newest;
+  return isRestore && hasContent(state, newest, readContent(state, named.id)) ? newest : named.id;
 }
 
 type CommandOf<C extends Command['command']> = Extract<Command, { command: C }>;
@@ -59,11 +63,10 @@ export function setFile(state: State, { file, stack }: CommandOf<'setFile'>): un
   const before = newestOf(state.table, file.kind, file.name);
   const id = prepared.ids.get(keyOf(file)) ?? '';
   const choose = (use: Use): string => (keyOf(use) === keyOf(file) ? id : use.id);
-  const users = [...state.services.values()].filter(
-    (service) => !isOneOff(service) && !keepsFiles(state, service),
-  );
-  const services = users.flatMap((service) => stepTo(service, choose) ?? []);
-  const applied = applyChange(state, { origin: 'secret', services, files: prepared });
+  const spares = (service: Service): boolean => isSpared(state, service);
+  const users = [...state.services.values()].filter((service) => !isOneOff(service));
+  const services = users.flatMap((service) => stepTo(state, service, choose) ?? []);
+  const applied = applyChange(state, { origin: 'secret', services, files: prepared, spares });
   if (isFailure(applied)) return applied;
   const { ends } = FILE_TYPES[file.kind];
   if (ends) remove(state, ends, file.name);
@@ -73,18 +76,21 @@ export function setFile(state: State, { file, stack }: CommandOf<'setFile'>): un
   return { ...fileInfo(state, version), updated: withRestarted(applied) };
 }
 
-/** Changes the present release if it has such a file, and otherwise the release that waits (rule C27). */
-function stepTo(held: Service, choose: (use: Use) => string): Step | null {
+/** Changes the present release if it has such a file and may run again, and otherwise the release that waits (rule C27). */
+function stepTo(state: State, held: Service, choose: (use: Use) => string): Step | null {
   const spec = withVersions(held.spec, choose);
-  if (changesOf(held.spec, spec).length > 0) return { held, spec };
+  if (changesOf(held.spec, spec).length > 0 && !isSpared(state, held)) return { held, spec };
   const waiting = held.next?.spec;
   if (!waiting || usesOf(waiting).every((use) => choose(use) === use.id)) return null;
   return { held, spec: withVersions(waiting, choose), part: 'waiting' };
 }
 
-/** A job that has its files runs only once, and must not begin again because a password has changed. A scheduled job needs the new one. */
-const keepsFiles = ({ table }: State, { spec, schedule }: Service): boolean =>
-  isJob(spec) && !schedule && usesOf(spec).every(({ id }) => readVersion(table, id) !== undefined);
+/** A job must not begin again because a password has changed. In a job mode, it may have begun as soon as it has its files. */
+function isSpared(state: State, service: Service): boolean {
+  const { spec, schedule } = service;
+  const hasFiles = usesOf(spec).every(({ id }) => readVersion(state.table, id) !== undefined);
+  return (isJob(spec) && !schedule && hasFiles) || keepsFiles(state, service);
+}
 
 /** Removes all versions of a file, unless a service uses it. */
 export function removeFile(

@@ -5,8 +5,7 @@ import type { FileKind } from '../../../base/contract/files.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { MAX_BYTES, MAX_STACK_BYTES } from '../../../base/formats/files.ts';
 import type { State } from '../../../base/state.ts';
-import { sameValue } from '../../../base/wire/same.ts';
-import { type Content, readContent, writeVersion } from '../../../model/objects/files/content.ts';
+import { type Content, hasContent, writeVersion } from '../../../model/objects/files/content.ts';
 import { unneededVersions } from '../../../model/objects/files/needed.ts';
 import { newestOf, type Version, versions } from '../../../model/objects/files/versions.ts';
 import { FILE_TYPES } from '../../../model/objects/index.ts';
@@ -41,7 +40,7 @@ export function prepareFiles(
     const fault = ids.has(keyOf(content)) ? `${keyOf(content)} is given twice` : faultOf(content);
     if (fault !== null) return failure('BAD_REQUEST', fault);
     const held = newestOf(state.table, content.kind, content.name);
-    const isKept = held && !unneeded.has(held) && isSame(state, held, content);
+    const isKept = held && !unneeded.has(held) && hasContent(state, held.id, content);
     const id = isKept ? held.id : newId(state);
     ids.set(keyOf(content), id);
     if (!isKept) added.push({ id, content });
@@ -92,9 +91,4 @@ function stackFault(contents: readonly Content[], stack: string | null): string 
 
 function inMb(bytes: number): string {
   return `${Math.round(bytes / 1024 / 1024)} MB`;
-}
-
-function isSame(state: State, version: Version, { bytes, isFolder }: Content): boolean {
-  const held = readContent(state, version.id);
-  return held !== null && held.isFolder === isFolder && sameValue(held.bytes, bytes);
 }

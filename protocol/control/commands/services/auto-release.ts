@@ -1,5 +1,6 @@
 /** Gives services a new image in the order of `depends_on`, with stamps that lose against every command of an operator (rule I2). */
 
+import { forNextRun } from '../../../auction/placement/job-files.ts';
 import { digestOf } from '../../../base/formats/image-name.ts';
 import type { State } from '../../../base/state.ts';
 import type { Hlc } from '../../../base/time.ts';
@@ -55,7 +56,7 @@ export function releaseImage(state: State, services: readonly Service[], found: 
     const awaits = dependenciesAmong(state, held, new Set(stamps.keys())).map(
       ({ service, condition, required }) => ({ service, condition, required, since: stampOf(service) }),
     );
-    return { held, spec, awaits, stamp: stampOf(held.name) };
+    return { held, spec: forNextRun(state, held, spec), awaits, stamp: stampOf(held.name) };
   });
   const facts = factsOf(found);
   beginCommand(state);

@@ -1,5 +1,6 @@
 /** Takes back a stack's last deploy (rule C51). */
 
+import { isEndOfJob } from '../../../auction/placement/job-files.ts';
 import { hasRun } from '../../../auction/placement/order.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Wanted } from '../../../base/contract/results.ts';
@@ -7,7 +8,6 @@ import type { User } from '../../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import type { StackRollback } from '../../../base/contract/stacks.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { checkOf } from '../../../base/formats/check.ts';
 import { FINISHES_LABEL } from '../../../base/formats/labels.ts';
 import { IMAGE_LABEL } from '../../../base/formats/spec.ts';
 import type { Command } from '../../../base/input.ts';
@@ -20,7 +20,7 @@ import { changesOf } from '../../../model/services/changes.ts';
 import { findStack, isFailure } from '../../../model/services/find.ts';
 import { versionNumbered, withMade } from '../../../model/services/history.ts';
 import type { Awaited } from '../../../model/services/next-release.ts';
-import { isAtStop, portsOf, readService, type Service } from '../../../model/services/read.ts';
+import { isAtStop, readService, type Service } from '../../../model/services/read.ts';
 import { releaseSettings } from '../../../model/services/release-settings.ts';
 import { withLabels } from '../../../model/services/write.ts';
 import { anonymousOf } from '../../../model/volumes/anonymous.ts';
@@ -64,14 +64,12 @@ function touchedBy(tries: readonly StoredDeploy[]): Touched[] {
   return [...touched.values()];
 }
 
-/** A migration may be a plain service with `restart: "no"`. A server with that policy may have crashed, but it has a port or a check. */
+/** True for a job, also if only its end shows that it is one. */
 export function runsOnce({ table }: State, service: Service, all: readonly Service[]): boolean {
   const { spec, slots, schedule } = service;
-  const mayServe =
-    portsOf(spec).length > 0 || (spec.TaskTemplate.ContainerSpec.Healthcheck ?? checkOf(spec)) !== undefined;
   const hasEnded = slots
     .flatMap((slot) => entriesOf(table, 'claim', slot))
-    .some(({ body }) => body.finished && (body.exitCode === 0 || !mayServe));
+    .some(({ body }) => isEndOfJob(spec, body));
   return !schedule && (hasEnded || runsToEnd(service, all));
 }
 

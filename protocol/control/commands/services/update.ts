@@ -1,6 +1,7 @@
 /** Updates and scales one service. */
 
 import { runsToEnd } from '../../../auction/placement/former-runs.ts';
+import { forNextRun } from '../../../auction/placement/job-files.ts';
 import type { DeployResult } from '../../../base/contract/api.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type {
@@ -13,6 +14,7 @@ import { failure } from '../../../base/failures/errors.ts';
 import { BUILT_ID_LABEL } from '../../../base/formats/labels.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
+import { makesVersion } from '../../../base/wait/standing.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
 import { findService, isFailure } from '../../../model/services/find.ts';
 import { isGlobal, readService, type Service, scaledTo } from '../../../model/services/read.ts';
@@ -21,6 +23,7 @@ import { serviceInfo } from '../../../views/queries/services.ts';
 import { tagUsesIn } from '../../../views/queries/tags.ts';
 import type { Applied } from '../../change/apply.ts';
 import { applyChange } from '../../change/apply.ts';
+import { groupsToWrite } from '../../change/spec-rows.ts';
 import { addNotes, noted } from '../../notes/findings.ts';
 import { platformNotes } from '../../notes/images.ts';
 import { settleTag } from '../deploy/pin.ts';
@@ -41,7 +44,8 @@ export function updateService(
   const { spec, pin, note } = hasImage
     ? settleTag(state, held, given, tags)
     : { spec: given, pin: null, note: null };
-  const step = { held, spec, pin };
+  const isRenewed = makesVersion(groupsToWrite(state, held.id, spec));
+  const step = { held, spec: isRenewed ? forNextRun(state, held, spec) : spec, pin };
   const facts = { volumes, tags, platforms, tagUses: tagUsesIn(state, command) };
   const applied = applyChange(state, { origin: 'update', services: [step], facts });
   if (isFailure(applied)) return applied;

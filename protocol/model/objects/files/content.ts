@@ -71,6 +71,16 @@ export function readContent(state: State, id: string): { bytes: Uint8Array; isFo
   return length === bytes.length ? { bytes, isFolder: version.isFolder } : null;
 }
 
+/** False if either content is unknown. */
+export function hasContent(
+  state: State,
+  id: string,
+  content: Pick<Content, 'bytes' | 'isFolder'> | null,
+): boolean {
+  const held = readContent(state, id);
+  return held !== null && held.isFolder === content?.isFolder && sameValue(held.bytes, content.bytes);
+}
+
 /**
  * True if this host has all pieces, and the key if the version is a secret. Cheaper than reading the content.
  */
