@@ -3,6 +3,7 @@
 import { forNextRun } from '../../../protocol/auction/placement/job-files.ts';
 import { isOneOff } from '../../../protocol/auction/placement/one-off.ts';
 import type { Backup } from '../../../protocol/base/contract/backup.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { titleOf } from '../../../protocol/base/formats/files.ts';
 import { digestOf } from '../../../protocol/base/formats/image-name.ts';
 import type { State } from '../../../protocol/base/state.ts';
@@ -15,9 +16,9 @@ import { encryption, OVERLAY } from '../../../protocol/model/objects/types/encry
 import { stackVolumes } from '../../../protocol/model/objects/types/stack-volumes.ts';
 import { backupSecretsOf } from '../../../protocol/model/services/backups.ts';
 import { isBuilt } from '../../../protocol/model/services/options/built.ts';
-import type { Service } from '../../../protocol/model/services/read.ts';
 import { usersOf } from '../../../protocol/model/volumes/of-slot.ts';
 import { domainAccessRulesOf } from '../../../protocol/network/domains/access/names.ts';
+import { specBeforeStop } from '../../../protocol/views/backups/version.ts';
 import { backupNetworks, backupServices, backupVolumes } from '../../../protocol/views/queries/backup.ts';
 import { meshNetworksOf } from '../../../protocol/views/swarm/networks.ts';
 import { VERSION } from '../../base/system/version.ts';
@@ -54,18 +55,24 @@ export function definitionOf(state: State, stack: string): Definition {
   const objects = objectsOf(state, false).filter(
     ({ type, name }) => type === domainRule.type && covered.includes(name),
   );
+  const former = new Map(services.map((one) => [one.name, specBeforeStop(state, one)]));
+  const saved = backupServices(state)
+    .filter(({ name }) => former.has(name))
+    .map((one) => ({ ...one, spec: former.get(one.name) ?? one.spec }));
+  const specs = services.map((one) => former.get(one.name) ?? forNextRun(state, one));
+  const formerSpecs = [...former.values()].filter((spec) => spec !== null);
   const networks = services.flatMap(meshNetworksOf);
   return {
     mesh: state.identity.mesh,
     host: hostName(state, state.self),
     at: new Date().toISOString(),
     shoal: VERSION,
-    services: backupServices(state).filter(({ name }) => services.some((one) => one.name === name)),
+    services: saved,
     hosts: [],
     volumes: backupVolumes(state).filter(({ name }) =>
       usersOf(state, name).some((user) => services.includes(user)),
     ),
-    files: filesOf(state, services).map((version) => backupFileOf(state, version, true)),
+    files: filesOf(state, specs, formerSpecs).map((version) => backupFileOf(state, version, true)),
     networks: backupNetworks(state).filter(({ name }) => networks.includes(name)),
     ...(objects.length > 0 && { objects }),
     isEncrypted: read(state, encryption, OVERLAY)?.isOn ?? false,
@@ -73,20 +80,25 @@ export function definitionOf(state: State, stack: string): Definition {
   };
 }
 
-/** Returns one version of each file: the newest that a service uses, since a rollback may have returned to an older one. */
-function filesOf(state: State, services: readonly Service[]): Version[] {
-  const uses = services.flatMap((service) => usesOf(forNextRun(state, service)));
+/**
+ * Returns one version of each file: the newest that a service uses, since a rollback may have returned to an older one.
+ * The configs from before a stopped update come first. Its secrets do not, since the data may need a newer one (rule G13).
+ */
+function filesOf(state: State, specs: ServiceSpec[], formerSpecs: ServiceSpec[]): Version[] {
+  const uses = specs.flatMap(usesOf);
+  const formerConfigs = formerSpecs.flatMap(usesOf).filter(({ kind }) => kind === 'config');
   const wanted = [
     ...uses,
-    ...services.flatMap(({ spec }) => backupSecretsOf(spec).map((name) => ({ kind: 'secret', name }))),
-    ...services.map(({ spec }) => ({
+    ...specs.flatMap((spec) => backupSecretsOf(spec).map((name) => ({ kind: 'secret', name }))),
+    ...specs.map((spec) => ({
       kind: 'login',
       name: loginNameOf(spec.TaskTemplate.ContainerSpec.Image),
     })),
   ];
   const found = wanted.flatMap(({ kind, name }) => {
     const all = versions(state.table).filter((version) => version.kind === kind && version.name === name);
-    return all.find(({ id }) => uses.some((use) => use.id === id)) ?? all[0] ?? [];
+    const newestOf = (some: typeof uses) => all.find(({ id }) => some.some((use) => use.id === id));
+    return newestOf(formerConfigs) ?? newestOf(uses) ?? all[0] ?? [];
   });
   return [...new Set(found)];
 }

@@ -51,7 +51,7 @@ export const crm = (release: string, task = {}): ServiceSpec[] => [
   }),
 ];
 
-/** Migrations end at once, and fail in the release `bad`. */
+/** Migrations end at once. They and `crm_web` fail in the release `bad`. */
 export async function newMesh(hosts: number, options: Partial<MeshOptions> = {}) {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'shoal-restores-')));
   onTestFinished(() => rmSync(root, { recursive: true }));
@@ -60,8 +60,9 @@ export async function newMesh(hosts: number, options: Partial<MeshOptions> = {})
   bed.onStart = (_, container) => {
     const run = container.labels['run'] ?? '';
     started.push(run);
-    if (run.includes('migrate')) endContainer(container);
-    if (run === 'crm_migrate bad') container.seen.exitCode = 1;
+    const fails = run === 'crm_migrate bad' || run === 'crm_web bad';
+    if (fails || run.includes('migrate')) endContainer(container);
+    if (fails) container.seen.exitCode = 1;
   };
   await play(bed, 3_000);
   const live = () => [...bed.machines.values()].filter(({ life }) => !life.isDead);
