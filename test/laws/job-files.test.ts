@@ -4,11 +4,13 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { oneOffSpec } from '../../agent/features/run/spec.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { IMAGE_LABEL, STACK_LABEL } from '../../protocol/base/formats/spec.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import { usesOf } from '../../protocol/model/files/uses.ts';
 import { readContent } from '../../protocol/model/objects/files/content.ts';
 import { changedAt } from '../../protocol/model/objects/files/details.ts';
 import { newestOf } from '../../protocol/model/objects/files/versions.ts';
+import { editedSpec } from '../../protocol/views/swarm/given-spec.ts';
 import { runFor } from '../../sim/mesh/mesh.ts';
 import { content, deploying, secret, spec, usersMesh } from '../unit/mesh/users.ts';
 import { draw, SEEDS } from './projects.ts';
@@ -47,16 +49,26 @@ function shop({ restart, Mode, Labels, isAwaited }: Job, kind: 'config' | 'secre
     // A deploy that replaces `db` rightly restarts the job.
     return [spec('db', isExternal ? uses : {}), job, spec('web', uses, isAwaited ? awaits : {})];
   }
-  function set(text: string, isByDocker = false): void {
+  function set(text: string, isByDocker = false, labels = {}): void {
     const { table } = state();
     const version = isByDocker ? changedAt(table, newestOf(table, kind, 'key')!.id) : null;
-    if (isByDocker) must({ command: 'editFile', ...file(text), labels: {}, version });
+    if (isByDocker) must({ command: 'editFile', ...file(text), labels, version });
     else must({ command: 'setFile', file: file(text), stack: null });
+  }
+  /** Docker's client stores the files of its stack first, and then sends each service. */
+  function stackDeploy(image: string, text: string): void {
+    if (!isExternal) set(text, true, { [STACK_LABEL]: 'shop' });
+    const { id, version, spec: before } = held('job')!;
+    const given = { ...services(image)[1]!, Labels: { ...before.Labels, [IMAGE_LABEL]: image } };
+    must(
+      deploying(null, [editedSpec(state(), before, given, 47)], { edit: { id, version, isRollback: false } }),
+    );
   }
   if (isExternal) set('first');
   return {
     must,
     set,
+    stackDeploy,
     job: () => held('job')!,
     deploy: (image = 'job:ok-1', text = 'first') =>
       must(deploying('shop', services(image), { files: isExternal ? [] : [file(text)] })),
@@ -116,3 +128,21 @@ it('the migration of a release that was rolled back stays finished', () => {
   set('third');
   expect(job().generation).toBe(generation);
 });
+
+it.each([
+  ['job:ok-1', false, 'second'],
+  ['job:fail-1', false, 'second'],
+  ['job:ok-1', true, 'first'],
+])(
+  '`docker stack deploy` repeats %s only for a changed file of its own; external: %s',
+  (image, isExternal, seen) => {
+    const { set, deploy, stackDeploy, job, seenBy } = shop({ restart: 'none' }, 'config', isExternal);
+    deploy(image);
+    const { generation } = job();
+    set('by hand');
+    stackDeploy(image, 'first');
+    expect(job().generation).toBe(generation);
+    stackDeploy(image, 'second');
+    expect(seenBy('job')).toBe(seen);
+  },
+);

@@ -1,4 +1,5 @@
 /** Turns a specification of a Docker client into the stored form. `shown-spec.ts` goes the other way. */
+import { keepsFiles } from '../../auction/placement/job-files.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
@@ -12,16 +13,18 @@ import {
   NETWORK_LABEL,
   SELINUX_LABEL,
 } from '../../base/formats/labels.ts';
-import { IMAGE_LABEL } from '../../base/formats/spec.ts';
+import { IMAGE_LABEL, STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
 import { integer, list, object, optional, readStored, text } from '../../base/wire/shape.ts';
 import { usesOf, withVersions } from '../../model/files/uses.ts';
+import { detailsOf } from '../../model/objects/files/details.ts';
+import { newestOf } from '../../model/objects/files/versions.ts';
 import { saysVip } from '../../model/services/addresses.ts';
 import { attachmentsOf } from '../../model/services/attachments.ts';
 import { checkSpec } from '../../model/services/check.ts';
 import { chosenPortsOf, withoutChosenPorts, withPorts } from '../../model/services/chosen-ports.ts';
-import { isFailure } from '../../model/services/find.ts';
-import { isObject, portsOf, saysAlways } from '../../model/services/parts.ts';
+import { isFailure, serviceNamed } from '../../model/services/find.ts';
+import { isJob, isObject, portsOf, saysAlways } from '../../model/services/parts.ts';
 import { meaningOf } from './go-json.ts';
 import { BUILT_IN, findNetwork } from './networks.ts';
 import { withNewerKeys } from './newer-keys.ts';
@@ -136,17 +139,31 @@ export function editedSpec(state: State, held: ServiceSpec, given: ServiceSpec, 
   );
   const kept = Object.fromEntries(same.map(([key]) => [key, held[key]]));
   const chosen = 'EndpointSpec' in kept ? chosenPortsOf(held) : [];
-  return chosen.length > 0 ? withPorts({ ...spec, ...kept }, portsOf(held), chosen) : { ...spec, ...kept };
+  const merged = { ...spec, ...kept };
+  const edited = isOfFile(given) ? withStackFiles(state, merged) : merged;
+  return chosen.length > 0 ? withPorts(edited, portsOf(held), chosen) : edited;
+}
+
+const isOfFile = ({ Labels, TaskTemplate }: ServiceSpec): boolean =>
+  Labels?.[IMAGE_LABEL] !== undefined && TaskTemplate['Runtime'] === undefined;
+
+/** `docker stack deploy` has stored its files by now, which spared the tasks that have ended. The job modes keep theirs (rule D11). */
+function withStackFiles(state: State, spec: ServiceSpec): ServiceSpec {
+  const held = serviceNamed(state, spec.Name);
+  if (!held || isJob(spec) || !keepsFiles(state, held)) return spec;
+  return withVersions(spec, ({ kind, name, id }) => {
+    const newest = newestOf(state.table, kind, name);
+    return newest && detailsOf(state.table, newest.id).labels[STACK_LABEL] === held.stack ? newest.id : id;
+  });
 }
 
 /** Labels for compose keys that `docker stack deploy` does not send. Without them replicas get other volumes, and domains another port. */
 const UNSAID = [EXTERNAL_LABEL, DEFAULT_PORT_LABEL, LISTENS_LABEL, SELINUX_LABEL, ENCRYPTED_LABEL];
 
 function withUnsaidLabels(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
-  const isOfFile = given.Labels?.[IMAGE_LABEL] !== undefined && given.TaskTemplate['Runtime'] === undefined;
   const unsaid = saysAlways(given) ? UNSAID : [...UNSAID, FINISHES_LABEL];
   const kept = Object.entries(held.Labels ?? {}).filter(([key]) => unsaid.includes(key));
-  return isOfFile ? { ...given, Labels: { ...Object.fromEntries(kept), ...given.Labels } } : given;
+  return isOfFile(given) ? { ...given, Labels: { ...Object.fromEntries(kept), ...given.Labels } } : given;
 }
 
 /**

@@ -40,12 +40,18 @@ function forFirstRun(state: State, { exact }: Deploy, spec: ServiceSpec): Servic
   return exact && !alwaysRestarts(spec) ? withSetFiles(state, spec, [...state.services.values()]) : spec;
 }
 
-function withHeldFiles(state: State, { files = [] }: Deploy, held: Service, spec: ServiceSpec): ServiceSpec {
+function withHeldFiles(
+  state: State,
+  { files = [], edit }: Deploy,
+  held: Service,
+  spec: ServiceSpec,
+): ServiceSpec {
   return withVersions(spec, (use) => {
     const before = usesOf(held.spec).find((one) => keyOf(one) === keyOf(use));
     if (!before) return use.id;
     const sent = files.find((file) => keyOf(file) === keyOf(use));
-    const isSet = !sent && readVersion(state.table, use.id)?.stack === null;
+    // An edit names another version only for a file that `docker stack deploy` has sent ahead, or in a rollback.
+    const isSet = !sent && !edit && readVersion(state.table, use.id)?.stack === null;
     return isSet || hasContent(state, before.id, sent ?? readContent(state, use.id)) ? before.id : use.id;
   });
 }
