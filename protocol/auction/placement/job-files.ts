@@ -4,8 +4,8 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { checkOf } from '../../base/formats/check.ts';
 import type { State } from '../../base/state.ts';
 import { stampedAt } from '../../base/time.ts';
-import { usesOf, withVersions } from '../../model/files/uses.ts';
-import { versionsOf } from '../../model/objects/files/versions.ts';
+import { type Use, usesOf, withVersions } from '../../model/files/uses.ts';
+import { newestOf, type Version, versionsOf } from '../../model/objects/files/versions.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
 import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
 import { runsToEnd } from './former-runs.ts';
@@ -35,20 +35,30 @@ export function keepsFiles(state: State, service: Service): boolean {
 export const mayHaveOldFiles = (state: State, service: Service): boolean =>
   runsToEnd(state, service) || keepsFiles(state, service);
 
-/** Adds the versions that commands have set in the meantime, unless the servers among `peers` were rolled back from them. */
-export function withSetFiles(state: State, spec: ServiceSpec, peers: readonly Service[]): ServiceSpec {
+/** Returns the newest version of a file that a server among `peers` has. */
+function servedVersion(state: State, { kind, name }: Use, peers: readonly Service[]): Version | undefined {
   const servers = peers.filter((one) => !isOneOff(one) && !mayHaveOldFiles(state, one));
   const used = new Set(servers.flatMap((one) => usesOf(one.spec)).map(({ id }) => id));
-  return withVersions(spec, ({ kind, name, id }) => {
-    const all = versionsOf(state.table, kind, name);
-    const current = all.find((one) => used.has(one.id)) ?? all[0];
+  return versionsOf(state.table, kind, name).find(({ id }) => used.has(id));
+}
+
+/** Adds the versions that commands have set in the meantime, unless the servers among `peers` were rolled back from them. */
+export function withSetFiles(state: State, spec: ServiceSpec, peers: readonly Service[]): ServiceSpec {
+  return withVersions(spec, (use) => {
+    const { kind, name, id } = use;
+    const current = servedVersion(state, use, peers) ?? newestOf(state.table, kind, name);
     return current?.stack === null && (id === '' || stampedAt(current.id) > stampedAt(id)) ? current.id : id;
   });
 }
 
-/** Returns `spec` with the files that the next run of `held` needs. For a server, those are the ones that it has. */
-export function forNextRun(state: State, held: Service, spec = held.spec): ServiceSpec {
+/**
+ * Returns `wanted` with the files that the next run of `held` needs. For a server, those are the ones that it has.
+ * Without `wanted`, the run follows a restore. It shares the files of the servers, which a rollback may have taken back without the job.
+ */
+export function forNextRun(state: State, held: Service, wanted?: ServiceSpec): ServiceSpec {
+  const spec = wanted ?? held.spec;
   if (usesOf(spec).length === 0 || !mayHaveOldFiles(state, held)) return spec;
   const peers = [...state.services.values()].filter(({ stack }) => stack === held.stack);
-  return withSetFiles(state, spec, peers);
+  const next = withSetFiles(state, spec, peers);
+  return wanted ? next : withVersions(next, (use) => servedVersion(state, use, peers)?.id ?? use.id);
 }

@@ -6,9 +6,12 @@ import { beginVolumeData } from '../../../agent/serve/api/endpoints/volume-data.
 import { parseRange } from '../../../protocol/base/addresses/range.ts';
 import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
 import type { Drill } from '../../../protocol/base/contract/clones.ts';
+import { MESH_BACKUP } from '../../../protocol/base/formats/backups.ts';
 import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
 import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
+import { usesOf } from '../../../protocol/model/files/uses.ts';
+import { readContent } from '../../../protocol/model/objects/files/content.ts';
 import type { DataReturn } from '../../../protocol/model/objects/types/data-returns.ts';
 import { withLabels } from '../../../protocol/model/services/write.ts';
 import { allAside } from '../../../protocol/model/volumes/aside.ts';
@@ -92,6 +95,30 @@ it.each([
   expect(await deploy('old')).toMatchObject(services.map(() => ({ result: 'unchanged' })));
   expect(mesh.started).toEqual([]);
 });
+
+it.each(['stack', 'mesh'])(
+  'a restored %s has the secret that its servers were rolled back to',
+  async (what) => {
+    const mesh = await withCrm();
+    const services = crm('v1');
+    for (const { TaskTemplate } of services)
+      TaskTemplate.ContainerSpec['Secrets'] = [{ SecretName: 'pw', File: { Name: 'pw' } }];
+    const secretsIn = ({ state }: Mesh): string[] =>
+      membersOf(state(), 'crm')
+        .map(({ spec }) => Buffer.from(readContent(state(), usesOf(spec)[0]!.id)!.bytes).toString())
+        .sort();
+    for (const text of ['old', 'rejected']) {
+      const files = [{ kind: 'secret', name: 'pw', content: btoa(text) }];
+      await mesh.order('POST /deploy', { stack: 'crm', services, files });
+    }
+    await mesh.order('POST /stacks/:stack/rollback', {}, { stack: 'crm' });
+    expect(secretsIn(mesh)).toEqual(['old', 'old', 'rejected']);
+    await mesh.backUp(MESH_BACKUP);
+    const fresh = await successorOf(mesh, 1);
+    await (what === 'mesh' ? fresh.restoreAll() : fresh.restore('crm', { from }));
+    expect(secretsIn(fresh)).toEqual(['old', 'old', 'old']);
+  },
+);
 
 it('takes the mark back at a revert, and backs up the data that has returned', async () => {
   const mesh = await withCrm();
