@@ -2,12 +2,18 @@
 import type { Problem, ProblemKind } from '../../../base/contract/problems.ts';
 import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
-import { hostBody, hostState, knownHosts } from '../../../membership/verdict/view.ts';
+import {
+  hostBody,
+  hostState,
+  knownHosts,
+  liveHosts,
+  presentHosts,
+} from '../../../membership/verdict/view.ts';
 import { isJob } from '../../../model/services/read.ts';
 import { missingTasks } from '../../../views/problems/late.ts';
 import { serviceReport } from '../../../views/queries/services.ts';
 import { subjectId } from './causes.ts';
-import type { Member } from './journal.ts';
+import type { Incident, Member } from './journal.ts';
 
 /** Time for the effects of a problem to show. Looks come once a second, so this means two looks later. */
 export const GATHER_MS = 1_500;
@@ -62,9 +68,13 @@ export function isRemoved(state: State, member: Member): boolean {
   );
 }
 
+const seesMajority = (state: State): boolean => liveHosts(state).length * 2 > presentHosts(state).length;
+
 /** True if a problem that is not listed any more may only be hidden: its host is away, or its service is trying again. */
-export function isHidden(state: State, member: Member): boolean {
+export function isHidden(state: State, incident: Incident, member: Member): boolean {
   if (isRemoved(state, member)) return false;
+  // This host may be cut off together with the failed one, which the others then still miss.
+  if (member.kind === 'host-failed' && !incident.isOfMinority && !seesMajority(state)) return true;
   const id = subjectId(member);
   if (member.subject.type === 'host') return hostState(state, id) !== 'alive';
   const service = state.services.get(id);

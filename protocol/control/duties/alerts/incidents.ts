@@ -137,7 +137,7 @@ function followUp(look: Look, incident: Incident): void {
     const calmKey = `${incident.id} ${member.key}`;
     const isTakenOver = !problem && sightings.troubles.has(member.key);
     const mayFlap = (incident.isFlapping || (member.isCause && isHealing)) && !isRemoved(state, member);
-    if (problem || (!isTakenOver && isHidden(state, member))) sightings.calmSince.delete(calmKey);
+    if (problem || (!isTakenOver && isHidden(state, incident, member))) sightings.calmSince.delete(calmKey);
     else if (isCalm(look, calmKey, mayFlap)) member.isOver = true;
     if (member.isOver) sightings.wasGone.delete(calmKey);
     else if (!problem) sightings.wasGone.add(calmKey);
