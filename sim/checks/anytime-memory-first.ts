@@ -4,7 +4,7 @@ import { isGlobal } from '../../protocol/model/services/read.ts';
 import { RUN } from '../../protocol/rows/records/claim.ts';
 import { isPrompt, sureTakers } from './anytime-spread-kept.ts';
 import type { Check } from './check.ts';
-import { surelyHasRoom, surelyLacksRoom } from './room.ts';
+import { hasNewerFigure, surelyHasRoom, surelyLacksRoom } from './room.ts';
 
 /** Each bid is judged by what its host knows, so this holds during faults too. */
 export const memoryFirst: Check = {
@@ -12,13 +12,13 @@ export const memoryFirst: Check = {
   when: 'anytime',
   source: 'rule C66',
   look: () => [],
-  wrote: (_mesh, _memory, { host, state, claims }) =>
+  wrote: (_mesh, _memory, { host, state, rows, claims }) =>
     claims.flatMap(({ row, body }) => {
       const service = state.services.get(slotService(row.id));
       if (!service || isGlobal(service.spec) || body.run !== RUN.bidding) return [];
       if (!isPrompt(state, row.id) || !surelyLacksRoom(state, row.id)) return [];
       return sureTakers(state, service, row.id)
-        .filter((other) => surelyHasRoom(state, other))
+        .filter((other) => surelyHasRoom(state, other) && !hasNewerFigure(state, rows, other))
         .map(
           (other) =>
             `${host.name} bids for ${service.name} without memory, though ${hostName(state, other)} has some`,

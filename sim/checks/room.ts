@@ -8,6 +8,7 @@ import type { State } from '../../protocol/base/state.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
 import { hostBody, viewOf } from '../../protocol/membership/verdict/view.ts';
 import { RUN } from '../../protocol/rows/records/claim.ts';
+import type { Row } from '../../protocol/rows/records/row.ts';
 
 function needIn(state: State, slot: Slot): number {
   const service = state.services.get(slotService(slot));
@@ -55,6 +56,10 @@ export function hasNewerLoad({ local, membership, self }: State, slot: Slot): bo
     return load?.memoryMille !== memory?.[0];
   });
 }
+
+/** True if the measured use of a task of that host is among the rows of this turn, so it may have arrived after the bid. */
+export const hasNewerFigure = (state: State, rows: Row[], host: HostId): boolean =>
+  claimsOfHost(state, host).some(({ row, body }) => body.usedBytes !== undefined && rows.includes(row));
 
 /** Returns a copy of the state, for reading, in which each host has this strain. */
 export function withStrain(state: State, strain: string[]): State {
