@@ -20,6 +20,9 @@ const recall = remembering(() => new Set<Host>());
 /** The latest time that each host's clock has shown. */
 const shown = remembering(() => new Map<Host, Millis>());
 
+/** The highest result of `shownByMost` so far. It also holds for hosts that join later (rule R18). */
+const agreed = remembering(() => ({ upTo: 0 }));
+
 /** Returns the latest time that more than half of the operator hosts' clocks have shown. */
 function shownByMost(latest: Map<Host, Millis>): Millis {
   const times = [...latest].filter(([{ role }]) => role === 'operator').map(([, at]) => at);
@@ -38,6 +41,7 @@ export const aheadIsAside: Check = {
     const trueWall = TRUE_WALL_MS + mesh.world.now;
     const latest = shown(memory);
     for (const host of mesh.hosts) latest.set(host, Math.max(latest.get(host) ?? 0, wall(host)));
+    agreed(memory).upTo = Math.max(agreed(memory).upTo, shownByMost(latest));
     for (const { host, state } of begun(mesh)) {
       if (isMisledByMost(state, trueWall)) recall(memory).add(host);
       else if (state.commands.readOnly === null) recall(memory).delete(host);
@@ -48,7 +52,7 @@ export const aheadIsAside: Check = {
     const skewMs = state.config.tunables.maxClockSkewMs + NEIGHBOURS_OFF_MS;
     const trueWall = TRUE_WALL_MS + mesh.world.now;
     const latest = shown(memory);
-    const limit = Math.max(state.wall, trueWall, latest.get(host) ?? 0, shownByMost(latest)) + skewMs;
+    const limit = Math.max(state.wall, trueWall, latest.get(host) ?? 0, agreed(memory).upTo) + skewMs;
     const ahead = rows.filter(
       ({ kind, origin, hlc }) =>
         hlcWall(hlc) > limit && origin !== host.id && isKind(kind) && KINDS[kind].writer === 'operator',
