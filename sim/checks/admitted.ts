@@ -7,8 +7,9 @@ import { desiredSlots, viewSlot } from '../../protocol/auction/placement/slots.t
 import type { Load } from '../../protocol/base/load.ts';
 import type { Slot } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
-import { viewOf } from '../../protocol/membership/verdict/view.ts';
+import { isDrained, viewOf } from '../../protocol/membership/verdict/view.ts';
 import type { Service } from '../../protocol/model/services/read.ts';
+import { isAwayFromData } from '../../protocol/model/volumes/home.ts';
 import { RUN } from '../../protocol/rows/records/claim.ts';
 import type { Mesh } from '../mesh/mesh.ts';
 import { withStrain } from './room.ts';
@@ -28,11 +29,15 @@ export function isUnreported(mesh: Mesh, state: State, service: Service, slot: S
   return holder.body.run < RUN.healthy && !isAdmitted(state, service, slot);
 }
 
-/** Claims of older generations that still serve, because no live host has room for the wanted one. */
+/** Claims that still serve because no live host can replace them: of older generations, or on a copy that does not count (rules P7, D4). */
 export const standIns = (state: State, service: Service): ClaimEntry[] =>
   desiredSlots(state, service).flatMap((slot) => {
-    const { holder, older } = viewSlot(state, service, slot);
-    return holder || older.length === 0 || isAdmitted(state, service, slot) ? [] : older;
+    const { holder, older, leaving } = viewSlot(state, service, slot);
+    const onOtherCopy = leaving
+      .filter(({ row, body }) => body.run === RUN.healthy && !body.finished && !isDrained(state, row.origin))
+      .filter(({ row }) => isAwayFromData(state, service, slot, row.origin));
+    const serving = [...older, ...onOtherCopy];
+    return holder || serving.length === 0 || isAdmitted(state, service, slot) ? [] : serving;
   });
 
 /** True if some live host could take the slot. No host takes it once an update was stopped and the old version still runs. */

@@ -18,7 +18,9 @@ export const runsAsAsked: Check = {
     const { services } = state;
     const older = new Set(
       [...services.values()].flatMap((service) =>
-        standIns(state, service).map(({ row }) => claimId(row.id, row.group)),
+        standIns(state, service)
+          .filter(({ row }) => row.group !== service.generation)
+          .map(({ row }) => claimId(row.id, row.group)),
       ),
     );
     return alive(mesh).flatMap((host) =>
