@@ -12,13 +12,13 @@ export const memoryFirst: Check = {
   when: 'anytime',
   source: 'rule C66',
   look: () => [],
-  wrote: (_mesh, _memory, { host, state, rows, claims }) =>
+  wrote: (_mesh, _memory, { host, state, claims }) =>
     claims.flatMap(({ row, body }) => {
       const service = state.services.get(slotService(row.id));
       if (!service || isGlobal(service.spec) || body.run !== RUN.bidding) return [];
       if (!isPrompt(state, row.id) || !surelyLacksRoom(state, row.id)) return [];
       return sureTakers(state, service, row.id)
-        .filter((other) => surelyHasRoom(state, other) && !hasNewerFigure(state, rows, other))
+        .filter((other) => surelyHasRoom(state, other) && !hasNewerFigure(host, state, other))
         .map(
           (other) =>
             `${host.name} bids for ${service.name} without memory, though ${hostName(state, other)} has some`,

@@ -8,7 +8,8 @@ import type { State } from '../../protocol/base/state.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
 import { hostBody, viewOf } from '../../protocol/membership/verdict/view.ts';
 import { RUN } from '../../protocol/rows/records/claim.ts';
-import type { Row } from '../../protocol/rows/records/row.ts';
+import { rowKey } from '../../protocol/rows/records/row.ts';
+import type { Host } from '../machine/host.ts';
 
 function needIn(state: State, slot: Slot): number {
   const service = state.services.get(slotService(slot));
@@ -57,9 +58,11 @@ export function hasNewerLoad({ local, membership, self }: State, slot: Slot): bo
   });
 }
 
-/** True if the measured use of a task of that host is among the rows of this turn, so it may have arrived after the bid. */
-export const hasNewerFigure = (state: State, rows: Row[], host: HostId): boolean =>
-  claimsOfHost(state, host).some(({ row, body }) => body.usedBytes !== undefined && rows.includes(row));
+/** True if the measured use of a task of the other host is not on this host's disk yet, so it may have arrived after the bid. */
+export const hasNewerFigure = ({ disk }: Host, state: State, other: HostId): boolean =>
+  claimsOfHost(state, other).some(
+    ({ row, body }) => body.usedBytes !== undefined && disk.rows.get(rowKey(row))?.seq !== row.seq,
+  );
 
 /** Returns a copy of the state, for reading, in which each host has this strain. */
 export function withStrain(state: State, strain: string[]): State {
