@@ -163,7 +163,13 @@ type Order =
   /** a restore on this host has put the former files of `of` into this volume */
   | { command: 'volumeAside'; volume: string; of: string; batch?: number | undefined }
   /** a restore has given this volume the data of the moment `since`; 0: not known. `rejectsNothing`: it only replaces lost data */
-  | { command: 'volumeRestored'; volume: string; since: number; at?: number | undefined; rejectsNothing?: boolean }
+  | {
+      command: 'volumeRestored';
+      volume: string;
+      since: number;
+      at?: number | undefined;
+      rejectsNothing?: boolean;
+    }
   /** the restore of these volumes is complete, so their backups may need a successor */
   | { command: 'renewBackups'; restored: string[] }
   /** the files of this volume come from tasks with these hostnames */

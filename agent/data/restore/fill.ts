@@ -33,7 +33,17 @@ export interface Fill {
 /** Writes the files, and makes their host the volume's home. Returns the note on the former files. Throws one line; the volume is then as it was, unless that says otherwise. */
 export async function fillVolume(
   member: Restoring,
-  { repository, saved, volume, host, isShared, batch, rejectsNothing, isInner = false, mayReplace = isInner }: Fill,
+  {
+    repository,
+    saved,
+    volume,
+    host,
+    isShared,
+    batch,
+    rejectsNothing,
+    isInner = false,
+    mayReplace = isInner,
+  }: Fill,
   report: Report,
   signal: AbortSignal,
 ): Promise<string[]> {

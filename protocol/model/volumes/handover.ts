@@ -5,7 +5,15 @@ import { failure } from '../../base/failures/errors.ts';
 import type { HostId } from '../../base/identity.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { hostBody, hostName, hostState, hostWord, liveHosts, presentHosts, sortedNames } from '../../membership/verdict/view.ts';
+import {
+  hostBody,
+  hostName,
+  hostState,
+  hostWord,
+  liveHosts,
+  presentHosts,
+  sortedNames,
+} from '../../membership/verdict/view.ts';
 import { RUN } from '../../rows/records/claim.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { claimsOfOrigin } from '../../rows/records/table.ts';

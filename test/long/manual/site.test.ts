@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { extname, join } from 'node:path';
+import { basename, extname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -48,6 +48,7 @@ interface Seen {
 
 const noBrowser = await ensureChromium(console.log);
 const seen = new Map<string | undefined, Seen>();
+const CONTENTS = basename('docs/README.md');
 const htmlOf = (page: string): string => BASE + page.replace('README', 'contents').replace(/\.md$/, '.html');
 const seenOf = (page: string): Seen => seen.get(fileAt(htmlOf(page)))!;
 let origin: string;
@@ -118,7 +119,7 @@ describe.skipIf(noBrowser)(`the site${noBrowser ? ` (${noBrowser})` : ''}`, () =
     const text = `[\`a\`](../LICENSE) \`[b](../b)\`\n${block}`;
     expect(forSite('a.md', text, {})).toBe(`\`a\` \`[b](../b)\`\n${block}`);
     expect(forSite('a.md', block, { repository: `${origin}/a/b` })).toContain(`${origin}/a/b/releases a/b\n`);
-    expect(seenOf('README.md').links).toContain(`${origin}/owner/name/blob/v1/CHANGELOG.md`);
+    expect(seenOf(CONTENTS).links).toContain(`${origin}/owner/name/blob/v1/CHANGELOG.md`);
   });
 
   it('lists every page in llms.txt, with a sentence', async () => {
@@ -146,7 +147,7 @@ describe.skipIf(noBrowser)(`the site${noBrowser ? ` (${noBrowser})` : ''}`, () =
     const { text, ids, links, width } = seenOf('index.md');
     expect(text).toMatch(/shoal host add .+shoal deploy .+shoal domain add /s);
     expect(ids).toContain('why-choose-shoal');
-    expect(links).toContain(origin + htmlOf('README.md'));
+    expect(links).toContain(origin + htmlOf(CONTENTS));
     expect(links.filter(isDead)).toEqual([]);
     expect(width).toBeLessThanOrEqual(PHONE.width);
   });
