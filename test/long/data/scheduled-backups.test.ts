@@ -176,9 +176,10 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
     await scene.untilAllAlive(bed);
     await until('a backup succeeds', WAIT_MS, async () => (await cli('backups', 'run', 'notes')).code === 0);
     await sftp.close();
-    await until('the backup is late', WAIT_MS, async () =>
-      (await problemsAt(bed.host(1), 'backup-late')).some(({ cause }) => cause?.includes('refused')),
-    );
+    const causes = async () => (await problemsAt(bed.host(1), 'backup-late')).map(({ cause }) => cause);
+    await expect
+      .poll(causes, { timeout: WAIT_MS, interval: 500 })
+      .toContainEqual(expect.stringContaining('refused'));
     await restic(sftp.folder, 'check', '--read-data');
     expect(scene.idsOf(await running(bed, 'notes_b'))).toEqual(before);
   });
