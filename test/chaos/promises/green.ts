@@ -36,15 +36,22 @@ const failedThroughout = (orders: Order[], { at }: Span): boolean =>
     return 2 * sent.filter(({ outcome }) => outcome !== 'acknowledged').length > sent.length;
   });
 
+/** A domain that has just recovered has also failed for most of the last minute, so the next order decides. */
+function stillFails(orders: Order[], since: number): boolean {
+  const [next] = orders.filter(({ at }) => at >= since).toSorted((a, b) => a.at - b.at);
+  return next !== undefined && next.outcome !== 'acknowledged';
+}
+
 export function trueGreen(history: History): string[] {
   const byDomain = history.orders.filter(({ way }) => way === 'domain');
   const ordersOf = Map.groupBy(byDomain, ({ client, stack }) => `${client} ${stack}`);
   const greens = history.verdicts.filter(({ code }) => code === 0);
   return STACKS.flatMap((stack) => {
-    const wrong = greens.find(({ host, at }) => {
+    const wrong = greens.find(({ host, at, end }) => {
       const span = { at: at - FAILING_MS, end: at };
-      const orders = (ordersOf.get(`${host} ${stack}`) ?? []).filter((order) => order.end <= at);
-      return failedThroughout(orders, span) && !wasStopped(history, stack, span);
+      const orders = ordersOf.get(`${host} ${stack}`) ?? [];
+      const earlier = orders.filter((order) => order.end <= at);
+      return failedThroughout(earlier, span) && stillFails(orders, end) && !wasStopped(history, stack, span);
     });
     return wrong
       ? [`status ended with 0 on ${wrong.host} at ${clockOf(wrong.at)}, after a minute without ${stack}.test`]

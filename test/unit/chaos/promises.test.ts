@@ -110,8 +110,10 @@ describe('two copies of a database', () => {
 });
 
 describe('green', () => {
-  const failing = (from: number) =>
-    Array.from({ length: 100 }, (_, second) => order(second, second < from ? {} : { outcome: 'unknown' }));
+  const failing = (from: number, until = Infinity) =>
+    Array.from({ length: 110 }, (_, second) =>
+      order(second, second >= from && second < until ? { outcome: 'unknown' } : {}),
+    );
   const verdicts = (code: number, host = 'h1') => [{ at: s(100), end: s(101), host, code }];
   const stopped = [command(5, { claims: { 'runs:production': 'no' } })];
   const started = [...stopped, command(10, { claims: { 'runs:production': 'yes' } })];
@@ -119,6 +121,9 @@ describe('green', () => {
   it.each([
     ['after a minute of failures', { orders: failing(30), verdicts: verdicts(0) }, [4]],
     ['after 40 s of failures', { orders: failing(60), verdicts: verdicts(0) }, []],
+    ['once the failures have ended', { orders: failing(30, 95), verdicts: verdicts(0) }, []],
+    ['before the failures have ended', { orders: failing(30, 103), verdicts: verdicts(0) }, [4]],
+    ['before the next order has ended', { orders: failing(30).slice(0, 101), verdicts: verdicts(0) }, []],
     ['is not shown', { orders: failing(30), verdicts: verdicts(1) }, []],
     ['on another host', { orders: failing(30), verdicts: verdicts(0, 'h2') }, []],
     ['of a stopped stack', { orders: failing(30), verdicts: verdicts(0), commands: stopped }, []],
