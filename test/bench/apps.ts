@@ -73,7 +73,9 @@ async function failedInUpdates(bed: Bed, shop: Example): Promise<number> {
   } finally {
     await customers.stop();
   }
-  return failuresOf(customers.orders.slice(0, ORDERS)).length;
+  const failures = failuresOf(customers.orders.slice(0, ORDERS));
+  for (const failure of failures) console.error(`shop_failed_in_update: ${failure}`);
+  return failures.length;
 }
 
 /** Gives the host that will be lost a replica, if it has none. A new replica goes to the host with the fewest. */
