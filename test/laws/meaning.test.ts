@@ -12,6 +12,7 @@ import { draw, openProject, PLAIN, SEEDS, shapes, tellingNames } from './project
 
 const once = (isOn: boolean) => ({ job: { 'x-shoal': { once: isOn } } });
 const OF_0_5 = { older: ['h1'] };
+const SILENT = { notes: [], shown: [] };
 
 function upgrade({ mesh }: ReturnType<typeof openProject>): void {
   renew(mesh.hosts[0]!);
@@ -34,6 +35,17 @@ describe.each(SEEDS)('with seed %i', (seed) => {
           outcome.job = expected.job;
         }
         expect(outcome).toEqual(expected);
+      }
+    });
+
+    it('a job runs again for its bind mount only after one deploy has said that it can', () => {
+      const unmounted = { ...shape, job: { ...shape.job, volumes: [] } };
+      const unawaited = { ...shape, server: { ...shape.server, depends_on: {} } };
+      for (const earlier of [[], [unmounted], [unawaited]]) {
+        const { deploy } = openProject(names);
+        const outcomes = [...earlier, shape, shape].map((one) => deploy(family, one, 1).job);
+        const told = outcomes.map(({ shown }) => shown.includes('repeated-job'));
+        expect(told).toEqual([...earlier.map(() => false), true, false]);
       }
     });
 
@@ -68,7 +80,7 @@ describe.each(SEEDS)('with seed %i', (seed) => {
         const expected = old.deploy(family, shape, release, user);
         const outcome = upgraded.deploy(family, shape, release, user);
         for (const role of ['job', 'server', 'worker'] as const)
-          expect({ ...outcome[role], notes: [] }, role).toEqual({ ...expected[role], notes: [] });
+          expect({ ...outcome[role], ...SILENT }, role).toEqual({ ...expected[role], ...SILENT });
         expect(outcome.task.result).toBe('unchanged');
         expect(outcome.task.starts > 0).toBe(expected.task.starts > 0);
         return Object.entries(outcome).flatMap(([role, { notes }]) =>
@@ -98,12 +110,12 @@ it.each([true, false])('`once: %s` decides for both commands, in spite of the br
     expect(deploy(family, once(isOn), 1).job).toMatchObject({ starts: isOn ? 0 : 1, notes: [] });
 });
 
-it.each(['reset-db', 'reset_db', 'db_reset', 'resetDb', 'loadFixtures', 'drop_all'])(
+it.each(['reset-db', 'reset_db', 'db_reset', 'resetDb', 'loadFixtures', 'drop_all', 'dropdb', 'dbreset'])(
   'the brake holds however the words of %s are joined',
   (script) => {
     const { deploy } = openProject({ ...PLAIN, scripts: [script, 'bb', 'cc', 'dd'] });
     deploy('shoal', {}, 1);
-    expect(deploy('shoal', {}, 1).job).toMatchObject({ starts: 0, notes: ['skipped-job'] });
+    expect(deploy('shoal', {}, 1).job).toMatchObject({ starts: 0, shown: ['skipped-job'] });
   },
 );
 

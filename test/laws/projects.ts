@@ -93,6 +93,8 @@ interface Outcome {
   result: string;
   /** kinds of the findings */
   notes: string[];
+  /** those of them that are printed without `--verbose` */
+  shown: string[];
   starts: number;
   overlaps: boolean;
 }
@@ -120,10 +122,9 @@ export function openProject(names: Names, options: Partial<MeshOptions> = {}) {
     const most = mostAtOnce(mesh, ROLES, 30_000);
     const outcomes = plans.map(({ service, result, findings = [] }, at) => {
       const starts = engine.started.slice(before).filter(({ name }) => name.startsWith(`${service}.`)).length;
-      return [
-        ROLES[at],
-        { result, notes: findings.map(({ kind }) => kind), starts, overlaps: most[at]! > 1 },
-      ];
+      const notes = findings.map(({ kind }) => kind);
+      const shown = findings.filter(({ level }) => level !== 'info').map(({ kind }) => kind);
+      return [ROLES[at], { result, notes, shown, starts, overlaps: most[at]! > 1 }];
     });
     return Object.fromEntries(outcomes) as Record<Role, Outcome>;
   }

@@ -96,6 +96,7 @@ export type NoteKind =
   | 'prunable-volume'
   | 'refused-image'
   | 'renewed-volume'
+  | 'repeated-job'
   | 'replaced-file'
   | 'replaced-folder'
   | 'replica-volumes'

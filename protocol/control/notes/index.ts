@@ -23,6 +23,7 @@ import { platformNotes, refusedNotes } from './images.ts';
 import { type Find, type Moment, ofAll, ofSpec, ofStep } from './note.ts';
 import { constraintNotes, ipv6Notes, orderNotes, workerNotes } from './placement.ts';
 import { secondCopyNotes } from './project.ts';
+import { repeatedJobNotes } from './repeated-jobs.ts';
 import { siteNotes } from './site.ts';
 import { socketNotes } from './socket-rights.ts';
 import { standbyNotes, unfencedNotes } from './standbys.ts';
@@ -91,6 +92,7 @@ export const NOTES: Record<NoteKind, [Level] | [Level, Origin[], Moment, Find]> 
   'no-virtual-ip':       [INFO, DEPLOYS,   'written', ofAll(addressNotes)],
   'kept-data':           [INFO],
   'early-prune':         [NOTE],
+  'repeated-job':        [ONCE, ['file'],  'before',  ofStep(repeatedJobNotes)],
   'skipped-job':         [NOTE],
   'kept-default':        [NOTE],
   'host-ports':          [NOTE],

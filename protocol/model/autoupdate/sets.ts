@@ -3,17 +3,12 @@ import type { UpdateSettings } from '../../base/contract/auto-update.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { readSettings, STAYS_OUT } from '../../base/formats/auto-update.ts';
 import { checkOf } from '../../base/formats/check.ts';
-import { readDependsOn } from '../../base/formats/depends-on.ts';
 import { familiarImage, isImageId, withoutDigest } from '../../base/formats/image-name.ts';
-import {
-  DEPENDS_ON_LABEL,
-  ONE_OFF_LABEL,
-  PULL_POLICY_LABEL,
-  UPDATE_LABEL,
-} from '../../base/formats/labels.ts';
+import { ONE_OFF_LABEL, PULL_POLICY_LABEL, UPDATE_LABEL } from '../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
 import { isBuilt } from '../services/options/built.ts';
+import { awaitsCompletion } from '../services/parts.ts';
 import { isJob, type Service } from '../services/read.ts';
 import { writesData } from '../volumes/of-slot.ts';
 
@@ -58,12 +53,7 @@ export const updateSets = ({ services }: State): UpdateSet[] => setsAmong([...se
 
 /** True for a job, and for a service that another member waits for to complete, such as a migration. */
 export const runsToEnd = ({ spec }: Specified, members: readonly Specified[]): boolean =>
-  isJob(spec) ||
-  members.some((other) =>
-    readDependsOn(other.spec.Labels?.[DEPENDS_ON_LABEL] ?? '')?.some(
-      ({ service, condition }) => service === spec.Name && condition === 'service_completed_successfully',
-    ),
-  );
+  isJob(spec) || members.some((other) => awaitsCompletion(other.spec, spec.Name));
 
 function hasHealthCheck({ spec }: Specified): boolean {
   const [kind = 'NONE'] = spec.TaskTemplate.ContainerSpec.Healthcheck?.Test ?? [];

@@ -1,6 +1,8 @@
 /** Reads single parts of a service's specification and rows. */
 
 import type { PortConfig, ServiceMode, ServiceSpec } from '../../base/contract/spec.ts';
+import { readDependsOn } from '../../base/formats/depends-on.ts';
+import { DEPENDS_ON_LABEL } from '../../base/formats/labels.ts';
 import { stampText } from '../../base/time.ts';
 import type { Entry } from '../../rows/records/kind.ts';
 import type { ServiceBody } from '../../rows/records/service.ts';
@@ -30,6 +32,14 @@ type Moded = Pick<ServiceSpec, 'Mode'>;
 export const isGlobal = ({ Mode }: Moded): boolean => (Mode?.Global ?? Mode?.GlobalJob ?? null) !== null;
 /** Tasks of a job run to their end, and start again only after a failure. */
 export const isJob = ({ Mode }: Moded): boolean => (Mode?.ReplicatedJob ?? Mode?.GlobalJob ?? null) !== null;
+
+/** True if this service waits until the named one has completed. */
+export function awaitsCompletion({ Labels }: ServiceSpec, name: string): boolean {
+  const dependencies = readDependsOn(Labels?.[DEPENDS_ON_LABEL] ?? '') ?? [];
+  return dependencies.some(
+    ({ service, condition }) => service === name && condition === 'service_completed_successfully',
+  );
+}
 
 export const modeOf = (spec: Moded) =>
   `${isGlobal(spec) ? 'global' : 'replicated'}${isJob(spec) ? '-job' : ''}` as const;

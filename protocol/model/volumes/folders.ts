@@ -21,6 +21,9 @@ export function foldersOf(spec: ServiceSpec): FolderPlan[] {
   });
 }
 
+export const hasBindMount = (spec: ServiceSpec): boolean =>
+  foldersOf(spec).some(({ path }) => !isSystemPath(path));
+
 /** Names the volumes of this host's tasks, each by its folder if it binds one. A task that a full disk keeps from running counts too. */
 export function dataOnHost(state: State): string[] {
   const working = new Set([...state.local.work.values()].map(({ slot }) => slot));

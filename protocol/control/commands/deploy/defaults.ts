@@ -6,7 +6,6 @@ import type { KeptDefaults } from '../../../base/contract/backup.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { isSystemPath } from '../../../base/formats/folder.ts';
 import { FINISHES_LABEL, ONCE_LABEL } from '../../../base/formats/labels.ts';
 import { limited } from '../../../base/formats/rights.ts';
 import { OF_RESETS } from '../../../base/formats/word-lists.ts';
@@ -18,7 +17,7 @@ import { formerDefaults, KEPT_GROUP, keptTexts, stillKept } from '../../../model
 import { saysAlways } from '../../../model/services/parts.ts';
 import { isJob, type Service, shortName } from '../../../model/services/read.ts';
 import { withLabels, writeGroup } from '../../../model/services/write.ts';
-import { foldersOf } from '../../../model/volumes/folders.ts';
+import { foldersOf, hasBindMount } from '../../../model/volumes/folders.ts';
 import { holdsPartOfHost, isExclusive } from '../../../model/volumes/replacement.ts';
 import type { Step } from '../../guards/change.ts';
 import { addNotes } from '../../notes/findings.ts';
@@ -26,16 +25,14 @@ import { wantedSpec } from '../../users/grants.ts';
 import { whyBarred } from '../../users/host-access.ts';
 import { mayRepeat } from '../../users/repeats.ts';
 
-const hasBindMount = (spec: ServiceSpec): boolean => foldersOf(spec).some(({ path }) => !isSystemPath(path));
-
 function actionOf(held: Service): string {
   const { Command, Args } = held.spec.TaskTemplate.ContainerSpec;
   return [shortName(held), Command, Args].join(' ');
 }
 
-/** `reset_db` and `resetDb` are two words, like `reset-db`. 0.5 took them for one, and a job that it has repeated keeps that. */
+/** `reset_db`, `resetDb` and `resetdb` are two words, like `reset-db`. 0.5 took them for one, and a job that it has repeated keeps that. */
 function seemsToReset(action: string, runs: KeptDefaults['runs']): boolean {
-  const words = action.replace(/_|(?<=[a-z])(?=[A-Z])/g, ' ');
+  const words = action.replace(/_|(?<=[a-z])(?=[A-Z])|db/g, ' ');
   return OF_RESETS.test(action) || (runs !== 'repeated' && OF_RESETS.test(words));
 }
 
