@@ -1,7 +1,9 @@
 /** A Compose file means the same whatever things are called, whoever deploys it, and after an upgrade (rules C67, C68). */
 
 import { describe, expect, it } from 'vitest';
+import type { DeployPlan } from '../../protocol/base/contract/results.ts';
 import { OF_RESETS } from '../../protocol/base/formats/word-lists.ts';
+import { planDeploy } from '../../protocol/control/commands/dry-run.ts';
 import { lastEdit } from '../../protocol/model/services/last-edit.ts';
 import { backupServices } from '../../protocol/views/queries/backup.ts';
 import { stackConfig } from '../../protocol/views/queries/stacks.ts';
@@ -118,6 +120,23 @@ it.each(['reset-db', 'reset_db', 'db_reset', 'resetDb', 'loadFixtures', 'drop_al
     expect(deploy('shoal', {}, 1).job).toMatchObject({ starts: 0, shown: ['skipped-job'] });
   },
 );
+
+it('a deploy that leaves a job out also says that it makes it repeat', () => {
+  const { deploy, commandOf, state } = openProject(PLAIN);
+  deploy('shoal', { server: { depends_on: {} } }, 1);
+  const whole = commandOf('shoal', {}, 1);
+  const part = { ...whole, services: whole.services.slice(1), alsoInFile: ['shop_aa'] };
+  const [server] = planDeploy(state(), part) as DeployPlan[];
+  expect(server?.findings).toContainEqual(expect.objectContaining({ kind: 'repeated-job', level: 'note' }));
+});
+
+it('no deploy says that of a job which keeps the default of 0.5', () => {
+  const project = openProject(PLAIN, OF_0_5);
+  expect(project.deploy('shoal', {}, 1).job.notes).not.toContain('repeated-job');
+  upgrade(project);
+  for (const release of [1, 2])
+    expect(project.deploy('shoal', {}, release).job.notes).not.toContain('repeated-job');
+});
 
 it('a migration that 0.5 has repeated in spite of such a word is still repeated', () => {
   const project = openProject({ ...PLAIN, scripts: ['migrate_and_clean', 'bb', 'cc', 'dd'] }, OF_0_5);

@@ -92,7 +92,7 @@ export const NOTES: Record<NoteKind, [Level] | [Level, Origin[], Moment, Find]> 
   'no-virtual-ip':       [INFO, DEPLOYS,   'written', ofAll(addressNotes)],
   'kept-data':           [INFO],
   'early-prune':         [NOTE],
-  'repeated-job':        [ONCE, ['file'],  'before',  ofStep(repeatedJobNotes)],
+  'repeated-job':        [ONCE, AUTHORED,  'before',  ofStep(repeatedJobNotes)],
   'skipped-job':         [NOTE],
   'kept-default':        [NOTE],
   'host-ports':          [NOTE],
