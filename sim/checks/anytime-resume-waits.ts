@@ -19,7 +19,7 @@ interface Start {
   startedAt: Millis;
   /**
    * claims that the host has decided to resume, with the time from the agent's start to the decision;
-   * infinite if there was no other host to ask
+   * infinite if it had no need to ask
    */
   resumed: Map<Row, Millis>;
 }
@@ -86,15 +86,16 @@ function isDecidedNow(
     resumed.set(row, decidedAfterMs);
     return false;
   }
+  let hasToWait = hasOthers(state);
   if (old) {
     const before = KINDS.claim.parse(decode(old.body), old.group);
     const isSame = sameValue(before.reason, body.reason);
     if (isSame && before.boot === body.boot && before.container === null) return false;
     // The claim was resumed earlier in this boot, and the task has waited for its dependencies since (rule C25).
     const isOfThisBoot = before.boot === body.boot && before.engineStart === body.engineStart;
-    if (before.reason?.kind === 'waits-for' && isOfThisBoot && state.gossip.synced) return false;
+    if (before.reason?.kind === 'waits-for' && isOfThisBoot && state.gossip.synced) hasToWait = false;
   }
-  resumed.set(row, hasOthers(state) ? world.now - startedAt : Number.POSITIVE_INFINITY);
+  resumed.set(row, hasToWait ? world.now - startedAt : Number.POSITIVE_INFINITY);
   return true;
 }
 
