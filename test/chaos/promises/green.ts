@@ -29,6 +29,13 @@ function wasStopped({ commands }: History, stack: string, span: Span): boolean {
   return switches.slice(started + 1).some(({ claims }) => claims[`runs:${stack}`] === 'no');
 }
 
+/** True if a command that succeeded was updating the stack during the span. A failed update excuses nothing. */
+const wasUpdating = ({ commands }: History, stack: string, span: Span): boolean =>
+  commands.some(
+    ({ claims, code, at, end }) =>
+      `release:${stack}` in claims && code === 0 && at < span.end && end > span.at,
+  );
+
 /** Each third of the span counts by itself, so that a short failure with many orders is not taken for a long one. */
 const failedThroughout = (orders: Order[], { at }: Span): boolean =>
   [0, 1, 2].every((third) => {
@@ -51,7 +58,8 @@ export function trueGreen(history: History): string[] {
       const span = { at: at - FAILING_MS, end: at };
       const orders = ordersOf.get(`${host} ${stack}`) ?? [];
       const earlier = orders.filter((order) => order.end <= at);
-      return failedThroughout(earlier, span) && stillFails(orders, end) && !wasStopped(history, stack, span);
+      const isExcused = wasStopped(history, stack, span) || wasUpdating(history, stack, { at, end });
+      return failedThroughout(earlier, span) && stillFails(orders, end) && !isExcused;
     });
     return wrong
       ? [`status ended with 0 on ${wrong.host} at ${clockOf(wrong.at)}, after a minute without ${stack}.test`]

@@ -118,7 +118,16 @@ describe('green', () => {
   const stopped = [command(5, { claims: { 'runs:production': 'no' } })];
   const started = [...stopped, command(10, { claims: { 'runs:production': 'yes' } })];
 
+  const updated = (second: number, code: number) => ({
+    orders: failing(30),
+    verdicts: verdicts(0),
+    commands: [command(second, { code, claims: { 'release:production': 'b' } })],
+  });
+
   it.each([
+    ['during an update', updated(100, 0), []],
+    ['during an update that fails', updated(100, 1), [4]],
+    ['after an update', updated(90, 0), [4]],
     ['after a minute of failures', { orders: failing(30), verdicts: verdicts(0) }, [4]],
     ['after 40 s of failures', { orders: failing(60), verdicts: verdicts(0) }, []],
     ['once the failures have ended', { orders: failing(30, 95), verdicts: verdicts(0) }, []],
