@@ -3,6 +3,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { publicAddressOf } from '../../cli/setup/provision/encrypt.ts';
+import { createMesh, joinMesh } from '../../cli/setup/provision/enter.ts';
 import type { Facts } from '../../cli/setup/provision/facts.ts';
 import { mergeFlags, natAddress } from '../../cli/setup/provision/flags.ts';
 import { checkMachine, checkNeighbours, firewallAdvice, lackOf } from '../../cli/setup/provision/needs.ts';
@@ -203,3 +204,28 @@ it.each([
   await labelPublicAddress(host as never, outer, false);
   expect(call.mock.calls[0]?.[1].body.set['shoal.public-address']).toBe(wanted);
 });
+
+it.each([
+  ['created', (host: never) => createMesh(host)],
+  ['joined', (host: never) => joinMesh(host, { hosts: [] } as never)],
+])(
+  'a host that has %s a mesh is a member, although its agent then misses `shoal version`',
+  async (change, enter) => {
+    const membership = { mesh: 'mesh-1', host: 'h1', id: 'id-1' };
+    const answers = [JSON.stringify({ data: membership })];
+    const silence = `version=${JSON.stringify({ data: { agent: null } })}`;
+    const run = async () => ({ code: 0, out: Buffer.from(answers.shift() ?? silence) });
+    const agent = { version: '0.5.0', host: 'h1', id: '', mesh: null, ready: true };
+    const host = {
+      context: { call: async () => ({ data: { invite: 'an invite' } }), tell: vi.fn() },
+      shell: { run, doing: vi.fn() },
+      facts: facts({ agent } as never),
+      options: {},
+      given: [],
+      changes: [],
+    };
+    await enter(host as never);
+    expect(host.changes).toEqual([change]);
+    expect(host.facts.agent).toEqual({ ...agent, ...membership });
+  },
+);

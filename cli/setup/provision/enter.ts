@@ -32,6 +32,14 @@ function flagsOf({ context, shell, options }: Addition, outer: string | undefine
   return `--json${outer ? ` --public-address ${outer}` : ''}${site}`;
 }
 
+/** Takes the host's mesh from the answer of `init` or `join`, since a new member may be too busy for another question. */
+async function noteMembership(host: Addition, answer: Membership | undefined): Promise<void> {
+  const { facts, shell } = host;
+  if (facts.agent && answer)
+    host.facts = { ...facts, agent: { ...facts.agent, mesh: answer.mesh, host: answer.host, id: answer.id } };
+  else host.facts = await readFacts(shell);
+}
+
 export async function createMesh(host: Addition): Promise<void> {
   const { context, shell, options, encrypts } = host;
   const outer = await outerAddress(host);
@@ -48,7 +56,7 @@ export async function createMesh(host: Addition): Promise<void> {
     throw badRequest(`${shell.name} is installed, but cannot create a mesh: ${reasonOf(ran)}${why}`);
   }
   host.changes.push('created');
-  host.facts = await readFacts(shell);
+  await noteMembership(host, dataOf<Membership>(ran.out));
   if (!isInDoubt || (await isForwarded(outer, host.facts))) await labelPublicAddress(host, outer, true);
   else
     context.tell(
@@ -71,10 +79,11 @@ export async function joinMesh(host: Addition, { hosts }: Mesh): Promise<void> {
     tellFirewall(host, hosts);
     throw badRequest(`${shell.name} is installed, but cannot join: ${reasonOf(ran)}`);
   }
-  const { notes = [], isBehindNat } = dataOf<Membership>(ran.out) ?? {};
+  const membership = dataOf<Membership>(ran.out);
+  const { notes = [], isBehindNat } = membership ?? {};
   for (const note of notes) context.tell(`note: ${oneLine(note)}`);
   host.changes.push('joined');
-  host.facts = await readFacts(shell);
+  await noteMembership(host, membership);
   if (!isBehindNat) await labelPublicAddress(host, outer, false);
   else if (options.site)
     context.tell(
