@@ -46,7 +46,12 @@ const busy = { maxWorkers: CORES, sequence: { groupOrder: 0 } };
  * need vitest's own loader.
  */
 const native = { isolate: false, experimental: { viteModuleRunner: false, nodeLoader: false } };
-const MOCKING = ['test/unit/builds/deploys.test.ts', 'test/laws/determinism.test.ts', 'test/laws/console-outcome.test.ts'];
+const MOCKING = [
+  'test/unit/builds/deploys.test.ts',
+  'test/unit/network/slow-tools.test.ts',
+  'test/laws/determinism.test.ts',
+  'test/laws/console-outcome.test.ts',
+];
 /** These tests replace Node's clocks and files, so they share their process with no other. */
 const PROCEDURES = ['test/unit/procedures/*.test.ts'];
 /** A project with its own `exclude` ignores the flag `--exclude`, which `npm test quick` needs. */

@@ -28,7 +28,10 @@ const TIMEOUT_MS = { first: 10_000, longest: 40_000 };
 let timeouts = 0;
 
 /** The program was ended at its limit, which says nothing about what this host has. */
-export class TimedOut extends Error {}
+export class TimedOut extends Error {
+  /** the next try gets more time */
+  getsLonger = false;
+}
 
 /** Returns the program's output. Rejects with one line when it is missing, fails or hangs. */
 export function run(tool: Tool, args: string[], input = '', options: SpawnOptions = {}): Promise<string> {
@@ -49,9 +52,11 @@ export function run(tool: Tool, args: string[], input = '', options: SpawnOption
     if (code === 0) resolve(printed.out);
     else if (child.killed) {
       timeouts += 1;
-      reject(
-        new TimedOut(`${command} did not finish within ${timeout / 1000} s: this host may be very busy`),
+      const error = new TimedOut(
+        `${command} did not finish within ${timeout / 1000} s: this host may be very busy`,
       );
+      error.getsLonger = timeout < TIMEOUT_MS.longest;
+      reject(error);
     } else reject(new Error(`${command}: ${reasonIn(printed.err) ?? `exited with ${signal ?? code}`}`));
   });
   // The program may end before it has read everything. Its exit code says why.
