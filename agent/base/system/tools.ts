@@ -2,7 +2,6 @@
 
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { statSync } from 'node:fs';
-import { doubled } from '../waiting.ts';
 
 /** Each program with the name of its package in Debian and its relatives. */
 const PACKAGES = {
@@ -23,22 +22,17 @@ const PACKAGES = {
 
 export type Tool = keyof typeof PACKAGES;
 
-/** The limit doubles each time that it runs out, since the host may just be slow. */
-const TIMEOUT_MS = { first: 10_000, longest: 40_000 };
-let timeouts = 0;
+/** Long enough for a host that is busy after a reboot, since a starting agent goes on without what a tool has failed to set up. */
+const TIMEOUT_MS = 40_000;
 
 /** The program was ended at its limit, which says nothing about what this host has. */
-export class TimedOut extends Error {
-  /** the next try gets more time */
-  getsLonger = false;
-}
+export class TimedOut extends Error {}
 
 /** Returns the program's output. Rejects with one line when it is missing, fails or hangs. */
 export function run(tool: Tool, args: string[], input = '', options: SpawnOptions = {}): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
-  const timeout = doubled(TIMEOUT_MS.first, TIMEOUT_MS.longest, timeouts);
   // The streams are missing when this process has no free descriptors.
-  const child: ChildProcess = spawn(tool, args, { ...options, timeout, killSignal: 'SIGKILL' });
+  const child: ChildProcess = spawn(tool, args, { ...options, timeout: TIMEOUT_MS, killSignal: 'SIGKILL' });
   child.on('error', (error) => reject(new Error(whyNot(tool, error))));
   const printed: Record<'out' | 'err', string> = { out: '', err: '' };
   child.stdout?.setEncoding('utf8').on('data', (text: string) => {
@@ -51,12 +45,9 @@ export function run(tool: Tool, args: string[], input = '', options: SpawnOption
     const command = `${tool} ${args.join(' ')}`;
     if (code === 0) resolve(printed.out);
     else if (child.killed) {
-      timeouts += 1;
-      const error = new TimedOut(
-        `${command} did not finish within ${timeout / 1000} s: this host may be very busy`,
+      reject(
+        new TimedOut(`${command} did not finish within ${TIMEOUT_MS / 1000} s: this host may be very busy`),
       );
-      error.getsLonger = timeout < TIMEOUT_MS.longest;
-      reject(error);
     } else reject(new Error(`${command}: ${reasonIn(printed.err) ?? `exited with ${signal ?? code}`}`));
   });
   // The program may end before it has read everything. Its exit code says why.

@@ -17,7 +17,6 @@ import { bringOpenings, MARK } from '../../base/system/firewall-openings.ts';
 import { TUNNEL, TUNNEL_BYTES, TUNNEL_PORT } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
-import { TimedOut } from '../../base/system/tools.ts';
 import { chainsGone } from '../engine/docker/chains-gone.ts';
 import { CallFailed, connectDocker, type DockerTarget } from '../engine/docker/connection.ts';
 import { ensureBridge, removeBridges } from './bridge.ts';
@@ -177,9 +176,7 @@ export function openNetwork(options: NetworkOptions): Network {
     log('warn', `the overlay network cannot be checked or repaired: ${reason}`);
     // Docker will come back, and containers wait for it anyway. A missing tool needs an operator.
     const isAway = error instanceof CallFailed && error.status === 0;
-    // Containers that start without the network would be replaced as soon as a slow tool succeeds.
-    const isSlow = error instanceof TimedOut && error.getsLonger;
-    if (told === '' && !isAway && !isSlow) report(null, reason);
+    if (told === '' && !isAway) report(null, reason);
   };
 
   /** Asks Docker only when its networks may have changed, or when it did not answer last time. */

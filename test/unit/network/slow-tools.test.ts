@@ -5,10 +5,16 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
+import { ensureLinkLocal } from '../../../agent/drivers/dns/link-local.ts';
+import { openFlatNetwork } from '../../../agent/drivers/network/open.ts';
+import { readSettings } from '../../../agent/startup/settings.ts';
 import { planWith } from './plan.ts';
 
 /** what the tools print on a kernel without any tunnel */
-const SCRIPTS: Record<string, string> = { ip: `printf '[{},{}]\\n[]\\n[]\\n'`, bridge: "echo '[]'" };
+const SCRIPTS: Record<string, string> = {
+  ip: `case "$*" in *-batch*) printf '[{},{}]\\n[]\\n[]\\n' ;; *) echo '[]' ;; esac`,
+  bridge: "echo '[]'",
+};
 
 /** From the call with this number on, each tool needs `ms`. */
 const slow = { from: 0, ms: 0 };
@@ -16,56 +22,65 @@ let calls = 0;
 
 vi.mock('node:child_process', async (original) => {
   const real = await original<typeof import('node:child_process')>();
-  const spawn = (tool: string, _args: string[], { timeout }: { timeout: number }) =>
+  const spawn = (tool: string, args: string[], { timeout }: { timeout: number }) =>
     calls++ >= slow.from && slow.ms > timeout
       ? real.spawn('sleep', ['60'], { timeout: 1 })
-      : real.spawn('sh', ['-c', SCRIPTS[tool] ?? '']);
+      : real.spawn('sh', ['-c', SCRIPTS[tool] ?? '', tool, ...args]);
   return { ...real, spawn };
 });
 
-/** Starts the network of a new agent, and returns what it tells the core first. */
-async function firstReport(): Promise<unknown> {
+// The kernel settings of this machine stay as they are.
+vi.mock('node:fs/promises', async (original) => ({
+  ...(await original<typeof import('node:fs/promises')>()),
+  writeFile: async () => undefined,
+}));
+
+/** Takes the steps of a starting agent. Returns why its first containers would lack DNS or the overlay network. */
+async function faultsAtStart(): Promise<string[]> {
   calls = 0;
-  vi.resetModules();
-  const { openNetwork } = await import('../../../agent/drivers/network/network.ts');
   const runDir = mkdtempSync(join(tmpdir(), 'slow-tools-'));
   const socketPath = join(runDir, 'docker.sock');
   const docker = createServer((_, response) => response.end('[]')).listen(socketPath);
-  const { promise, resolve } = Promise.withResolvers<unknown>();
-  const listen = { address: '0.0.0.0', port: 7946 };
-  const network = openNetwork({
-    docker: { url: socketPath, socketPath },
-    underlay: { address: () => '192.168.0.1', listen, mtu: () => 1_500, taken: [] },
+  const firstReport = Promise.withResolvers<string | null>();
+  const flags = ['--engine', `unix://${socketPath}`, '--advertise', '192.168.0.1', '--run-dir', runDir];
+  const dnsFault = await ensureLinkLocal();
+  const flat = await openFlatNetwork({
+    settings: readSettings(flags, {})!,
+    sealingSeed: new Uint8Array(32),
     changes: { isTouched: () => true, onOthers: () => undefined, close: () => undefined },
-    wireGuard: { keys: { secret: '', key: '' }, runDir },
     log: () => undefined,
-    report: (up, failure) => resolve({ isUp: up !== null, failure }),
+    hadOne: false,
+    report: (_up, failure) => firstReport.resolve(failure),
+    name: `shoal-test-${process.pid}`,
   });
-  const looking = setInterval(network.look, 50);
+  const { network, config } = flat!;
   network.program(planWith([]));
-  const report = await promise;
-  clearInterval(looking);
+  const networkFault = config ? await firstReport.promise : network.status().trouble;
   await network.close();
   docker.close();
   rmSync(runDir, { recursive: true });
-  return report;
+  return [dnsFault, networkFault].filter((fault) => fault !== null);
 }
 
-const UP = { isUp: true, failure: null };
+/** Returns the faults of one start for each call, from which on the tools need `ms`. */
+async function faultsFromEachCall(ms: number): Promise<string[][]> {
+  slow.ms = ms;
+  slow.from = Infinity;
+  expect(await faultsAtStart()).toEqual([]);
+  const needed = calls;
+  expect(needed).toBeGreaterThan(1);
+  const faults: string[][] = [];
+  for (slow.from = 0; slow.from < needed; slow.from++) faults.push(await faultsAtStart());
+  return faults;
+}
 
-it.each([15_000, 35_000])(
-  'containers wait for the network, from whichever call on tools need %i ms',
-  async (ms) => {
-    Object.assign(slow, { from: Infinity, ms });
-    expect(await firstReport()).toEqual(UP);
-    const needed = calls;
-    expect(needed).toBeGreaterThan(1);
-    for (slow.from = 0; slow.from < needed; slow.from++)
-      expect(await firstReport(), `from call ${slow.from}`).toEqual(UP);
-  },
-);
+it('containers get DNS and the network, from whichever call on the tools are slow', async () => {
+  const faults = await faultsFromEachCall(35_000);
+  expect(faults.flat()).toEqual([]);
+});
 
-it('containers start without the network if the tools hang', async () => {
-  Object.assign(slow, { from: 0, ms: Infinity });
-  expect(await firstReport()).toEqual({ isUp: false, failure: expect.stringContaining('within 40 s') });
+it('containers stop waiting, from whichever call on the tools hang', async () => {
+  const faults = await faultsFromEachCall(Infinity);
+  expect(faults[0]).not.toEqual([]);
+  for (const fault of faults.flat()) expect(fault).toContain('within 40 s');
 });
