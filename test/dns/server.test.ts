@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { afterEach, expect, test, vi } from 'vitest';
 import { frame } from '../../agent/drivers/dns/framing.ts';
 import { type Dns, type DnsOptions, startDns } from '../../agent/drivers/dns/server.ts';
+import { freePorts } from '../../cli/demo/ports.ts';
 import { DOMAIN, hosts, question, services } from '../unit/naming/mesh.ts';
 import { askTcp, askUdp } from './client.ts';
 
@@ -29,8 +30,10 @@ afterEach(async () => {
 });
 
 async function start(over: Partial<DnsOptions> = {}): Promise<number> {
+  // A new thread binds the port again, so no other test may get it meanwhile.
+  const [port = 0] = await freePorts(1);
   dns = await startDns({
-    listen: ANY_PORT,
+    listen: [{ address: '127.0.0.1', port }],
     domain: DOMAIN,
     self: 'h1',
     localSubnets: ['127.0.0.0/8'],

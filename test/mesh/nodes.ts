@@ -4,6 +4,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import { sha256 } from '../../agent/base/keys/node-crypto.ts';
 import { type CallStream, createMesh, type Mesh, type MeshOptions } from '../../agent/drivers/mesh/mesh.ts';
 import type { Admitter } from '../../agent/drivers/mesh/welcome.ts';
+import { freePorts } from '../../cli/demo/ports.ts';
 import type { LinkTarget } from '../../protocol/base/effect.ts';
 import type { Certificate } from '../../protocol/rows/trust/certificate.ts';
 import { keyId } from '../../protocol/rows/trust/crypto.ts';
@@ -63,12 +64,14 @@ export async function startNode(root: Root, options: NodeOptions = {}): Promise<
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('utf8');
   const record = { up: [], down: [], frames: [], floods: [], calls: [], log: [] } satisfies Partial<TestNode>;
   const seen: Pick<TestNode, keyof typeof record> = record;
+  // A node may start again on its port, so no other test may get that meanwhile.
+  const port = options.port ?? (await freePorts(1))[0]!;
   const mesh = createMesh({
     identity: { host, signing: party.keys },
     mesh: root.mesh,
     chain: options.chain ?? party.chain,
     crypto,
-    listen: { address: '127.0.0.1', port: options.port ?? 0 },
+    listen: { address: '127.0.0.1', port },
     ...(options.admitter && { admitter: options.admitter }),
     ...(options.standing && { standing: options.standing }),
     ...(options.idleMs !== undefined && { idleMs: options.idleMs }),
