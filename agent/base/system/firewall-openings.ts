@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { METRICS_PORT } from '../../../protocol/base/contract/names.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
 import { ECHO_PORTS, PORT_MARKS, TUNNEL, TUNNEL_PORT, WIREGUARD } from './link-names.ts';
-import { run, type Tool } from './tools.ts';
+import { run, TimedOut, type Tool } from './tools.ts';
 
 export interface Opening {
   table: 'filter' | 'raw';
@@ -158,7 +158,9 @@ async function bringTable(
   const own = wanted.filter((opening) => opening.table === table);
   // Rules are inserted by number, and another program may have changed the chain meanwhile. So check once more after a change.
   for (let round = 0; round < 2; round++) {
-    const listed = await iptables('-S').catch(() => null);
+    const listed = await iptables('-S').catch((error) =>
+      error instanceof TimedOut ? Promise.reject(error) : null,
+    );
     if (listed === null) return false;
     const changes = changesFor(listed.split('\n'), mark, own);
     for (const change of changes) await iptables(...change.split(' '));

@@ -5,6 +5,8 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
+import { bringOpenings, MARK } from '../../../agent/base/system/firewall-openings.ts';
+import { TimedOut } from '../../../agent/base/system/tools.ts';
 import { ensureLinkLocal } from '../../../agent/drivers/dns/link-local.ts';
 import { openFlatNetwork } from '../../../agent/drivers/network/open.ts';
 import { readSettings } from '../../../agent/startup/settings.ts';
@@ -83,4 +85,10 @@ it('containers stop waiting, from whichever call on the tools hang', async () =>
   const faults = await faultsFromEachCall(Infinity);
   expect(faults[0]).not.toEqual([]);
   for (const fault of faults.flat()) expect(fault).toContain('within 40 s');
+});
+
+it('a firewall that does not answer is not taken for one that needs no openings', async () => {
+  slow.from = 0;
+  slow.ms = Infinity;
+  await expect(bringOpenings(MARK, [])).rejects.toThrow(TimedOut);
 });
