@@ -95,6 +95,8 @@ export async function visit(page: Page, url: string): Promise<void> {
     await page.goto(url);
   } catch (error) {
     if (!String(error).includes('ERR_NETWORK_CHANGED')) throw error;
+    // Chromium shows its error page only afterwards, which would interrupt the next try.
+    await page.waitForURL(/^chrome-error:/);
     await visit(page, url);
   }
 }
