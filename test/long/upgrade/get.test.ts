@@ -171,6 +171,8 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('a release, a laptop, a 
       stderr: expect.stringMatching(/\(1 of \d+ layers\)/),
     });
     expect(ok(await typed('shoal exec shop_web ls /'))).toContain(`commit-${jobs}`);
+    // A deploy does not wait for the old container to stop.
+    await expect.poll(() => running(bed, 'shop_web')).toHaveLength(1);
     // Neither an admin's build of the same image nor the stored file replaces the container.
     const containers = async () => (await running(bed, 'shop_web')).map(({ id }) => id);
     const before = await containers();
@@ -187,6 +189,6 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('a release, a laptop, a 
     expect(result).toMatchObject({ code: 0, stderr: expect.stringContaining('warning: ssh cannot connect') });
     expect(result.stdout + result.stderr).not.toContain('PRIVATE KEY');
     expect(ok(await typed('shoal exec shop_web ls /'))).toContain(`commit-${jobs}`);
-    expect(await running(bed, 'shop_web')).toMatchObject([{ host: 2 }]);
+    await expect.poll(() => running(bed, 'shop_web')).toMatchObject([{ host: 2 }]);
   });
 });
