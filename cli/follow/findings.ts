@@ -1,7 +1,6 @@
 /** Prints the findings of the agent and those of the client. */
 import type { Finding, FindingKind, FindingLevel } from '../../protocol/base/contract/findings.ts';
 import type { DeployResult } from '../../protocol/base/contract/results.ts';
-import { isLostMountNote } from '../../protocol/base/words/older.ts';
 import { oneLine } from '../base/output/output.ts';
 import type { Context } from '../connection/context.ts';
 
@@ -30,7 +29,7 @@ export type Noted = Partial<Pick<DeployResult, 'service' | 'notes' | 'infoNotes'
 
 const untypedOf = ({ service, notes = [], infoNotes = [] }: Noted): Told[] =>
   notes.map((text) => {
-    const level = infoNotes.includes(text) ? 'info' : isLostMountNote(text) ? 'ask' : 'note';
+    const level = infoNotes.includes(text) ? 'info' : 'note';
     return { kind: 'untyped', subject: { name: service }, level, text };
   });
 

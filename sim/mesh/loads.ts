@@ -33,7 +33,7 @@ function report(host: Host, loads: Loads): void {
   const bytes = Object.fromEntries(running(host.engine).map((one) => [one.id, loads.bytesOf(one)]));
   enter(process, () => {
     loop.post({ kind: 'load', cpuMille: 0, ...loop.delays(), ...loads.ofHost(host), memoryMille });
-    if (!host.isOlder) loop.post({ kind: 'used', bytes });
+    loop.post({ kind: 'used', bytes });
   });
 }
 

@@ -26,7 +26,7 @@ const APPS = ['nginx', 'python', 'postgres'] as const;
 export const ON_XFS = [1, 2, 3];
 
 export interface Setting {
-  /** the agents begin as those of release 0.5 */
+  /** the agents begin as those of release 0.6 */
   isOlder: boolean;
   /** The hosts behind a home router. Absent: the mesh has no sites. */
   home?: number[] | undefined;
@@ -41,7 +41,7 @@ export interface World extends Pick<Setting, 'home'> {
   history: History;
   /** where the run keeps its files */
   folder: string;
-  /** names of the hosts whose agents are still those of release 0.5 */
+  /** names of the hosts whose agents are still those of release 0.6 */
   older: Set<string>;
   /** the facts of the last look */
   facts: Record<string, string>;

@@ -107,11 +107,11 @@ describe('a deploy of named services', () => {
   });
 
   it.each(['compose up -d web', 'compose up -d --remove-orphans', 'compose up -d --force-recreate'])(
-    '`%s` is refused by an agent of 0.4 before anything is built',
+    '`%s` is refused by an agent of 0.5 before anything is built',
     async (line) => {
       addMailFiles();
-      agent.answers['GET /ping'] = () => ({ host: 'alpha', mesh: 'm', version: '0.4.0' });
-      expect(await run(line)).toMatchObject({ code: 1, err: expect.stringContaining('only to 0.5') });
+      agent.answers['GET /ping'] = () => ({ host: 'alpha', mesh: 'm', version: '0.5.0' });
+      expect(await run(line)).toMatchObject({ code: 1, err: expect.stringContaining('only to 0.6') });
       expect([docker(), sent()]).toEqual(['', undefined]);
     },
   );
@@ -191,9 +191,7 @@ describe('compose up', () => {
   }, 20_000);
 });
 
-it('`up -V` asks for new containers with empty volumes, but not an agent of 0.5', async () => {
-  expect((await run('compose up -dV db')).code).toBe(1);
-  agent.answers['GET /ping'] = () => ({ host: 'alpha', mesh: 'm', version: '0.6.0' });
+it('`up -V` asks for new containers with empty volumes', async () => {
   await run('compose up -dV --menu=false db');
   expect(sent()).toMatchObject({ renew: true, renewAnonymous: true });
 });
@@ -270,8 +268,7 @@ it('`compose run` passes input from a file, and none from /dev/null', async () =
   }
 });
 
-it('an agent of 0.5 gets the labels that the client adds', async () => {
-  agent.answers['GET /ping'] = () => ({ host: 'alpha', mesh: 'm', version: '0.5.0' });
+it('the agent gets the labels that the client adds', async () => {
   agent.answers['POST /deploy/local-files'] = () => ({ notes: [] });
   const web = { image: 'web', expose: [80, 81], volumes: ['/srv/a:/a:ro'] };
   const db = { image: 'db', volumes: ['/srv/a:/a', './key:/key'] };
@@ -283,5 +280,4 @@ it('an agent of 0.5 gets the labels that the client adds', async () => {
         .match(/shoal\.(listens|reads-folders)/g)
         ?.sort(),
     ).toEqual(['shoal.listens', 'shoal.reads-folders']);
-  expect(sent('/stacks/shop/config')).toBeDefined();
 });

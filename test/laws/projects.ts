@@ -15,6 +15,7 @@ import type { Deploy } from '../../protocol/base/input.ts';
 import { planDeploy } from '../../protocol/control/commands/dry-run.ts';
 import { type Mesh, type MeshOptions, runFor } from '../../sim/mesh/mesh.ts';
 import { imagesOf } from '../unit/mesh/releases.ts';
+import { eraseKeptDefaults } from '../unit/mesh/too-old.ts';
 import { usersMesh } from '../unit/mesh/users.ts';
 
 export const SEEDS = Array.from({ length: Number(process.env['SHOAL_TEST_SEEDS'] ?? 2) }, (_, at) => at + 1);
@@ -99,11 +100,13 @@ interface Outcome {
   overlaps: boolean;
 }
 
+/** A host that is too old stores its services as 0.5 did. */
 export function openProject(names: Names, options: Partial<MeshOptions> = {}) {
   const cwd = mkdtempSync(join(tmpdir(), 'shoal-law-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   const { mesh, state, tell, tried } = usersMesh(1, options);
-  const { engine } = mesh.hosts[0]!;
+  const host = mesh.hosts[0]!;
+  const { engine } = host;
   function load(family: 'shoal' | 'compose', shape: Shape, release: number) {
     writeProject(cwd, names, shape, release);
     const { mountsFolders } = defaultsOf(family, 'deploy');
@@ -111,7 +114,9 @@ export function openProject(names: Names, options: Partial<MeshOptions> = {}) {
   }
   function commandOf(family: 'shoal' | 'compose', shape: Shape, release: number): Deploy {
     const loaded = load(family, shape, release);
-    const { files = [], ...body } = bodyOf(loaded, defaultsOf(family, 'deploy'), false);
+    const defaults = defaultsOf(family, 'deploy');
+    const chosen = host.isTooOld ? { ...defaults, letsFinish: false } : defaults;
+    const { files = [], ...body } = bodyOf(loaded, chosen);
     return { command: 'deploy', ...body, files: files.map(contentOf) };
   }
   function deploy(family: 'shoal' | 'compose', shape: Shape, release: number, user?: User) {
@@ -119,6 +124,7 @@ export function openProject(names: Names, options: Partial<MeshOptions> = {}) {
     const plans = planDeploy(state(), { ...command, user }) as DeployPlan[];
     const before = engine.started.length;
     expect(tell(command, user)).toBe('');
+    if (host.isTooOld) eraseKeptDefaults(host);
     const most = mostAtOnce(mesh, ROLES, 30_000);
     const outcomes = plans.map(({ service, result, findings = [] }, at) => {
       const starts = engine.started.slice(before).filter(({ name }) => name.startsWith(`${service}.`)).length;

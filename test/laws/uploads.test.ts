@@ -132,12 +132,12 @@ it("an upload waits for its user's last one, which is refused as soon as it anno
 });
 
 it("a deployer may name exactly its stack's uploads, and the builds that the stack has had", () => {
-  const { tell, tried, state } = usersMesh(1);
+  const { tell, tried } = usersMesh(1);
   expect(tell(built('shop-web:a', idOf('a')))).toBe('');
   const own = nameOf('shop', 'b');
   const uploads = [own, nameOf('bank', 'b'), nameOf('Shop', 'b'), `shoal.invalid/bank/web@${idOf('b')}`];
   for (const image of ['postgres:17', 'shop-web:a', ...uploads]) {
-    expect(refuseUpload(state(), CI, image) === null).toBe(image === own);
+    expect(refuseUpload(CI, image) === null).toBe(image === own);
     expect(tried(built(image)) === '', image).toBe(!uploads.includes(image));
     expect(tried(built(image, idOf('a'))) === '', image).toBe(image === 'shop-web:a');
     expect(tried(built(image, idOf('b'))) === '', image).toBe(image === own);
@@ -149,10 +149,8 @@ it("a deployer may name exactly its stack's uploads, and the builds that the sta
   );
 });
 
-it('a build that a deployer only plans gets a name of its stack, once all hosts have 0.6', () => {
-  const { tell, tried, held, state } = usersMesh(1);
+it('a build that a deployer only plans gets a name of its stack', () => {
+  const { tell, held } = usersMesh(1);
   expect(tell(built('postgres:17', 'none'), CI)).toBe('');
   expect(uploadOf(held('shop_web')!.spec.TaskTemplate.ContainerSpec.Image)?.stack).toBe('shop');
-  Object.assign(state(), { facts: { ...state().facts, level: 10 } });
-  expect(tried(built(nameOf('shop', 'b'), idOf('b')))).toContain('0.6');
 });

@@ -1,4 +1,4 @@
-/** The notes of an agent of 0.5 get levels, and equal notes of several services are joined. */
+/** Plain notes get levels, and equal notes of several services are joined. */
 import { expect, it } from 'vitest';
 import { findingsOf, tellFindings } from '../../cli/follow/findings.ts';
 
@@ -12,9 +12,7 @@ it('equal notes are said once, with all their services', () => {
   expect(told).toEqual(['note: a_web, a_db: it waits', 'note: no service']);
 });
 
-it('the note of 0.5 on a lost mount is a question', () => {
-  const lost =
-    'a_web no longer mounts a_data at /data, so it finds none of those files there. They are not deleted';
-  const findings = findingsOf([{ notes: [lost, 'one', 'two'], infoNotes: ['two'] }]);
-  expect(findings.map(({ level }) => level)).toEqual(['ask', 'note', 'info']);
+it('an answer without findings still tells information from notes', () => {
+  const findings = findingsOf([{ notes: ['one', 'two'], infoNotes: ['two'] }]);
+  expect(findings.map(({ level }) => level)).toEqual(['note', 'info']);
 });

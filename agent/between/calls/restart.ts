@@ -1,4 +1,4 @@
-/** The call `restart`: another host restarts a task. A host of 0.5 ignores `keep`, and replaces the container. */
+/** The call `restart`: another host restarts a task. */
 import { flag, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { type Core, commandAt } from '../../loop/core.ts';
 import { order } from './order.ts';

@@ -27,8 +27,6 @@ interface BuildChoice {
   mode: BuildMode;
   /** change nothing, and say what `mode` would build */
   isDry: boolean;
-  /** false beside hosts of 0.5, which take an unknown label for root access */
-  storesSources: boolean;
 }
 
 const usersOf = (services: readonly ServiceSpec[], image: string): ServiceSpec[] =>
@@ -232,7 +230,7 @@ export const buildImages = async (
     else if (!held && wanted.isNamed) continue;
     else if (!held) throw unbuilt(image, 'was never built: omit --no-build');
     const id = held?.id ?? 'none';
-    const checksum = choice.storesSources ? checksumFor(id, provided, kept ? [kept] : deployed) : undefined;
+    const checksum = checksumFor(id, provided, kept ? [kept] : deployed);
     services = withImage(services, image, held?.exact ?? image, id, checksum);
   }
   return services;

@@ -35,10 +35,10 @@ export function isBuildOf(image: string, { exact, id }: Shipped): boolean {
   return familiarImage(withoutDigest(exact)) === (upload ? uploadName(image, upload) : exactName(image, id));
 }
 
-/** An agent of 0.5 refuses a deployer's question. */
 export const isDeployer = (context: Context, stack: string, image: string): Promise<boolean> =>
   context.call('GET /images/:image', { params: { image }, query: { stack } }).then(
     ({ data }) => data.needsUploadName === true,
+    // Only a user with limited rights can be refused this question.
     (error) => error instanceof CommandError && error.code === 'NOT_ALLOWED',
   );
 

@@ -48,7 +48,7 @@ export async function apply(deploy: Deploy, body: DeployBody) {
   const anonymous = options.detach ? null : await listAnonymous(context);
   const stackFile = body.named || options.isEdited ? undefined : loaded.merged(body.services);
   const whole = { ...body, stackFile: stackFile ?? undefined };
-  const isTogether = stackFile && !deploy.isOldAgent && JSON.stringify(whole).length <= MAX_CHARACTERS;
+  const isTogether = stackFile && JSON.stringify(whole).length <= MAX_CHARACTERS;
   const envelope = await context.call('POST /deploy', {
     body: isTogether ? whole : body,
     query: monitorQuery(options),

@@ -1,6 +1,6 @@
 /**
  * Looks for `external` networks that do not exist, since a mistyped name would simply be created. The client does this, so that it
- * covers every route that takes a compose file, and agents of 0.5.
+ * covers every route that takes a compose file.
  */
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { nearest } from '../../../protocol/base/text/nearest.ts';

@@ -27,10 +27,8 @@ function withBuilds(file: LocalFile, { builds, services }: Deploy['loaded']): Lo
 }
 
 /** Throws CommandError if a task would get an empty folder in place of files. */
-export async function checkLocalFiles({ context, loaded, body, isOldAgent }: Deploy): Promise<Told[]> {
-  const local = loaded.binds
-    .flatMap(withContent)
-    .map((file) => (isOldAgent ? file : withBuilds(file, loaded)));
+export async function checkLocalFiles({ context, loaded, body }: Deploy): Promise<Told[]> {
+  const local = loaded.binds.flatMap(withContent).map((file) => withBuilds(file, loaded));
   if (local.length === 0) return [];
   const { expiresMs: _expires, liveFolders: _live, project: _project, ...rest } = body;
   const { data } = await context.call('POST /deploy/local-files', { body: { ...rest, local } });

@@ -4,10 +4,10 @@ import { CommandError } from '../../base/failure.ts';
 import { versionText } from '../../base/process/own-version.ts';
 import type { Context } from '../../connection/context.ts';
 
-/** Refuses an agent that is too old for a deploy, and tells whether it is one of 0.5. */
-export async function checkAgent(context: Context): Promise<{ isOldAgent: boolean }> {
+/** Refuses an agent that is too old for a deploy. */
+export async function checkAgent(context: Context): Promise<void> {
   const { data: agent } = await context.call('GET /ping', {});
-  if (!isOlder(agent.version, PREVIOUS_RELEASE)) return { isOldAgent: isOlder(agent.version, '0.6') };
+  if (!isOlder(agent.version, PREVIOUS_RELEASE)) return;
   const message =
     `the agent of ${agent.host} runs ${versionText(agent)}, and this program deploys only to ${PREVIOUS_RELEASE} or later: ` +
     `upgrade it with \`shoal host upgrade ${shellWord(agent.host)}\`, or use another host with -H`;

@@ -24,12 +24,7 @@ async function agentsPlan(deploy: Deploy): Promise<DeployPlan[]> {
   const { asIfBuilt } = await import('../build/images.ts');
   const unnamed = loaded.builds.filter(({ isNamed }) => !isNamed);
   try {
-    // An agent of 0.5 ignores `quick`, but with `missing` it looks up only new tags.
-    const body = {
-      ...deploy.body,
-      services: asIfBuilt(deploy.body.services, unnamed),
-      pull: 'missing' as const,
-    };
+    const body = { ...deploy.body, services: asIfBuilt(deploy.body.services, unnamed) };
     return (await context.call('POST /deploy/plan', { body, query: { quick: true } })).data;
   } catch (error) {
     if (!(error instanceof CommandError) || error.code === 'TIMED_OUT') throw error;
@@ -62,7 +57,7 @@ export async function plan(deploy: Deploy): Promise<Told[]> {
     deploy.isVerbose,
   );
   // Without a question or a build in between, the deploy's own guards come just as early.
-  const savesBuild = loaded.builds.length > 0 && !deploy.isOldAgent;
+  const savesBuild = loaded.builds.length > 0;
   const needsPlan = (asks || savesBuild) && !options.dryRun && !options.replaceCompose;
   const ofAgent = needsPlan ? findingsOf(await agentsPlan(deploy)) : [];
   return [...own, ...ofAgent].filter(isQuestion);

@@ -3,8 +3,6 @@
 import type { Routes } from '../../../protocol/base/contract/api.ts';
 import type { PullChoice } from '../../../protocol/base/contract/spec.ts';
 import { FINISHES_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { LEVEL_OF_0_6 } from '../../../protocol/base/formats/releases.ts';
-import { agentTooOld } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
 import type { Told } from '../../follow/findings.ts';
@@ -60,8 +58,6 @@ export interface Deploy {
   body: DeployBody;
   /** findings about this machine */
   findings: Told[];
-  /** the agent is of 0.5, and refuses keys that it does not know */
-  isOldAgent: boolean;
   isVerbose: boolean;
 }
 
@@ -73,11 +69,11 @@ function finishingServices({ services, withoutDeploy }: Loaded): Loaded['service
   });
 }
 
-export function bodyOf(loaded: Loaded, options: DeployOptions, isOldAgent: boolean): DeployBody {
+export function bodyOf(loaded: Loaded, options: DeployOptions): DeployBody {
   const { stack, services, files, named, binds, sharedVolumes } = loaded;
   const { prune, pull, expires } = options;
   const body: DeployBody = { stack, services, pull };
-  if (options.letsFinish && !isOldAgent) body.services = finishingServices(loaded);
+  if (options.letsFinish) body.services = finishingServices(loaded);
   if (files.length > 0) body.files = files;
   if (prune) body.prune = true;
   // The route of --replace-compose does not take the other keys.
@@ -86,53 +82,47 @@ export function bodyOf(loaded: Loaded, options: DeployOptions, isOldAgent: boole
   if (named.length > 0 || (prune && options.sparesProfiles)) body.alsoInFile = loaded.alsoInFile;
   if (sharedVolumes.length > 0) body.sharedVolumes = sharedVolumes;
   if (options.renew) body.renew = true;
-  if (options.renewAnonymous && isOldAgent) throw agentTooOld();
   if (options.renewAnonymous) body.renewAnonymous = true;
   if (options.rerun && (named.length > 0 || binds.length > 0)) body.rerun = true;
   if (expires) body.expiresMs = expires === 'never' ? null : expires;
-  if (!isOldAgent) body.project = loaded.project;
+  body.project = loaded.project;
   const local = binds.filter((one) => one.isOfProject || one.written.startsWith('~'));
   if (local.length > 0) body.checkout = Object.fromEntries(local.map((one) => [one.path, one.written]));
   return body;
 }
 
 /** Only a command that stands in for Compose mounts paths, since scripts that call `shoal deploy` may delete their checkout. */
-async function originsOf(context: Context, loaded: Loaded, options: DeployOptions, isOldAgent: boolean) {
+async function originsOf(context: Context, loaded: Loaded, options: DeployOptions) {
   const mounts = options.mountsFolders || options.replaceCompose;
-  const folders = loaded.files.flatMap(({ kind, name, folder }) => (folder ? `${kind} ${name}` : []));
   const origins: Pick<DeployBody, 'liveFolders' | 'copiedPaths'> = {};
-  for (const { folder, isLive, needsCopy } of await pathsOnHost(context, loaded.projectPaths)) {
-    // An agent of 0.5 mounts only folders, and cannot report an outdated copy.
-    const isMounted = isOldAgent ? (mounts || isLive) && folders.includes(folder.key) : mounts && !needsCopy;
-    if (isMounted) origins.liveFolders = [...(origins.liveFolders ?? []), folder];
-    else if (!isOldAgent) origins.copiedPaths = [...(origins.copiedPaths ?? []), folder];
+  for (const { folder, needsCopy } of await pathsOnHost(context, loaded.projectPaths)) {
+    if (mounts && !needsCopy) origins.liveFolders = [...(origins.liveFolders ?? []), folder];
+    else origins.copiedPaths = [...(origins.copiedPaths ?? []), folder];
   }
   return origins;
 }
 
 export async function load(context: Context, given: Loaded, options: DeployOptions): Promise<Deploy> {
-  const { isOldAgent } = await checkAgent(context);
+  await checkAgent(context);
   const loaded = await withHeldBinds(context, given);
-  const origins = await originsOf(context, loaded, options, isOldAgent);
-  const asked = bodyOf(loaded, options, isOldAgent);
+  const origins = await originsOf(context, loaded, options);
+  const asked = bodyOf(loaded, options);
   const { services, findings } = withClientProxies(context, loaded.stack, asked.services);
   const body = { ...asked, ...origins, services };
   const isVerbose = Boolean(options.verbose || options.dryRun || context.json);
-  return { context, loaded, options, body, findings, isOldAgent, isVerbose };
+  return { context, loaded, options, body, findings, isVerbose };
 }
 
 /** Builds and sends the images, and returns the request with them. A dry run only looks for those that exist. */
 export async function build({ context, loaded: { builds }, options, body }: Deploy): Promise<DeployBody> {
   if (builds.length === 0) return body;
   const { buildImages } = await import('../build/images.ts');
-  const { data: agent } = await context.call('GET /ping', {});
   const usual = options.buildsChanged ? 'changed' : 'missing';
   const mode = options.build === undefined ? usual : options.build ? 'always' : 'never';
   const services = await buildImages(context, body.services, builds, {
     stack: body.stack,
     mode,
     isDry: options.dryRun ?? false,
-    storesSources: (agent.meshLevel ?? 0) >= LEVEL_OF_0_6,
   });
   return { ...body, services };
 }

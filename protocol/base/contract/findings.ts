@@ -30,7 +30,6 @@ export type GuardKind =
   | 'data-apart'
   | 'domains'
   | 'drills'
-  | 'early-rule'
   | 'encryption'
   | 'expiry-settings'
   | 'folders'

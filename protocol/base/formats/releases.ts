@@ -1,9 +1,7 @@
 /** Tells by their version numbers which releases work in one mesh (rule K6). */
 
-export const RELEASE = '0.6';
-export const PREVIOUS_RELEASE = '0.5';
-/** The level of `SINCE_0_6`, for the gates of the command line. */
-export const LEVEL_OF_0_6 = 11;
+export const RELEASE = '0.7';
+export const PREVIOUS_RELEASE = '0.6';
 
 /** Releases before this one work with all earlier releases. */
 const FIRST_STRICT_RELEASE = '0.5';

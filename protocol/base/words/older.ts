@@ -6,10 +6,6 @@ import type { FailureKind } from '../contract/errors.ts';
 import type { ChangeKind, DeployResult, Difference, ListedChange } from '../contract/results.ts';
 import type { Failed, Failure, Reason } from '../reasons/reason.ts';
 
-/** Recognizes the note of an agent of 0.5 on a mount that a deploy takes away. */
-export const isLostMountNote = (note: string): boolean =>
-  note.endsWith('so it finds none of those files there. They are not deleted');
-
 /** Texts of a claim, as release 0.1 has stored them. */
 export interface Lines {
   /** why the task waits, failed or was released */

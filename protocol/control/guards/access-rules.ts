@@ -17,7 +17,6 @@ import { ACCESS_LABEL, DOMAINS_LABEL, ONE_OFF_LABEL, OPTIONS_LABEL } from '../..
 import { type Route, routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { nearest } from '../../base/text/nearest.ts';
-import { refuseUntilUpgraded, SINCE_0_6 } from '../../membership/verdict/level.ts';
 import { misfitOf, policyOf } from '../../network/domains/access/fit.ts';
 import { domainAccessRulesOf, hasDomainRule, servedRoutes } from '../../network/domains/access/names.ts';
 import { accessRuleFault, findRule } from '../../network/domains/access/rules.ts';
@@ -29,15 +28,6 @@ export const accessRules: Guard = (state, change) => [
   ...faultsOfServices(state, change),
   ...openingFaults(state, change),
 ];
-
-/** Hosts of 0.5 cannot read `only`, and answer 503 for all paths of the service. */
-export const earlyRules: Guard = (state, { services }) =>
-  services
-    .filter(({ spec }) => accessRuleOf(spec)?.only)
-    .flatMap(({ spec: { Name: service } }) => {
-      const fault = refuseUntilUpgraded(state, SINCE_0_6, `service ${service}: 'only' in an access rule`);
-      return fault ? { ...fault, service } : [];
-    });
 
 /** The opened paths that are not refused here get a note. */
 const openingFaults: Guard = (state, change) =>

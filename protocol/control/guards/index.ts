@@ -4,7 +4,7 @@ import type { Failure } from '../../base/contract/errors.ts';
 import type { GuardKind } from '../../base/contract/findings.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';
-import { accessRules, earlyRules } from './access-rules.ts';
+import { accessRules } from './access-rules.ts';
 import { agentChecks } from './agent-checks.ts';
 import { autoUpdates } from './auto-updates.ts';
 import { backups } from './backups.ts';
@@ -50,7 +50,7 @@ type Line = [Guard, GuardKind, ...OneForEach<typeof ORIGINS>];
  * The guards run in this order, and the first refusal is the answer. Choose REFUSE unless there is a reason against it:
  *
  * - A restore brings back services that have run, one after the other, so what they need may still be missing. It warns only of
- *   what it takes from another service, of a missing site, and of a rule that some hosts cannot read.
+ *   what it takes from another service, and of a missing site.
  * - A rollback is wanted in an emergency. It is refused only if it could not run, would harm another service, or would expose data.
  *   It has a note of its own for another volume.
  * - `wayBack` only warns, because the update that it concerns may be the very repair.
@@ -90,7 +90,6 @@ export const GUARDS: readonly Line[] = [
   [domains,           'domains',          REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
   [wayBack,           'way-back',         WARN,   WARN,   WARN,   WARN,   WARN,   WARN,   WARN,    WARN,   WARN,     WARN],
   [accessRules,       'access-rules',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
-  [earlyRules,        'early-rule',       REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   SKIP],
   [bypass,            'bypass',           REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [encryptedNetworks, 'encryption',       REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [lostFiles,         'lost-files',       SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   REFUSE,  SKIP,   SKIP,     SKIP],

@@ -3,7 +3,6 @@
 import { isAwaitedJob } from '../../auction/placement/former-runs.ts';
 import { ONCE_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
-import { meshLevel, SINCE_0_6 } from '../../membership/verdict/level.ts';
 import { awaitsCompletion } from '../../model/services/parts.ts';
 import type { Service } from '../../model/services/read.ts';
 import { scheduleOf } from '../../model/services/schedule.ts';
@@ -12,7 +11,6 @@ import { type Change, type Step, specsAfterChange, untouchedBy } from '../guards
 
 /** True if the default of 0.5 decides instead (rule C68). A deploy may not have stored that yet. */
 function keepsOlderRuns(state: State, held: Service | undefined): boolean {
-  if (meshLevel(state) < SINCE_0_6.level) return true;
   if (!held) return false;
   return held.kept ? held.kept.runs !== undefined : isAwaitedJob(state, held) && hasBindMount(held.spec);
 }

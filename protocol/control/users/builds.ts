@@ -8,20 +8,18 @@ import { isAmongUploads, uploadName, uploadOf } from '../../base/formats/upload-
 import type { Deploy } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { meshLevel, refuseUntilUpgraded, SINCE_0_6 } from '../../membership/verdict/level.ts';
 import { keptVersions } from '../../model/services/history.ts';
 import { specsAfter } from '../../model/volumes/search.ts';
 import { membersOf } from '../../views/queries/stacks.ts';
 import { refusal, refuseStack, specsOf, whyBarred } from './host-access.ts';
 
-/** A host of 0.5 would give an upload's name to any image with the id that the name claims. */
-export function refuseUpload(state: State, user: User, image: string): Failure | null {
+export function refuseUpload(user: User, image: string): Failure | null {
   const upload = uploadOf(image);
   if (!upload) {
     const advice = 'deploy with shoal 0.6 or later, or push the image to a registry';
     return refusal(user, 'send an image under this name', advice);
   }
-  return refuseStack(user, upload.stack) ?? refuseUntilUpgraded(state, SINCE_0_6, "a deployer's `build`");
+  return refuseStack(user, upload.stack);
 }
 
 const buildIn = ({ ContainerSpec }: TaskTemplate) => ({
@@ -43,10 +41,9 @@ export function foreignBuild(state: State, user: User, stack: string, spec: Serv
   const { image, id } = build;
   if (id === null && !isAmongUploads(image)) return null;
   const isOwnUpload = sameValue(uploadOf(image), { stack, id });
-  if (isOwnUpload && meshLevel(state) >= SINCE_0_6.level) return null;
+  if (isOwnUpload) return null;
   if (knownBuilds(state, user, stack).some((known) => sameValue(known, build))) return null;
-  const what = isOwnUpload ? '`build` until every host has shoal 0.6' : `the build ${image}`;
-  return { what, value: build };
+  return { what: `the build ${image}`, value: build };
 }
 
 const NO_ID = `sha256:${'0'.repeat(64)}`;

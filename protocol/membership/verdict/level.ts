@@ -2,14 +2,14 @@
 
 import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';
-import { LEVEL_OF_0_6, PREVIOUS_RELEASE } from '../../base/formats/releases.ts';
+import { PREVIOUS_RELEASE } from '../../base/formats/releases.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { hostBody, hostState, hostWord, presentHosts, sortedNames } from './view.ts';
 
 /** The level that this host writes into its record. No gate compares with it, since the next release would close that gate again. */
-export const LEVEL = 11;
+export const LEVEL = 12;
 
 /** The release that has brought a feature. */
 interface Since {
@@ -17,7 +17,7 @@ interface Since {
   level: number;
 }
 
-export const SINCE_0_6: Since = { release: '0.6', level: LEVEL_OF_0_6 };
+export const SINCE_0_7: Since = { release: '0.7', level: 12 };
 
 /** A line names at most this many hosts. */
 const MAX_NAMED = 8;

@@ -3,12 +3,10 @@
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
-import { levelOf, SINCE_0_6 } from '../../membership/verdict/level.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';
-import { presentHosts, ringMembers, sortedNames } from '../../membership/verdict/view.ts';
-import { isOperator } from '../../model/objects/readers.ts';
+import { ringMembers, sortedNames } from '../../membership/verdict/view.ts';
 import { type Order, readDocument } from './documents.ts';
-import { hearsNoOrderer, orderOf } from './orders.ts';
+import { orderOf } from './orders.ts';
 
 /** After this time the CA is asked anyway, since a late host may not be in DNS. */
 const MAX_WAIT_MINUTES = 10;
@@ -34,11 +32,6 @@ export function openChallenge(state: State, name: string): Order['challenge'] {
   const order = orderOf(state, name);
   return order?.url ? order.challenge : undefined;
 }
-
-/** True if this host cannot know the tokens: it is cut off, or a host of 0.5 may order, which stores none. */
-export const answersAllTokens = (state: State): boolean =>
-  hearsNoOrderer(state) ||
-  presentHosts(state).some((host) => levelOf(state, host) < SINCE_0_6.level && isOperator(state, host));
 
 export const hasSite = (proxy: ProxyReport, name: string): boolean =>
   proxy.sites.some((site) => site.name === name);

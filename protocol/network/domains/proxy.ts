@@ -11,9 +11,9 @@ import { backendKey, backendOf, localBackends } from '../overlay/backends.ts';
 import { grantedPrivatePaths, withDroppedPaths } from './access/dropped.ts';
 import { consoleGuard, guardsOf, servesConsole } from './access/guards.ts';
 import { serviceRuleAt, withDomainAccessRules } from './access/sites.ts';
-import { answersAllTokens, isBase64Url, openChallenge } from './challenges.ts';
+import { isBase64Url, openChallenge } from './challenges.ts';
 import { type Certificate, certificateOf, isImageSet, readDocument, settingsOf } from './documents.ts';
-import { isOrdered } from './orders.ts';
+import { hearsNoOrderer, isOrdered } from './orders.ts';
 import { type Domain, domainsOf, optionsOf, routeFor, routesOfName, type ServiceRoute } from './routes.ts';
 import { rangesOf } from './trusted.ts';
 import { admitsEverybody } from './visits.ts';
@@ -95,7 +95,7 @@ function challengesOf(state: State, domains: readonly Domain[]) {
   return {
     thumbprint: isBase64Url(thumbprint) ? thumbprint : null,
     tokens: tokens.filter(isBase64Url),
-    answersAllTokens: answersAllTokens(state),
+    answersAllTokens: hearsNoOrderer(state),
   };
 }
 

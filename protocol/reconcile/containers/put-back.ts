@@ -15,7 +15,6 @@ import { desiredSlots } from '../../auction/placement/slots.ts';
 import type { Failure } from '../../base/reasons/reason.ts';
 import { claimId } from '../../base/slot.ts';
 import { log, type State } from '../../base/state.ts';
-import { meshLevel, SINCE_0_6 } from '../../membership/verdict/level.ts';
 import { specOf } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
@@ -75,7 +74,6 @@ function formerWithoutData(
   reason: Failure,
 ): Generation | undefined {
   if (returnsTo === undefined || !canReturnTo(state, service, returnsTo)) return undefined;
-  if (meshLevel(state) < SINCE_0_6.level) return undefined;
   const runsOnce = runsToEnd(state, service) || service.spec.TaskTemplate.RestartPolicy?.Condition === 'none';
   const isTolerated = !isPausedBy(service, 1, desiredSlots(state, service).length);
   const endsOften = entriesOf(state.table, 'claim', slot).some(({ body }) => body.lastExit?.cleanEnds);

@@ -6,7 +6,6 @@ import type { EngineOp } from '../../base/engine.ts';
 import type { HostId } from '../../base/identity.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { levelOf, SINCE_0_6 } from '../../membership/verdict/level.ts';
 import { hostState } from '../../membership/verdict/view.ts';
 import { blockOf, isFlat } from '../../model/leases.ts';
 import { isServedWithout } from './gates/make-way.ts';
@@ -31,8 +30,7 @@ export function withdrawalOf(state: State, { name, claim }: Stop): Withdrawal | 
   if (block === undefined || !isFlat(state, self, address)) return null;
   // With no other task the service is down anyway, and its next task may be waiting for this one to end.
   if (!isServedWithout(state, slotService(claim), [name])) return null;
-  const canAnswer = (host: HostId): boolean =>
-    hostState(state, host) === 'alive' && levelOf(state, host) >= SINCE_0_6.level;
+  const canAnswer = (host: HostId): boolean => hostState(state, host) === 'alive';
   return { address, block, hosts: [self, ...[...gossip.peers.keys()].filter(canAnswer)] };
 }
 

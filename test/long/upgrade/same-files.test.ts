@@ -7,10 +7,11 @@ import { type Bed, BUSYBOX_IMAGE, ok, prepareImages, raiseBed, until, WEB_IMAGE 
 import { containersOf, happeningsOf, running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { api, deploy, freeName, HEAL_MS, mesh, untilAllAlive } from '../../hosts/scenario.ts';
-import { prepareRelease, shoalOf, startReleasedAgent } from './released.ts';
+import { prepareRelease, shoalOf, treeOf } from './released.ts';
 
-const ready = await prepareRelease();
-if (!ready.ok) console.warn(`left out: the same files after an upgrade from 0.5, because ${ready.why}`);
+const previous = await prepareRelease();
+const ready = previous.ok ? await prepareRelease('0.5.0') : previous;
+if (!ready.ok) console.warn(`left out: the same files after an upgrade, because ${ready.why}`);
 
 const COMPOSE = `
 services:
@@ -132,9 +133,13 @@ async function expectData(): Promise<void> {
 }
 
 const RUNS_OF_0_5 = { deployed: ['migrate'], composed: ['migrate', 'prepare', 'reset_db'] };
+const RUNS_SINCE_0_6 = { ...RUNS_OF_0_5, deployed: ['migrate', 'prepare'] };
 
-describe.skipIf(!ready.ok)('a project that 0.5 has deployed', () => {
-  const launch = { extraFlags: REBALANCING };
+describe.skipIf(!ready.ok).each(['0.5.0', '0.6.0'] as const)('a project that %s has deployed', (release) => {
+  const hasOldDefaults = release === '0.5.0';
+  const ofToday = { extraFlags: REBALANCING };
+  const ofPrevious = { ...ofToday, tree: treeOf() };
+  const ofRelease = { ...ofToday, tree: treeOf(release) };
   let before: string[];
 
   async function expectNoStart(action: () => Promise<void>): Promise<void> {
@@ -144,14 +149,14 @@ describe.skipIf(!ready.ok)('a project that 0.5 has deployed', () => {
     expect(await runningNow()).toEqual(before);
   }
 
-  async function upgrade(index: number): Promise<void> {
+  async function upgrade(index: number, launch = ofToday): Promise<void> {
     await bed.stopAgent(index);
     await bed.startAgent(index, launch);
     await untilAllAlive(bed);
   }
 
   async function expectSameDeploy(program: string): Promise<void> {
-    expect(await deployBoth(program)).toEqual(RUNS_OF_0_5);
+    expect(await deployBoth(program)).toEqual(hasOldDefaults ? RUNS_OF_0_5 : RUNS_SINCE_0_6);
     expect(await runningNow()).toEqual(before);
     await expectData();
   }
@@ -159,24 +164,29 @@ describe.skipIf(!ready.ok)('a project that 0.5 has deployed', () => {
   beforeAll(async () => {
     bed = await raiseBed({ name: freeName('same-files'), hosts: 2 });
     await prepareImages(bed);
-    await Promise.all(bed.hosts().map(({ index }) => startReleasedAgent(bed, index, launch)));
+    await Promise.all(bed.hosts().map(({ index }) => bed.startAgent(index, ofRelease)));
     await tell(bed.host(1), 'init');
     await label('h1', 'web');
     // 0.5 mounts a read-only folder only in a mesh of one host, and always copies a file.
-    await Promise.all(STACKS.map((stack) => create(shoalOf(), stack)));
+    await Promise.all(STACKS.map((stack) => create(shoalOf(release), stack)));
     await tell(bed.host(2), 'join', await tell(bed.host(1), 'invite'));
     // 0.5 moves replicas to a new host for ten minutes, or until the agent restarts.
     await bed.stopAgent(1);
-    await startReleasedAgent(bed, 1, launch);
+    await bed.startAgent(1, ofRelease);
     await untilAllAlive(bed);
-    await label('h2', 'web');
+    // Later releases would move a replica to h2.
+    if (hasOldDefaults) await label('h2', 'web');
     await until('h2 runs its workers', HEAL_MS, async () => (await runningNow()).length === 10);
     before = await runningNow();
   });
 
   afterAll(() => bed?.down());
 
-  it('repeats some of its jobs when 0.5 deploys it again', () => expectSameDeploy(shoalOf()));
+  it('repeats some of its jobs when that release deploys it again', () => expectSameDeploy(shoalOf(release)));
+
+  it.runIf(hasOldDefaults)('keeps its containers when both hosts get the previous release', async () => {
+    for (const index of [1, 2]) await expectNoStart(() => upgrade(index, ofPrevious));
+  });
 
   it('keeps its containers and repeats only those jobs when one host is upgraded', async () => {
     await expectNoStart(() => upgrade(1));
@@ -189,7 +199,7 @@ describe.skipIf(!ready.ok)('a project that 0.5 has deployed', () => {
     await expectSameDeploy('shoal');
   });
 
-  it('keeps its uneven replicas in place, while those of a new service are evened out', async () => {
+  it.runIf(hasOldDefaults)('keeps its uneven replicas, while a new service is evened out', async () => {
     await expectNoStart(async () => {
       await label('h1', 'witness');
       await deploy(bed, 1, 'witness', WITNESS);
@@ -202,7 +212,8 @@ describe.skipIf(!ready.ok)('a project that 0.5 has deployed', () => {
     expect(uneven?.subjects.toSorted()).toEqual(['composed_web', 'deployed_web']);
   });
 
-  it.each(STACKS)('still restarts %s_app, which has no `restart`, after exit code 0', async (stack) => {
+  const restarting: readonly Stack[] = hasOldDefaults ? STACKS : ['deployed'];
+  it.each(restarting)('still restarts %s_app, which has no `restart`, after exit code 0', async (stack) => {
     const since = Date.now();
     const [app] = await running(bed, `${stack}_app`);
     ok(await bed.docker(app!.host, 'exec', '--detach', app!.id, 'sh', '-c', 'echo > /end'));
@@ -221,7 +232,7 @@ describe.skipIf(!ready.ok)('the same project in an empty mesh', () => {
     const before = await runningNow();
     const runs = await deployBoth('shoal');
     await expectData();
-    expect(runs).toEqual({ deployed: ['migrate', 'prepare'], composed: RUNS_OF_0_5.composed });
+    expect(runs).toEqual(RUNS_SINCE_0_6);
     expect(await runningNow()).toEqual(before);
   });
 });

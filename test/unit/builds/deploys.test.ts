@@ -6,7 +6,6 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { BUILT_ID_LABEL, SOURCES_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { SINCE_0_6 } from '../../../protocol/membership/verdict/level.ts';
 import { type FakeAgent, service, startFakeAgent } from '../../cli/fake-agent.ts';
 import { shoal } from '../../cli/run.ts';
 import { type Builder, playBuilds, stories } from '../../laws/builds.ts';
@@ -20,7 +19,6 @@ vi.mock('node:child_process', async (original) => ({
 let docker: FakeDocker;
 let agent: FakeAgent;
 let root: string;
-let meshLevel: number;
 let stored: { spec: ServiceSpec; updatedAt: string } | undefined;
 
 function write(files: Record<string, string>): void {
@@ -30,14 +28,17 @@ function write(files: Record<string, string>): void {
   }
 }
 
+function eraseChecksum(): void {
+  delete stored!.spec.Labels![SOURCES_LABEL];
+}
+
 beforeEach(async () => {
   docker = new FakeDocker();
   root = mkdtempSync(join(tmpdir(), 'shoal-builds-'));
-  meshLevel = SINCE_0_6.level;
   stored = undefined;
   agent = await startFakeAgent();
   agent.answers = {
-    'GET /ping': () => ({ host: 'alpha', mesh: 'm', version: '0.6.0', meshLevel }),
+    'GET /ping': () => ({ host: 'alpha', mesh: 'm', version: '0.6.0' }),
     'GET /images/:image': () => ({ isHere: true }),
     'GET /services': () => (stored ? [service()] : []),
     'GET /services/:service': () => ({ ...stored, tasks: [{ state: 'running' }] }),
@@ -116,12 +117,10 @@ it('`compose up`, --no-build and a dry run build no changed sources, and the nex
   expect(running().code).toBe('two');
 });
 
-it('stores no checksum beside hosts of 0.5, and replaces no container for the first one', async () => {
-  meshLevel = SINCE_0_6.level - 1;
+it('replaces no container for the first checksum of a service that 0.5 has stored', async () => {
   await run('deploy');
   const before = running();
-  expect(stored?.spec.Labels?.[SOURCES_LABEL]).toBeUndefined();
-  meshLevel = SINCE_0_6.level;
+  eraseChecksum();
   for (const _ of [1, 2]) expect(await run('deploy')).toMatchObject(TOLD);
   expect(docker.builds).toHaveLength(1);
   await run('deploy --build');
@@ -144,13 +143,13 @@ it('deploys a new build of the same sources, and not an old build of others', as
   expect(running().container).not.toBe(before.container);
 });
 
-it.each([SINCE_0_6.level - 1, SINCE_0_6.level])(
-  'an old image of Compose does not undo the release of another machine, at level %i',
-  async (level) => {
-    meshLevel = level;
+it.each([false, true])(
+  'an old image of Compose does not undo the release of another machine (with a checksum: %s)',
+  async (hasChecksum) => {
     docker.build(['--tag', 'old', '--label', 'com.docker.compose.service=web', join(root, 'web')]);
     write({ 'web/code': 'two' });
     await run('deploy');
+    if (!hasChecksum) eraseChecksum();
     docker.tags.set('shop-web:latest', docker.tags.get('old')!);
     expect((await run('deploy')).code).toBe(0);
     expect(running().code).toBe('two');

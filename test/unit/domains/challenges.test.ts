@@ -137,14 +137,6 @@ it('orders wait side by side, name the late host, and go on after ten minutes', 
   expect(isDone()).toBe(true);
 });
 
-it.each([
-  [{}, false],
-  [{ older: ['h2'] }, true],
-  [{ older: ['h2'], workers: ['h2'] }, false],
-])('proxies answer all tokens while a host of 0.5 can order: %j', (options, expected) => {
-  expect(proxyPlan(stateOf(hostOf(readyMesh(2, options), 1)))?.answersAllTokens).toBe(expected);
-});
-
 it('a proxy that is cut off answers all tokens, since the other hosts renew without it', () => {
   const mesh = readyMesh(3);
   split(mesh, mesh.hosts.slice(0, 2), mesh.hosts.slice(2));

@@ -1,6 +1,7 @@
 /** Stands in for agents that are too old for the mesh (rule K6). */
 
-import { beginCommand } from '../../../protocol/model/services/write.ts';
+import { KEPT_GROUP } from '../../../protocol/model/services/kept-defaults.ts';
+import { beginCommand, writeGroup } from '../../../protocol/model/services/write.ts';
 import { removalOf } from '../../../protocol/rows/records/node.ts';
 import { writeAt } from '../../../protocol/rows/records/write.ts';
 import type { Host } from '../../../sim/machine/host.ts';
@@ -23,4 +24,11 @@ export function removeWithoutRevocation(by: Host, removed: Host): void {
     ...removalOf(state.table, removed.id),
     value: removed.name,
   });
+}
+
+/** Leaves all services as releases before 0.6 have stored them: without a word on their defaults (rule C68). */
+export function eraseKeptDefaults(by: Host): void {
+  const state = stateOf(by);
+  beginCommand(state);
+  for (const { id } of state.services.values()) writeGroup(state, id, KEPT_GROUP, undefined);
 }

@@ -78,7 +78,7 @@ async function fitOf(member: Parts, { services, platform }: z.infer<typeof fitBo
 /** Returns null for an admin's own name, whose archive goes to Docker as it is. Refuses what a deployer may not send (rule A12). */
 function uploadsFor(request: Request<Parts>, image: string): Uploads | null {
   const user = limited(request.caller.user);
-  if (user) orFail(read(request, (state) => refuseUpload(state, user, image)));
+  if (user) orFail(refuseUpload(user, image));
   else if (!uploadOf(image)) return null;
   const fault = imageFault(image);
   if (fault) throw new ApiError('BAD_REQUEST', fault);

@@ -3,7 +3,6 @@
 import { isAwaitedJob, runsToEnd } from '../../../auction/placement/former-runs.ts';
 import { runningClaims } from '../../../auction/placement/slots.ts';
 import type { KeptDefaults } from '../../../base/contract/backup.ts';
-import type { Failure } from '../../../base/contract/errors.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { FINISHES_LABEL, ONCE_LABEL } from '../../../base/formats/labels.ts';
@@ -12,14 +11,12 @@ import { OF_RESETS } from '../../../base/formats/word-lists.ts';
 import type { Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
-import { meshLevel, refuseUntilUpgraded, SINCE_0_6 } from '../../../membership/verdict/level.ts';
 import { formerDefaults, KEPT_GROUP, keptTexts, stillKept } from '../../../model/services/kept-defaults.ts';
 import { saysAlways } from '../../../model/services/parts.ts';
 import { isJob, type Service, shortName } from '../../../model/services/read.ts';
 import { withLabels, writeGroup } from '../../../model/services/write.ts';
 import { foldersOf, hasBindMount } from '../../../model/volumes/folders.ts';
 import { holdsPartOfHost, isExclusive } from '../../../model/volumes/replacement.ts';
-import type { Step } from '../../guards/change.ts';
 import { addNotes } from '../../notes/findings.ts';
 import { wantedSpec } from '../../users/grants.ts';
 import { whyBarred } from '../../users/host-access.ts';
@@ -40,9 +37,6 @@ function isBarred(state: State, command: Deploy, held: Service | undefined): boo
   const user = limited(command.user);
   return Boolean(user && held && whyBarred(state, user, held));
 }
-
-/** A host of 0.5 knows none of today's defaults, and takes an unknown label for root access. */
-const isMixed = (state: State): boolean => meshLevel(state) < SINCE_0_6.level;
 
 function keptOf(state: State, { checkout = {} }: Deploy, held: Service, given: ServiceSpec): KeptDefaults {
   if (held.kept) return stillKept(held.kept, given);
@@ -91,15 +85,10 @@ export function withKeptRestart(
 ): ServiceSpec {
   const stored = held && wantedSpec(held).Labels?.[FINISHES_LABEL];
   if (stored === given.Labels?.[FINISHES_LABEL]) return given;
-  const isTooNew = isMixed(state) || (held && !command.exact && keptOf(state, command, held, given).restart);
+  const isTooNew = held && !command.exact && keptOf(state, command, held, given).restart;
   const isUnsaid = !command.exact && !command.edit && !saysAlways(given);
   const isKept = (stored === undefined ? isTooNew : isUnsaid) || isBarred(state, command, held);
   return isKept ? withLabels(given, { [FINISHES_LABEL]: stored }) : given;
-}
-
-export function refuseEarlyOnce(state: State, steps: readonly Step[]): Failure | null {
-  const step = steps.find(({ held, spec }) => spec.Labels?.[ONCE_LABEL] && !held?.spec.Labels?.[ONCE_LABEL]);
-  return step ? refuseUntilUpgraded(state, SINCE_0_6, `service ${step.spec.Name}: x-shoal.once`) : null;
 }
 
 function keptAfter(state: State, command: Deploy, held: Service | undefined, given: ServiceSpec) {
@@ -118,7 +107,7 @@ export function storeKept(
   given: ServiceSpec,
   result: DeployResult,
 ): void {
-  if (isMixed(state) || isBarred(state, command, held)) return;
+  if (isBarred(state, command, held)) return;
   const kept = keptAfter(state, command, held, given);
   const before = held?.kept;
   if (!kept || sameValue(kept, before)) return;

@@ -37,7 +37,7 @@ import { withAccessRule } from '../services/access-rules.ts';
 import { restoreSuccessions } from '../volumes/restore.ts';
 import { restoreRefused } from './auto-updates.ts';
 import { withDefaultPort } from './default-port.ts';
-import { refuseEarlyOnce, storeKept, withKeptRestart } from './defaults.ts';
+import { storeKept, withKeptRestart } from './defaults.ts';
 import { withFolders } from './folders.ts';
 import { recordHandovers } from './handovers.ts';
 import { settleJobFiles } from './job-files.ts';
@@ -70,7 +70,7 @@ export function deploy(
   const source = sourceOf(state, command);
   const services = readServices(state, command, source, prepared.ids);
   if (isFailure(services)) return services;
-  const refusal = refusePartial(state, command, services) ?? refuseEarlyOnce(state, services);
+  const refusal = refusePartial(state, command, services);
   if (refusal) return refusal;
   const kept = keptBy(state, command);
   const removed = prune ? othersIn(state, stack, services).filter((one) => !kept.includes(one)) : [];

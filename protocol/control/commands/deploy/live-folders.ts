@@ -9,7 +9,6 @@ import { limited } from '../../../base/formats/rights.ts';
 import type { Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
-import { meshLevel, SINCE_0_6 } from '../../../membership/verdict/level.ts';
 import { hostName } from '../../../membership/verdict/view.ts';
 import { usesOf } from '../../../model/files/uses.ts';
 import { livePathOf, mountingTasks, originsOf, shows } from '../../../model/objects/files/live-path.ts';
@@ -61,9 +60,6 @@ export function storeOrigins(state: State, command: Deploy, id: string, step: St
   const before = step.held ? originsOf(state.table, step.held) : [];
   const value = originsAfter(state, command, step);
   if (sameValue(before, value)) return;
-  // Hosts of 0.5 would report the row as a change of the service, so it waits unless a mount depends on it.
-  const isNeeded = before.length > 0 || value.some(({ isMounted }) => isMounted);
-  if (!isNeeded && meshLevel(state) < SINCE_0_6.level) return;
   const body = { writes: Number.MAX_SAFE_INTEGER, value };
   while (rowSizeFault(state.config.tunables, ORIGINS_GROUP, body)) value.pop();
   writeGroup(state, id, ORIGINS_GROUP, value);

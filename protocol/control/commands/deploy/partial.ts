@@ -8,7 +8,6 @@ import { DEPENDS_ON_LABEL } from '../../../base/formats/labels.ts';
 import { hasTemplate } from '../../../base/formats/templates.ts';
 import type { Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { refuseUntilUpgraded, SINCE_0_6 } from '../../../membership/verdict/level.ts';
 import { backupSettingsOf } from '../../../model/services/backups.ts';
 import { isAtStop, isGlobal, type Service } from '../../../model/services/read.ts';
 import { writeSharing } from '../../../model/volumes/home.ts';
@@ -40,8 +39,6 @@ export function shareAsInFile(
 
 export function refusePartial(state: State, command: Deploy, steps: readonly Step[]): Failure | null {
   const { stack, alsoInFile, named } = command;
-  const tooOld = command.renewAnonymous && refuseUntilUpgraded(state, SINCE_0_6, '--renew-anon-volumes');
-  if (tooOld) return tooOld;
   if (alsoInFile === undefined && named === undefined) return null;
   if (stack === null) return failure('BAD_REQUEST', 'only a stack can be deployed in part: specify its name');
   const kept = keptBy(state, command);

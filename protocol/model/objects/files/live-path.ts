@@ -5,7 +5,6 @@ import type { LivePath } from '../../../base/engine.ts';
 import { ONE_OFF_LABEL } from '../../../base/formats/labels.ts';
 import { slotService } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
-import { meshLevel, SINCE_0_6 } from '../../../membership/verdict/level.ts';
 import type { Table } from '../../../rows/records/table.ts';
 import { usesOf } from '../../files/uses.ts';
 import { cloneOf } from '../../services/options/clone.ts';
@@ -34,11 +33,10 @@ function mountedOrigins({ table, services }: State, service: Service): Origin[] 
 export const livePathOf = (state: State, service: Service, id: string): string | undefined =>
   mountedOrigins(state, service).find(({ version, host }) => version === id && host === state.self)?.path;
 
-/** Returns the host that placement prefers for its real paths. All hosts must agree on that, and those of 0.5 prefer none. */
+/** Returns the host that placement prefers for its real paths. */
 export function hostWithPaths(state: State, service: Service): string | undefined {
   const isUsed = ({ version }: Origin): boolean => usesOf(service.spec).some(({ id }) => id === version);
-  const origin = mountedOrigins(state, service).find(isUsed);
-  return origin && meshLevel(state) >= SINCE_0_6.level ? origin.host : undefined;
+  return mountedOrigins(state, service).find(isUsed)?.host;
 }
 
 /** Lists the running tasks of a service on this host, each with the paths that it was to mount. */

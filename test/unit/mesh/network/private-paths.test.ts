@@ -12,7 +12,6 @@ import type { Command } from '../../../../protocol/base/input.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { copyOf } from '../../../../protocol/control/commands/copy-state.ts';
 import { carryOut } from '../../../../protocol/control/commands/execute.ts';
-import { hostBody } from '../../../../protocol/membership/verdict/view.ts';
 import { withLabels } from '../../../../protocol/model/services/write.ts';
 import { listAccess } from '../../../../protocol/network/domains/access/rules.ts';
 import { accessRulesOfRoute, protects } from '../../../../protocol/network/domains/access/sites.ts';
@@ -136,15 +135,6 @@ it('`only` does not pass for the rule of a whole name', () => {
   tell({ command: 'putObject', type: 'domain-rule', name: 'a.test', value: { rule: 'staff', except: [] } });
   expect(answer(shop('a.test', ONLY))).toContain('"still-private"');
   expect(answer(shop('a.test, b.test', ONLY))).toMatch(/"open-path".*b\.test/);
-});
-
-it('`only` is refused beside a host of 0.5', () => {
-  const { answer, state } = withStaff(2);
-  Object.assign(hostBody(state(), state(2).self)!, { level: 10 });
-  expect(answer(shop('a.test', ONLY))).toContain('NOT_ALLOWED');
-  expect(answer(shop('a.test', 'staff'))).not.toContain('NOT_ALLOWED');
-  const restore = deploying('shop', [site('shop_web', 'a.test', ONLY)], { exact: true });
-  expect(answer(restore)).toMatch(/"created".*"early-rule"/);
 });
 
 function isPrivateAt(state: State, name: string, path: string): boolean {
