@@ -1,6 +1,7 @@
 /** Starts the three agents, each a process with its own folder, socket and ports, and joins them to one mesh. */
 
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createClient } from '../connection/client/client.ts';
@@ -10,13 +11,21 @@ import { releasePort } from './silence.ts';
 import { until } from './wait.ts';
 
 export const ROOT = dirname(dirname(import.meta.dirname));
-const START_MS = 30_000;
+const LAUNCHER = join(ROOT, 'cli', 'shoal');
+const START_MS = 90_000;
 const VIEW_MS = 30_000;
 
 export type OnEnd = (host: Host, killedBy: NodeJS.Signals | null) => void;
 
 /** Starts the agents and waits until they answer. Calls `onEnd` for each one that ends. */
 export const startAgents = async (run: Run, signal: AbortSignal, onEnd: OnEnd): Promise<void> => {
+  // The first command in a checkout builds the bundle, which must not count towards the agents' deadline.
+  const build = spawn(LAUNCHER, ['--help'], {
+    env: agentEnvironment(),
+    stdio: ['ignore', 'ignore', 'inherit'],
+    signal,
+  });
+  await once(build, 'exit');
   const ports = await freePorts(2 * NAMES.length);
   run.hosts = NAMES.map((name, index) => ({
     name,
@@ -57,7 +66,7 @@ const startAgent = (run: Run, host: Host, onEnd: OnEnd): void => {
   };
   // `--dns none` frees the usual DNS addresses, which only one agent of a machine can have.
   const args = ['--dns', 'none', ...Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value])];
-  const child = spawn(join(ROOT, 'cli', 'shoal'), ['agent', ...args], {
+  const child = spawn(LAUNCHER, ['agent', ...args], {
     env: agentEnvironment(),
     // Start the agent in its own session, so that Ctrl-C does not reach it. Otherwise its end would look like a crash.
     detached: true,

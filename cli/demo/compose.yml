@@ -23,6 +23,8 @@ services:
   counter:
     <<: *server
     command: [node, server.mjs, count]
+    # `npm start` picks a free port, so that the counter keeps its address when it restarts.
+    ports: [{name: http, target: 8080, published: "${SHOAL_DEMO_PORT:-0}", mode: host}]
     volumes: ["visits:/visits"]
     # Otherwise it would count shoal's own requests too.
     x-shoal: {watch_requests: false}

@@ -8,6 +8,7 @@ import { serveDemoConsole } from './console.ts';
 import { chooseEngine, type Engine } from './engine.ts';
 import { type Flags, HELP, readFlags } from './flags.mjs';
 import { ensureImage, IMAGE } from './image.ts';
+import { freePorts } from './ports.ts';
 import { clearRun } from './power.ts';
 import { COMPOSE, createRun, type Host, NAMES, type Run, staleRuns } from './run.ts';
 import { stay } from './stay.ts';
@@ -76,8 +77,10 @@ const play = async (
   });
   const { docker } = engine;
   if (docker) await step('image', async () => `${IMAGE} ${await ensureImage(docker)}`);
+  const [counterPort] = await freePorts(1);
+  const variables: Record<string, string> = { SHOAL_DEMO_PORT: String(counterPort) };
   // The process engine runs the server from the repository. In the image it lies where the compose file says.
-  const variables: Record<string, string> = docker ? {} : { SHOAL_DEMO_DIR: join(ROOT, 'cli', 'demo') };
+  if (!docker) variables.SHOAL_DEMO_DIR = join(ROOT, 'cli', 'demo');
   await step('deploy', () => shoalOn(run, ['deploy', '-f', COMPOSE], variables));
   if (flags.once) return tellStory(run, step, signal);
   const { url, close } = await serveDemoConsole(run, signal, tellEnd);

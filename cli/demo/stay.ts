@@ -18,15 +18,13 @@ export const stay = async (
   const [host] = run.hosts;
   if (!host) throw new Error('the demo has no running host');
   const url = await until('a task answers over HTTP', SERVE_MS, signal, () => firstUrl(host, SERVICE));
-  const counter = await until('the counter answers over HTTP', SERVE_MS, signal, () =>
-    firstUrl(host, COUNTER),
-  );
+  await until('the counter answers over HTTP', SERVE_MS, signal, () => firstUrl(host, COUNTER));
   const env = { ...process.env, SHOAL_SOCKET: host.socket };
   for (const command of ['hosts', 'ps']) {
     out.write(`\n$ shoal ${command}\n`);
     await shoal([command], { stdout: out, stderr: out, env, cwd: process.cwd() });
   }
-  out.write(`\n${playground(run, host, [url, counter], variables).join('\n')}\n`);
+  out.write(`\n${playground(run, host, url, variables).join('\n')}\n`);
   out.write(`\nOpen the console, and pull the plug of a host there:\n${link}\n\nCtrl-C removes all of it.\n`);
   await ended(signal);
 };
@@ -38,15 +36,11 @@ const firstUrl = async (host: Host, service: string): Promise<string | undefined
   return urlOf(endpoint);
 };
 
-const playground = (
-  run: Run,
-  host: Host,
-  [url, counter]: [string, string],
-  variables: Record<string, string>,
-): string[] => {
+const playground = (run: Run, host: Host, url: string, variables: Record<string, string>): string[] => {
   const given = Object.entries({ SHOAL_SOCKET: host.socket, ...variables }).map(
     ([name, value]) => `${name}=${value}`,
   );
+  const counter = `http://127.0.0.1:${variables.SHOAL_DEMO_PORT}/`;
   const dig = `dig @127.0.0.1 -p ${host.dnsPort} +short`;
   const last = run.hosts.at(-1);
   const rows: [label: string, text: string][] = [

@@ -1,8 +1,9 @@
 /** `npm start`: plays the story, or stays until Ctrl-C, and leaves nothing behind. */
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -68,6 +69,19 @@ const outputOf = (pid: string): string => {
 
 const folders = (): string[] => readdirSync(temporary).filter((name) => name.startsWith('shoal-demo-'));
 
+/** Runs the restart that the demo suggests, between two visits of the address that it has printed. */
+async function expectCountAfterRestart(out: string): Promise<void> {
+  const [, url, restart] = /curl (\S+) .*survives npx shoal (.+)\)/.exec(out)!;
+  const env = { PATH: process.env.PATH, SHOAL_SOCKET: /SHOAL_SOCKET=(\S+)/.exec(out)![1] };
+  const visit = async (): Promise<number> => {
+    const response = await fetch(url!);
+    return Number(/visit (\d+)/.exec(await response.text())![1]);
+  };
+  const before = await visit();
+  await promisify(execFile)(join(ROOT, 'cli/shoal'), restart!.split(' '), { env });
+  expect(await visit()).toBe(before + 1);
+}
+
 describe.skipIf(process.platform !== 'linux')('npm start -- --once', () => {
   it('plays the story with the process engine and leaves nothing behind', { timeout: STORY_MS }, async () => {
     const demo = startDemo('--once', '--engine', 'process:');
@@ -118,6 +132,7 @@ describe.skipIf(process.platform !== 'linux')('npm start', () => {
       expect(demo.out()).toContain(what);
     const url = /curl (http:\S+)/.exec(demo.out())?.[1] ?? '';
     expect(await (await fetch(url)).text()).toMatch(/^web\.[123] on (ant|bee|cat)\n$/);
+    await expectCountAfterRestart(demo.out());
     process.kill(Number(/kill -9 (\d+)/.exec(demo.out())?.[1]), 'SIGKILL');
     await demo.says("cat's agent has exited: SIGKILL; ");
     demo.signal('SIGINT');
