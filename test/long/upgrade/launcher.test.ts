@@ -125,11 +125,15 @@ describe('a checkout', () => {
     expect(existsSync(first), 'an agent may still run from the first bundle').toBe(true);
   });
 
-  it('runs its sources if no bundle can be made', async () => {
+  it('runs its sources if no bundle can be made, and says so', async () => {
     linkModules();
     writeFileSync(join(root, '.build'), 'no folder');
     plant('agent/main.ts', printing('source'));
     expect(await agent()).toEqual(['source', join(root, 'agent/main.ts')]);
+    const { stderr } = await exec(shoal, ['agent']);
+    expect(stderr).toMatch(/^shoal: cannot build the bundle in .*checkout\.ts`\n$/);
+    rmSync(join(root, '.build'));
+    expect(await exec(shoal, ['agent'])).toMatchObject({ stderr: '' });
   });
 });
 
