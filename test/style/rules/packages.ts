@@ -3,11 +3,12 @@ import type { Tree } from '../tree.ts';
 
 const RUNTIME = 'cli/install/runtime/package.json';
 const MANIFESTS = ['package.json', RUNTIME, 'site/package.json'];
+const LOCK = /(?:^|\/)(?:package-lock|npm-shrinkwrap)\.json$/;
 const GROUPS = ['dependencies', 'devDependencies', 'optionalDependencies', 'peerDependencies'];
 const EXACT = /^(?:npm:(?:@[\w.-]+\/)?[\w.-]+@)?\d+\.\d+\.\d+(?:-[\w.]+)?$/;
 
 export const packages: Rule = {
-  name: 'dependencies are pinned and the lock names no source',
+  name: 'dependencies are pinned and no lock file has a download address',
   check: (tree) => {
     const pins = MANIFESTS.flatMap((path) =>
       GROUPS.flatMap((group) => Object.entries(objectAt(manifest(tree, path), group))).map(
@@ -16,14 +17,15 @@ export const packages: Rule = {
     );
     const loose = pins.filter(({ version }) => typeof version !== 'string' || !EXACT.test(version));
     const shipped = Object.keys(objectAt(manifest(tree, 'package.json'), 'dependencies'));
+    const locks = new Set(['package-lock.json', ...[...tree.keys()].filter((path) => LOCK.test(path))]);
+    if (tree.has('site/package.json')) locks.add('site/package-lock.json');
     return {
       faults: [
         ...loose.map(
           ({ path, name, version }) => `${path}: ${name} is "${version}": pin one version exactly`,
         ),
         ...shipped.map((name) => `package.json: ${name} belongs to ${RUNTIME}: npm would install it twice`),
-        ...lockFaults(tree, 'package-lock.json'),
-        ...(tree.has('site/package.json') ? lockFaults(tree, 'site/package-lock.json') : []),
+        ...[...locks].flatMap((lock) => lockFaults(tree, lock)),
       ],
       seen: pins.length,
     };
@@ -41,15 +43,15 @@ export const packages: Rule = {
       files: { 'package.json': JSON.stringify({ dependencies: { yaml: '2.9.1' } }) },
       fault: /package\.json: yaml belongs to cli/,
     },
-    {
-      what: 'a source in the lock file',
+    ...['package-lock.json', 'examples/a/package-lock.json'].map((lock) => ({
+      what: `a download address in ${lock}`,
       files: {
-        'package-lock.json': JSON.stringify({
+        [lock]: JSON.stringify({
           packages: { 'node_modules/yaml': { resolved: 'https://example.com/yaml.tgz' } },
         }),
       },
       fault: /package-lock\.json: node_modules\/yaml names its source/,
-    },
+    })),
     { what: 'no lock file', files: { 'package-lock.json': '' }, fault: /package-lock\.json: is missing/ },
   ],
 };
