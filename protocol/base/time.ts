@@ -1,3 +1,5 @@
+/** Units of time, and the hybrid logical clock that orders writes. */
+
 /** Milliseconds. In every input `now` is monotonic, from an arbitrary start, and `wall` is Unix time. */
 export type Millis = number;
 

@@ -1,5 +1,5 @@
 /**
- * Collects the tombstones of removed services (rule W2). Each host writes down which services and hosts it
+ * Garbage collection of the tombstones of removed services (rule W2). Each host writes down which services and hosts it
  * knows. Once all hosts are alive and know the same services, one of them lists the services that still
  * exist. Services that are not on the list need no tombstone any more. Rule W2 also proves that no existing
  * service can be lost.

@@ -1,4 +1,4 @@
-/** Asks for, grants and counts the leases of `failover: fenced` (rule F8). */
+/** Asks for, grants and counts the quorum leases of `failover: fenced` (rule F8). */
 import type { HostId } from '../../base/identity.ts';
 import type { Granted, Message } from '../../base/message.ts';
 import { emit, type State } from '../../base/state.ts';

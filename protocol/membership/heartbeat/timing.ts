@@ -1,4 +1,4 @@
-/** Times of the heartbeat machine, and how it learns after what silence to report each link. */
+/** The adaptive failure detector, which learns after what silence to report each link, and the times of the heartbeat machine. */
 import type { Tunables } from '../../base/config.ts';
 import type { Millis } from '../../base/time.ts';
 

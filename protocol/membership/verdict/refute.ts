@@ -1,6 +1,4 @@
-/**
- * Refutes accusations against this host: it takes a higher incarnation, which voids all older accusations (rule V15).
- */
+/** Refutes accusations against this host as SWIM does: a higher incarnation number voids all older ones (rule V15). */
 import type { HostId } from '../../base/identity.ts';
 import { notice } from '../../base/notices.ts';
 import type { State } from '../../base/state.ts';

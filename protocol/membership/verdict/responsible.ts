@@ -1,4 +1,4 @@
-/** Chooses the host that is responsible for a key, without any message (rule K5). */
+/** Chooses the host that is responsible for a key by rendezvous hashing, without any message (rule K5). */
 
 import type { HostId } from '../../base/identity.ts';
 import { hash32 } from '../../base/random.ts';

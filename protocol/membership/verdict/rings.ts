@@ -1,6 +1,6 @@
 /**
- * Chooses the observers of each host by K hash rings: in every ring, the host's predecessor
- * observes it (after Rapid, ATC 2018).
+ * Rapid's K-ring monitoring topology (ATC 2018) chooses the observers of each host: in each of K hash rings,
+ * the host's predecessor observes it.
  */
 import type { HostId } from '../../base/identity.ts';
 import { hashAfter } from '../../base/random.ts';

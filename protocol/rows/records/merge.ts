@@ -1,6 +1,6 @@
 /**
- * Merges rows. Of two rows with one key the later one stays, and each kind has a rule by which other rows void its
- * rows. So order and repetition do not matter (rule R15).
+ * Merges rows as a CRDT, a map of last-writer-wins registers. Of two rows with one key the later one stays, and each kind
+ * has a rule by which other rows void its rows. So order and repetition do not matter (rule R15).
  */
 import type { HostId } from '../../base/identity.ts';
 import { decode } from '../../base/wire/codec.ts';
