@@ -56,13 +56,15 @@ test.skipIf(without).each([
       event: 'started',
       container: { ports: [name === 'all.1' ? { address: '127.0.0.1' } : {}] },
     });
-    const { Config, HostConfig } = await bed.daemon.docker.getContainer(name).inspect();
+    const { Config, HostConfig, NetworkSettings } = await bed.daemon.docker.getContainer(name).inspect();
+    // Docker 29 reports the hardware address only with the container's network.
+    const MacAddress = Object.values(NetworkSettings.Networks)[0]?.MacAddress;
     const signal = AbortSignal.timeout(60_000);
     for await (const { line } of engine.logs(name, { follow: true, signal })) {
       expect(line).toBe('one');
       break;
     }
     for (const [key, [, wanted]] of made)
-      if (!DROPPED.test(key)) expect({ ...Config, HostConfig }).toMatchObject(wanted);
+      if (!DROPPED.test(key)) expect({ ...Config, MacAddress, HostConfig }).toMatchObject(wanted);
   },
 );
