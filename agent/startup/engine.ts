@@ -7,6 +7,7 @@ import { subnetFollower } from '../drivers/dns/local.ts';
 import type { Dns } from '../drivers/dns/server.ts';
 import { type Connection, connectDocker } from '../drivers/engine/docker/connection.ts';
 import { type Engine, localDocker, openEngine } from '../drivers/engine/engine.ts';
+import { queuedUntilStart } from '../drivers/engine/queued.ts';
 import { loginsFrom, placesOf } from '../drivers/files/from-core.ts';
 import { withFiles } from '../drivers/files/with-files.ts';
 import type { Network } from '../drivers/network/network.ts';
@@ -50,7 +51,7 @@ export function openEngineAndImages(
     noteArrival(inbox, volume),
   );
   closers.push(() => engine.close());
-  return { engine, images };
+  return { engine: queuedUntilStart(engine), images };
 }
 
 function openOwnEngine({ settings, identity, inbox, log }: Parts, images: Images): Engine {

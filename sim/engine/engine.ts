@@ -22,7 +22,7 @@ export function perform(engine: EngineModel, op: EngineOp): void {
   const name = op.op === 'start' ? op.container.name : op.op === 'stop' ? op.name : '';
   if (op.op === 'stop' && engine.containers.get(name)?.seen.state === 'running') engine.stopped.add(name);
   if (engine.foreign.has(name)) engine.touched.push(`${op.op} ${name}`);
-  if (!driver) return;
+  if (!driver || engine.trouble.ignores?.(op)) return;
   switch (op.op) {
     case 'pull':
       return pull(engine, driver, op.image);

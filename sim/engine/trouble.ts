@@ -1,4 +1,5 @@
 /** Faults of a simulated container engine. */
+import type { EngineOp } from '../../protocol/base/engine.ts';
 
 /** The answer that is lost: to `create`, to `start`, or to `start` and every later call about the container. */
 export type LostAnswer = 'create' | 'start' | 'start and all after it';
@@ -20,6 +21,8 @@ export interface Trouble {
   nameTaken: number;
   /** the engine sends no events; an inventory follows when this ends */
   losesEvents: boolean;
+  /** picks operations that are neither done nor answered */
+  ignores?: (op: EngineOp) => boolean;
   registryDown: boolean;
   /** how many times longer pulls take */
   pullFactor: number;

@@ -14,16 +14,21 @@ export function withMesh(
   fetch: (image: string, count: Count) => Promise<void>,
 ): Engine {
   let report: (event: EngineEvent) => void = () => undefined;
+  const underWay = new Set<string>();
   const hasImage = async (image: string): Promise<boolean> =>
     (await engine.hasImage(image)) || images.nameAgain(image);
 
   async function bring(image: string): Promise<void> {
+    // The core repeats a pull that takes long.
+    if (underWay.has(image)) return;
+    underWay.add(image);
     try {
       if (!(await hasImage(image))) await images.track(image, (count) => fetch(image, count));
       engine.perform({ op: 'pull', image, policy: 'never' });
     } catch (error) {
       report({ event: 'pullFailed', image, reason: oneLineOf(error) });
     }
+    underWay.delete(image);
   }
 
   return {

@@ -3,7 +3,7 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { EngineOp } from '../../base/engine.ts';
 import { PULL_POLICY_LABEL } from '../../base/formats/labels.ts';
-import { emit, type State } from '../../base/state.ts';
+import { askEngine, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { isBuilt } from '../../model/services/options/built.ts';
 import { containerOptions } from '../../model/services/options/index.ts';
@@ -21,7 +21,7 @@ export function fetchImage(state: State, { spec }: Service): void {
   const image = spec.TaskTemplate.ContainerSpec.Image;
   if (state.local.fetching.has(image) || isSeen(state, image)) return;
   state.local.fetching.add(image);
-  emit(state, { kind: 'engine', op: pullOf(spec) });
+  askEngine(state, image, pullOf(spec));
 }
 
 export function pullOf(spec: ServiceSpec): Extract<EngineOp, { op: 'pull' }> {
@@ -47,7 +47,7 @@ export function noteFetched(state: State, image: string, error: string | null): 
   if (error !== null && kept.refusal === undefined) {
     kept.refusal = error;
     fetching.add(image);
-    emit(state, { kind: 'engine', op: { op: 'pull', image, policy: 'mesh' } });
+    askEngine(state, image, { op: 'pull', image, policy: 'mesh' });
   } else {
     kept.error = error && (kept.refusal ?? error);
     delete kept.refusal;

@@ -4,7 +4,7 @@
  * (rule C30).
  */
 import type { EngineEvent, Requirement } from '../../base/engine.ts';
-import { emit, type State } from '../../base/state.ts';
+import { askEngine, type State } from '../../base/state.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
 import type { Service } from '../../model/services/read.ts';
 import { reportLook } from './image-reports.ts';
@@ -21,7 +21,7 @@ export function meetsRequirements(state: State, { requirements }: Service): bool
 function look(state: State, requirements: Requirement[]): void {
   if (requirements.length === 0) return;
   for (const requirement of requirements) state.local.requirements.asked.add(requirement);
-  emit(state, { kind: 'engine', op: { op: 'look', requirements } });
+  askEngine(state, requirements.join(), { op: 'look', requirements });
 }
 
 export function onLooked(

@@ -2,7 +2,14 @@
 
 import type { Work } from '../../auction/claims/work.ts';
 import { type Arrivals, createArrivals } from '../../auction/placement/newcomers.ts';
-import type { ClaimId, EngineInfo, ObservedContainer, PathLook, Requirement } from '../../base/engine.ts';
+import type {
+  ClaimId,
+  EngineInfo,
+  EngineOp,
+  ObservedContainer,
+  PathLook,
+  Requirement,
+} from '../../base/engine.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { DataDisk, DiskSpace } from '../../base/load.ts';
 import type { Failure } from '../../base/reasons/reason.ts';
@@ -132,6 +139,8 @@ export interface LocalState {
   /** an inventory has arrived since the engine came up: no other containers run */
   hasInventory: boolean;
   containers: Map<string, ObservedContainer>;
+  /** operations that the engine may not have answered yet */
+  questions: Map<string, { op: EngineOp; askedAt: Millis }>;
   /** images that the engine is pulling */
   fetching: Set<string>;
   /** images that were present, with the time when that was seen */
@@ -194,6 +203,7 @@ export const createLocal = (): LocalState => ({
   },
   hasInventory: false,
   containers: new Map(),
+  questions: new Map(),
   fetching: new Set(),
   images: new Map(),
   keptImages: new Map(),

@@ -6,7 +6,7 @@ import { release } from '../../auction/placement/auction.ts';
 import { dropMarks } from '../../auction/standby/final.ts';
 import type { ContainerPlan } from '../../base/engine.ts';
 import { invariant } from '../../base/invariants.ts';
-import { emit, type State } from '../../base/state.ts';
+import { askEngine, type State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
 import { leftNames } from '../../network/dns/left-names.ts';
 import { attachmentOf } from '../../network/overlay/address.ts';
@@ -60,5 +60,5 @@ function start(state: State, service: Service, work: Work, plan: ContainerPlan):
   const container = attach
     ? { ...plan, attach: { ...attach, leftNames: leftNames(state, service) }, dns: [...plan.dns, ...spare] }
     : plan;
-  emit(state, { kind: 'engine', op: { op: 'start', container } });
+  askEngine(state, plan.claim, { op: 'start', container });
 }

@@ -14,7 +14,7 @@ import { reasonToStop } from '../../auction/placement/stopping.ts';
 import { isFrozen } from '../../auction/standby/fence.ts';
 import type { ClaimId, ObservedContainer } from '../../base/engine.ts';
 import { claimId, slotService, splitClaimId } from '../../base/slot.ts';
-import { emit, type State } from '../../base/state.ts';
+import { askEngine, type State } from '../../base/state.ts';
 import { ownRun } from '../../model/schedules/runs.ts';
 import { isAtStop, reservationsOf } from '../../model/services/read.ts';
 import { isServiceRow } from '../../model/services/rows.ts';
@@ -54,12 +54,11 @@ export function sweepContainers(state: State): void {
     const { claim, graceMs } = ending;
     const container = state.local.containers.get(name);
     ending.asked = true;
-    ending.keep = container?.state === 'running' && mayKeep(state, container);
+    const keep = container?.state === 'running' && mayKeep(state, container);
+    ending.keep = keep;
     const kill = container !== undefined && isFrozen(state, container);
-    emit(state, {
-      kind: 'engine',
-      op: { op: 'stop', name, claim, graceMs, ...(ending.keep && { keep: true }), ...(kill && { kill }) },
-    });
+    const flags = { ...(keep && { keep }), ...(kill && { kill }) };
+    askEngine(state, name, { op: 'stop', name, claim, graceMs, ...flags });
   }
 }
 
@@ -80,10 +79,8 @@ export function removeEnded(state: State): void {
     state.local.ending.set(name, { claim, stopAt: state.now, graceMs, asked: true });
     const kill = !isSpent && isFrozen(state, container);
     const keep = !isSpent && state.services.has(slotService(claim));
-    emit(state, {
-      kind: 'engine',
-      op: { op: 'stop', name, claim, graceMs, ...(keep && { keep }), ...(kill && { kill }) },
-    });
+    const flags = { ...(keep && { keep }), ...(kill && { kill }) };
+    askEngine(state, name, { op: 'stop', name, claim, graceMs, ...flags });
   }
 }
 
