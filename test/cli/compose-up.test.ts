@@ -48,6 +48,7 @@ beforeEach(async () => {
     'GET /services': () => [],
     'GET /tasks': () => [],
     'POST /deploy': () => [],
+    'POST /deploy/plan': () => [],
   });
   cwd = join(mkdtempSync(join(tmpdir(), 'shoal-up-')), 'shop');
   mkdirSync(cwd);
@@ -65,7 +66,7 @@ const run = (line: string, socket = agent.socket) =>
 const sent = (route = '/deploy') =>
   agent.asked.findLast(({ path }) => path === route)?.body as Routes['POST /deploy']['body'];
 const names = (route?: string): string[] => sent(route).services.map(({ Name }) => Name);
-const isStored = (): boolean => sent('/stacks/shop/config') !== undefined;
+const isStored = (): boolean => sent().stackFile !== undefined || sent('/stacks/shop/config') !== undefined;
 const docker = (): string =>
   existsSync(join(cwd, 'docker.log')) ? readFileSync(join(cwd, 'docker.log'), 'utf8') : '';
 
@@ -95,7 +96,7 @@ describe('a deploy of named services', () => {
     const part = sent().services;
     await run('compose up -d');
     expect(sent().services.slice(0, 2)).toEqual(part);
-    expect(Object.keys(sent())).toEqual(['stack', 'services', 'files']);
+    expect(Object.keys(sent())).toEqual(['stack', 'services', 'files', 'project']);
     expect(isStored()).toBe(true);
   });
 
@@ -276,7 +277,7 @@ it('the agent gets the labels that the client adds', async () => {
   expect(await run('deploy')).toMatchObject({ code: 0 });
   for (const route of ['/deploy/local-files', '/deploy'])
     expect(
-      JSON.stringify(sent(route))
+      JSON.stringify(sent(route).services)
         .match(/shoal\.(listens|reads-folders)/g)
         ?.sort(),
     ).toEqual(['shoal.listens', 'shoal.reads-folders']);

@@ -179,7 +179,7 @@ describe('the wait after a deploy', () => {
     const { code, out } = await deploy('--detach');
     expect(code).toBe(0);
     expect(out).not.toContain('tasks are running');
-    expect(agent.asked.map(({ path }) => path)).toEqual(['/ping', '/deploy', '/stacks/shop/config']);
+    expect(agent.asked.map(({ path }) => path)).toEqual(['/ping', '/deploy']);
   });
 
   it('shows its progress on a terminal, in a table that is redrawn', async () => {

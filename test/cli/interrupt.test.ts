@@ -8,10 +8,12 @@ import { type Answers, SILENCE, startFakeAgent } from './fake-agent.ts';
 import { LAUNCHER } from './hosts.ts';
 
 const FILE = 'services: { web: { image: busybox } }';
+/** A file of this size is stored by a request of its own. */
+const LARGE_FILE = `services: { web: { image: busybox, command: [${'long '.repeat(120_000)}] } }`;
 const DEPLOYED = [{ service: 'shop_web', id: 's1', result: 'created', changed: [] }];
 
 /** Runs a command, and presses Ctrl-C once it has sent the request `at`. */
-async function interrupt(line: string, at: keyof Answers, answers: Answers = {}) {
+async function interrupt(line: string, at: keyof Answers, answers: Answers = {}, file = FILE) {
   const agent = await startFakeAgent(answers);
   onTestFinished(agent.close);
   const child = spawn(LAUNCHER, ['--socket', agent.socket, ...line.split(' ')]);
@@ -19,7 +21,7 @@ async function interrupt(line: string, at: keyof Answers, answers: Answers = {})
     child.kill('SIGINT');
     return SILENCE;
   };
-  child.stdin.end(FILE);
+  child.stdin.end(file);
   const [err, [code, signal]] = await Promise.all([text(child.stderr), once(child, 'exit')]);
   return { err, end: code ?? signal };
 }
@@ -28,7 +30,7 @@ it.each([
   ['the order', 'POST /deploy', {}],
   ['a later request', 'POST /stacks/:stack/config', { 'POST /deploy': () => DEPLOYED }],
 ] as const)('a deploy that is interrupted in %s says that it may have acted', async (_, at, answers) => {
-  expect(await interrupt('deploy --json -f - shop', at, answers)).toEqual({
+  expect(await interrupt('deploy --json -f - shop', at, answers, LARGE_FILE)).toEqual({
     err: `${MAY_HAVE_ACTED}\n`,
     end: 'SIGINT',
   });
