@@ -3,6 +3,7 @@
  * From 0.3.0 on, the disk also has a standby, an alert target and a revocation. `long/upgrade/repository.test.ts` opens its restic repository.
  * From 0.4.0 on, it has a user, an access rule, a DNS zone, a stopped stack, a stack that expires, and a mute.
  * From 0.5.0 on, it has grants, rules on domains, a failover, and a repository for the whole mesh.
+ * From 0.6.0 on, it says which defaults each service follows, and has a finished service of `shoal compose up`.
  * `stored/make.ts` has made them with agents of that release, and noted what their command line answered.
  */
 import { execFileSync } from 'node:child_process';
@@ -13,8 +14,8 @@ import type { HostInfo, TaskInfo, VolumeInfo } from '../../protocol/base/contrac
 import type { Risk } from '../../protocol/base/contract/status.ts';
 import { aboutLossOf, type Receiver, startReceiver } from '../receivers.ts';
 import { madeUpKey } from '../unit/made-up-key.ts';
-import { createHost, endAgent, endAll, type Host, on, startAgent, until, volumeFolder } from './hosts.ts';
-import { json, restoreBackup, untilMounted, untilReadsLedger } from './stored/ask.ts';
+import { createHost, endAll, type Host, on, startAgent, until, volumeFolder } from './hosts.ts';
+import { json, restoreBackup, unmuteOnThatDay, untilMounted, untilReadsLedger } from './stored/ask.ts';
 import { lasting, missingIn, settings, specOf, tasksOf, without } from './stored/compare.ts';
 import { RECEIVER_PORT, RELEASES, repositoryAt } from './stored/releases.ts';
 import { socketOfKey, usersFlags } from './user-socket.ts';
@@ -51,8 +52,10 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
   const hasStandby = 'notify ls' in answers;
   /** Release 0.4.0 added users. */
   const hasUsers = 'user ls' in answers;
-  /** Release 0.5.0 added grants, and mixes with today's. The members of earlier ones are too old for it. */
+  /** Release 0.5.0 added grants. */
   const hasGrants = 'stack grants' in answers;
+  /** Only the previous release mixes with today's. The members of earlier ones are too old for it. */
+  const isPrevious = release === RELEASES.at(-1)?.name;
   const hostNamed = async (name: string, dir = name): Promise<Host> => ({
     ...(await createHost(`${dir}-${release}`)),
     name,
@@ -65,24 +68,9 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
   let stored: { identity: string | null; root: string | null };
   let receiver: Receiver;
 
-  /** A mute lasts 30 days at most, so this opens a copy of the disk with an agent whose clock is set back. */
-  async function unmuteOnThatDay(): Promise<unknown> {
-    const copy = await hostNamed('ant', 'then');
-    execFileSync('tar', ['-xzf', join(folder, 'data.tar.gz'), '-C', copy.dir]);
-    const shiftMs = Date.parse(madeAt) + 3_600_000 - Date.now();
-    // The launcher may first bundle the sources, and that step compares the time with that of files.
-    const clock = `const now = Date.now;
-      if (!process.argv[1].endsWith('checkout.ts')) Date.now = () => now() + ${shiftMs};`;
-    const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(clock)}`;
-    const agent = await startAgent(copy, ['--engine', 'none', '--socket', copy.socket], { NODE_OPTIONS });
-    const answer = await on(copy, 'alerts', 'unmute', 'eel');
-    await endAgent(agent, 'SIGTERM');
-    return answer;
-  }
-
   beforeAll(async () => {
     // The copy has the key of ant, so it must have ended before ant starts.
-    if (hasUsers) unmuted = await unmuteOnThatDay();
+    if (hasUsers) unmuted = await unmuteOnThatDay(await hostNamed('ant', 'then'), folder, madeAt);
     ant = await hostNamed('ant');
     execFileSync('tar', ['-xzf', join(folder, 'data.tar.gz'), '-C', ant.dir]);
     const textOf = (pattern: string): string | null =>
@@ -213,6 +201,13 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
     expect((await json(host, 'domain set')).data).toMatchObject({ keptHeaders: ['api_key'] });
   }
 
+  it.runIf('inspect batch_import' in answers)('services keep the defaults that 0.6.0 added', async () => {
+    const { services } = JSON.parse((await on(ant, 'backup', '-')).out).backup;
+    expect(services).not.toHaveLength(0);
+    for (const { name, keptDefaults } of services) expect(keptDefaults, name).toEqual({});
+    expect(tasksOf(await json(ant, 'ps batch_import'))).toMatchObject([{ state: 'finished' }]);
+  });
+
   describe.runIf(hasGrants)('what release 0.5.0 added', () => {
     it('the grants of stacks and the kept headers are there', () => expectGrantsAndHeaders(ant));
 
@@ -335,7 +330,7 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
   });
 
   describe('changes to services', () => {
-    it.runIf(!hasGrants)(
+    it.runIf(!isPrevious)(
       'are refused until the members of that release are upgraded or removed',
       async () => {
         const refused = await on(ant, 'rollback', '-d', 'shop_changed');

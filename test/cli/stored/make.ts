@@ -132,6 +132,13 @@ function storeStacks(ant: Host): string[] {
   return ['inspect resting_app', 'inspect pr-7_app', 'history resting', 'stack config resting'];
 }
 
+/** Stores a service of `shoal compose up` that has finished. Returns the commands that show it. */
+async function storeFinished(ant: Host): Promise<string[]> {
+  shoal(ant, 'compose', '-f', join(import.meta.dirname, 'compose-0.6.0.yml'), 'up', '-d');
+  await until('the import has finished', async () => shoal(ant, 'ps', 'batch_import').includes('finished'));
+  return ['inspect batch_import'];
+}
+
 /** Stores grants, an access rule on a domain, and a header that proxies keep. Returns the commands that show them. */
 function storeGrants(ant: Host): string[] {
   shoal(ant, 'stack', 'grant', 'pr-7', '--port', '18080', '--secret', 'password');
@@ -226,6 +233,7 @@ try {
   if (isAtLeast('0.4.0')) more.push(...storeStacks(ant), ...(await storeAccess(ant, `${release.subnet}.1`)));
   if (isAtLeast('0.5.0'))
     more.push(...storeGrants(ant), ...(await storeMeshBackup(ant, repositoryAt(release.subnet))));
+  if (isAtLeast('0.6.0')) more.push(...(await storeFinished(ant)));
   if (eel) await storeStandby(ant, bee, 'compose-0.3.0.yml', 'vault');
   const revokedInvites = eel ? await storeRevocation(ant, eel, agents.pop()!) : undefined;
   if (eel) more.push('notify ls', 'inspect vault_db');

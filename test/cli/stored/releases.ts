@@ -5,6 +5,7 @@ export const RELEASES = [
   { name: '0.3.0', commit: '8504f90f', subnet: '127.83.9', prints: '0.3.0 (8504f90f)' },
   { name: '0.4.0', commit: 'b4f8590a', subnet: '127.83.10', prints: '0.4.0 (b4f8590a)' },
   { name: '0.5.0', commit: 'ce0cc843', subnet: '127.83.11', prints: '0.5.0 (ce0cc843)' },
+  { name: '0.6.0', commit: '5929ad56', subnet: '127.83.12', prints: '0.6.0 (5929ad56)' },
 ];
 
 /** The stored alert target names this port, at the address of the first host. */
