@@ -25,7 +25,9 @@ export function tickHeartbeat(host: Host, process: Process): void {
   const { now } = host.world;
   process.nextTick = null;
   const stalledMs = process.stalledUntil > now ? now - process.stalledSince : 0;
-  stepMachine(host, { kind: 'tick', mainAgeMs: Math.max(stalledMs, host.agent?.loop.waitedMs() ?? 0) });
+  const turnMs = now - (process.meter.turn?.since ?? now);
+  const mainAgeMs = Math.max(stalledMs, turnMs, host.agent?.loop.waitedMs() ?? 0);
+  stepMachine(host, { kind: 'tick', mainAgeMs });
 }
 
 function planTick(host: Host, process: Process, at: Millis): void {

@@ -5,12 +5,14 @@ import type { Millis } from '../../protocol/base/time.ts';
 import type { MeshEvent } from '../../protocol/membership/verdict/happened.ts';
 import type { ZoneHost, ZoneService } from '../../protocol/network/dns/zone-view.ts';
 import type { NetworkPlan } from '../../protocol/network/overlay/plan.ts';
+import { createMeter, type Meter } from './meter.ts';
 
 export interface Process {
   isAlive: boolean;
   /** until then the main loop does not turn; heartbeats go on */
   stalledUntil: Millis;
   stalledSince: Millis;
+  readonly meter: Meter;
   /** turns of the main loop that are due, at the latest when the stall ends */
   due: Set<() => void>;
   /** calls that wait while the whole process is frozen; null if it is not frozen */
@@ -32,6 +34,7 @@ export const createProcess = (): Process => ({
   isAlive: true,
   stalledUntil: 0,
   stalledSince: 0,
+  meter: createMeter(),
   due: new Set(),
   frozen: null,
   nextTick: null,

@@ -7,8 +7,9 @@ import { decodeMessage, encodeMessage } from '../../protocol/gossip/validate.ts'
 import { ANY_PORT } from '../../protocol/membership/verdict/endpoints.ts';
 import { listens, running } from '../engine/engine.ts';
 import { stepMachine } from '../machine/heartbeats.ts';
-import type { Host, Wire } from '../machine/host.ts';
+import type { Host } from '../machine/host.ts';
 import { enter } from '../machine/process.ts';
+import type { Wire } from '../machine/wire.ts';
 import { after, streamOf, type World } from '../world/world.ts';
 import { broadcast, closeAll, createLinks, dial, send, setRing, tend } from './connections.ts';
 import { count, type Network } from './fabric.ts';

@@ -138,6 +138,7 @@ export function hasFormer(state: State, host: HostId, slot: Slot): boolean {
 
 function occupy(state: State, candidate: Candidate, entry: ClaimEntry): void {
   const { body } = entry;
+  state.effort.countedTasks += 1;
   reserve(
     candidate,
     {
@@ -172,6 +173,7 @@ export function expectOn(state: State, hosts: readonly Candidate[], winner: Cand
     const former = hosts.find(({ host }) => host === row.origin);
     former?.replicas.get(item.service)?.delete(item.slot);
   }
+  state.effort.countedTasks += 1;
   reserve(winner, item);
 }
 

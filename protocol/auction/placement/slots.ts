@@ -93,6 +93,7 @@ function isGlobalHost(state: State, service: Service, host: HostId): boolean {
 
 /** Computes from all claims on a slot how it stands, as this host sees it. */
 export function viewSlot(state: State, service: Service, slot: Slot): SlotView {
+  state.effort.viewedSlots += 1;
   const current: ClaimEntry[] = [];
   const older: ClaimEntry[] = [];
   const leaving: ClaimEntry[] = [];
