@@ -1,5 +1,5 @@
 /** Hosts without Docker: bare namespaces on a bridge that leads nowhere else. They end with this process, however that ends. */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -87,6 +87,9 @@ const entryOf = ({ holder: { pid } }: Host): string[] => [
 
 export const runOn = (host: Host, argv: string[]): Promise<string> =>
   must(['nsenter', ...entryOf(host), ...argv]);
+
+export const pipeFrom = (host: Host, argv: string[]): ChildProcessWithoutNullStreams =>
+  spawn('nsenter', [...entryOf(host), ...argv], { detached: true, env: PLAIN_ENV });
 
 /** Returns the parent of the program, which ends as the program does. */
 export function startOn(host: Host, argv: string[]): ChildProcess {

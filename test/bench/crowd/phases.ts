@@ -1,18 +1,21 @@
 /** The phases of the benchmark. Each has a time limit, and prints its figures when it ends. */
 import { setTimeout as pause } from 'node:timers/promises';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { messageOf, must, until } from '../../hosts/run.ts';
 import { cpuMs, cpuSeconds, kilobytes } from '../cost.ts';
 import { secondsSince } from '../figures.ts';
 import { specOf } from '../peers/shoal.ts';
+import { keepAsking, type Sample } from './answers.ts';
 import { bytesSent, countProcesses, type Host, type Lan, startOn } from './lan.ts';
-import { api, type Program } from './programs.ts';
-
-type Sample = number | 'never';
+import { api, countStalledVerdicts, countWork, type Program } from './programs.ts';
 
 export interface Crowd {
   program: Program;
   lan: Lan;
   limitMs: number;
+  /** the pause before the cost at rest is measured; 0 leaves that out */
+  calmMs: number;
+  isTraced: boolean;
   pids: Map<Host, number>;
   /** hosts whose agent has ended while they had power */
   exited: Host[];
@@ -22,7 +25,6 @@ export interface Crowd {
 
 const CHANGES = 7;
 const CHANGE_PAUSE_MS = 700;
-const CALM_MS = 10_000;
 const REST_MS = 10_000;
 /** Pauses between two looks at an agent's file, and between two looks that cost more. */
 const READ_MS = 10;
@@ -131,8 +133,9 @@ export async function change(crowd: Crowd): Promise<void> {
 }
 
 /** Each host is one sample. */
-export async function rest({ pids, print }: Crowd, name: string): Promise<void> {
-  await pause(CALM_MS);
+export async function rest({ pids, print, calmMs }: Crowd, name: string): Promise<void> {
+  if (calmMs === 0) return;
+  await pause(calmMs);
   const before = [...pids].map(([host, pid]) => ({ host, pid, ms: cpuMs(pid), bytes: bytesSent(host) }));
   const from = performance.now();
   await pause(REST_MS);
@@ -149,37 +152,72 @@ async function untilRunning(lan: Lan, tasks: number, signal: AbortSignal): Promi
   while (sum(tasksOf(lan)) !== tasks) await pause(ASK_MS, undefined, { signal });
   await untilAll(lan.hosts, ASK_MS, signal, async (host) => {
     const { data } = await api(host).call('GET /services', {});
-    return data[0]?.running === tasks;
+    return sum(data.map(({ running }) => running)) === tasks;
   });
 }
 
-/** Scales one service up to `tasks`, by `step` at a time. */
-export async function place(crowd: Crowd, tasks: number, step: number): Promise<void> {
-  const { lan, print } = crowd;
-  const spec = specOf('sleepers', 0);
+/** Returns a function that prints the bids and starts of these hosts since now, for each of `tasks`. */
+function meterWork({ isTraced, print }: Crowd, hosts: Host[], name: string, tasks: number): () => void {
+  const count = (what: 'bids' | 'starts'): number => sum(hosts.map((host) => countWork(host)[what]));
+  const before = { bids: count('bids'), starts: count('starts') };
+  return () => {
+    if (!isTraced || tasks === 0) return;
+    for (const what of ['bids', 'starts'] as const)
+      print(`${name}_${what}`, 'per_task', (count(what) - before[what]) / tasks);
+  };
+}
+
+function sleepers(index: number, replicas: number): ServiceSpec {
+  const spec = specOf(`sleepers${index}`, replicas);
   spec.TaskTemplate.ContainerSpec.Command = ['sleep', 'infinity'];
+  return spec;
+}
+
+export interface Workload {
+  services: number;
+  /** of all services together */
+  tasks: number;
+  /** tasks that one deploy adds */
+  step: number;
+}
+
+/** Deploys the services through the first host, and asks that host and the second one meanwhile. */
+export async function place(crowd: Crowd, { services, tasks, step }: Workload): Promise<void> {
+  const { lan, print } = crowd;
+  const askers = await Promise.all(lan.hosts.slice(0, 2).map(keepAsking));
+  const printWork = meterWork(crowd, lan.hosts, 'place', tasks);
   const printCpu = meterCpu(crowd, 'place');
   const took = await timed(crowd, 'placing', async (over) => {
-    const client = api(lan.hosts[0]!);
-    await client.call('POST /deploy', { body: { services: [spec] } });
     for (let placed = 0; placed < tasks; placed += step) {
-      const replicas = Math.min(tasks, placed + step);
-      await client.call('POST /services/:service/scale', {
-        params: { service: spec.Name },
-        body: { replicas },
-      });
-      await untilRunning(lan, replicas, over);
+      const total = Math.min(tasks, placed + step);
+      const specs = Array.from({ length: services }, (_, at) =>
+        sleepers(at, Math.floor((total + at) / services)),
+      );
+      await api(lan.hosts[0]!).call('POST /deploy', { body: { services: specs } });
+      await untilRunning(lan, total, over);
     }
   });
   print('place', 's', took);
   print('place_share', 'tasks', ...tasksOf(lan));
   printCpu();
+  print('place_rss', 'MB', ...[...crowd.pids.values()].map((pid) => kilobytes(pid, 'Rss') / 1024));
+  const answers = await Promise.all(askers.map((stop) => stop()));
+  printWork();
+  print('place_dns', 'ms', ...answers.flatMap(({ dns }) => dns));
+  print('place_status', 'ms', ...answers.flatMap(({ status }) => status));
+  print('place_stalled', 'verdicts', sum(lan.hosts.map(countStalledVerdicts)));
 }
 
 /** Cuts the power of `count` hosts at once. */
 export async function lose(crowd: Crowd, count: number, tasks: number): Promise<void> {
   const { program, lan, print } = crowd;
   const lost = lan.hosts.slice(-count);
+  const printWork = meterWork(
+    crowd,
+    lan.hosts.slice(0, -count),
+    `lose_${count}`,
+    sum(tasksOf(lan).slice(-count)),
+  );
   const earlier = new Map(lan.hosts.map((host) => [host, program.noticed(host, 'failed').length]));
   const knows = async (host: Host): Promise<boolean> => {
     const failed = program.noticed(host, 'failed').slice(earlier.get(host));
@@ -193,6 +231,7 @@ export async function lose(crowd: Crowd, count: number, tasks: number): Promise<
   if (tasks === 0 || found === 'never') return;
   const replaced = await timed(crowd, 'replacing tasks', (over) => untilRunning(lan, tasks, over));
   print(`lose_${count}_replaced`, 's', replaced === 'never' ? replaced : found + replaced);
+  printWork();
 }
 
 /** Counts the hosts with power that another such host has ever taken for failed. */

@@ -4,6 +4,8 @@ import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventFiles, readEvent } from '../../../agent/loop/events.ts';
 import { type Client, createClient } from '../../../cli/connection/client/client.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
+import { RUN } from '../../../protocol/rows/records/claim.ts';
 import { on } from '../../cli/run.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { must, ok } from '../../hosts/run.ts';
@@ -41,7 +43,6 @@ function lineReader<T>(parse: (line: string) => T): (file: string) => T[] {
   };
 }
 
-const SHOAL = join(REPO, 'cli/shoal');
 const SHOAL_EVENTS = { changed: 'invite.made', failed: 'host.failed' };
 const socketOf = ({ dir }: Host): string => join(dir, 'shoal.sock');
 const dataOf = ({ dir }: Host): string => join(dir, 'data');
@@ -54,12 +55,52 @@ async function tell(host: Host, ...args: string[]): Promise<string> {
   return ok({ code, stdout: out, stderr: err }, `${host.name}: shoal ${args[0]}`);
 }
 
-export const shoal: Program = {
+/** The exit code would also tell of problems in the mesh, so the output decides. */
+export async function showsStatus(host: Host): Promise<boolean> {
+  const { out } = await on({ socket: socketOf(host) }, 'status');
+  return out !== '';
+}
+
+const eventsOf = (host: Host) => eventsIn(join(eventFiles(dataOf(host)), 'events.jsonl'));
+
+export const countStalledVerdicts = (witness: Host): number =>
+  eventsOf(witness).filter(({ kind }) => kind === 'host.stalled').length;
+
+/** A line of `agent/loop/trace.ts`. */
+interface Traced {
+  kind?: string;
+  op?: string;
+  rows?: { origin: string; run?: number }[];
+}
+
+const tracesIn = lineReader((line) => tryOr<Traced>({}, () => JSON.parse(line)));
+
+/** Counts the bids that a host has written so far, and the starts that it has ordered. */
+export function countWork(host: Host): { bids: number; starts: number } {
+  const lines = tracesIn(host.logFile);
+  const rows = lines.flatMap((line) => (line.kind === 'stored' ? (line.rows ?? []) : []));
+  // A host stores its own record before any other row.
+  const self = rows[0]?.origin;
+  return {
+    bids: rows.filter(({ origin, run }) => origin === self && run === RUN.bidding).length,
+    starts: lines.filter(({ kind, op }) => kind === 'engine-asked' && op === 'start').length,
+  };
+}
+
+export interface Agents {
+  /** another checkout, and the names of the hosts that run its agent */
+  other: string;
+  otherHosts: Set<string>;
+  /** the agents log what `countWork` reads */
+  isTraced: boolean;
+}
+
+export const shoalOf = ({ other, otherHosts, isTraced }: Agents): Program => ({
   name: 'shoal',
   // The first command of a checkout makes its bundle.
-  prepare: () => must([SHOAL, '--version']),
+  prepare: () => Promise.all([REPO, other].map((root) => must([join(root, 'cli/shoal'), '--version']))),
   command: (host) => [
-    SHOAL,
+    join(otherHosts.has(host.name) ? other : REPO, 'cli/shoal'),
     'agent',
     `--name=${host.name}`,
     `--advertise=${host.address}`,
@@ -68,6 +109,7 @@ export const shoal: Program = {
     `--socket=${socketOf(host)}`,
     '--engine=process:',
     '--network=none',
+    `--log-level=${isTraced ? 'debug' : 'info'}`,
   ],
   ping: (host) => api(host).call('GET /ping', {}),
   async init(first) {
@@ -81,10 +123,10 @@ export const shoal: Program = {
   },
   change: (host) => api(host).call('POST /invite', { body: {} }),
   noticed: (witness, what) =>
-    eventsIn(join(eventFiles(dataOf(witness)), 'events.jsonl'))
+    eventsOf(witness)
       .filter(({ kind }) => kind === SHOAL_EVENTS[what])
       .flatMap(({ host, by }) => host ?? by ?? []),
-};
+});
 
 const SERF_DIR = join(BEDS_DIR, '.serf');
 const SERF = join(SERF_DIR, 'usr/bin/serf');
