@@ -4,6 +4,7 @@ import { setPhase, type Work } from '../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
 import { release } from '../../auction/placement/auction.ts';
 import { dropMarks } from '../../auction/standby/final.ts';
+import type { Effect } from '../../base/effect.ts';
 import type { ContainerPlan } from '../../base/engine.ts';
 import { invariant } from '../../base/invariants.ts';
 import { askEngine, type State } from '../../base/state.ts';
@@ -19,7 +20,19 @@ import { serviceOfWork } from './put-back.ts';
 import { containerToResume } from './resume.ts';
 import { beginRun } from './runs.ts';
 
+const MAX_STARTS = 16;
+
+/** True if further starts have to wait for another step (rule R21). */
+export function hasEnoughStarts(effects: Effect[]): boolean {
+  let starts = 0;
+  return effects.some((one) => one.kind === 'engine' && one.op.op === 'start' && ++starts === MAX_STARTS);
+}
+
 export function startWhenClear(state: State, wanted: Service, work: Work): void {
+  if (hasEnoughStarts(state.out.effects)) {
+    work.dueAt = state.now + 1;
+    return;
+  }
   const service = serviceOfWork(state, wanted, work);
   const claim = ownClaim(state, work);
   let made: ContainerPlan | undefined;

@@ -1,0 +1,50 @@
+import type { Effect, LinkTarget, Meta } from '../../protocol/base/effect.ts';
+import type { EngineOp } from '../../protocol/base/engine.ts';
+import type { Address, HostId } from '../../protocol/base/identity.ts';
+import type { ProbeOutcome } from '../../protocol/base/input.ts';
+import type { Message } from '../../protocol/base/message.ts';
+import type { Millis } from '../../protocol/base/time.ts';
+import type { Outcome } from '../../protocol/control/duties/duty.ts';
+import type { HeartbeatFeed } from '../../protocol/membership/heartbeat/types.ts';
+import type { MeshEvent } from '../../protocol/membership/verdict/happened.ts';
+import type { ZoneDelta } from '../../protocol/network/dns/zone-view.ts';
+import type { NetworkPlan } from '../../protocol/network/overlay/plan.ts';
+import type { Row, RowKey } from '../../protocol/rows/records/row.ts';
+
+export interface Batch {
+  put: Row[];
+  remove: RowKey[];
+  meta: Meta;
+  /** the batch has no rows, and only shows whether the disk works */
+  isProbe?: true;
+}
+
+/** All IO that the loop needs. Drivers take callbacks, since promises do not run under the simulator's virtual time. */
+export interface Drivers {
+  now(): Millis;
+  wall(): Millis;
+  after(ms: Millis, run: () => void): void;
+  /** runs a turn soon, once everything that arrives at this moment is queued */
+  soon(run: () => void): void;
+  persist(batch: Batch, done: (error: string | null) => void): void;
+  /** reads what the store holds, after a failed persist */
+  reload(done: (held: { rows: Row[]; meta: Meta }) => void): void;
+  send(to: HostId, message: Message): void;
+  broadcast(message: Message): void;
+  links(ring: readonly LinkTarget[], known: readonly LinkTarget[]): void;
+  drop(host: HostId): void;
+  seek(announcement: Uint8Array, linked: Address[]): void;
+  dial(at: Address): void;
+  heartbeat(feed: HeartbeatFeed): void;
+  engine(op: EngineOp): void;
+  probe(address: string, port: number, timeoutMs: Millis, done: (outcome: ProbeOutcome) => void): void;
+  zone(delta: ZoneDelta): void;
+  network(plan: NetworkPlan): void;
+  duty(call: Extract<Effect, { kind: 'duty' }>, done: (outcome: Outcome) => void): void;
+  /** ends this host's membership of the mesh */
+  quit(why: string, keepsContainers: boolean): void;
+  event(event: MeshEvent): void;
+  log(level: 'debug' | 'info' | 'warn' | 'error', text: string, data: Record<string, unknown>): void;
+  /** the inputs that were queued have been handled: more messages may be posted */
+  turned?(): void;
+}
