@@ -1,6 +1,9 @@
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { joinUpdates } from '../../agent/loop/batch.ts';
 import { createLoop, type Drivers, type Loop } from '../../agent/loop/loop.ts';
 import { defaultConfig } from '../../protocol/base/config.ts';
+import type { Effect } from '../../protocol/base/effect.ts';
 import { chainOf, createCrypto, hostIdOf, MESH } from '../../sim/machine/crypto.ts';
 
 const WALL_MS = 1_772_323_200_000;
@@ -99,4 +102,62 @@ it('a command that makes the core fail is answered as a fault, not as a full dis
   loop.command({ command: 'scale', service: null as never, replicas: 1 }, (result) => answers.push(result));
   for (const turn of turns.splice(0)) turn();
   expect(answers).toMatchObject([{ ok: false, failure: { code: 'INTERNAL' } }]);
+});
+
+it.each([30, 70, 500])(
+  'with steps of %i ms, turns stay short and no new share is given before the last',
+  (stepMs) => {
+    const { drivers, turns } = world();
+    let now = 1_000;
+    const tokens: number[] = [];
+    const sharesAt: number[] = [];
+    const loop = loopOf({
+      ...drivers,
+      now: () => now,
+      // Each step reads this clock once.
+      wall: () => {
+        now += stepMs;
+        return WALL_MS + now;
+      },
+      send: (_to, message) => void (message.type === 'pong' && tokens.push(message.token)),
+      turned: () => void sharesAt.push(tokens.length),
+    });
+    loop.post({ kind: 'start' });
+    const pings = Array.from({ length: 40 }, (_, token) => token);
+    for (const token of pings)
+      loop.post({ kind: 'message', from: hostIdOf('b'), message: { type: 'ping', token } });
+    for (const turn of turns) {
+      const from = now;
+      turn();
+      expect(now - from).toBeLessThan(200 + stepMs);
+    }
+    expect(tokens).toEqual(pings);
+    expect(sharesAt).toEqual([pings.length]);
+  },
+);
+
+it('the one DNS update of a turn gives the same zone as those of its steps', () => {
+  const id = fc.constantFrom('a', 'b', 'c');
+  const service = fc.record({ id, name: fc.string(), fullName: id, tasks: fc.constant([]) });
+  const delta = fc.record(
+    { serial: fc.nat(), services: fc.array(fc.tuple(id, fc.option(service))), flat: fc.array(fc.nat()) },
+    { requiredKeys: ['serial', 'services'] },
+  );
+  const zoneAfter = (effects: Effect[]): Record<string, unknown> => {
+    const zone: Record<string, unknown> = {};
+    for (const effect of effects) {
+      if (effect.kind !== 'zone') continue;
+      zone.serial = effect.delta.serial;
+      if (effect.delta.flat) zone.flat = effect.delta.flat;
+      for (const [key, value] of effect.delta.services) zone[key] = value;
+    }
+    return zone;
+  };
+  const law = fc.property(fc.array(delta, { minLength: 1 }), (deltas) => {
+    const effects = deltas.map((one) => ({ kind: 'zone', delta: one }) as unknown as Effect);
+    const joined = joinUpdates([{ kind: 'drop', host: 'b' }, ...effects]);
+    expect(joined.map(({ kind }) => kind)).toEqual(['zone', 'drop']);
+    expect(zoneAfter(joined)).toEqual(zoneAfter(effects));
+  });
+  fc.assert(law, { seed: 1 });
 });

@@ -8,7 +8,7 @@ import { isListed } from '../../base/sorted-list.ts';
 import type { State } from '../../base/state.ts';
 import { isUnattended } from './endpoints.ts';
 import { OPEN } from './state.ts';
-import { alertsAbout, isAccused, isStartWindowOver, isStillFailed, reportsStalled } from './verdict.ts';
+import { alertsAbout, isAccused, isStillFailed, reportsStalled, trustsObservers } from './verdict.ts';
 import { hostBody, hostState, isKnownHost, nearPeers, viewOf } from './view.ts';
 
 /** A host counts as lately started for this long after its time to resume tasks, so that two more reviews see it. */
@@ -40,13 +40,13 @@ export function doubtfulHosts(state: State): readonly HostId[] {
 }
 
 /**
- * True for a host of which nothing at all has been heard. It stays `unknown` until the start window is over,
+ * True for a host of which nothing at all has been heard. It stays `unknown` until its observers are trusted,
  * as most hosts do in a large mesh.
  */
 function isUnheardOf(state: State, host: HostId): boolean {
   const peer = state.membership.peers.get(host);
   if (peer?.state !== 'unknown' || peer.heardAt !== null || peer.load !== null) return false;
-  return peer.failedIncarnation === null && !isStartWindowOver(state) && !isAccused(state, host);
+  return peer.failedIncarnation === null && !trustsObservers(state, host) && !isAccused(state, host);
 }
 
 function isCertain(state: State, host: HostId): boolean {

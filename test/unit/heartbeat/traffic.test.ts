@@ -183,3 +183,15 @@ describe('feelers to failed hosts', () => {
     expect(sent).toBeLessThanOrEqual(11);
   });
 });
+
+it.each([1, 2, 3])(
+  'new neighbours report a round trip before their second heartbeat, with seed %i',
+  (seed) => {
+    const world = createWorld(4, everybody, { seed });
+    runFor(world, 400);
+    const pairs = world.reports.flatMap(({ by, report }) =>
+      report.report === 'heard' && report.rttMs !== undefined ? `${by} ${report.host}` : [],
+    );
+    expect(new Set(pairs).size).toBe(4 * 3);
+  },
+);

@@ -19,7 +19,8 @@ import {
 /** Makes three hosts that know each other, and returns a datagram from the first to the second. */
 function settled(): { world: World; bytes: Uint8Array } {
   const world = createWorld(3, everybody);
-  runFor(world, 3_000);
+  // Heartbeats leave on the full second, so none is in transit now.
+  runFor(world, 2_900);
   const { bytes } = world.wire.findLast(({ from, to }) => from === idOf(0) && to === idOf(1))!;
   return { world, bytes };
 }
