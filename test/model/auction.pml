@@ -3,9 +3,10 @@
  * any enabled step; when none is left the hosts are at rest, and the promises must hold. A cut link is a delivery that has
  * not come yet. README.md lists what the model leaves out.
  *
- * -D switches: SUSPICIONS CRASHES DEATHS (bounds), COUNTED WRITES (a bound on writes), GENERATIONS (1 or 2), PAIR (the
+ * -D switches: SUSPICIONS CRASHES DEATHS EXPIRIES (bounds), COUNTED WRITES (a bound on writes), GENERATIONS (1 or 2), PAIR (the
  * third host is gone), HELD (host 0 serves), PORT (endpoints are probed), ODD (one host may never become healthy, one
- * endpoint may be unreachable), SINGLY (rows travel one by one), and WITHOUT_... to remove a rule.
+ * endpoint may be unreachable), SINGLY (rows travel one by one), STUCK (one host bids, but never takes the slot), and
+ * WITHOUT_... to remove a rule.
  */
 #ifndef SUSPICIONS
 #define SUSPICIONS 1
@@ -15,6 +16,9 @@
 #endif
 #ifndef DEATHS
 #define DEATHS 0
+#endif
+#ifndef EXPIRIES
+#define EXPIRIES 0
 #endif
 #ifndef GENERATIONS
 #define GENERATIONS 1
@@ -53,6 +57,8 @@ mtype = { one, filled, alone, beside, served, original, settles };
 typedef Row {
   unsigned phase : 2;
   bit ran;
+  /* the host with this copy has let the bid expire; no other host learns of that */
+  bit expired;
   unsigned term : 4;
   unsigned boot : 3;
   unsigned seq : 5
@@ -78,6 +84,8 @@ Bytes replaced[3];
 byte suspicions = SUSPICIONS;
 byte crashes = CRASHES;
 byte deaths = DEATHS;
+byte expiries = EXPIRIES;
+byte stuck = NOBODY;
 byte sick = NOBODY;
 byte closed = NOBODY;
 
@@ -156,11 +164,10 @@ byte closed = NOBODY;
 #else
 #define IS_OPEN(v, g) (!IS_HELD(v, g) && !IS_BLOCKED(v, g))
 #endif
-#define BIDS_MORE(v, p, g) (LIVE(v, p, g) && ROW(v, p, g).phase == BIDDING && !IS_VOID(v, p, g) && OUTRANKS(v, p, v, g))
 
-/* true if a better bid of a live host is known, so that an own bid would be useless */
-#define IS_BEATEN(v, p, g) (LIVE(v, p, g) && ROW(v, p, g).phase == BIDDING && !IS_VOID(v, p, g) && \
-  (ROW(v, p, g).term < NEXT_TERM(v, g) || (ROW(v, p, g).term == NEXT_TERM(v, g) && (p) > (v))))
+/* true for a bid that counts in this view; nobody bids against such a bid */
+#define BIDS(v, p, g) (LIVE(v, p, g) && ROW(v, p, g).phase == BIDDING && !ROW(v, p, g).expired && !IS_VOID(v, p, g))
+#define BIDS_MORE(v, p, g) (BIDS(v, p, g) && OUTRANKS(v, p, v, g))
 
 /* true if a host that is not heard yet has replaced this claim */
 #define MAY_HAVE_TAKEN(v, p, g) (IS_BLOCKING(v, p, g) && ROW(v, p, g).term > OWN(v, g).term)
@@ -236,7 +243,8 @@ byte closed = NOBODY;
 
 /* The core's work in the same step as the news: it drops void bids, and releases claims that lost before they started. */
 #define DROP_VOID(v, o, g) \
-  if :: IS_VOID(v, o, g) -> ROW(v, o, g).phase = RELEASED; ROW(v, o, g).term = 0; ROW(v, o, g).boot = 0 :: else fi
+  if :: IS_VOID(v, o, g) -> ROW(v, o, g).phase = RELEASED; ROW(v, o, g).term = 0; ROW(v, o, g).boot = 0; \
+    ROW(v, o, g).expired = 0 :: else fi
 #define LOSES(v, g) (RIVAL_HOLDS(v, g) || spec[v] > g)
 #define SETTLE(v, g) \
   DROP_VOID(v, 0, g); DROP_VOID(v, 1, g); DROP_VOID(v, 2, g); \
@@ -255,11 +263,11 @@ byte closed = NOBODY;
 
 /* Steps of one host with its own claims. */
 #define CLAIM(v, g) \
-  :: d_step { power[v] == ON && spec[v] == g && OWN(v, g).phase == RELEASED && !NEWER_RAN(v, g) && CONTAINER(v, g) == NONE && IS_OPEN(v, g) && !IS_BEATEN(v, NEXT(v), g) && !IS_BEATEN(v, THIRD(v), g) -> \
+  :: d_step { power[v] == ON && spec[v] == g && OWN(v, g).phase == RELEASED && !NEWER_RAN(v, g) && CONTAINER(v, g) == NONE && IS_OPEN(v, g) && !BIDS(v, NEXT(v), g) && !BIDS(v, THIRD(v), g) -> \
        printf("STEP bid %d\n", v); \
        OWN(v, g).term = NEXT_TERM(v, g); OWN(v, g).phase = BIDDING; OWN(v, g).boot = BOOT(v); WRITE(v, g) } \
   :: d_step { power[v] == ON && spec[v] == g && OWN(v, g).phase == BIDDING && OF_THIS_LIFE(v, v, g) && IS_OPEN(v, g) && \
-       IS_CURRENT_BID(v, g) && !BIDS_MORE(v, NEXT(v), g) && !BIDS_MORE(v, THIRD(v), g) -> \
+       stuck != (v) && IS_CURRENT_BID(v, g) && !BIDS_MORE(v, NEXT(v), g) && !BIDS_MORE(v, THIRD(v), g) -> \
        printf("STEP take %d\n", v); \
        NOTE_REPLACED(v, NEXT(v), g); NOTE_REPLACED(v, THIRD(v), g); \
        PROMISE(alone, ALONE_AS_IT_KNOWS(v, g)); \
@@ -267,6 +275,8 @@ byte closed = NOBODY;
   :: d_step { power[v] == ON && OWN(v, g).phase == BIDDING && !OF_THIS_LIFE(v, v, g) -> \
        printf("STEP withdraw %d\n", v); RELEASE(v, g) } \
   RENEWED(v, g) \
+  EXPIRE(v, NEXT(v), g) \
+  EXPIRE(v, THIRD(v), g) \
   WAITING(v, g) \
   :: d_step { power[v] == ON && spec[v] == g && OWN(v, g).phase == STARTED && CONTAINER(v, g) == NONE && \
        IS_MEANT(v, g) && !RIVAL_HOLDS(v, g) -> \
@@ -281,6 +291,16 @@ byte closed = NOBODY;
   :: d_step { deaths > 0 && power[v] == ON && CONTAINER(v, g) != NONE && OWN(v, g).phase >= STARTED -> \
        printf("STEP die %d\n", v); deaths--; \
        CONTAINER(v, g) = NONE; FORGET_REPLACED(v); OWN(v, g).phase = STARTED; WRITE(v, g) }
+
+/* The bid of a stuck host expires sooner or later. That of a host which is only slow may expire too, EXPIRIES times in all. */
+#if defined(WITHOUT_EXPIRY) || (EXPIRIES == 0 && !defined(STUCK))
+#define EXPIRE(v, o, g)
+#else
+#define EXPIRE(v, o, g) \
+  :: d_step { (stuck == (o) || expiries > 0) && power[v] == ON && spec[v] == g && IS_OPEN(v, g) && BIDS(v, o, g) -> \
+       printf("STEP expire %d %d\n", v, o); ROW(v, o, g).expired = 1; \
+       if :: stuck != (o) -> expiries-- :: else fi }
+#endif
 
 #ifdef WITHOUT_RENEWED_BIDS
 #define IS_CURRENT_BID(v, g) YES
@@ -346,7 +366,7 @@ byte closed = NOBODY;
 #endif
 #define COPY(v, w, o, g) \
   ROW(v, o, g).phase = ROW(w, o, g).phase; ROW(v, o, g).ran = ROW(w, o, g).ran; ROW(v, o, g).term = ROW(w, o, g).term; \
-  ROW(v, o, g).boot = ROW(w, o, g).boot; ROW(v, o, g).seq = ROW(w, o, g).seq; RANK(o, g)
+  ROW(v, o, g).boot = ROW(w, o, g).boot; ROW(v, o, g).seq = ROW(w, o, g).seq; ROW(v, o, g).expired = 0; RANK(o, g)
 #define HAS_NEWS(v, w, o, g) (power[w] == ON && stand[v].host[w] == ALIVE && ROW(w, o, g).seq > ROW(v, o, g).seq)
 #define TAKE_NEWS(v, w, o, g) if :: HAS_NEWS(v, w, o, g) -> COPY(v, w, o, g) :: else fi; TAKE_HOST(v, w, o)
 /* A host's own record travels with its claims, or earlier. */
@@ -383,7 +403,9 @@ byte closed = NOBODY;
        printf("STEP learn %d %d\n", v, w); spec[v] = spec[w] }
 
 #define END_CONTAINERS(v) CONTAINER(v, 0) = NONE; CONTAINER(v, LAST) = NONE; FORGET_REPLACED(v)
+#define FORGET_EXPIRED(v, g) ROW(v, NEXT(v), g).expired = 0; ROW(v, THIRD(v), g).expired = 0
 #define FORGET_VIEW(v) \
+  FORGET_EXPIRED(v, 0); FORGET_EXPIRED(v, LAST); \
   stand[v].host[NEXT(v)] = UNKNOWN; stand[v].host[THIRD(v)] = UNKNOWN; \
   reached[v].host[NEXT(v)] = 0; reached[v].host[THIRD(v)] = 0
 /* Forgets the rows of a host that is gone for good, since no host will ask for them. */
@@ -418,6 +440,7 @@ byte closed = NOBODY;
 #define ALL_RUNNING(o) RUNNING(o, 0)
 #endif
 
+#define CAN_TAKE(v) (power[v] == ON && stuck != (v))
 #define HOLDS_AT(v) ROW(v, 0, 0).phase = HEALTHY; ROW(v, 0, 0).ran = 1; ROW(v, 0, 0).seq = 1
 
 active proctype hosts() {
@@ -439,6 +462,9 @@ active proctype hosts() {
   if :: sick = 0 :: sick = 1 :: sick = 2 :: skip fi;
   if :: closed = 0 :: closed = 1 :: closed = 2 :: skip fi;
 #endif
+#ifdef STUCK
+  if :: stuck = 0 :: stuck = 1 :: stuck = 2 fi;
+#endif
   do
   :: atomic {
     if
@@ -447,7 +473,8 @@ active proctype hosts() {
 #if GENERATIONS > 1
     VERSIONS(0) VERSIONS(1) VERSIONS(2)
 #endif
-    :: d_step { suspicions + crashes + deaths > 0 -> printf("STEP calm\n"); suspicions = 0; crashes = 0; deaths = 0 }
+    :: d_step { suspicions + crashes + deaths + expiries > 0 ->
+         printf("STEP calm\n"); suspicions = 0; crashes = 0; deaths = 0; expiries = 0 }
     :: else -> break
     fi;
     d_step { SETTLE_ALL(0); SETTLE_ALL(1); SETTLE_ALL(2) }
@@ -456,6 +483,6 @@ active proctype hosts() {
   printf("STEP rest\n");
   /* At rest. `one` is not checked with an unreachable endpoint: no host yields to it, and other rules deal with it. */
   PROMISE(one, closed < NOBODY || ALL_RUNNING(0) + ALL_RUNNING(1) + ALL_RUNNING(2) <= 1);
-  PROMISE(filled, (power[0] != ON && power[1] != ON && power[2] != ON) || \
+  PROMISE(filled, (!CAN_TAKE(0) && !CAN_TAKE(1) && !CAN_TAKE(2)) || \
     RUNNING(0, spec[0]) + RUNNING(1, spec[1]) + RUNNING(2, spec[2]) >= 1)
 }

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { replay } from './replay.ts';
 import { search, setUpSpin } from './spin.ts';
-import { CRASH, HELD, ODD, PAIR } from './switches.ts';
+import { CRASH, HELD, ODD, PAIR, STUCK } from './switches.ts';
 
 const why = await setUpSpin('tcc');
 
@@ -23,6 +23,7 @@ const MISSING = [
     breaks: 'original',
     isReplayed: false,
   },
+  { rule: 'EXPIRY', switches: STUCK, breaks: 'filled', isReplayed: false },
   { rule: 'HEALTH', switches: ODD, breaks: 'served', isReplayed: true },
   { rule: 'REACHING', switches: ODD, breaks: 'served', isReplayed: false },
 ];

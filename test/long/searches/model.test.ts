@@ -1,7 +1,7 @@
 /** Searches all states of the auction's model. */
 import { describe, expect, test } from 'vitest';
 import { search, setUpSpin } from '../../model/spin.ts';
-import { CRASH, HELD, PAIR } from '../../model/switches.ts';
+import { CRASH, HELD, PAIR, STUCK } from '../../model/switches.ts';
 
 const LONG = process.env.SHOAL_MODEL === 'long';
 const why = await setUpSpin('tcc', ...(LONG ? (['gcc'] as const) : []));
@@ -10,32 +10,49 @@ const why = await setUpSpin('tcc', ...(LONG ? (['gcc'] as const) : []));
  * Searches with their exact number of states. After a change of the model, update the numbers here and in test/model/README.md.
  */
 const WHOLE = [
-  { states: 16_547, name: 'an open slot, no fault', switches: ['SUSPICIONS=0', 'CRASHES=0'] },
-  { states: 345_069, name: 'an open slot, a false suspicion', switches: ['SUSPICIONS=1', 'CRASHES=0'] },
-  { states: 220_133, name: 'three false suspicions', switches: ['HELD', 'SUSPICIONS=3', 'CRASHES=0'] },
+  { states: 15_122, name: 'an open slot, no fault', switches: ['SUSPICIONS=0', 'CRASHES=0'] },
+  { states: 332_684, name: 'an open slot, a false suspicion', switches: ['SUSPICIONS=1', 'CRASHES=0'] },
+  { states: 218_143, name: 'three false suspicions', switches: ['HELD', 'SUSPICIONS=3', 'CRASHES=0'] },
   {
     states: 3_609,
     name: 'a false suspicion, slow and unreachable hosts',
     switches: [...HELD, 'ODD', 'PORT'],
   },
-  { states: 67_929, name: 'a suspicion and a death', switches: [...HELD, 'DEATHS=1'] },
-  { states: 164_563, name: 'a power cut', switches: ['HELD', 'SUSPICIONS=0', 'CRASHES=1'] },
-  { states: 74_224, name: 'two hosts, rows one by one', switches: [...PAIR, 'DEATHS=1'] },
+  { states: 61_595, name: 'a suspicion and a death', switches: [...HELD, 'DEATHS=1'] },
+  { states: 156_615, name: 'a power cut', switches: ['HELD', 'SUSPICIONS=0', 'CRASHES=1'] },
+  { states: 74_008, name: 'two hosts, rows one by one', switches: [...PAIR, 'DEATHS=1'] },
   {
-    states: 14_916,
+    states: 14_111,
     name: 'two hosts, two versions, a suspicion',
     switches: ['PAIR', 'GENERATIONS=2', ...HELD],
   },
   {
-    states: 286_923,
+    states: 273_506,
     name: 'two hosts, two versions, a power cut',
     switches: ['PAIR', 'GENERATIONS=2', 'HELD', 'SUSPICIONS=0'],
+  },
+  {
+    states: 64_618,
+    name: 'bids of slow hosts expire',
+    switches: ['SUSPICIONS=0', 'CRASHES=0', 'EXPIRIES=2'],
+  },
+  {
+    states: 21_402,
+    name: 'two false suspicions, and a bid expires',
+    switches: ['HELD', 'SUSPICIONS=2', 'CRASHES=0', 'EXPIRIES=1'],
+  },
+  { states: 34_025, name: 'a stuck bidder and a slow one', switches: [...STUCK, 'EXPIRIES=1'] },
+  {
+    states: 217_002,
+    name: 'a stuck bidder and a power cut',
+    switches: ['STUCK', 'HELD', 'SUSPICIONS=0', 'CRASHES=1'],
   },
 ];
 /** searches for runs that go round in circles, with or without writing */
 const ENDING = [
   { name: 'an open slot', switches: ['SUSPICIONS=0', 'CRASHES=0'] },
   { name: 'two false suspicions', switches: ['HELD', 'SUSPICIONS=2', 'CRASHES=0'] },
+  { name: 'a stuck bidder and a slow one', switches: [...STUCK, 'EXPIRIES=1'] },
 ];
 const LARGER = [
   { name: 'a suspicion and a power cut', switches: CRASH },
