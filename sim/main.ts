@@ -2,6 +2,7 @@
 import { parseRequest, type Request, USAGE, UsageError } from './command/arguments.ts';
 import { runMany } from './command/many.ts';
 import { runFile, runScenario, runSeed, runShrink } from './command/one.ts';
+import { runPlacing } from './command/place.ts';
 import { say } from './command/show.ts';
 
 function serve(request: Request): boolean | Promise<boolean> {
@@ -16,6 +17,8 @@ function serve(request: Request): boolean | Promise<boolean> {
       return runMany({ ...request, options, shrinks, needsAllCounters: false });
     case 'long':
       return runMany({ ...request, options, shrinks, seeds: null, digests: false, needsAllCounters: true });
+    case 'place':
+      return runPlacing(request);
     case 'scenario':
       return runScenario(request.name, request);
     case 'replay':

@@ -1,6 +1,7 @@
 /** Reads the command line of `npm run sim` into one request. A mistake is a UsageError of one line. */
 import { parseArgs } from 'node:util';
 import type { PlanOptions } from '../run/plan.ts';
+import type { Placing } from './place.ts';
 
 export const USAGE = `npm run sim -- SEED            one seed: its options, phases, result and timeline
 npm run sim -- --seeds N       N seeds in brief, from seed --from S on (default: 1)
@@ -8,6 +9,7 @@ npm run sim -- --long [M]      as many seeds as M minutes allow (default: 60)
 npm run sim -- --scenario NAME a transcript of test/script, or a recording of test/script/seeds
 npm run sim -- replay FILE     a recording: its phases, result and timeline
 npm run sim -- shrink SEED     finds the smallest recording that fails like this seed; also: shrink FILE
+npm run sim -- --place N       places N tasks on --hosts (default: 10) whose work takes time, and prints the costs
 
   --hosts N        number of hosts, instead of the seed's own
   --minutes M      virtual minutes of faults, instead of the seed's own
@@ -18,7 +20,10 @@ npm run sim -- shrink SEED     finds the smallest recording that fails like this
   --verbose        shows every message in full
   --within M       with --seeds: begins no further seed after M minutes
   --digests        with --seeds: prints SEED DIGEST for each seed
-  --no-shrink      names a failing seed without shrinking it`;
+  --no-shrink      names a failing seed without shrinking it
+  --services N     with --place: divides the tasks among N services (default: 1)
+  --slowdown N     with --place: gives each host 1/N of a core (default: 1)
+  --lose N         with --place: then cuts the power of N hosts`;
 
 export class UsageError extends Error {}
 
@@ -35,6 +40,7 @@ export type Request = Common &
     | { do: 'one'; seed: number }
     | { do: 'many'; from: number; seeds: number; minutes: number | null; jobs: number; digests: boolean }
     | { do: 'long'; from: number; minutes: number; jobs: number }
+    | ({ do: 'place' } & Placing)
     | { do: 'scenario'; name: string }
     | { do: 'replay'; file: string }
     | { do: 'shrink'; target: string }
@@ -46,6 +52,10 @@ const FLAGS = {
   from: { type: 'string' },
   long: { type: 'string' },
   scenario: { type: 'string' },
+  place: { type: 'string' },
+  services: { type: 'string' },
+  slowdown: { type: 'string' },
+  lose: { type: 'string' },
   hosts: { type: 'string' },
   minutes: { type: 'string' },
   flat: { type: 'boolean' },
@@ -61,6 +71,7 @@ const FLAGS = {
 const LONG_MINUTES = '60';
 const DEFAULT_JOBS = 2;
 const MAX_HOSTS = 200;
+const PLACING_HOSTS = 10;
 
 export function parseRequest(args: readonly string[]): Request {
   const { values, positionals } = split(args);
@@ -79,12 +90,12 @@ export function parseRequest(args: readonly string[]): Request {
   };
   const from = values.from === undefined ? 1 : whole('--from', values.from, 0);
   const jobs = values.jobs === undefined ? DEFAULT_JOBS : whole('--jobs', values.jobs, 1, 64);
-  const chosen = [values.seeds, values.long, values.scenario, positionals[0]].filter(
+  const chosen = [values.seeds, values.long, values.scenario, values.place, positionals[0]].filter(
     (word) => word !== undefined,
   );
   if (values.help || args.length === 0) return { ...common, do: 'help' };
   if (chosen.length > 1)
-    throw new UsageError(`choose one of SEED, --seeds, --long, --scenario, replay and shrink`);
+    throw new UsageError(`choose one of SEED, --seeds, --long, --scenario, --place, replay and shrink`);
   refuseUnfit(values, positionals);
   if (values.seeds !== undefined) {
     const seeds = whole('--seeds', values.seeds, 1);
@@ -94,7 +105,19 @@ export function parseRequest(args: readonly string[]): Request {
   if (values.long !== undefined)
     return { ...common, do: 'long', from, minutes: positive('--long', values.long), jobs };
   if (values.scenario !== undefined) return { ...common, do: 'scenario', name: values.scenario };
+  if (values.place !== undefined)
+    return { ...common, do: 'place', ...placingOf(values.place, values, common.options.hosts) };
   return { ...common, ...ofWords(positionals) };
+}
+
+function placingOf(word: string, values: Values, hosts = PLACING_HOSTS): Placing {
+  const tasks = whole('--place', word, 1);
+  const services = whole('--services', values.services ?? '1', 1, tasks);
+  if (tasks % services !== 0)
+    throw new UsageError(`--services: choose a number that divides the ${tasks} tasks evenly`);
+  const slowdown = whole('--slowdown', values.slowdown ?? '1', 1);
+  const lost = whole('--lose', values.lose ?? '0', 0, hosts - 1);
+  return { hosts, services, replicas: tasks / services, slowdown, lost };
 }
 
 type Words = { do: 'one'; seed: number } | { do: 'replay'; file: string } | { do: 'shrink'; target: string };
@@ -135,6 +158,12 @@ function refuseUnfit(values: Values, positionals: string[]): void {
     [values.seeds === undefined, ['digests', 'within'], 'goes with --seeds'],
     [isMany, ['verbose', 'html'], 'goes with one seed, replay, shrink or --scenario'],
     [isFile, ['hosts', 'minutes', 'flat', 'sites'], 'is fixed by the scenario'],
+    [values.place === undefined, ['services', 'slowdown', 'lose'], 'goes with --place'],
+    [
+      values.place !== undefined,
+      ['minutes', 'flat', 'sites', 'verbose', 'html', 'no-shrink'],
+      'does not go with --place',
+    ],
   ];
   for (const [applies, names, why] of unfit) {
     const found = names.find((name) => applies && values[name] !== undefined);

@@ -40,6 +40,8 @@ export interface Meter {
   owedMs: Millis;
   lastFlood: Message | null;
   turn: Turn | null;
+  /** while the effects of a turn leave: when that turn began */
+  decidedSince: Millis | null;
   idleSince: Millis;
 }
 
@@ -49,6 +51,7 @@ export const createMeter = (): Meter => ({
   owedMs: 0,
   lastFlood: null,
   turn: null,
+  decidedSince: null,
   idleSince: 0,
 });
 
@@ -160,7 +163,9 @@ function runTurn(host: Host, meter: Meter, drivers: Drivers, run: () => void): v
   drivers.after(workMs / turn.share, () => {
     meter.turn = null;
     meter.idleSince = host.world.now;
+    meter.decidedSince = turn.since;
     for (const effect of turn.effects) effect();
+    meter.decidedSince = null;
     for (const next of turn.next) drivers.soon(() => runTurn(host, meter, drivers, next));
   });
 }

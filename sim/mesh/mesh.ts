@@ -64,8 +64,8 @@ export interface MeshOptions {
   workers?: string[];
   /** names of hosts behind the router, which have the site `home` unless `labels` is given; all hosts then have WireGuard */
   home?: string[];
-  /** the share of a core that each named host has; the work of all others takes no time */
-  coreShares?: Record<string, number> | undefined;
+  /** the share of a core of each host, from h1 on; the work of further hosts takes no time */
+  coreShares?: number[] | undefined;
   shell?: Host['shell'];
 }
 
@@ -113,7 +113,7 @@ export function addHost(mesh: Mesh, inviter?: Host, chain?: Uint8Array): Host {
     ...(labels && { labels: labels(index) }),
     ...(memoryBytes && { memoryBytes }),
   });
-  host.coreShare = options.coreShares?.[host.name] ?? null;
+  host.coreShare = options.coreShares?.[index - 1] ?? null;
   if (isAtHome) mesh.net.paths.home.add(host.id);
   if (options.home) host.net.wireGuard = 'works';
   host.onQuit = (keepsContainers) => {

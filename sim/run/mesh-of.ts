@@ -39,6 +39,7 @@ export function meshOf(plan: Plan): Mesh {
     seed: plan.seed,
     image: imageModel,
     older: plan.older,
+    coreShares: plan.slowdowns?.map((slowdown) => 1 / slowdown),
     ...(plan.isFlat && { range: FEW_BLOCKS }),
     ...(plan.home && { home: plan.home }),
   });

@@ -31,6 +31,8 @@ export interface Crowd {
 export interface Stack {
   services: number;
   replicas: number;
+  /** each service has an image of its own; otherwise rule C46 spreads them like replicas of one service */
+  hasOwnImages?: boolean;
 }
 
 const START_UP_MS = 20_000;
@@ -62,13 +64,18 @@ export function createCrowd({ seed, shares, cpuMilles, lastHost = 'well' }: Crow
 export function deployCounted(
   mesh: Mesh,
   name: string,
-  { services, replicas }: Stack,
+  { services, replicas, hasOwnImages }: Stack,
   limitMs?: Millis,
 ): Costs {
   const specs = Array.from({ length: services }, (_, at) =>
-    serviceSpec(`${name}_s${at + 1}`, replicas, { EndpointSpec: {} }),
+    serviceSpec(`${name}_s${at + 1}`, replicas, {
+      TaskTemplate: { ContainerSpec: { Image: hasOwnImages ? `app${at + 1}:1` : 'web:1' } },
+      EndpointSpec: {},
+    }),
   );
-  command(mesh, mesh.hosts[0]!, { command: 'deploy', stack: name, services: specs });
+  command(mesh, mesh.hosts[0]!, { command: 'deploy', stack: name, services: specs }, (result) => {
+    if (!result.ok) throw new Error(`the deploy was refused: ${JSON.stringify(result.failure)}`);
+  });
   return countCosts(mesh, services * replicas, limitMs);
 }
 

@@ -30,6 +30,8 @@ export interface Plan {
   isFlat: boolean;
   /** hosts and tasks use memory and processors; absent in recordings that were made without */
   hasLoads?: boolean;
+  /** each of these numbers divides the core of one host, from h1 on; the work of further hosts takes no time */
+  slowdowns?: number[];
   /** hosts behind a router; no seed chooses this by itself */
   home?: string[];
 }
@@ -72,6 +74,13 @@ const someOf = (random: { seed: number }, names: string[], share: number): strin
  */
 const MAX_MS = 300_000;
 const MIN_MS = 20_000;
+
+/** In a quarter of the seeds work takes time, by a random stream of its own. */
+function slowdownsOf(seed: number, hosts: number): number[] {
+  const random = createRandom(hash32(`speeds of ${seed}`));
+  if (nextBelow(random, 4) !== 0) return [];
+  return Array.from({ length: hosts }, () => pick(random, [1, 2, 4, 8, 12]));
+}
 
 export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const random = createRandom(seed * 2_654_435_761);
@@ -128,6 +137,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     rest: (rest.length < hosts ? rest : rest.slice(1)).map((name) => `${name} ${pick(ways, BROKEN)}`),
     isFlat: false,
     hasLoads: true,
+    slowdowns: slowdownsOf(seed, hosts),
     ...options,
   };
 }

@@ -24,7 +24,15 @@ function inputOf(seed: number, maxTasks: number): Crowd & Stack {
   const shares = Array.from({ length: draw(4, 10) }, () => 1 / (isEqual ? slowest : draw(1, slowest)));
   const tasks = draw(maxTasks / 2, maxTasks);
   const replicas = seed % 2 === 0 ? tasks : draw(1, 3);
-  return { seed, shares, lastHost: LAST_HOSTS[seed % 3]!, services: Math.ceil(tasks / replicas), replicas };
+  const hasOwnImages = draw(0, 1) === 0;
+  return {
+    seed,
+    shares,
+    hasOwnImages,
+    lastHost: LAST_HOSTS[seed % 3]!,
+    services: Math.ceil(tasks / replicas),
+    replicas,
+  };
 }
 
 const shown = (...facts: unknown[]): string =>
@@ -107,7 +115,7 @@ it.each(SEEDS)('hosts whose loads differ by one step get about as many new tasks
   deployCounted(mesh, 'old', { services: 1, replicas: draw(1, 12) * shares.length });
   runFor(mesh, 90_000);
   const before = tasksOfHosts();
-  const costs = deployCounted(mesh, 'shop', { services: draw(8, 40), replicas: 1 });
+  const costs = deployCounted(mesh, 'shop', { services: draw(8, 40), replicas: 1, hasOwnImages: true });
   const gains = tasksOfHosts().map((tasks, at) => tasks - before[at]!);
   expect(costs.isPlaced).toBe(true);
   expect(Math.max(...gains) - Math.min(...gains), shown({ cpuMilles, before, gains })).toBeLessThanOrEqual(3);

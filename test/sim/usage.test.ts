@@ -15,6 +15,9 @@ test.each([
   ['abc', /SEED: 'abc'/],
   ['--seeds 3 --long', /choose one of/],
   ['replay a.json --hosts 3', /--hosts is fixed by the scenario/],
+  ['3 --lose 1', /--lose goes with --place/],
+  ['--place 10 --services 3', /divides the 10 tasks evenly/],
+  ['--place 10 --hosts 3 --lose 3', /--lose: '3' is not a whole number from 0 to 2/],
 ])('%s is refused', (line, message) => {
   expect(() => parseRequest(line.split(' '))).toThrow(UsageError);
   expect(() => parseRequest(line.split(' '))).toThrow(message);
@@ -29,6 +32,12 @@ test('wrong usage ends with code 2; a run begins with its options', async () => 
   expect(await runSim('--foo')).toMatchObject({ code: 2, stdout: '' });
   const { stdout } = await runSim('3', '--hosts', '2', '--minutes', '0.2', '--no-shrink');
   expect(stdout).toMatch(/^options\n {2}seed +3\n {2}hosts +2\n/);
+});
+
+test('--place counts the starts of a deploy, and those after the loss of a host', async () => {
+  const { code, stdout } = await runSim('--place', '6', '--hosts', '3', '--services', '2', '--lose', '1');
+  expect(code).toBe(0);
+  expect(stdout.match(/(?<=starts +)\d+/g)).toEqual(['6', '2']);
 });
 
 test('--html writes a page that needs no other file: hosts, links and slots over time', async () => {
