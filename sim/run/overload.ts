@@ -33,6 +33,7 @@ export interface Stack {
   replicas: number;
   /** each service has an image of its own; otherwise rule C46 spreads them like replicas of one service */
   hasOwnImages?: boolean;
+  labels?: Record<string, string>;
 }
 
 const START_UP_MS = 20_000;
@@ -64,13 +65,14 @@ export function createCrowd({ seed, shares, cpuMilles, lastHost = 'well' }: Crow
 export function deployCounted(
   mesh: Mesh,
   name: string,
-  { services, replicas, hasOwnImages }: Stack,
+  { services, replicas, hasOwnImages, labels = {} }: Stack,
   limitMs?: Millis,
 ): Costs {
   const specs = Array.from({ length: services }, (_, at) =>
     serviceSpec(`${name}_s${at + 1}`, replicas, {
       TaskTemplate: { ContainerSpec: { Image: hasOwnImages ? `app${at + 1}:1` : 'web:1' } },
       EndpointSpec: {},
+      Labels: labels,
     }),
   );
   command(mesh, mesh.hosts[0]!, { command: 'deploy', stack: name, services: specs }, (result) => {

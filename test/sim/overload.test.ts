@@ -154,7 +154,9 @@ it.each(SEEDS)('a bid whose living host never starts it expires within a minute,
   const mesh = createCrowd(input);
   const bidder = mesh.hosts[1]!;
   const stuck = neverEndBids(bidder);
-  const costs = deployCounted(mesh, 'shop', input, 60_000);
+  // The empty host would otherwise be offered running tasks, which it takes without a bid.
+  const labels = { 'shoal.rebalance': 'false' };
+  const costs = deployCounted(mesh, 'shop', { ...input, labels }, 60_000);
   expect(stuck.size).toBeGreaterThan(0);
   expect(running(bidder.engine)).toEqual([]);
   expectStartedOnce(costs, input);
