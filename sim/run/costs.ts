@@ -2,9 +2,10 @@
 
 import type { Millis } from '../../protocol/base/time.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
+import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
 import { hostState } from '../../protocol/membership/verdict/view.ts';
 import { type ClaimBody, RUN } from '../../protocol/rows/records/claim.ts';
-import { type RowKey, rowKey } from '../../protocol/rows/records/row.ts';
+import { rowKey } from '../../protocol/rows/records/row.ts';
 import { running } from '../engine/engine.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, runFor, stateOf } from '../mesh/mesh.ts';
@@ -77,19 +78,20 @@ const noCosts = (tasks: number): Costs => ({
   longestTurnMs: 0,
 });
 
-/** Counts bids and starts. A bid that is written again before it ends counts once. Returns a function that ends the count. */
+/** Counts bids and starts. Each new claim is one bid, even if it has won before it is stored. Returns a function that ends the count. */
 function tapWrites(host: Host, costs: Costs): () => void {
   const { tap } = host;
-  const bidding = new Set<RowKey>();
+  const claims = claimsOfHost(stateOf(host), host.id);
+  const runs = new Map(claims.map(({ row, body }) => [rowKey(row), body.run]));
   host.tap = {
     persist(batch) {
       tap?.persist(batch);
       for (const row of batch.put) {
         if (row.kind !== 'claim' || row.origin !== host.id) continue;
-        const isBid = (decode(row.body) as ClaimBody).run === RUN.bidding;
-        if (isBid && !bidding.has(rowKey(row))) costs.bids += 1;
-        if (isBid) bidding.add(rowKey(row));
-        else bidding.delete(rowKey(row));
+        const { run } = decode(row.body) as ClaimBody;
+        const before = runs.get(rowKey(row)) ?? RUN.released;
+        if (before === RUN.released && run !== RUN.released) costs.bids += 1;
+        runs.set(rowKey(row), run);
       }
     },
     engine(op) {

@@ -11,6 +11,10 @@ it('a host with half the speed has turns that are twice as long', () => {
   expect(slow.tookMs).toBeGreaterThan(slow.longestTurnMs);
 });
 
+it('bids count although a single host wins them at once', () => {
+  expect(playDeploy({ seed: 1, shares: [1], ...STACK })).toMatchObject({ bids: 10, starts: 10 });
+});
+
 it('a turn that is long enough makes its host stalled', () => {
   const mesh = createCrowd({ seed: 1, shares: [1, 1, 1e-6] });
   expect(deployCounted(mesh, 'shop', STACK).stalledVerdicts).toBe(2);
