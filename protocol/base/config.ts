@@ -59,8 +59,10 @@ export const DEFAULTS = {
   bidDelayFirstMs: 200,
   /** a bid delay whose timer fires this late is repeated once, since better bids may still be unread */
   bidDelayLateMs: 100,
-  /** longest wait for a slow host that is alive: for its confirmation of a bid, or for its own bid (rules C14, C15) */
+  /** longest wait without progress for a slow host: for its confirmation of a bid, or for its own bid (rules C14, C15) */
   slowHostMs: 8_000,
+  /** after this time without progress, a bid that has not started no longer keeps other hosts from the slot (rule C14) */
+  bidExpiryMs: 30_000,
   /** pause between the lease of a block and its use: a few rounds of gossip, in which other hosts may object */
   leaseSettleMs: 500,
   /** time that a container has to become healthy, beyond that of its own health check */
@@ -126,10 +128,6 @@ export const DEFAULTS = {
   /** interval of the core's clock tick, and the interval while the agent is idle (rule K4) */
   tickMs: 200,
   restTickMs: 1_000,
-  /** up to this number all hosts bid; above it only the best few by published load and a few by hash (rule C7) */
-  allBidUpTo: 8,
-  rankBidders: 4,
-  hashBidders: 4,
   /** limits of untrusted input: a row's body, and a message */
   maxBodyBytes: 64 * 1024,
   maxMessageBytes: 1024 * 1024,

@@ -18,8 +18,13 @@ const SAMPLES_TRUSTED = 8;
 
 /** Notes that a neighbour has stored own rows, as a sample of the time that a flood takes (rule C6). */
 export function noteStored(state: State, from: HostId, { seqs, unopposed }: Stored): void {
+  let isProgress = false;
   for (const sent of state.gossip.floods) {
-    if (sent.heard.has(from) || !seqs.some((seq) => sent.seqs.has(seq))) continue;
+    const isConfirmed = !sent.heard.has(from) && seqs.some((seq) => sent.seqs.has(seq));
+    // Neighbours work through floods in order, so the later ones have come nearer too.
+    isProgress ||= isConfirmed;
+    if (isProgress) sent.progressAt = state.now;
+    if (!isConfirmed) continue;
     sent.heard.set(from, { unopposed: new Set(unopposed) });
     state.gossip.storedMs.push(state.now - sent.at);
     if (state.gossip.storedMs.length > SAMPLES) state.gossip.storedMs.shift();
@@ -34,13 +39,13 @@ export const isConfirmedBy = ({ gossip }: State, row: Row, host: HostId): boolea
 
 /**
  * True while one of `hosts` is a neighbour and has not confirmed this own row. An earlier bid of that
- * neighbour may then still be in transit (rule C15).
+ * neighbour may then still be in transit. The wait counts from the last confirmation (rule C15).
  */
 export function isUnconfirmedBy({ gossip, now, config }: State, row: Row, hosts: HostId[]): boolean {
   const linked = hosts.filter((host) => gossip.peers.has(host));
   if (gossip.outbox.get(rowKey(row)) === row) return linked.length > 0;
   const sent = floodOf(gossip, row);
-  if (!sent || now >= sent.at + config.tunables.slowHostMs) return false;
+  if (!sent || now >= (sent.progressAt ?? sent.at) + config.tunables.slowHostMs) return false;
   return linked.some((host) => !sent.heard.has(host));
 }
 

@@ -43,7 +43,7 @@ export const standIns = (state: State, service: Service): ClaimEntry[] =>
 /** True if some live host could take the slot. No host takes it once an update was stopped and the old version still runs. */
 export const isAdmitted = (state: State, service: Service, slot: Slot): boolean =>
   !(isStopped(state, service) && viewSlot(state, service, slot).older.length > 0) &&
-  Object.keys(nominate(withIdleHosts(state), service, [slot], () => 1)[0]?.loads ?? {}).length > 0;
+  Object.keys(nominate(withIdleHosts(state), service, [slot])[0]?.loads ?? {}).length > 0;
 
 /** No load excuses an open slot (rule C66), so the checks ask which hosts could take it if all were idle and well. */
 function withIdleHosts(state: State): State {

@@ -3,6 +3,7 @@
 import type { ObservedContainer } from '../../protocol/base/engine.ts';
 import type { Reading } from '../../protocol/base/load.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
+import { IDLE, loadToRecord, type SteadyLoad } from '../../protocol/membership/verdict/steady-load.ts';
 import { hostBody, knownHosts } from '../../protocol/membership/verdict/view.ts';
 import { running } from '../engine/engine.ts';
 import type { Host } from '../machine/host.ts';
@@ -35,6 +36,17 @@ function report(host: Host, loads: Loads): void {
     loop.post({ kind: 'load', cpuMille: 0, ...loop.delays(), ...loads.ofHost(host), memoryMille });
     loop.post({ kind: 'used', bytes });
   });
+}
+
+/** Reports a load as if the host had measured it for a long time, so that it counts for scores at once (rule C66). */
+export function reportLastingLoad(host: Host, load: SteadyLoad): void {
+  const state = stateOf(host);
+  const recorded = loadToRecord(state) ?? IDLE;
+  for (const part of ['cpuMille', 'memoryMille'] as const) {
+    const direction = Math.sign(load[part] - recorded[part]);
+    state.local.steadyLoad.trends.set(part, { direction, since: Number.NEGATIVE_INFINITY });
+  }
+  host.agent?.loop.post({ kind: 'load', ...load });
 }
 
 export function measureLoads(mesh: Mesh, loads: Loads): void {

@@ -6,6 +6,7 @@
 import { expect, it } from 'vitest';
 import type { Deploy } from '../../protocol/base/input.ts';
 import { hash32 } from '../../protocol/base/random.ts';
+import { reportLastingLoad } from '../../sim/mesh/loads.ts';
 import { addHost, runFor } from '../../sim/mesh/mesh.ts';
 import { pathsMesh } from '../unit/mesh/reconcile/project-paths.ts';
 
@@ -59,7 +60,7 @@ it.each(seeds)('one replica gets the real path in spite of load, and the others 
   const hosts = 2 + (seed % 2);
   const replicas = 1 + (hash32(`${seed} replicas`) % hosts);
   const shop = pathsMesh(hosts, replicas);
-  shop.mesh.hosts[0]!.agent?.loop.post({ kind: 'load', cpuMille: 600, memoryMille: 600 });
+  reportLastingLoad(shop.mesh.hosts[0]!, { cpuMille: 600, memoryMille: 600 });
   shop.change('edit', 'loaded');
   for (const text of ['second', 'third']) {
     shop.order(shop.release('up'));

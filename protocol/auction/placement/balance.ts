@@ -12,7 +12,7 @@ import type { ClaimEntry } from '../claims/order.ts';
 import { candidatesOf, itemOf, reserve } from './candidates.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';
-import { tasksAmong } from './kin.ts';
+import { alikeOn } from './kin.ts';
 import { hasMemoryFor } from './memory.ts';
 import { offerIn, successorOf } from './moves.ts';
 import { differenceOf, measuresOf, SPREAD } from './rank.ts';
@@ -65,7 +65,7 @@ export function gainOf(
   // A host with more replicas gives first. Otherwise it would have to refill this host afterwards.
   const besideTarget = hosts.filter((host) => zoneOf(host, item.spreadOver) === zoneOf(to, item.spreadOver));
   if (besideTarget.some((host) => replicas(host) > replicas(from))) return 0;
-  if (tasksAmong(to, item.kin?.alike) > tasksAmong(from, item.kin?.alike)) return 0;
+  if (alikeOn(to, item) > alikeOn(from, item)) return 0;
   return hasReservations(item)
     ? gainBy((host) => reservedShare(host), reservedShare(to, item), from, to, others)
     : gainBy(({ tasks }) => tasks, to.tasks + 1, from, to, others);

@@ -33,7 +33,8 @@ import { failureText, reasonText } from '../claims/texts.ts';
 import { anonymousElsewhere } from './anonymous-home.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { servicesWithoutImage } from './image-reports.ts';
-import { levelLoads, usageOf } from './loads.ts';
+import { countKin, kinOf } from './kin.ts';
+import { setScoredLoads, usageOf } from './loads.ts';
 import { isInLoad, needOf } from './memory.ts';
 import { quarantineIn } from './quarantine.ts';
 import { isWantedIn } from './rollout-rows.ts';
@@ -43,7 +44,7 @@ import { leaderElsewhere } from './together.ts';
 /** `isLeftOut`: claims whose tasks are about to leave their hosts. */
 export function candidatesOf(state: State, isLeftOut?: (entry: ClaimEntry) => boolean): Candidate[] {
   const hosts = liveHosts(state).map((host) => candidateOf(state, host, isLeftOut));
-  levelLoads(hosts);
+  setScoredLoads(state, hosts);
   return hosts;
 }
 
@@ -119,6 +120,8 @@ export function bareCandidate(state: State, host: HostId): Candidate {
     roomOf: new Map(),
     tasks: 0,
     replicas: new Map(),
+    kinTasks: new Map(),
+    kinOf: (service) => kinOf(state.services.get(service)),
     ...usageOf(state, host),
     needOf: (item) => needOf(state, item),
     disk: load?.disk,
@@ -171,7 +174,7 @@ function countsForSpread(state: State, entry: ClaimEntry): boolean {
 export function expectOn(state: State, hosts: readonly Candidate[], winner: Candidate, item: Item): void {
   for (const { row } of entriesOf(state.table, 'claim', item.slot)) {
     const former = hosts.find(({ host }) => host === row.origin);
-    former?.replicas.get(item.service)?.delete(item.slot);
+    if (former?.replicas.get(item.service)?.delete(item.slot)) countKin(former, item.service, -1);
   }
   state.effort.countedTasks += 1;
   reserve(winner, item);
@@ -194,8 +197,11 @@ export function reserve(
     memoryBytes: memoryBytes + item.memoryBytes,
     nanoCpus: nanoCpus + item.nanoCpus,
   });
-  if (isReplica)
-    candidate.replicas.set(service, (candidate.replicas.get(service) ?? new Set<Slot>()).add(item.slot));
+  const replicas = candidate.replicas.get(service) ?? new Set<Slot>();
+  if (isReplica && !replicas.has(item.slot)) {
+    candidate.replicas.set(service, replicas.add(item.slot));
+    countKin(candidate, service, 1);
+  }
   if (!isMeasured) candidate.headroomBytes -= candidate.needOf(item);
   candidate.usedMemoryBytes += item.memoryBytes;
   candidate.usedNanoCpus += item.nanoCpus;

@@ -2,7 +2,6 @@
 
 import { withoutDigest } from '../../base/formats/image-name.ts';
 import type { State } from '../../base/state.ts';
-import { sameValue } from '../../base/wire/same.ts';
 import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { isOneOff } from './one-off.ts';
@@ -11,32 +10,55 @@ import { replicasOn } from './spread.ts';
 const isMember = (service: Service): boolean =>
   service.stack !== null && !isGlobal(service.spec) && !isJob(service.spec) && !isOneOff(service);
 
-/** Returns the ids of the other services with the same image: those with the same command, and the rest. */
-export function kinOf(state: State, service: Service): Item['kin'] {
-  const { Image, Command, Args } = service.spec.TaskTemplate.ContainerSpec;
-  const kin = { alike: [] as string[], related: [] as string[] };
-  for (const other of isMember(service) ? state.services.values() : []) {
-    if (other.stack !== service.stack || other.id === service.id || !isMember(other)) continue;
-    const its = other.spec.TaskTemplate.ContainerSpec;
-    if (withoutDigest(its.Image) !== withoutDigest(Image)) continue;
-    kin[sameValue([its.Command, its.Args], [Command, Args]) ? 'alike' : 'related'].push(other.id);
-  }
-  return kin.alike.length + kin.related.length > 0 ? kin : undefined;
+/** Services with equal keys share their stack and image, or also their command. */
+export interface Kin {
+  image: string;
+  command: string;
 }
 
-export const tasksAmong = (host: Candidate, services: readonly string[] = []): number =>
-  services.reduce((sum, id) => sum + replicasOn(host, id), 0);
+const kins = new WeakMap<Service, Kin>();
 
-export const withKin = (item: Item, kin: Item['kin'], hosts: readonly Candidate[]): Item =>
-  kin
-    ? {
-        ...item,
-        kin: { ...kin, fewestRelated: Math.min(...hosts.map((host) => tasksAmong(host, kin.related))) },
-      }
-    : item;
+export function kinOf(service: Service | undefined): Kin | undefined {
+  if (!service || !isMember(service)) return undefined;
+  if (!kins.has(service)) {
+    const { Image, Command, Args } = service.spec.TaskTemplate.ContainerSpec;
+    const image = [service.stack, withoutDigest(Image)];
+    kins.set(service, { image: JSON.stringify(image), command: JSON.stringify([...image, Command, Args]) });
+  }
+  return kins.get(service);
+}
+
+/** Returns the other services of the stack with the same image and command. */
+export function alikeServices(state: State, service: Service): Service[] {
+  const kin = kinOf(service);
+  if (!kin) return [];
+  return [...state.services.values()].filter(
+    (one) => one.id !== service.id && kinOf(one)?.command === kin.command,
+  );
+}
+
+/** Notes that a host has got or lost a replica of this service. */
+export function countKin(host: Candidate, service: string, change: 1 | -1): void {
+  const kin = host.kinOf(service);
+  for (const key of kin ? [kin.image, kin.command] : []) host.kinTasks.set(key, tasksOf(host, key) + change);
+}
+
+const tasksOf = (host: Candidate, key: string): number => host.kinTasks.get(key) ?? 0;
+
+/** Counts the tasks of other services with the same image and command. */
+export const alikeOn = (host: Candidate, { kin, service }: Item): number =>
+  kin ? tasksOf(host, kin.command) - replicasOn(host, service) : 0;
+
+const relatedTasks = (host: Candidate, kin: Kin): number =>
+  tasksOf(host, kin.image) - tasksOf(host, kin.command);
+
+export function kinAmong(service: Service, hosts: readonly Candidate[]): Item['kin'] {
+  const kin = kinOf(service);
+  return kin && { ...kin, fewestRelated: Math.min(...hosts.map((host) => relatedTasks(host, kin))) };
+}
 
 /** Weighs the tasks with the same image and another command, beyond those that every host has: 0 to 0.6. */
 export function relatedOn(candidate: Candidate, { kin }: Item): number {
-  const related = tasksAmong(candidate, kin?.related) - (kin?.fewestRelated ?? 0);
+  const related = kin ? relatedTasks(candidate, kin) - (kin.fewestRelated ?? 0) : 0;
   return (0.6 * related) / (1 + related);
 }

@@ -2,7 +2,7 @@
 
 import { hashAfter } from '../../base/random.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
-import { tasksAmong } from './kin.ts';
+import { alikeOn } from './kin.ts';
 import { hasMemoryFor } from './memory.ts';
 import { holdsPortOf, scoreOf } from './score.ts';
 import { othersInZones, othersOn } from './spread.ts';
@@ -49,7 +49,7 @@ const ports: Entry = {
 const alike: Entry = {
   name: 'alike',
   advantage: 'fewer tasks with the same image and command',
-  measures: (item) => [(host) => tasksAmong(host, item.kin?.alike)],
+  measures: (item) => [(host) => alikeOn(host, item)],
 };
 
 const well: Entry = {
@@ -73,7 +73,7 @@ export const SPREAD: readonly Entry[] = [zones, replicas];
 export const RANK_STEP = 100_000;
 const MAX_RANK = 9;
 
-interface Measure {
+export interface Measure {
   entry: string;
   of(host: Candidate): number;
 }
@@ -91,39 +91,47 @@ export function differenceOf(
   return first ? { entry: first.entry, lead: first.of(b) - first.of(a) } : { entry: 'score', lead: 0 };
 }
 
-export interface Merit {
+interface Contender {
+  candidate: Candidate;
   /** the result of each measure */
   counts: number[];
   /** below `RANK_STEP` */
   score: number;
+  /** decides between equal hosts */
+  hash: number;
 }
 
-export const meritOf = (host: Candidate, item: Item, measures: readonly Measure[]): Merit => ({
-  counts: measures.map(({ of }) => of(host)),
-  score: Math.min(RANK_STEP - 1, Math.floor(scoreOf(host, item) / 10)),
-});
+export const contendersOf = (hosts: readonly Candidate[], measures: readonly Measure[]): Contender[] =>
+  hosts.map((candidate) => ({
+    candidate,
+    counts: measures.map(({ of }) => of(candidate)),
+    score: 0,
+    hash: 0,
+  }));
 
-function byCounts({ counts: a }: Merit, { counts: b }: Merit): number {
+/** `emptiest`: the first host by `byTasks`. */
+export function scoreAmong(contenders: readonly Contender[], item: Item, emptiest: Contender): void {
+  const hashOf = hashAfter(`${item.slot}@`);
+  for (const one of contenders) {
+    const score = scoreOf(one.candidate, item, emptiest.candidate.tasks);
+    one.score = Math.min(RANK_STEP - 1, Math.floor(score / 10));
+    one.hash = hashOf(one.candidate.host);
+  }
+}
+
+export function byCounts({ counts: a }: Contender, { counts: b }: Contender): number {
   for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return a[at]! - b[at]!;
   return 0;
 }
 
-export interface Contender {
+export const byTasks = (a: Contender, b: Contender): number =>
+  byCounts(a, b) || a.candidate.tasks - b.candidate.tasks;
+
+export const byScore = (a: Contender, b: Contender): number =>
+  byCounts(a, b) || b.score - a.score || b.hash - a.hash || (a.candidate.host > b.candidate.host ? -1 : 1);
+
+interface Ranked {
   candidate: Candidate;
-  merit: Merit;
-  /** decides between equal hosts, and chooses some bidders whatever their merit */
-  hash: number;
-}
-
-export const hashOfSlot = ({ slot }: Item): ((host: string) => number) => hashAfter(`${slot}@`);
-
-export const byHash = (a: Contender, b: Contender): number =>
-  b.hash - a.hash || (a.candidate.host > b.candidate.host ? -1 : 1);
-
-export const byRank = (a: Contender, b: Contender): number =>
-  byCounts(a.merit, b.merit) || b.merit.score - a.merit.score || byHash(a, b);
-
-interface Ranked extends Contender {
   /** 0 is best; hosts that differ only in their scores have the same rank */
   rank: number;
   bid: number;
@@ -131,19 +139,14 @@ interface Ranked extends Contender {
 
 /** Sorts the best host first. The worse ones stay in the list, since they must bid if the best one does not. */
 export function rankHosts(takers: readonly Candidate[], item: Item, measures: readonly Measure[]): Ranked[] {
-  const hashOf = hashOfSlot(item);
-  const sorted = takers
-    .map((candidate) => ({
-      candidate,
-      merit: meritOf(candidate, item, measures),
-      hash: hashOf(candidate.host),
-    }))
-    .sort(byRank);
+  const contenders = contendersOf(takers, measures).sort(byTasks);
+  if (contenders[0]) scoreAmong(contenders, item, contenders[0]);
+  contenders.sort(byScore);
   let rank = 0;
-  return sorted.map(({ candidate, merit, hash }, at) => {
-    const previous = sorted[at - 1];
-    if (previous && rank < MAX_RANK && byCounts(previous.merit, merit) !== 0) rank += 1;
-    return { candidate, merit, hash, rank, bid: (MAX_RANK - rank) * RANK_STEP + merit.score };
+  return contenders.map((one, at) => {
+    const previous = contenders[at - 1];
+    if (previous && rank < MAX_RANK && byCounts(previous, one) !== 0) rank += 1;
+    return { candidate: one.candidate, rank, bid: (MAX_RANK - rank) * RANK_STEP + one.score };
   });
 }
 

@@ -15,7 +15,7 @@ import { RUN } from '../../rows/records/claim.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
-import { canBid } from './auction.ts';
+import { canBid } from './bid.ts';
 import { mayPassOn } from './pass-on.ts';
 import { desiredSlots, type SlotView, viewSlot } from './slots.ts';
 
@@ -90,8 +90,8 @@ function slotRest(state: State, slot: Slot, view: SlotView, desired: boolean): '
   const isKept = own.every((entry) => desired && view.holder === entry && !isDrained(state, state.self));
   if (!isKept) return 'moving';
   if (!view.open || !desired) return 'held';
-  // A slot that has opened since the evaluation has not been offered to any host yet.
-  return state.openSlots.has(slot) ? 'waiting' : 'moving';
+  // A slot that has opened since the evaluation, or is in the queue, has not been offered to any host yet.
+  return state.openSlots.has(slot) && !state.auction.queue.has(slot) ? 'waiting' : 'moving';
 }
 
 /**

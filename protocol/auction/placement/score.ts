@@ -1,7 +1,6 @@
 /**
  * Computes how well a host suits a task: 0 to 10^6, larger is better. It decides only between hosts of one rank (`rank.ts`).
- * Measured loads count in coarse steps: hosts hear of a new load at
- * different times, and all must still compute the same winner.
+ * Measured loads count in coarse steps, as the hosts' records have them.
  *
  * Greedy auctions converge if no score rises when a host takes more tasks (Choi, Brunet, How 2009). A tight fit breaks that, which does
  * no harm here: a bid is never raised, and nobody bids against a claim that has started (rule C2).
@@ -10,7 +9,11 @@
 import type { Candidate, Item, Packing } from './constraints/filter.ts';
 import { relatedOn } from './kin.ts';
 
-const WEIGHT = { spread: 0.5, tasks: 0.2, memory: 0.15, cpu: 0.15 };
+/**
+ * The term `tasks` fades as all hosts fill up. `excess` counts only the tasks above the emptiest host's, so one more task
+ * always outweighs one step of load.
+ */
+const WEIGHT = { spread: 0.5, tasks: 0.14, excess: 0.06, memory: 0.15, cpu: 0.15 };
 /** For tasks with reservations. */
 const RESERVING_WEIGHT = { spread: 0.4, fit: 0.18, level: 0.24, measured: 0.12, tasks: 0.05 };
 /** Hosts are filled to this multiple of the mean share, and almost completely once the mesh is crowded. */
@@ -26,21 +29,25 @@ const MOVES_OTHERS_FACTOR = 0.2;
 /** The terms of a score by name, before the factors that lower it. */
 type Parts = Record<string, number>;
 
-const partsOf = (candidate: Candidate, item: Item): Parts =>
-  hasReservations(item) ? byReservations(candidate, item) : byLoad(candidate, item);
+const partsOf = (candidate: Candidate, item: Item, fewestTasks: number): Parts =>
+  hasReservations(item) ? byReservations(candidate, item) : byLoad(candidate, item, fewestTasks);
 
 /** Returns the terms in thousandths, for `why`. */
-export const shownParts = (candidate: Candidate, item: Item): Parts =>
+export const shownParts = (candidate: Candidate, item: Item, fewestTasks: number): Parts =>
   Object.fromEntries(
-    Object.entries(partsOf(candidate, item)).map(([name, part]) => [name, Math.round(1000 * part)]),
+    Object.entries(partsOf(candidate, item, fewestTasks)).map(([name, part]) => [
+      name,
+      Math.round(1000 * part),
+    ]),
   );
 
 /** True if the slot's older container on this host has a port that the new one needs. */
 export const holdsPortOf = (candidate: Candidate, { ports, slot }: Item): boolean =>
   ports.some((port) => candidate.ports.get(port)?.includes(slot));
 
-export function scoreOf(candidate: Candidate, item: Item): number {
-  const parts = partsOf(candidate, item);
+/** `fewestTasks`: those of the emptiest host of the best rank. */
+export function scoreOf(candidate: Candidate, item: Item, fewestTasks = 0): number {
+  const parts = partsOf(candidate, item, fewestTasks);
   let value = 0;
   for (const name in parts) value += parts[name]!;
   const movesOthers = item.near != null && item.near !== candidate.host;
@@ -53,7 +60,8 @@ export function scoreOf(candidate: Candidate, item: Item): number {
 
 export const hasReservations = ({ memoryBytes, nanoCpus }: Item): boolean => memoryBytes + nanoCpus > 0;
 
-function byLoad(candidate: Candidate, item: Item): Parts {
+function byLoad(candidate: Candidate, item: Item, fewestTasks: number): Parts {
+  const excess = candidate.hasOlderScore ? candidate.tasks : Math.max(0, candidate.tasks - fewestTasks);
   const related = relatedOn(candidate, item);
   const memoryUsed = Math.max(
     candidate.memoryMille / 1000,
@@ -62,7 +70,7 @@ function byLoad(candidate: Candidate, item: Item): Parts {
   const cpuUsed = Math.max(candidate.cpuMille / 1000, share(candidate.usedNanoCpus, candidate.nanoCpus));
   return {
     spread: WEIGHT.spread / (1 + related),
-    tasks: WEIGHT.tasks / (1 + candidate.tasks),
+    tasks: WEIGHT.tasks / (1 + candidate.tasks) + WEIGHT.excess / (1 + excess),
     memory: WEIGHT.memory * coarse(1 - memoryUsed),
     cpu: WEIGHT.cpu * coarse(1 - cpuUsed),
   };

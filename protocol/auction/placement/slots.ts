@@ -107,6 +107,7 @@ export function viewSlot(state: State, service: Service, slot: Slot): SlotView {
     const isCurrent = isWantedIn(state, service, slot, row.group);
     if (isCurrent) highestTerm = Math.max(highestTerm, ranTerm(body));
     if (isCurrent && isUndone(state, service, body)) continue;
+    if (!isRunning && state.openSlots.get(slot)?.expired?.includes(row)) continue;
     if (!counts) blocked ||= isRunning && state.now < opensAt;
     else if (isDrained(state, row.origin)) {
       if (isRunning) leaving.push(entry);

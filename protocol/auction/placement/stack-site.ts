@@ -16,7 +16,7 @@ import { bareCandidate, itemOf } from './candidates.ts';
 import { expression } from './constraints/expression.ts';
 import type { Item } from './constraints/filter.ts';
 import { requirements } from './constraints/requirements.ts';
-import { kinOf } from './kin.ts';
+import { alikeServices } from './kin.ts';
 import { isOneOff } from './one-off.ts';
 import { viewSlot } from './slots.ts';
 
@@ -48,7 +48,7 @@ const MIN_CLUSTER = 3;
 /** True for the members of a database cluster that would have to share hosts, although their stack names no site (rule C46). */
 function isLargeCluster(state: State, service: Service): boolean {
   if (!hasVolumes(service) || namedSite(state, service) !== null) return false;
-  const alike = (kinOf(state, service)?.alike ?? []).flatMap((id) => state.services.get(id) ?? []);
+  const alike = alikeServices(state, service);
   const members = [service, ...alike].flatMap((one) =>
     one.slots.filter((slot) => hasVolumes(one) && leaderOf(state, slot) === slot),
   );

@@ -159,7 +159,7 @@ function suitingHost(
 ): HostId | null {
   const leader = leaderOf(state, slot);
   const service = state.services.get(slotService(leader));
-  const [nomination] = service ? nominate(state, service, [leader], () => 1, false, null) : [];
+  const [nomination] = service ? nominate(state, service, [leader], null) : [];
   if (!service || !nomination) return null;
   const sets = service.stack === null || volumes.some(isFolder) ? [] : protectedSets(state, service.stack);
   const folders = volumes.filter(isFolder);

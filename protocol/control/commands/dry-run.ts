@@ -117,7 +117,7 @@ function tasksAfter(before: State, after: State, id: string): PlannedTask[] {
   const open = views.filter(({ holder }) => holder === undefined).map(({ slot }) => slot);
   const nominations = new Map(
     service && open.length > 0
-      ? nominate(after, service, open, () => 1).map((one): [Slot, Nomination] => [one.slot, one])
+      ? nominate(after, service, open).map((one): [Slot, Nomination] => [one.slot, one])
       : [],
   );
   for (const { slot, expected } of nominations.values())

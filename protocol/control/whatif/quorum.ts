@@ -1,13 +1,13 @@
 /** Tells when the lost hosts have most members of what may be a quorum (rule C46). */
 
-import { kinOf } from '../../auction/placement/kin.ts';
+import { alikeServices } from '../../auction/placement/kin.ts';
 import { publishedClaim } from '../../auction/placement/slots.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 
 export const quorumNotes = (today: State, lose: readonly HostId[]): string[] =>
   [...today.services.values()].flatMap((service) => {
-    const alike = (kinOf(today, service)?.alike ?? []).flatMap((id) => today.services.get(id) ?? []);
+    const alike = alikeServices(today, service);
     if (alike.length === 0 || alike.some(({ name }) => name < service.name)) return [];
     const members = [service, ...alike];
     const hosts = members.flatMap(({ slots }) =>

@@ -4,7 +4,7 @@ import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
 import { lastFailureText, reasonText } from '../../auction/claims/texts.ts';
 import { awaitedDatabase } from '../../auction/placement/anonymous-home.ts';
-import { lastFailure } from '../../auction/placement/auction.ts';
+import { lastFailure } from '../../auction/placement/bid.ts';
 import { hasBegun, isAtWork } from '../../auction/placement/one-off.ts';
 import { awaitedInSlot } from '../../auction/placement/order.ts';
 import { isWantedIn, updateFailures } from '../../auction/placement/rollout-rows.ts';

@@ -13,6 +13,7 @@ import { strainToRecord } from './condition.ts';
 import { dataDisksToRecord, diskToRecord } from './full-disk.ts';
 import { setBackToRecord } from './set-back.ts';
 import { endedShutdown } from './shutdown.ts';
+import { loadToRecord } from './steady-load.ts';
 import { boundedWall, nonceOf } from './twin.ts';
 import { hostBody, knownHosts } from './view.ts';
 
@@ -102,6 +103,7 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     missingVolumes: missingOf(state),
     images: state.local.imageReports?.length === 0 ? undefined : (state.local.imageReports ?? held?.images),
     strain: strainToRecord(state),
+    load: loadToRecord(state),
     ipv6: state.network.up ? state.network.up.hasIpv6 : held?.ipv6,
     setBack: setBackToRecord(state, held?.setBack),
   };

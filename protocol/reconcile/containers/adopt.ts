@@ -7,7 +7,8 @@
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { setPhase, type Work } from '../../auction/claims/work.ts';
 import { updateClaim } from '../../auction/claims/write.ts';
-import { containerName, release } from '../../auction/placement/auction.ts';
+import { release } from '../../auction/placement/auction.ts';
+import { containerName } from '../../auction/placement/bid.ts';
 import { itemOf, ownCandidateNow } from '../../auction/placement/candidates.ts';
 import { room } from '../../auction/placement/constraints/room.ts';
 import { isOneOff } from '../../auction/placement/one-off.ts';

@@ -17,6 +17,7 @@ import type { Slot } from '../../base/slot.ts';
 import type { Millis } from '../../base/time.ts';
 import { createStrainWatch, type StrainWatch } from '../../membership/verdict/condition.ts';
 import type { SeenShutdown } from '../../membership/verdict/shutdown.ts';
+import type { LoadWatch } from '../../membership/verdict/steady-load.ts';
 import type { Answers } from '../../network/domains/answers.ts';
 import type { PathCount } from '../../network/domains/paths.ts';
 import type { Trial } from '../../network/domains/requests.ts';
@@ -162,6 +163,7 @@ export interface LocalState {
   requirements: { known: Map<Requirement, boolean>; asked: Set<Requirement>; lookAt: Millis };
   usage: { cpuMille: number; memoryMille: number; disks: DiskSpace[]; dataDisks?: DataDisk[] | undefined };
   strain: StrainWatch;
+  steadyLoad: LoadWatch;
   /** when the memory of each running container was first measured, by its id */
   measuredSince: Map<string, Millis>;
   /**
@@ -216,6 +218,7 @@ export const createLocal = (): LocalState => ({
   requirements: { known: new Map(), asked: new Set(), lookAt: 0 },
   usage: { cpuMille: 0, memoryMille: 0, disks: [] },
   strain: createStrainWatch(),
+  steadyLoad: { trends: new Map() },
   measuredSince: new Map(),
   nextEpoch: null,
   isReady: false,

@@ -4,7 +4,7 @@ import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { failedCheckIn } from '../../auction/claims/unhealthy.ts';
 import { setPhase, type Work } from '../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
-import { containerName } from '../../auction/placement/auction.ts';
+import { containerName } from '../../auction/placement/bid.ts';
 import { runsToEnd } from '../../auction/placement/former-runs.ts';
 import { noteFetched } from '../../auction/placement/images.ts';
 import { offerIn } from '../../auction/placement/moves.ts';

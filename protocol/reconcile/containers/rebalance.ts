@@ -5,8 +5,9 @@
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { updateClaim, writeClaim } from '../../auction/claims/write.ts';
-import { bidBody, canBid, createWork, release } from '../../auction/placement/auction.ts';
+import { release } from '../../auction/placement/auction.ts';
 import { gainOf, hostsAfter, isWelcome } from '../../auction/placement/balance.ts';
+import { bidBody, canBid, createWork } from '../../auction/placement/bid.ts';
 import { itemOf, ownCandidate } from '../../auction/placement/candidates.ts';
 import type { Candidate } from '../../auction/placement/constraints/filter.ts';
 import { firstRefusal } from '../../auction/placement/constraints/index.ts';
@@ -143,7 +144,7 @@ function accept(state: State, holder: ClaimEntry): void {
   if (
     gainOf(
       hostsFor(state, service, hostsAfter(state, accepted)),
-      { ...itemOf(service, slot), kin: kinOf(state, service) },
+      { ...itemOf(service, slot), kin: kinOf(service) },
       from,
       state.self,
     ) === 0
@@ -151,7 +152,7 @@ function accept(state: State, holder: ClaimEntry): void {
     return;
   // Tasks that are on their way to other hosts still run here, and their moves may fail (rule C16).
   if (firstRefusal(ownCandidate(state), itemOf(service, slot))) return;
-  const [nomination] = nominate(state, service, [slot], () => 1);
+  const [nomination] = nominate(state, service, [slot]);
   if (!nomination) return;
   const work = { ...createWork(state, service, view, nomination), generation };
   if (work.reasons) work.reasons.movedFrom = from;
@@ -241,7 +242,7 @@ function movesOf(state: State, { service, claims, evensOut }: Movable, hosts: Ca
   const { newcomers } = state.local.rebalancing.arrivals;
   const item = {
     ...itemOf(service, claim.row.id),
-    kin: kinOf(state, service),
+    kin: kinOf(service),
     pathsOn: hostWithPaths(state, service),
   };
   const among = hostsFor(state, service, hosts);

@@ -3,7 +3,7 @@
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { setPhase, type Work } from '../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
-import { containerName } from '../../auction/placement/auction.ts';
+import { containerName } from '../../auction/placement/bid.ts';
 import { keptClaim } from '../../auction/placement/stopped-container.ts';
 import { ofTask } from '../../auction/placement/task-name.ts';
 import type { ObservedContainer } from '../../base/engine.ts';

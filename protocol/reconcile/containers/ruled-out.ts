@@ -1,7 +1,7 @@
 /** Offers own replicas to other hosts, one at a time, once a changed label rules this host out, or their stack is at another site (rules C47, C63). */
 
 import { updateClaim } from '../../auction/claims/write.ts';
-import { canBid } from '../../auction/placement/auction.ts';
+import { canBid } from '../../auction/placement/bid.ts';
 import { bareCandidate } from '../../auction/placement/candidates.ts';
 import { unmetConstraint } from '../../auction/placement/constraints/expression.ts';
 import { constraintsOf, misplacedTasks } from '../../auction/placement/misplaced.ts';

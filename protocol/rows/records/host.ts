@@ -164,6 +164,8 @@ const parse = object({
   fullDataDisks: optional(list(dataDisk, MAX_DATA_DISKS)),
   /** the names of what strains this host (rule V37) */
   strain: optional(list(text(40), 20)),
+  /** the lasting load in steps of an eighth, for scores; absent: idle (rule C66) */
+  load: optional(object({ cpuMille: integer(0, 1000), memoryMille: integer(0, 1000) })),
   /** true while the proxy of this host does not run as planned */
   proxyFails: optional(flag),
   /** the first reason for that, since it may change with each try */

@@ -3,7 +3,7 @@
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { lastFailureText, reasonText } from '../../auction/claims/texts.ts';
 import { awaitedDatabase } from '../../auction/placement/anonymous-home.ts';
-import { lastFailure } from '../../auction/placement/auction.ts';
+import { lastFailure } from '../../auction/placement/bid.ts';
 import { unmetEverywhere } from '../../auction/placement/constraints/expression.ts';
 import { missingEverywhere } from '../../auction/placement/constraints/requirements.ts';
 import { type Nomination, nominate } from '../../auction/placement/nominate.ts';
@@ -33,7 +33,7 @@ export type Forecast = (slot: Slot) => Nomination | undefined;
 export const forecastAlone =
   (state: State, service: Service): Forecast =>
   (slot) =>
-    nominate(state, service, [slot], () => 1)[0];
+    nominate(state, service, [slot])[0];
 
 /**
  * Returns a forecast for many slots of a service. The open slots share one auction, as they do when hosts
@@ -45,7 +45,7 @@ export function forecastAll(state: State, service: Service): Forecast {
     if (!state.openSlots.has(slot)) return forecastAlone(state, service)(slot);
     if (!open) {
       const slots = desiredSlots(state, service).filter((one) => state.openSlots.has(one));
-      open = new Map(nominate(state, service, slots, () => 1).map((one) => [one.slot, one]));
+      open = new Map(nominate(state, service, slots).map((one) => [one.slot, one]));
     }
     return open.get(slot);
   };

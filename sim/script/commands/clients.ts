@@ -69,7 +69,7 @@ export const clientCommands: Record<string, Handler> = {
     return [`${hosts.reduce((sum, host) => sum + running(host.engine).length, 0)} containers`];
   },
 
-  /** `load h1 950`: sets the CPU load of h1, in thousandths */
+  /** `load h1 950`: sets the lasting CPU load of h1, in thousandths */
   load: (session, args) => {
     session.loads.set(hostAt(session, word(args, 0, 'a host')).name, Number(word(args, 1, 'a number')));
   },

@@ -6,6 +6,7 @@ import type { ImageModel } from '../../engine/engine.ts';
 import { restart, running } from '../../engine/engine.ts';
 import { wipe } from '../../machine/disk.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../machine/host.ts';
+import { reportLastingLoad } from '../../mesh/loads.ts';
 import { alive, createMesh, runFor, runUntilTrue, stateOf } from '../../mesh/mesh.ts';
 import { startTwin } from '../../mesh/twins.ts';
 import { millis, numberOption, word } from '../parse.ts';
@@ -116,6 +117,5 @@ export function runMesh(session: Session, ms: number): void {
 }
 
 function reportLoad(host: Host, cpuMille: number): void {
-  if (stateOf(host).local.usage.cpuMille !== cpuMille)
-    host.agent?.loop.post({ kind: 'load', cpuMille, memoryMille: 0 });
+  if (stateOf(host).local.usage.cpuMille !== cpuMille) reportLastingLoad(host, { cpuMille, memoryMille: 0 });
 }

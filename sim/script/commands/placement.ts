@@ -66,13 +66,15 @@ export const placementCommands: Record<string, Handler> = {
     const told = viewsOn(session, args).map((view) => {
       const slot = slotNamed(session, view.state, text);
       const service = serviceIn(view, serviceId(session, text.split('.')[0] ?? ''));
-      const [play] = nominate(view.state, service, [slot], () => 1);
+      const [play] = nominate(view.state, service, [slot]);
       const refused = Map.groupBy(play?.refused ?? [], ({ filter }) => filter);
       const counts = [...refused].map(([filter, hosts]) => `, ${filter} refuses ${hosts.length}`).join('');
       const eligible = Object.keys(play?.loads ?? {}).length;
       return {
         name: view.name,
-        lines: [`${play?.bid ? 'bids' : 'does not bid'}; eligible ${eligible}${counts}`],
+        lines: [
+          `${play?.expected === view.state.self ? 'bids' : 'does not bid'}; eligible ${eligible}${counts}`,
+        ],
       };
     });
     return agreed(told);

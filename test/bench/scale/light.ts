@@ -69,7 +69,7 @@ function winnerOfFirstSlot({ shared, byId }: StandIns): StandIn {
   beginCommand(shared);
   const service = readService(shared.table, createService(shared, SERVICE))!;
   byId.get(shared.self)!.seq = shared.meta.seq;
-  const [nomination] = nominate(shared, service, [slotOf(service.id, 1)], () => 1);
+  const [nomination] = nominate(shared, service, [slotOf(service.id, 1)]);
   return byId.get(nomination!.expected!)!;
 }
 

@@ -2,8 +2,9 @@
 
 import { expect, it } from 'vitest';
 import { inSlices } from '../../../agent/data/standby/whatif.ts';
-import { bidBody } from '../../../protocol/auction/placement/auction.ts';
-import { nominate } from '../../../protocol/auction/placement/nominate.ts';
+import { bidBody } from '../../../protocol/auction/placement/bid.ts';
+import { candidatesOf } from '../../../protocol/auction/placement/candidates.ts';
+import { nominateAmong } from '../../../protocol/auction/placement/nominate.ts';
 import { viewSlot } from '../../../protocol/auction/placement/slots.ts';
 import type { WhatIf } from '../../../protocol/base/contract/whatif.ts';
 import type { State } from '../../../protocol/base/state.ts';
@@ -31,8 +32,10 @@ function largeState(): State {
     return made;
   });
   byId.get(shared.self)!.seq = shared.meta.seq;
+  const candidates = candidatesOf(shared);
   for (const one of services)
-    for (const nomination of nominate(shared, one, [...one.slots], () => 1, true)) {
+    for (const slot of one.slots) {
+      const nomination = nominateAmong(shared, candidates, one, slot);
       const host = byId.get(nomination.expected!)!;
       const { boot, engineStart } = hostBody(shared, host.id)!;
       const bid = bidBody(shared, one, viewSlot(shared, one, nomination.slot), nomination);

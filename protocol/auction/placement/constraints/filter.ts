@@ -6,6 +6,7 @@ import type { HostId } from '../../../base/identity.ts';
 import type { Disk, Load } from '../../../base/load.ts';
 import type { Slot } from '../../../base/slot.ts';
 import type { Described } from '../../../model/services/constraints/parse.ts';
+import type { Kin } from '../kin.ts';
 
 /** A host by its published records, with the tasks that the present evaluation has already placed on it. */
 export interface Candidate extends Described {
@@ -44,6 +45,11 @@ export interface Candidate extends Described {
   tasks: number;
   /** by service, the slots that count here for the spread: each one counts only at the host of its newest claim */
   replicas: Map<string, Set<Slot>>;
+  /** the numbers of these replicas by the keys of their services' kin */
+  kinTasks: Map<string, number>;
+  kinOf(service: string): Kin | undefined;
+  /** true while the mesh has hosts of 0.6, which must expect the same winners */
+  hasOlderScore?: boolean;
   /** undefined: its load is unknown */
   heard: { load: Load; ageMs: number } | undefined;
   strain: Strain[];
@@ -86,8 +92,8 @@ export interface Item {
   packing?: Packing;
   /** fixed host ports, as `tcp/8080` */
   ports: string[];
-  /** ids of the services that it keeps apart from (rule C46) */
-  kin?: { alike: readonly string[]; related: readonly string[]; fewestRelated?: number } | undefined;
+  /** tells which services it keeps apart from (rule C46) */
+  kin?: (Kin & { fewestRelated?: number }) | undefined;
   /** tasks that must run on the same host as this task */
   followers?: readonly Item[];
   /** the host on which the followers run now */

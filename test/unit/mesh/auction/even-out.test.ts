@@ -1,4 +1,5 @@
 /** An uneven service is evened out, or has the risk `uneven` (rules C64, C65). */
+
 import { expect, it } from 'vitest';
 import { updateClaim } from '../../../../protocol/auction/claims/write.ts';
 import { areMovesPaused, pauseMoves } from '../../../../protocol/auction/placement/move-pauses.ts';
@@ -9,6 +10,7 @@ import { whyService } from '../../../../protocol/views/queries/why.ts';
 import { listRisks } from '../../../../protocol/views/risks/index.ts';
 import { wipe } from '../../../../sim/machine/disk.ts';
 import { killAgent, startAgent } from '../../../../sim/machine/host.ts';
+import { reportLastingLoad } from '../../../../sim/mesh/loads.ts';
 import {
   commandOk,
   deploy,
@@ -48,8 +50,7 @@ function unevenMesh(more: Partial<ServiceSpec> = {}, options: Partial<MeshOption
 
 it('one replica moves once the other host has room', () => {
   const mesh = unevenMesh();
-  const report = (memoryMille: number) =>
-    hostOf(mesh, 2).agent?.loop.post({ kind: 'load', cpuMille: 0, memoryMille });
+  const report = (memoryMille: number) => reportLastingLoad(hostOf(mesh, 2), { cpuMille: 0, memoryMille });
   report(950);
   runFor(mesh, MINUTE);
   expect(riskOf(mesh)?.text).toBe(
@@ -138,7 +139,7 @@ it.each([
   ['alike', [serviceSpec('a', 1), serviceSpec('b', 1)], 'fewer tasks with the same image and command'],
 ])('why names the entry %s, which outweighs any load', (entry, services, advantage) => {
   const mesh = readyMesh(2, { labels: (index) => ({ zone: `z${index}` }) });
-  hostOf(mesh, 2).agent?.loop.post({ kind: 'load', cpuMille: 1000, memoryMille: 850 });
+  reportLastingLoad(hostOf(mesh, 2), { cpuMille: 1000, memoryMille: 850 });
   runFor(mesh, 10_000);
   commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', stack: 'shop', services });
   runFor(mesh, 5_000);

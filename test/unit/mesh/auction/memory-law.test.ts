@@ -66,9 +66,10 @@ it('a leak causes a few writes, and a constant use none', () => {
   runFor(mesh, 40_000);
   const before = writes();
   for (; bytes < 4096 * MIB; bytes *= 1.05) runFor(mesh, 5_000);
-  // These are the steps from 32 MiB to 4 GiB.
-  expect(writes() - before).toBe(13);
+  // These are the steps from 32 MiB to 4 GiB, and three of the host's load.
+  expect(writes() - before).toBe(13 + 3);
   bytes = MIB;
   runFor(mesh, 600_000);
-  expect(writes() - before).toBe(13);
+  // Only the host's load falls again.
+  expect(writes() - before).toBe(13 + 4);
 });

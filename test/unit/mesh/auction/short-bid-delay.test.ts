@@ -72,12 +72,23 @@ it('a host that has taken a slot tells a later bidder before it confirms any oth
 it('a host that has bid too does not call a bid unopposed', () => {
   const mesh = readyMesh(2);
   mesh.net.paths.delayMs = 400;
-  // Each host takes the other for busy, so both bid.
-  for (const peer of mesh.hosts.flatMap((host) => [...stateOf(host).membership.peers.values()]))
-    peer.load = { load: { cpuMille: 1_000, memoryMille: 0, containers: 0 }, at: 0 };
-  order(mesh);
+  // Each host takes the other for full, so both bid as soon as they know the service.
+  for (const peer of mesh.hosts.flatMap((host) => [...stateOf(host).membership.peers.values()])) {
+    const full = { load: { cpuMille: 0, memoryMille: 1_000, containers: 0 }, at: peer.load!.at };
+    Object.defineProperty(peer, 'load', { get: () => full, set: () => undefined });
+  }
+  // Nobody bids against a bid that it knows, so the first one must not travel with the service.
+  const { local } = stateOf(hostOf(mesh, 1));
+  local.hasInventory = false;
+  hostOf(mesh, 1).agent?.loop.command(
+    { command: 'deploy', stack: null, services: [serviceSpec('web', 1)] },
+    () => undefined,
+  );
+  runFor(mesh, 100);
+  local.hasInventory = true;
+  stateOf(hostOf(mesh, 1)).dirty.all = true;
   const { floods } = stateOf(hostOf(mesh, 1)).gossip;
-  runUntilTrue(mesh, 1_000, () => ownClaims(mesh).length === 2 && floods.at(-1)?.heard.size === 1);
+  runUntilTrue(mesh, 2_000, () => ownClaims(mesh).length === 2 && floods.at(-1)?.heard.size === 1);
   expect([...floods.at(-1)!.heard.values()]).toEqual([{ unopposed: new Set() }]);
 });
 

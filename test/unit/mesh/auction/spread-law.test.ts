@@ -1,10 +1,12 @@
 /** Replicas stay spread on hosts that are no longer new and that run other services (rules C64, C65). */
+
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { splitClaimId } from '../../../../protocol/base/slot.ts';
 import { die, running } from '../../../../sim/engine/engine.ts';
 import { cutPower, type Host } from '../../../../sim/machine/host.ts';
+import { reportLastingLoad } from '../../../../sim/mesh/loads.ts';
 import { alive, commandOk, deploy, type Mesh, runFor, serviceSpec } from '../../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh, starts } from '../scenario.ts';
 
@@ -41,7 +43,7 @@ function settledMesh(seed: number, plan: Plan): Mesh {
     const Placement = { Constraints: [`node.hostname==${host.name}`] };
     const TaskTemplate = { ContainerSpec: { Image: 'web:1' }, Placement };
     deploy(mesh, host, serviceSpec(`other${at}`, others, { TaskTemplate }));
-    host.agent?.loop.post({ kind: 'load', cpuMille, memoryMille });
+    reportLastingLoad(host, { cpuMille, memoryMille });
   }
   runFor(mesh, 11 * 60_000);
   return mesh;

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { nominate } from '../../../../protocol/auction/placement/nominate.ts';
+import { candidatesOf } from '../../../../protocol/auction/placement/candidates.ts';
+import { type Nomination, nominate, nominateAmong } from '../../../../protocol/auction/placement/nominate.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import { createRandom, hash32, nextBelow } from '../../../../protocol/base/random.ts';
 import { slotOf } from '../../../../protocol/base/slot.ts';
@@ -65,15 +66,14 @@ describe('a host of a growing mesh', () => {
     expect(large.lostRack['rest_without_rack_bytes']).toBeLessThan(1.5 * large.atRest['rest_bytes']!);
   });
 
-  it('finds the same winners and bids for the same slots when it ranks only the possible bidders (rule C7)', () => {
+  it('finds the same winners and bids for the same slots when it ranks only a shortlist (rule C7)', () => {
     const state = stateOf(small.fleet.cores[0]);
     const [service] = state.services.values();
     const slots = Array.from({ length: 150 }, (_, at) => slotOf(service!.id, at + 1));
-    const outcome = (isBrief: boolean) =>
-      nominate(state, service!, slots, (slot) => 1 + (hash32(slot) % 4), isBrief).map((one) =>
-        one.bid ? one : one.expected,
-      );
-    expect(outcome(true)).toEqual(outcome(false));
+    const outcome = (one: Nomination) => (one.expected === state.self ? one : one.expected);
+    const candidates = candidatesOf(state);
+    const brief = slots.map((slot) => nominateAmong(state, candidates, service!, slot));
+    expect(brief.map(outcome)).toEqual(nominate(state, service!, slots).map(outcome));
   });
 });
 

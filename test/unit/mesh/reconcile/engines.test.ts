@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { containerName } from '../../../../protocol/auction/placement/auction.ts';
+import { containerName } from '../../../../protocol/auction/placement/bid.ts';
 import { UNHEALTHY_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { slotOf } from '../../../../protocol/base/slot.ts';
 import { watch } from '../../../../sim/checks/index.ts';

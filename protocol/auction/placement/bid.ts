@@ -1,0 +1,178 @@
+/** Writes this host's bid for a slot that the plan gives it, and begins the work on that claim. */
+
+import type { ClaimId } from '../../base/engine.ts';
+import type { Failed } from '../../base/reasons/reason.ts';
+import { claimId, type Slot, slotIndex } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { taskId } from '../../base/task-id.ts';
+import { shorten } from '../../base/text/shorten.ts';
+import { bidDelayMs } from '../../gossip/bid-delay.ts';
+import { floodWaitMs } from '../../gossip/spread.ts';
+import { hostBody, hostName, liveHosts } from '../../membership/verdict/view.ts';
+import { type Service, shortName } from '../../model/services/read.ts';
+import { repeatOf } from '../../model/volumes/repeat.ts';
+import { type ClaimReasons, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
+import { ownerBody } from '../../rows/records/table.ts';
+import type { Work } from '../claims/work.ts';
+import { type Claim, writeClaim } from '../claims/write.ts';
+import { runsToEnd } from './former-runs.ts';
+import { fetchImage } from './images.ts';
+import { listenedBefore } from './listened.ts';
+import { constraintsOf } from './misplaced.ts';
+import { EXPLAINED_BIDS, type Nomination } from './nominate.ts';
+import { meetsRequirements } from './requirements.ts';
+import { serviceInSlot, wantedClaims } from './rollout-rows.ts';
+import { type SlotView, viewSlot } from './slots.ts';
+
+const MAX_REASONS = 100;
+/** Limits the bids and loads in a claim: they are most of its size, and every claim goes to every host. */
+const MAX_BIDS = 16;
+/** All slots that are open together share this many bids, down to `EXPLAINED_BIDS` for each. */
+const MAX_SHARED_BIDS = 320;
+const MAX_REASON_LENGTH = 200;
+const MAX_AMOUNT = 1_000;
+const MAX_NAME_PART = 63;
+
+export const canBid = (state: State): boolean =>
+  state.local.hasInventory && state.local.isReady && state.local.engine !== null && !state.membership.isAway;
+
+/** The bid waits until the engine has found all that the service needs. */
+export function bidIfPlanned(state: State, service: Service, slot: Slot): void {
+  const planned = state.openSlots.get(slot)?.planned;
+  if (!planned?.nomination || !canBid(state) || meetsRequirements(state, service) !== true) return;
+  const { nomination } = planned;
+  planned.nomination = undefined;
+  const view = viewSlot(state, service, slot);
+  if (view.open && view.current.length === 0)
+    bid(state, serviceInSlot(state, service, slot), view, nomination);
+}
+
+function bid(state: State, service: Service, view: SlotView, nomination: Nomination): void {
+  const id = claimId(view.slot, service.generation);
+  if (state.local.work.has(id) || runsUnclaimed(state, id)) return;
+  const held = ownerBody(state.table, 'claim', view.slot, service.generation, state.self);
+  // Claims of an earlier boot are resumed or released by `reconcile/containers/adopt.ts`.
+  if (held && held.run >= RUN.bidding && held.boot !== bootOf(state)) return;
+  const body = bidBody(state, service, view, nomination);
+  if (!held || held.run < RUN.bidding || held.score !== body.score || held.term !== body.term) {
+    writeClaim(state, view.slot, service.generation, body);
+  }
+  state.local.work.set(id, createWork(state, service, view, nomination));
+  fetchImage(state, service);
+}
+
+/**
+ * Returns true if the container of this claim already runs, and only the claim was lost with the store. That container is
+ * adopted; a bid would start a second one beside it (rule C18).
+ */
+const runsUnclaimed = (state: State, id: ClaimId): boolean =>
+  [...state.local.containers.values()].some(
+    (seen) => seen.claim === id && seen.state === 'running' && !state.local.ending.has(seen.name),
+  );
+
+const bootOf = (state: State): string => state.facts.boot;
+
+export function bidBody(state: State, service: Service, view: SlotView, nomination: Nomination): Claim {
+  const held = ownerBody(state.table, 'claim', view.slot, service.generation, state.self);
+  return {
+    run: RUN.bidding,
+    // A slot that has rolled back bids for its former version. The failed version would void a bid that never ran (rules C5, D8).
+    ran: held?.ran === true || service.generation !== state.services.get(service.id)?.generation,
+    finished: false,
+    exitCode: undefined,
+    ranOn: undefined,
+    repeats: repeatOf(state, service)?.stamp,
+    term: view.nextTerm,
+    score: nomination.score,
+    keepsSpread: true,
+    boot: bootOf(state),
+    engineStart: state.local.engine?.startId ?? '',
+    memoryBytes: nomination.item.memoryBytes,
+    nanoCpus: nomination.item.nanoCpus,
+    usedBytes: held?.usedBytes,
+    kept: held?.kept,
+    image: service.spec.TaskTemplate.ContainerSpec.Image,
+    ...NO_CONTAINER,
+    since: state.wall,
+    attempts: attemptsIn(state, service, view.slot),
+    crashLoop: held?.crashLoop,
+    isJob: runsToEnd(state, service) || undefined,
+    listenedBefore: listenedBefore(state, service, view.slot),
+    lastExit: held?.lastExit,
+    placed: constraintsOf(service).length > 0 ? 'fits' : undefined,
+    lastFailure: lastFailure(state, service, view.slot),
+    why: undefined,
+  };
+}
+
+/** Returns the latest failure of this slot on any host, unless the task has been healthy since. */
+export function lastFailure(state: State, service: Service, slot: Slot): Failed | undefined {
+  const latest = wantedClaims(state, service, slot)
+    .filter(({ body }) => body.lastFailure || body.run === RUN.healthy || body.reason?.kind === 'run-over')
+    .sort((a, b) => b.body.since - a.body.since);
+  return latest[0]?.body.lastFailure;
+}
+
+/**
+ * Returns how often this task was restarted, on whatever host. The restart policy counts the restarts on all
+ * hosts.
+ */
+function attemptsIn(state: State, service: Service, slot: Slot): number | undefined {
+  if (service.schedule) return undefined;
+  const counts = wantedClaims(state, service, slot).map(({ body }) => body.attempts ?? 0);
+  return Math.max(0, ...counts) || undefined;
+}
+
+export function createWork(state: State, service: Service, view: SlotView, nomination: Nomination): Work {
+  const alone = nomination.alone || liveHosts(state).length === 1;
+  const delayMs = alone ? 0 : floodWaitMs(state) + bidDelayMs(state);
+  const share = Math.max(EXPLAINED_BIDS, Math.floor(MAX_SHARED_BIDS / state.openSlots.size));
+  return {
+    slot: view.slot,
+    generation: service.generation,
+    phase: 'delaying',
+    container: containerName(state, service, view.slot),
+    dueAt: state.now + delayMs,
+    bidDelayMs: delayMs,
+    rearmed: false,
+    startedAt: 0,
+    reasons: reasonsOf(nomination, view.nextTerm, Math.min(MAX_BIDS, share)),
+    bidders: nomination.ranking.map(({ host }) => host),
+  };
+}
+
+/**
+ * Collects what `shoal why` shows later. Lists and numbers are cut to what a row may contain, since a mesh may be large and
+ * hosts may report any load.
+ */
+const reasonsOf = (nomination: Nomination, term: number, count: number): ClaimReasons => ({
+  // Shows what every host would bid, since most of them write no bid (rule C14).
+  bids: nomination.ranking.slice(0, count).map((ranked) => ({ ...ranked, term })),
+  refused: nomination.refused
+    .slice(0, MAX_REASONS)
+    .map((r) => ({ ...r, reason: shorten(r.reason, MAX_REASON_LENGTH) })),
+  loads: Object.fromEntries(
+    Object.entries(nomination.loads)
+      .slice(0, count)
+      .map(([host, [cpuMille, tasks]]) => [
+        host,
+        [Math.min(MAX_AMOUNT, cpuMille), Math.min(MAX_AMOUNT, tasks)],
+      ]),
+  ),
+  decidedBy: nomination.decidedBy,
+  movedFrom: undefined,
+});
+
+/**
+ * Returns a new name for a container, `shop_web.3.TASK` as with Swarm. No name is tried twice, since a foreign container may
+ * have it. The id of the task comes from this start of the agent, and a counter that begins anew with each start.
+ */
+export function containerName(state: State, service: Service, slot: Slot): string {
+  const index = slotIndex(slot);
+  const place = hostBody(state, index) ? hostName(state, index) : index;
+  const tail = taskId(slot, `${state.self} ${state.facts.nonce} ${state.nextToken++}`);
+  const [stack, name] = [service.stack ?? '', shortName(service)].map((part) => part.slice(0, MAX_NAME_PART));
+  const full = `${stack ? `${stack}_` : ''}${name}.${place.slice(0, MAX_NAME_PART)}.${tail}`;
+  // A second service with the same name is shown as `web~2` (rule R3), and engines refuse a `~`.
+  return full.replace(/[^\w.-]/g, '-');
+}
