@@ -54,12 +54,14 @@ export function measureLoads(mesh: Mesh, loads: Loads): void {
   after(mesh.world, EVERY_MS, () => measureLoads(mesh, loads));
 }
 
-/** Returns a text that changes whenever a host learns of a strain, or of a task's memory. */
+/** Returns a text that changes whenever a host learns of a strain, a lasting load or a task's memory. */
 export function measuredRows({ hosts }: Mesh): string {
   const states = hosts.filter(({ agent }) => agent).map(stateOf);
   const figures = states.flatMap((state) =>
     knownHosts(state).map((host) => [
       hostBody(state, host)?.strain,
+      hostBody(state, host)?.load?.cpuMille,
+      hostBody(state, host)?.load?.memoryMille,
       claimsOfHost(state, host).flatMap(({ body }) => (body.usedBytes ? [body.usedBytes, body.usedBy] : [])),
     ]),
   );
