@@ -2,7 +2,7 @@
 
 import type { HostId } from '../base/identity.ts';
 import { emit, type State } from '../base/state.ts';
-import { RUN } from '../rows/records/claim.ts';
+import { hasWon, isBidding, isReleased } from '../rows/records/claim.ts';
 import { isOnDisk } from '../rows/records/index.ts';
 import { type Row, rowKey } from '../rows/records/row.ts';
 import { entriesOf, entryOf, ownerBody } from '../rows/records/table.ts';
@@ -36,7 +36,7 @@ function sendTaken(state: State, to: HostId, rows: Row[]): void {
   const taken = rows.flatMap(({ kind, id, group, origin }) => {
     const own =
       kind === 'claim' && origin === to ? entryOf(state.table, kind, id, group, state.self) : undefined;
-    return own && own.body.run >= RUN.started ? [own.row] : [];
+    return own && hasWon(own.body) ? [own.row] : [];
   });
   for (const part of inParts(taken, state.config.tunables.batchBytes))
     emit(state, { kind: 'send', to, message: { type: 'rows', how: 'flood', rows: part } });
@@ -59,11 +59,11 @@ const isConfirmationAwaited = ({ self, gossip, table }: State, { kind, id, group
   origin !== self &&
   gossip.peers.has(origin) &&
   isOnDisk(kind) &&
-  (kind !== 'claim' || ownerBody(table, kind, id, group, origin)?.run === RUN.bidding);
+  (kind !== 'claim' || isBidding(ownerBody(table, kind, id, group, origin)));
 
 /** True for a bid if this host knows no other claim on its slot in that generation. */
 const isUnopposed = ({ table }: State, bid: Row): boolean =>
   bid.kind === 'claim' &&
   entriesOf(table, 'claim', bid.id).every(
-    ({ row, body }) => row.origin === bid.origin || row.group !== bid.group || body.run === RUN.released,
+    ({ row, body }) => row.origin === bid.origin || row.group !== bid.group || isReleased(body),
   );

@@ -10,7 +10,7 @@ import {
   unattendedSince,
 } from '../../membership/verdict/endpoints.ts';
 import { hostBody, hostState } from '../../membership/verdict/view.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isBidding, isHealthy } from '../../rows/records/claim.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import type { ClaimEntry } from './order.ts';
 
@@ -45,7 +45,7 @@ export function claimStatus(state: State, entry: ClaimEntry): ClaimStatus {
     default:
   }
   // A host without a working agent starts nothing, so its bid must not keep the slot from others.
-  if (entry.body.run === RUN.bidding && isUnattended(state, host)) return LOST;
+  if (isBidding(entry.body) && isUnattended(state, host)) return LOST;
   if (!isOfThisBoot) return awaited((peer?.lastStartAt ?? 0) + state.config.tunables.adoptMs);
   const opensAt = endpointOpensAt(state, entry);
   if (state.now >= opensAt) return { counts: false, serves: isStillReached(state, entry), opensAt };
@@ -94,7 +94,7 @@ function endpointOpensAt(state: State, entry: ClaimEntry): Millis {
   const since = deadSince(state, entry);
   if (since !== null) return since + endpointOpenAfterMs;
   // Only a healthy task is kept for its port. Without its agent nobody would learn that another one has become healthy.
-  if (tcpPort(body) !== undefined && body.run === RUN.healthy) return Number.POSITIVE_INFINITY;
+  if (tcpPort(body) !== undefined && isHealthy(body)) return Number.POSITIVE_INFINITY;
   // Nothing serves without a container, and no agent is there to start one.
   const afterMs = body.container === null ? endpointOpenAfterMs : agentDownAfterMs;
   return unattendedSince(state, row.origin) + afterMs;

@@ -5,7 +5,7 @@ import { type Names, wordsFor } from '../../base/reasons/words.ts';
 import type { State } from '../../base/state.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { withMissingAdvice } from '../../model/volumes/advice.ts';
-import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
+import { type ClaimBody, isHealthy } from '../../rows/records/claim.ts';
 
 const namesIn = (state: State, times = 1): Names => ({
   host: (id) => hostName(state, id),
@@ -36,7 +36,7 @@ export function claimText(
   state: State,
   { run, reason, lastFailure }: Pick<ClaimBody, 'run' | 'reason' | 'lastFailure'>,
 ): string | null {
-  if (!reason) return lastFailure && run < RUN.healthy ? lastFailureText(state, lastFailure) : null;
+  if (!reason) return lastFailure && !isHealthy({ run }) ? lastFailureText(state, lastFailure) : null;
   const text = reasonText(state, reason);
   if (!lastFailure) return text;
   if (isAfterFailure(reason)) return `${failureText(state, lastFailure)}; ${text}`;

@@ -1,13 +1,13 @@
 /** Reads from a claim that its container fails its health check, and runs on (rule C53). */
 
 import type { ReasonOf } from '../../base/reasons/reason.ts';
-import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
+import { type ClaimBody, isStarting } from '../../rows/records/claim.ts';
 
 /** `unhealthy`: the container has been healthy before. */
 export type FailedCheck = ReasonOf<'unhealthy' | 'never-healthy'>;
 
 export function failedCheckIn({ run, container, reason }: ClaimBody): FailedCheck | undefined {
-  if (run !== RUN.started || container === null) return undefined;
+  if (!isStarting({ run }) || container === null) return undefined;
   return reason?.kind === 'unhealthy' || reason?.kind === 'never-healthy' ? reason : undefined;
 }
 

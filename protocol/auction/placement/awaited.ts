@@ -6,7 +6,7 @@ import { hlcWall, stampedAt } from '../../base/time.ts';
 import { type Awaited, NEXT_GROUP, type NextRelease } from '../../model/services/next-release.ts';
 import { idOfName, type Service } from '../../model/services/read.ts';
 import { groupRow } from '../../model/services/rows.ts';
-import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
+import { type ClaimBody, hasWon, isHealthy } from '../../rows/records/claim.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import { isStopped, wantedClaims } from './rollout-rows.ts';
@@ -60,8 +60,8 @@ function isMet(state: State, claim: ClaimEntry, condition: Condition): boolean {
   if (finished) return condition === 'service_started';
   const isUp =
     condition === 'service_healthy'
-      ? run === RUN.healthy && isProvenHealthy(state, claim)
-      : run >= RUN.started && container !== null;
+      ? isHealthy({ run }) && isProvenHealthy(state, claim)
+      : hasWon({ run }) && container !== null;
   return isUp && claimStatus(state, claim).counts;
 }
 

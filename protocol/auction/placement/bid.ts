@@ -11,7 +11,7 @@ import { floodWaitMs } from '../../gossip/spread.ts';
 import { hostBody, hostName, liveHosts } from '../../membership/verdict/view.ts';
 import { type Service, shortName } from '../../model/services/read.ts';
 import { repeatOf } from '../../model/volumes/repeat.ts';
-import { type ClaimReasons, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
+import { type ClaimReasons, isHealthy, isReleased, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
 import { ownerBody } from '../../rows/records/table.ts';
 import type { Work } from '../claims/work.ts';
 import { type Claim, writeClaim } from '../claims/write.ts';
@@ -52,9 +52,9 @@ function bid(state: State, service: Service, view: SlotView, nomination: Nominat
   if (state.local.work.has(id) || runsUnclaimed(state, id)) return;
   const held = ownerBody(state.table, 'claim', view.slot, service.generation, state.self);
   // Claims of an earlier boot are resumed or released by `reconcile/containers/adopt.ts`.
-  if (held && held.run >= RUN.bidding && held.boot !== bootOf(state)) return;
+  if (held && !isReleased(held) && held.boot !== bootOf(state)) return;
   const body = bidBody(state, service, view, nomination);
-  if (!held || held.run < RUN.bidding || held.score !== body.score || held.term !== body.term) {
+  if (!held || isReleased(held) || held.score !== body.score || held.term !== body.term) {
     writeClaim(state, view.slot, service.generation, body);
   }
   state.local.work.set(id, createWork(state, service, view, nomination));
@@ -108,7 +108,7 @@ export function bidBody(state: State, service: Service, view: SlotView, nominati
 /** Returns the latest failure of this slot on any host, unless the task has been healthy since. */
 export function lastFailure(state: State, service: Service, slot: Slot): Failed | undefined {
   const latest = wantedClaims(state, service, slot)
-    .filter(({ body }) => body.lastFailure || body.run === RUN.healthy || body.reason?.kind === 'run-over')
+    .filter(({ body }) => body.lastFailure || isHealthy(body) || body.reason?.kind === 'run-over')
     .sort((a, b) => b.body.since - a.body.since);
   return latest[0]?.body.lastFailure;
 }

@@ -25,7 +25,7 @@ import { handsOver } from '../../model/volumes/anonymous.ts';
 import { homesElsewhere } from '../../model/volumes/home.ts';
 import { lostVolumesOf } from '../../model/volumes/lost.ts';
 import { replacementOf } from '../../model/volumes/replacement.ts';
-import { RUN, takenPort } from '../../rows/records/claim.ts';
+import { isActive, takenPort } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { claimStatus, isLost } from '../claims/status.ts';
@@ -87,7 +87,7 @@ function noteCrashLoop(state: State, candidate: Candidate, entry: ClaimEntry): v
  * has finished.
  */
 export const takesRoom = (state: State, entry: ClaimEntry): boolean =>
-  entry.body.run >= RUN.started && !entry.body.finished && !isLost(state, entry);
+  isActive(entry.body) && !isLost(state, entry);
 
 /** Describes a host without its tasks. */
 export function bareCandidate(state: State, host: HostId): Candidate {

@@ -3,7 +3,7 @@
 import type { State } from '../../base/state.ts';
 import { isUnattended } from '../../membership/verdict/endpoints.ts';
 import { isJob, type Service } from '../../model/services/read.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { hasWon } from '../../rows/records/claim.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
@@ -41,7 +41,7 @@ function isFormerRun(state: State, service: Service, claim: ClaimEntry): boolean
   if (!claimStatus(state, claim).counts) return false;
   // The container of a host without an agent runs on, so only an operator may go on without it.
   if (isUnattended(state, row.origin) && endsFormerRuns(state, service)) return false;
-  return body.run >= RUN.started ? !body.finished : isGivingWay(claim);
+  return hasWon(body) ? !body.finished : isGivingWay(claim);
 }
 
 /** True while a container is being stopped so that its successor can start. */

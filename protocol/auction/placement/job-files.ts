@@ -7,7 +7,7 @@ import { stampedAt } from '../../base/time.ts';
 import { type Use, usesOf, withVersions } from '../../model/files/uses.ts';
 import { newestOf, type Version, versionsOf } from '../../model/objects/files/versions.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
-import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
+import { type ClaimBody, hasWon } from '../../rows/records/claim.ts';
 import { runsToEnd } from './former-runs.ts';
 import { isOneOff } from './one-off.ts';
 import { wantedClaims } from './rollout-rows.ts';
@@ -25,7 +25,7 @@ export function keepsFiles(state: State, service: Service): boolean {
   if (service.schedule) return false;
   const slots = specifiedSlots(state, service).map((slot) => wantedClaims(state, service, slot));
   if (runsToEnd(state, service))
-    return slots.flat().some(({ body }) => body.finished || (body.run >= RUN.started && !body.attempts));
+    return slots.flat().some(({ body }) => body.finished || (hasWon(body) && !body.attempts));
   return (
     slots.length > 0 && slots.every((claims) => claims.some(({ body }) => isEndOfJob(service.spec, body)))
   );

@@ -6,7 +6,7 @@ import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
 import { anonymousFor } from '../../model/volumes/anonymous.ts';
 import { writesData } from '../../model/volumes/of-slot.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isStarting } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { failedCheckIn } from '../claims/unhealthy.ts';
@@ -25,7 +25,7 @@ export function whyNeverStopped(state: State, service: Service, slot: Slot): 'se
 /** `unhealthy: restart` is about health checks, so it does not apply to such a task (rule C57). */
 const isAwaitedToListen = ({ table }: State, slot: Slot): boolean =>
   entriesOf(table, 'claim', slot).some(
-    ({ body }) => body.run === RUN.started && body.listenedBefore && !body.isChecked,
+    ({ body }) => isStarting(body) && body.listenedBefore && !body.isChecked,
   );
 
 /** True if the container of this claim fails its check, and will not be stopped for that. */

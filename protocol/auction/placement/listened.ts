@@ -4,7 +4,7 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isRollback } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isActive } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { runsToEnd } from './former-runs.ts';
@@ -29,7 +29,7 @@ export function listenedBefore(state: State, service: Service, slot: Slot): numb
  */
 function predecessorIn(claims: readonly ClaimEntry[], { generation }: Service): ClaimEntry | undefined {
   const [oldest] = claims
-    .filter(({ row, body }) => row.group < generation && body.run >= RUN.started && !body.finished)
+    .filter(({ row, body }) => row.group < generation && isActive(body))
     .sort((a, b) => (a.row.group < b.row.group ? -1 : 1));
   if (oldest) return oldest;
   const tries = claims.filter(({ body }) => body.ran);

@@ -5,12 +5,12 @@
 
 import type { ReasonOf } from '../../base/reasons/reason.ts';
 import type { State } from '../../base/state.ts';
-import { RUN, ranTerm } from '../../rows/records/claim.ts';
+import { isHealthy, ranTerm } from '../../rows/records/claim.ts';
 import { entryOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 
 export const offerIn = ({ body }: ClaimEntry): ReasonOf<'offered'> | undefined =>
-  body.run === RUN.healthy && body.reason?.kind === 'offered' ? body.reason : undefined;
+  isHealthy(body) && body.reason?.kind === 'offered' ? body.reason : undefined;
 
 /** Returns the claim with which the other host has accepted the holder's offer. That claim may have failed since. */
 export function successorOf({ table }: State, holder: ClaimEntry): ClaimEntry | undefined {

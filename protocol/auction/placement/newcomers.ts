@@ -21,7 +21,7 @@ import {
   viewOf,
 } from '../../membership/verdict/view.ts';
 import { REBALANCING } from '../../model/services/needs.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { hasWon } from '../../rows/records/claim.ts';
 import { latest } from '../../rows/records/table.ts';
 import { isLost } from '../claims/status.ts';
 import type { MovePauses } from './move-pauses.ts';
@@ -88,7 +88,7 @@ export function noteArrivals(state: State, arrivals: Arrivals): void {
   // the view.
   if (view === arrivals.view && view.withoutVote.size + state.membership.engineGone.size === 0) return;
   // A host without tasks notes no newcomer. The auctions that give it tasks later include the newcomer anyway.
-  const hasTasks = claimsOfHost(state, state.self).some(({ body }) => body.run >= RUN.started);
+  const hasTasks = claimsOfHost(state, state.self).some(({ body }) => hasWon(body));
   const unattended = [...view.withoutVote, ...state.membership.engineGone.keys()];
   for (const host of [...changedSince(view, arrivals.view), ...unattended].sort()) {
     if (!isKnownHost(state, host)) {

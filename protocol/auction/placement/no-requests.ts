@@ -2,12 +2,12 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isOrderedByPorts } from '../../model/services/update-policy.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { hasWon } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
 /** True if the slot's task is known to take no requests, and so stops before its successor starts (rule C58). */
 export function takesNoRequests({ table }: State, service: Service, slot: Slot): boolean {
   const claims = entriesOf(table, 'claim', slot);
   if (!claims.some(({ body }) => body.hasNoPorts) || !isOrderedByPorts(service)) return false;
-  return !claims.some(({ body }) => body.run >= RUN.started && body.listening);
+  return !claims.some(({ body }) => hasWon(body) && body.listening);
 }

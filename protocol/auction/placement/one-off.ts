@@ -8,7 +8,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isJob, type Service } from '../../model/services/read.ts';
-import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
+import { type ClaimBody, hasWon, isReleased } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
 export const isOneOff = ({ spec }: Pick<Service, 'spec'>): boolean =>
@@ -18,7 +18,7 @@ export const isOneOff = ({ spec }: Pick<Service, 'spec'>): boolean =>
 export const hasBegun = (state: State, service: Service, slot: Slot): boolean =>
   isOneOff(service) &&
   entriesOf(state.table, 'claim', slot).some(
-    ({ body }) => body.run >= RUN.started || (body.run === RUN.released && body.container !== null),
+    ({ body }) => hasWon(body) || (isReleased(body) && body.container !== null),
   );
 
 /**
@@ -26,14 +26,10 @@ export const hasBegun = (state: State, service: Service, slot: Slot): boolean =>
  * repeat the work.
  */
 export const isAtWork = ({ spec }: Service, body: ClaimBody): boolean =>
-  (isJob(spec) || body.isJob === true) &&
-  body.run >= RUN.started &&
-  !body.finished &&
-  body.container !== null;
+  (isJob(spec) || body.isJob === true) && hasWon(body) && !body.finished && body.container !== null;
 
 /** Returns true if `host` has tried the command and could not start it. */
 export const hasTried = (state: State, slot: Slot, host: HostId): boolean =>
   entriesOf(state.table, 'claim', slot).some(
-    ({ row, body }) =>
-      row.origin === host && body.run === RUN.released && body.reason?.kind === 'left-to-others',
+    ({ row, body }) => row.origin === host && isReleased(body) && body.reason?.kind === 'left-to-others',
   );

@@ -11,7 +11,7 @@ import { lookAgainAt, type State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
 import { pastTime } from '../../membership/verdict/past.ts';
 import { type Service, stopChangedAt } from '../../model/services/read.ts';
-import { type ClaimBody, RUN, ranTerm } from '../../rows/records/claim.ts';
+import { type ClaimBody, isReleased, ranTerm } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import { awaitedByRepeat } from './repeats.ts';
@@ -111,7 +111,7 @@ const isNewTask = (state: State, service: Service, slot: Slot): boolean =>
   entriesOf(state.table, 'claim', slot).every(
     ({ row, body }) =>
       isOfNoRun(body) ||
-      ((body.finished || body.run === RUN.released) &&
+      ((body.finished || isReleased(body)) &&
         row.group !== service.generation &&
         hlcWall(row.hlc) < stopChangedAt(state.table, service.id)) ||
       (row.origin !== state.self && (state.membership.peers.get(row.origin)?.heardAt ?? null) === null),

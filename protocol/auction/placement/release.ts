@@ -14,7 +14,7 @@ import { isRollback } from '../../model/services/history.ts';
 import { isAtStop, isGlobal, type Service } from '../../model/services/read.ts';
 import { isUndone } from '../../model/volumes/repeat.ts';
 import { isOnGivenUpData } from '../../model/volumes/volume-failover.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { hasWon, isBidding, isHealthy } from '../../rows/records/claim.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import type { Work } from '../claims/work.ts';
@@ -40,7 +40,7 @@ export function reasonToRelease(
   // Each further write would be set aside with the rest, so this task waits for no successor (rule F5).
   if (!own.body.finished && isOnGivenUpData(state, service, view.slot)) return { kind: 'taken-over' };
   // A scheduled task that has begun runs to its end: on a drained host, in an older version, and beside its twin from a partition.
-  const run = own.body.run >= RUN.started ? ownRun(state, service, view.slot) : undefined;
+  const run = hasWon(own.body) ? ownRun(state, service, view.slot) : undefined;
   if (run && (run.result === undefined || !isAtStop(service))) return null;
   if (isAtStop(service)) return reasonToStop(state, service, own);
   if (service.schedule) {
@@ -78,14 +78,14 @@ const isLeaving = (state: State, own: ClaimEntry): boolean =>
 
 /** Releases a claim of an older version once the slot's new container serves and the update is trusted (rule C28). Bids of older versions end at once. */
 function replacedByNew(state: State, service: Service, view: SlotView, own: ClaimEntry): Reason | null {
-  if (own.body.run === RUN.bidding || hasNoContainerYet(state, own)) return { kind: 'outdated' };
+  if (isBidding(own.body) || hasNoContainerYet(state, own)) return { kind: 'outdated' };
   if (own.body.finished) return view.holder ? { kind: 'replaced', by: view.holder.row.origin } : null;
   const next = view.holder;
   if (own.body.isJob && runsToEnd(state, service))
     return endsFormerRuns(state, service) ? { kind: 'gives-way', to: next?.row.origin ?? state.self } : null;
   if (next?.body.reason?.kind === 'awaits-end') return { kind: 'gives-way', to: next.row.origin };
   // A claim may still say "healthy" although its host, or its container, has ended.
-  if (next?.body.run !== RUN.healthy || !claimStatus(state, next).serves)
+  if (!isHealthy(next?.body) || !claimStatus(state, next).serves)
     return outrankedByOld(state, service, view, own);
   if (view.older.includes(own) && (isOnlyListener(state, own, next) || keepsOldTasks(state, service)))
     return outrankedByOld(state, service, view, own);
@@ -102,8 +102,7 @@ function isOnlyListener(state: State, own: ClaimEntry, { row, body }: ClaimEntry
   const isReturn = body.isNotListening && service && isRollback(state.table, service);
   const waitMs = isReturn ? state.config.tunables.startDeadlineMs : LISTEN_MS;
   const leftMs = pastTime(state, body.since) + waitMs - state.wall;
-  if (!body.isNotListening || own.body.run !== RUN.healthy || own.body.isNotListening || leftMs <= 0)
-    return false;
+  if (!body.isNotListening || !isHealthy(own.body) || own.body.isNotListening || leftMs <= 0) return false;
   lookAgainAt(state, slotService(row.id), state.now + leftMs);
   return true;
 }
@@ -114,7 +113,7 @@ function isOnlyListener(state: State, own: ClaimEntry, { row, body }: ClaimEntry
  */
 function outrankedByOld(state: State, service: Service, view: SlotView, own: ClaimEntry): Reason | null {
   const [rival] = view.older
-    .filter(({ row, body }) => row.origin !== state.self && body.run === RUN.healthy)
+    .filter(({ row, body }) => row.origin !== state.self && isHealthy(body))
     .sort(compareClaims);
   if (!rival) return null;
   const isWorse = isLeaving(state, own) || compareClaims(rival, own) < 0;
@@ -130,14 +129,13 @@ function outrankedByOld(state: State, service: Service, view: SlotView, own: Cla
 function yieldedTo(state: State, own: ClaimEntry, rival: ClaimEntry): Reason | null {
   // Most lost bids become void without a release (rule C5). Bids of a higher term do not, nor do bids of a
   // host that ran the task before.
-  if (own.body.run === RUN.bidding) return { kind: 'outbid' };
+  if (isBidding(own.body)) return { kind: 'outbid' };
   if (hasNoContainerYet(state, own)) return { kind: 'too-late', to: rival.row.origin };
   if (!claimStatus(state, own).counts) return null;
   const isRuledOut = own.body.placed === 'leaves';
   if (isRuledOut && rival.body.reason?.kind === 'awaits-end')
     return { kind: 'gives-way', to: rival.row.origin };
-  if (rival.body.run !== RUN.healthy || isOnlyListener(state, own, rival) || !isReached(state, rival))
-    return null;
+  if (!isHealthy(rival.body) || isOnlyListener(state, own, rival) || !isReached(state, rival)) return null;
   if (isRuledOut) return { kind: 'unsuitable' };
   if (isShuttingDown(state, state.self)) return { kind: 'drained', to: rival.row.origin, isShutdown: true };
   return { kind: isLeaving(state, own) ? 'drained' : 'yielded', to: rival.row.origin };
@@ -175,7 +173,7 @@ export function isReached(state: State, rival: ClaimEntry): boolean {
  */
 function drainedAway(state: State, service: Service, view: SlotView, own: ClaimEntry): Reason | null {
   if (!isDrained(state, state.self)) return null;
-  if (own.body.run === RUN.bidding) return { kind: 'drained' };
+  if (isBidding(own.body)) return { kind: 'drained' };
   // A finished job waits until another host takes over its record (rule D11). A command of `shoal run` is run to its end here
   // (rule D13).
   if (own.body.finished || isOneOff(service) || isAtWork(service, own.body)) return null;

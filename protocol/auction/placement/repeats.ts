@@ -8,7 +8,7 @@ import { homeOf, lastFailover } from '../../model/volumes/home.ts';
 import { writtenVolumesOf } from '../../model/volumes/of-slot.ts';
 import { type Repeat, repeatOf } from '../../model/volumes/repeat.ts';
 import { mustInstall } from '../../model/volumes/volume-failover.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { hasWon, isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { claimStatus } from '../claims/status.ts';
 import { wantedClaims } from './rollout-rows.ts';
@@ -72,9 +72,10 @@ function isOnNewData(
     home !== null && lastFailover(state, volume) >= stamp && !mustInstall(state, volume, home);
   const isReady = (slot: Slot): boolean =>
     entriesOf(state.table, 'claim', slot).some((claim) => {
-      const { finished, run } = claim.body;
-      const least = dependency.condition === 'service_healthy' ? RUN.healthy : RUN.started;
-      const isUp = run >= least && claim.body.container !== null && claimStatus(state, claim).counts;
+      const { finished } = claim.body;
+      const isFarEnough = dependency.condition === 'service_healthy' ? isHealthy : hasWon;
+      const isUp =
+        isFarEnough(claim.body) && claim.body.container !== null && claimStatus(state, claim).counts;
       return finished || (claim.row.origin === home && isUp);
     });
   return slotsThatWrite(state, service, volume).every((slot) => isInstalled && isReady(slot));

@@ -11,7 +11,7 @@ import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import type { View } from '../../membership/verdict/state.ts';
 import { isDrained, liveHosts, loadOf, viewOf } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isReleased } from '../../rows/records/claim.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
@@ -85,7 +85,7 @@ export function noteRest(state: State, service: Service): void {
  */
 function slotRest(state: State, slot: Slot, view: SlotView, desired: boolean): 'held' | 'waiting' | 'moving' {
   const own = entriesOf(state.table, 'claim', slot).filter(
-    ({ row, body }) => row.origin === state.self && body.run !== RUN.released,
+    ({ row, body }) => row.origin === state.self && !isReleased(body),
   );
   const isKept = own.every((entry) => desired && view.holder === entry && !isDrained(state, state.self));
   if (!isKept) return 'moving';
@@ -109,7 +109,7 @@ const hasNoTaker = (state: State, service: Service): boolean =>
  * changes the view.
  */
 function statusEndsAt(state: State, entry: ClaimEntry): Millis {
-  if (entry.body.run === RUN.released) return Number.POSITIVE_INFINITY;
+  if (isReleased(entry.body)) return Number.POSITIVE_INFINITY;
   const { opensAt } = claimStatus(state, entry);
   return opensAt > state.now ? opensAt : Number.POSITIVE_INFINITY;
 }

@@ -7,7 +7,7 @@ import type { Millis } from '../../base/time.ts';
 import { hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
 import { keptGenerations, mayWorkerReturn } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { hasWon, isHealthy } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
@@ -20,7 +20,7 @@ import { entriesOfService } from '../../rows/records/table.ts';
 export function versionBefore(state: State, service: Service): Generation | null {
   const kept = keptGenerations(state.table, service.id);
   const running = entriesOfService(state.table, service.id).flatMap(({ row, body }) =>
-    row.kind === 'claim' && Object(body).run === RUN.healthy && kept.includes(row.group) ? row.group : [],
+    row.kind === 'claim' && isHealthy(Object(body)) && kept.includes(row.group) ? row.group : [],
   );
   const count = (generation: Generation): number => running.filter((one) => one === generation).length;
   return kept.reduce<Generation | null>(
@@ -61,7 +61,7 @@ const MISSING = new Set<ReturnType<typeof hostState>>(['failed', 'suspect', 'unk
  */
 function missingHosts(state: State, { id }: Service): Obstacle[] {
   const hosts = entriesOfService(state.table, id)
-    .filter(({ row, body }) => row.kind === 'claim' && Object(body).run >= RUN.started)
+    .filter(({ row, body }) => row.kind === 'claim' && hasWon(Object(body)))
     .map(({ row }) => row.origin)
     .filter((host) => !isRemovedHost(state.table, host) && MISSING.has(hostState(state, host)));
   return [...new Set(hosts)]

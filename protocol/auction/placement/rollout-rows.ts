@@ -10,7 +10,7 @@ import { handsOver } from '../../model/volumes/anonymous.ts';
 import { writesVolumes } from '../../model/volumes/of-slot.ts';
 import { isUndone } from '../../model/volumes/repeat.ts';
 import { replacementOf } from '../../model/volumes/replacement.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { hasWon, isReleased } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { generationFloor } from '../../rows/records/rollout.ts';
@@ -125,7 +125,7 @@ export const isStopped = (state: State, service: Service): boolean =>
  * the new version fails (rule D8).
  */
 export const mayReturn = ({ body }: ClaimEntry): boolean =>
-  body.run === RUN.released && body.reason?.kind === 'data-needed';
+  isReleased(body) && body.reason?.kind === 'data-needed';
 
 /** Returns true if the holder of the slot may still roll back to the old version. */
 export const isUnsure = (
@@ -146,7 +146,7 @@ export function formerInSlot(state: State, service: Service, slot: Slot): Genera
     if (!needsData && !canReturnTo(state, service, body.reason.to)) continue;
     // A worker puts back only its own task, and none that another host has started in this version (rule T12).
     const isOthers = ({ row: { group, origin }, body: { ran, run } }: ClaimEntry): boolean =>
-      group === row.group && origin !== row.origin && (ran || run >= RUN.started);
+      group === row.group && origin !== row.origin && (ran || hasWon({ run }));
     if (!isWorker(state.table, row.origin) || !claims.some(isOthers)) return body.reason.to;
   }
   return null;

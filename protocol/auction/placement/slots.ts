@@ -10,7 +10,7 @@ import { type DueTask, dueTasks } from '../../model/schedules/due.ts';
 import { isAtStop, isGlobal, replicasOf, type Service } from '../../model/services/read.ts';
 import { isAwayFromData } from '../../model/volumes/home.ts';
 import { isUndone } from '../../model/volumes/repeat.ts';
-import { MAX_TERM, RUN, ranTerm } from '../../rows/records/claim.ts';
+import { hasWon, isHealthy, isReleased, isStarting, MAX_TERM, ranTerm } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
@@ -84,7 +84,7 @@ function isGlobalHost(state: State, service: Service, host: HostId): boolean {
   const slot = slotOf(service.id, host);
   if (
     availabilityOf(state, host) === 'pause' &&
-    !entriesOf(state.table, 'claim', slot).some(({ body }) => body.run >= RUN.started)
+    !entriesOf(state.table, 'claim', slot).some(({ body }) => hasWon(body))
   )
     return false;
   const item = itemOf(service, slot);
@@ -103,7 +103,7 @@ export function viewSlot(state: State, service: Service, slot: Slot): SlotView {
   for (const entry of entriesOf(state.table, 'claim', slot)) {
     const { row, body } = entry;
     const { counts, opensAt } = claimStatus(state, entry);
-    const isRunning = body.run >= RUN.started;
+    const isRunning = hasWon(body);
     const isCurrent = isWantedIn(state, service, slot, row.group);
     if (isCurrent) highestTerm = Math.max(highestTerm, ranTerm(body));
     if (isCurrent && isUndone(state, service, body)) continue;
@@ -118,7 +118,7 @@ export function viewSlot(state: State, service: Service, slot: Slot): SlotView {
         leavesForShutdown(state, service, entry))
     )
       leaving.push(entry);
-    else if (isCurrent && body.run >= RUN.bidding) current.push(entry);
+    else if (isCurrent && !isReleased(body)) current.push(entry);
     else if (row.group < service.generation && isRunning) {
       // A task that has finished serves nothing, so its successor needs no permission.
       if (!body.finished) older.push(entry);
@@ -127,7 +127,7 @@ export function viewSlot(state: State, service: Service, slot: Slot): SlotView {
     else if (row.group > service.generation && isRunning) blocked = true;
   }
   current.sort(compareClaims);
-  const holder = current.find((entry) => entry.body.run >= RUN.started);
+  const holder = current.find((entry) => hasWon(entry.body));
   const nextTerm = Math.min(MAX_TERM, highestTerm + 1);
   const allowed = older.length === 0 || rolloutAllows(state, service, slot);
   const open = holder === undefined && !blocked && allowed && !isRunBegun(state, service, slot);
@@ -157,7 +157,7 @@ export const isTakenOver = (state: State, { row, body }: ClaimEntry): boolean =>
  */
 export const unheardHolders = (state: State, slot: Slot, generation: Generation): ClaimEntry[] =>
   entriesOf(state.table, 'claim', slot).filter(
-    (entry) => entry.row.group === generation && entry.body.run >= RUN.started && isAwaited(state, entry),
+    (entry) => entry.row.group === generation && hasWon(entry.body) && isAwaited(state, entry),
   );
 
 /** Returns the claim that names lead to: the best healthy one of the slot, of whatever version. */
@@ -171,7 +171,7 @@ export function publishedClaim(state: State, slot: Slot): ClaimEntry | undefined
 /** Returns the best claim of the slot whose container runs but is not healthy (rule N11). One that was healthy before comes first (rule C54). */
 export const startingClaim = (state: State, slot: Slot): ClaimEntry | undefined =>
   entriesOf(state.table, 'claim', slot)
-    .filter(({ body }) => body.run === RUN.started && body.container !== null && !body.finished)
+    .filter(({ body }) => isStarting(body) && body.container !== null && !body.finished)
     .filter((entry) => claimStatus(state, entry).serves)
     .sort(
       (a, b) =>
@@ -204,12 +204,12 @@ function isPreferred(state: State, entry: ClaimEntry, best: ClaimEntry): boolean
 }
 
 const isServing = (state: State, entry: ClaimEntry): boolean =>
-  entry.body.run === RUN.healthy && !entry.body.finished && claimStatus(state, entry).serves;
+  isHealthy(entry.body) && !entry.body.finished && claimStatus(state, entry).serves;
 
 /** Returns all claims of the wanted version that run on hosts which are there. */
 export const runningClaims = (state: State, service: Service): ClaimEntry[] =>
   desiredSlots(state, service).flatMap((slot) =>
     wantedClaims(state, service, slot).filter(
-      (entry) => entry.body.run >= RUN.started && claimStatus(state, entry).counts,
+      (entry) => hasWon(entry.body) && claimStatus(state, entry).counts,
     ),
   );

@@ -13,7 +13,7 @@ import { hostBody } from '../../membership/verdict/view.ts';
 import { isSameRelease } from '../../model/services/auto-release.ts';
 import { joinsOf } from '../../model/services/options/joins.ts';
 import { idOfName, type Service } from '../../model/services/read.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { hasWon, isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
@@ -102,7 +102,7 @@ export function refreshStanding(state: State, name: string): void {
 function standingOf(state: State, service: Service, asked: readonly Dependency[]): Standing {
   // No service waits for the runs of a scheduled job (rule J8).
   const slots = service.schedule ? [] : specifiedSlots(state, service);
-  const isHealthy =
+  const areHealthy =
     slots.length === 0 ||
     slots.some((slot) => {
       const claim = publishedClaim(state, slot);
@@ -113,8 +113,8 @@ function standingOf(state: State, service: Service, asked: readonly Dependency[]
       );
     });
   return {
-    service_started: isHealthy || slots.some((slot) => hasStarted(state, slot)),
-    service_healthy: isHealthy,
+    service_started: areHealthy || slots.some((slot) => hasStarted(state, slot)),
+    service_healthy: areHealthy,
     service_completed_successfully:
       asked.some(({ condition }) => condition === 'service_completed_successfully') &&
       slots.every((slot) => hasEnded(state, service, slot)),
@@ -146,7 +146,7 @@ const isUpdating = (state: State, service: Service): boolean =>
   !service.schedule &&
   desiredSlots(state, service).some((slot) => {
     const { older, holder } = viewSlot(state, service, slot);
-    return older.length > 0 || (holder !== undefined && holder.body.run !== RUN.healthy);
+    return older.length > 0 || (holder !== undefined && !isHealthy(holder.body));
   });
 
 /**
@@ -170,7 +170,7 @@ const hasStarted = (state: State, slot: Slot): boolean =>
   entriesOf(state.table, 'claim', slot).some(
     (entry) =>
       entry.body.finished ||
-      (entry.body.run >= RUN.started &&
+      (hasWon(entry.body) &&
         entry.body.container !== null &&
         claimStatus(state, entry).counts &&
         isOfPresentStart(state, entry)),

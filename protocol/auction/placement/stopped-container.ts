@@ -5,7 +5,7 @@ import { STOP } from '../../base/formats/stop.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
-import { type ClaimBody, MAX_TERM, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
+import { type ClaimBody, isReleased, MAX_TERM, NO_CONTAINER } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { updateClaim } from '../claims/write.ts';
@@ -42,7 +42,7 @@ export function dropKept(state: State, service: Service, { slot, holder }: SlotV
     const stop = service.spec.Labels?.[STOPPED_LABEL] ?? STOP.kept;
     const isWanted = stop === STOP.kept && !service.schedule && isSpecified(state, service, slot);
     const runsElsewhere = holder?.body.container && holder.row.origin !== state.self;
-    const isRemoved = stop === STOP.removed && entry.body.run === RUN.released;
+    const isRemoved = stop === STOP.removed && isReleased(entry.body);
     if (isRemoved) updateClaim(state, entry, { ...NO_CONTAINER, kept: undefined });
     else if (!isWanted || runsElsewhere || keptClaim(state, service, slot) !== entry)
       updateClaim(state, entry, { kept: undefined });

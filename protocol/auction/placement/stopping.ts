@@ -7,7 +7,7 @@ import { fromNanos, type Millis } from '../../base/time.ts';
 import { pastTime } from '../../membership/verdict/past.ts';
 import { hostState, sortedNames } from '../../membership/verdict/view.ts';
 import { isAtStop, type Service } from '../../model/services/read.ts';
-import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
+import { type ClaimBody, hasWon } from '../../rows/records/claim.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 
@@ -16,7 +16,7 @@ const LOOK_MS = 250;
 const REPORT_MS = 30_000;
 
 const hasContainer = ({ run, finished, reason }: ClaimBody): boolean =>
-  run >= RUN.started ? !finished : reason?.kind === 'stopped' && !reason.hasEnded;
+  hasWon({ run }) ? !finished : reason?.kind === 'stopped' && !reason.hasEnded;
 
 /** Lists the hosts that have not reported the end of their containers of this service. */
 const hostsAtWork = ({ table }: State, { id }: Service): HostId[] =>

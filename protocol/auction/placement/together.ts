@@ -8,7 +8,7 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
 import { leaderOf } from '../../model/services/groups.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { hasWon } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { compareClaims } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
@@ -17,7 +17,7 @@ import { taskName } from './task-name.ts';
 /** The host that has the slot now, or the better one of two during an update. */
 function hostOfSlot(state: State, slot: Slot): HostId | null {
   const [best] = entriesOf(state.table, 'claim', slot)
-    .filter((entry) => entry.body.run >= RUN.started && claimStatus(state, entry).counts)
+    .filter((entry) => hasWon(entry.body) && claimStatus(state, entry).counts)
     .sort(compareClaims);
   return best?.row.origin ?? null;
 }

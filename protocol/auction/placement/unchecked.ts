@@ -7,7 +7,7 @@ import { slotService } from '../../base/slot.ts';
 import { lookAgainAt, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { idOfName } from '../../model/services/read.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { specifiedSlots } from './slots.ts';
@@ -20,7 +20,7 @@ export function watchUnchecked(state: State, name: string): void {
   const times = new Map<string, Millis>();
   const claims = specifiedSlots(state, service).flatMap((slot) => entriesOf(state.table, 'claim', slot));
   for (const { body } of claims) {
-    if (body.isChecked || body.finished || body.run !== RUN.healthy || body.container === null) continue;
+    if (body.isChecked || body.finished || !isHealthy(body) || body.container === null) continue;
     const at = before?.get(body.container) ?? state.now + state.config.tunables.laterTaskMs;
     times.set(body.container, at);
     if (at <= state.now) continue;

@@ -11,7 +11,7 @@ import type { Millis } from '../../base/time.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import type { Service } from '../../model/services/read.ts';
 import { updatePolicyOf, type WatchTimes, watchTimesOf } from '../../model/services/update-policy.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isHealthy } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
@@ -101,7 +101,7 @@ function watchSlot(state: State, service: Service, watch: Watch, { slot, holder 
   const task = watch.slots.get(slot) ?? { firstAt: null, upAt: null, attempts: 0, recoveryMs: 0 };
   watch.slots.set(slot, task);
   const body = holder?.row.group === service.generation ? holder.body : undefined;
-  const isUp = body?.run === RUN.healthy && !hasEndedBadly(body);
+  const isUp = isHealthy(body) && !hasEndedBadly(body);
   // The count of restarts shows a failure whose row came and went unseen.
   const attempts = Math.max(task.attempts, body?.attempts ?? 0);
   if (attempts > task.attempts || (!isUp && triesOf(state, service, slot).failed)) {
@@ -214,7 +214,7 @@ function failedIn({ row, body }: ClaimEntry): Failed | undefined {
       }
     );
   }
-  return body.run === RUN.healthy ? undefined : body.lastFailure;
+  return isHealthy(body) ? undefined : body.lastFailure;
 }
 
 function isTriedEverywhere(state: State, service: Service, slot: Slot, hosts: readonly HostId[]): boolean {

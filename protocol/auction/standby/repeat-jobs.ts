@@ -16,7 +16,7 @@ import {
   repeatOf,
 } from '../../model/volumes/repeat.ts';
 import { lastReturnAt } from '../../model/volumes/returns.ts';
-import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
+import { type ClaimBody, hasWon } from '../../rows/records/claim.ts';
 import { isAwaitedJob } from '../placement/former-runs.ts';
 import { dueRepeat, neededBy, slotsThatWrite } from '../placement/repeats.ts';
 import { wantedClaims } from '../placement/rollout-rows.ts';
@@ -84,7 +84,7 @@ function mustRepeat(state: State, job: Service, taken: readonly Taken[]): boolea
     lossy.every(({ volume, since }) => endOf(run) < Math.min(since, lastReturnAt(state, volume)));
   // A run that is under way may have done a part of its work on the data that is given up.
   const isLost = (run: ClaimBody): boolean =>
-    run.finished ? mayBeMissing(run, oldest) && !isSettled(run) : run.run >= RUN.started;
+    run.finished ? mayBeMissing(run, oldest) && !isSettled(run) : hasWon(run);
   return isRepeating(state, job) || runsOf(state, job).some(isLost);
 }
 

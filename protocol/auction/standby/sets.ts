@@ -14,7 +14,7 @@ import { isGlobal, type Service } from '../../model/services/read.ts';
 import { copiesOf, holdersOf, homeOf } from '../../model/volumes/home.ts';
 import { isOnEachHost } from '../../model/volumes/known.ts';
 import { volumesOf } from '../../model/volumes/of-slot.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { claimStatus } from '../claims/status.ts';
 import { usersWith, type VolumeUser } from '../placement/volume-users.ts';
@@ -114,7 +114,7 @@ export const isWellOn = (state: State, slot: Slot, host: HostId): boolean =>
   entriesOf(state.table, 'claim', slot).some(
     (entry) =>
       entry.row.origin === host &&
-      (entry.body.run === RUN.healthy || entry.body.finished) &&
+      (isHealthy(entry.body) || entry.body.finished) &&
       claimStatus(state, entry).counts,
   );
 

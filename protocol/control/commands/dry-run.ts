@@ -26,7 +26,7 @@ import { requirementsOf } from '../../model/services/options/index.ts';
 import { readService, type Service } from '../../model/services/read.ts';
 import { sourcesOf } from '../../model/volumes/of-slot.ts';
 import { specsAfter } from '../../model/volumes/search.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isActive } from '../../rows/records/claim.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import { whyNowhere } from '../../views/queries/open-task.ts';
 import { putInPlace } from '../change/release.ts';
@@ -152,7 +152,7 @@ function endedTasks(state: State, id: string, wanted: ReadonlySet<Slot>): Planne
   const slots = [...new Set(claimed.map(({ row }) => row.id))].filter((slot) => !wanted.has(slot));
   return slots.flatMap((slot) =>
     entriesOf(state.table, 'claim', slot)
-      .filter((entry) => entry.body.run >= RUN.started && !entry.body.finished && !isLost(state, entry))
+      .filter((entry) => isActive(entry.body) && !isLost(state, entry))
       .map(({ row }) => ({
         task: taskName(state, slot),
         action: 'end',

@@ -11,7 +11,7 @@ import { isAtStop, isGlobal, isJob, portsOf, type Service } from '../../model/se
 import { remoteVolumesOf } from '../../model/volumes/of-slot.ts';
 import { takesVisitors } from '../../network/domains/entrances.ts';
 import { type Domain, routesOf } from '../../network/domains/routes.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { type Fate, isRunning } from './tasks.ts';
 
@@ -19,7 +19,7 @@ import { type Fate, isRunning } from './tasks.ts';
 const isServing = (trial: State, claim: ClaimEntry): boolean =>
   isRunning(trial, claim) &&
   !isDrained(trial, claim.row.origin) &&
-  (claim.body.run === RUN.healthy || !claim.body.lastFailure);
+  (isHealthy(claim.body) || !claim.body.lastFailure);
 
 /** A migration may be a plain service with `restart: "no"`. */
 function isFinishedJob(trial: State, service: Service): boolean {

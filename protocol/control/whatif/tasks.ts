@@ -21,7 +21,7 @@ import { anonymousFor, isScratchPath } from '../../model/volumes/anonymous.ts';
 import { homesElsewhere } from '../../model/volumes/home.ts';
 import { whyLost } from '../../model/volumes/lost.ts';
 import type { StandbyTimes } from '../../model/volumes/standbys.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isActive, isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { whyNowhere } from '../../views/queries/open-task.ts';
 import { IMAGE_FILTER } from './images.ts';
@@ -40,7 +40,7 @@ export interface Fate extends WhatIfTask {
 type Ending = Pick<Fate, 'outcome' | 'why'> & Partial<Pick<Fate, 'to' | 'serves' | 'isLeaving'>>;
 
 export const isRunning = (state: State, entry: ClaimEntry): boolean =>
-  entry.body.run >= RUN.started && !entry.body.finished && claimStatus(state, entry).counts;
+  isActive(entry.body) && claimStatus(state, entry).counts;
 
 function fate(
   snapshot: State,
@@ -121,7 +121,7 @@ function moveOf(
   claim: ClaimEntry | undefined,
   to: HostId,
 ): Ending {
-  const failed = claim?.body.run === RUN.healthy ? undefined : lastFailure(trial, service, view.slot);
+  const failed = isHealthy(claim?.body) ? undefined : lastFailure(trial, service, view.slot);
   const isOld = claim !== undefined && !isWantedIn(trial, service, view.slot, claim.row.group);
   const updateFault = isOld ? updateFailures(trial, service).why : null;
   const left = anonymousFor(trial, view.slot).filter(({ host, path }) => host !== to && !isScratchPath(path));

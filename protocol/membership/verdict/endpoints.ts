@@ -12,7 +12,7 @@ import type { ProbeOutcome } from '../../base/input.ts';
 import { isListed } from '../../base/sorted-list.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
+import { type ClaimBody, hasWon, isHealthy } from '../../rows/records/claim.ts';
 import type { Entry } from '../../rows/records/kind.ts';
 import { claimsOfOrigin, entriesOf, ownerBody } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
@@ -53,10 +53,7 @@ const isTriedByAddress = (
   { up, leases }: State['network'],
   body: ClaimBody,
 ): body is ClaimBody & { address: string } =>
-  up !== null &&
-  body.run === RUN.healthy &&
-  !body.finished &&
-  leases.holders.has(blockWith(body.address ?? '') ?? -1);
+  up !== null && isHealthy(body) && !body.finished && leases.holders.has(blockWith(body.address ?? '') ?? -1);
 
 /** Returns where a container's port is tried. One that is open on every host says nothing of this container, but its own address does. */
 function endpointAt({ network }: State, body: ClaimBody, host: Address): Address | undefined {
@@ -100,7 +97,7 @@ function probeEndpointsOf(state: State, host: HostId): void {
   const isFar = isAtOtherSite(state, host);
   for (const entry of claimsOfHost(state, host)) {
     const endpoint = isFar ? endpointAtOtherSite(state, entry.body) : at && endpointAt(state, entry.body, at);
-    if (entry.body.run < RUN.started || !endpoint) continue;
+    if (!hasWon(entry.body) || !endpoint) continue;
     const { endpointProbeMs } = state.config.tunables;
     const target = { about: 'endpoint', host, claim: claimName(entry) } as const;
     connect(state, endpoint, isFar ? OTHER_SITE_MS : endpointProbeMs, target);

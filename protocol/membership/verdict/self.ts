@@ -3,7 +3,7 @@
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isReleased } from '../../rows/records/claim.ts';
 import { type HostBody, MAX_BAD_PATHS, shortenLacks } from '../../rows/records/host.ts';
 import type { Bodies } from '../../rows/records/index.ts';
 import type { Entry } from '../../rows/records/kind.ts';
@@ -133,7 +133,7 @@ export function hasManyReleases({ table, self, config, services }: State): boole
   const claims = claimsOfOrigin(table, self).filter(
     ({ row }) => !services.get(slotService(row.id))?.schedule,
   );
-  const released = claims.filter(({ body }) => body.run === RUN.released).length;
+  const released = claims.filter(({ body }) => isReleased(body)).length;
   return released >= config.tunables.releasesKept && released * 2 >= claims.length;
 }
 
@@ -152,9 +152,7 @@ export function republishOwn(state: State, epoch: number): void {
   const chain = { chain: state.identity.chain };
   // Read all own rows first: the certificate of the new epoch voids them.
   const forgets = hasManyReleases(state);
-  const claims = claimsOfOrigin(state.table, state.self).filter(
-    ({ body }) => !forgets || body.run !== RUN.released,
-  );
+  const claims = claimsOfOrigin(state.table, state.self).filter(({ body }) => !forgets || !isReleased(body));
   const lease = ownerBody(state.table, 'lease', state.self, 'block');
   const [alerts, probes] = [ownRows(state, 'alert'), ownRows(state, 'probe')];
   writeRow(state, 'member', state.self, 'chain', chain);

@@ -14,7 +14,7 @@ import {
   presentHosts,
   sortedNames,
 } from '../../membership/verdict/view.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { hasWon } from '../../rows/records/claim.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { claimsOfOrigin } from '../../rows/records/table.ts';
 import type { Service } from '../services/read.ts';
@@ -38,7 +38,7 @@ export function writerOf(state: State, volume: string): Service | undefined {
   const { boot, engineStart } = hostBody(state, primary) ?? {};
   for (const { row, body } of claimsOfOrigin(state.table, primary)) {
     if (body.boot !== boot || body.engineStart !== engineStart) continue;
-    if (body.run < RUN.started || body.container === null || body.finished) continue;
+    if (!hasWon(body) || body.container === null || body.finished) continue;
     const service = state.services.get(slotService(row.id));
     if (service && volumesOf(state, service, row.id).some(({ name }) => name === volume)) return service;
   }

@@ -13,7 +13,7 @@ import { leasesOf } from '../../model/leases.ts';
 import { saysDnsrr, saysVip } from '../../model/services/addresses.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { volumesOf, writesVolumes } from '../../model/volumes/of-slot.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { hasWon } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { Leases } from '../overlay/state.ts';
 import type { Translation } from '../overlay/translations.ts';
@@ -56,7 +56,7 @@ export const hasVolumePerReplica = (state: State, service: Service): boolean =>
     volumesOf(state, service, slotOf(service.id, 2)).some(({ name, source }) => name !== source));
 
 function isOnLostHost(state: State, slot: Slot): boolean {
-  const started = entriesOf(state.table, 'claim', slot).filter(({ body }) => body.run >= RUN.started);
+  const started = entriesOf(state.table, 'claim', slot).filter(({ body }) => hasWon(body));
   return started.length > 0 && started.every((claim) => !claimStatus(state, claim).counts);
 }
 

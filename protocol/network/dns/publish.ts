@@ -26,7 +26,7 @@ import { cloneOf } from '../../model/services/options/clone.ts';
 import { dnsOf, isLoopback } from '../../model/services/options/dns.ts';
 import { hasNoNetwork, hasOtherNetwork, isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
 import { isGlobal, portsOf, type Service, shortName } from '../../model/services/read.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isHealthy, isStarting } from '../../rows/records/claim.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
 import { startingHere } from '../overlay/address.ts';
 import { noteBackends } from '../overlay/backends.ts';
@@ -181,7 +181,7 @@ function tasksOf(state: State, service: Service, own: readonly ClaimEntry[]): re
 }
 
 function healthOf({ body }: ClaimEntry): SlotTask['health'] {
-  if (body.run === RUN.healthy) return 'healthy';
+  if (isHealthy(body)) return 'healthy';
   return hasTurnedUnhealthy(body) || listensInPart(body) ? 'unhealthy' : 'starting';
 }
 
@@ -206,7 +206,7 @@ function clientsBeside(
   for (const { state: is, claim, address } of state.local.containers.values())
     if (is === 'running' && claim.startsWith(`${service.id}.`)) slots.set(address, splitClaimId(claim).slot);
   for (const { row, body } of claims)
-    if (body.run === RUN.started && !body.container) slots.set(body.address, row.id);
+    if (isStarting(body) && !body.container) slots.set(body.address, row.id);
   for (const { host, containerAddress } of tasks) if (host === state.self) slots.delete(containerAddress);
   return [...slots]
     .flatMap(([address, slot]): [string, string][] =>

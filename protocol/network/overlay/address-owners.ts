@@ -7,7 +7,7 @@ import { hash32 } from '../../base/random.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { writesVolumes } from '../../model/volumes/of-slot.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isReleased } from '../../rows/records/claim.ts';
 import type { GuestBody } from '../../rows/records/lease.ts';
 import { claimsOfOrigin } from '../../rows/records/table.ts';
 import { ownGuests } from './guests.ts';
@@ -82,7 +82,7 @@ function usedAddresses(state: State, block: Block, known: Record<string, number>
     note(address, known[address ?? ''] ?? taskOwner(state, slot));
   for (const { row, body } of claimsOfOrigin(state.table, state.self)) {
     const mayStart = body.container === null && state.wall - body.since < LATE_START_MS;
-    if (body.run !== RUN.released || mayStart) claim(body.address, row.id);
+    if (!isReleased(body) || mayStart) claim(body.address, row.id);
   }
   for (const { address, slot } of state.local.work.values()) claim(address, slot);
   for (const seen of state.local.containers.values())

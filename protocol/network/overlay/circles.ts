@@ -11,7 +11,7 @@ import { fromNanos, type Millis } from '../../base/time.ts';
 import { isFlat } from '../../model/leases.ts';
 import { attachmentsOf, isEnclosed } from '../../model/services/attachments.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { hasWon } from '../../rows/records/claim.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import { startingHere } from './address.ts';
 
@@ -74,7 +74,7 @@ export function placeService(state: State, service: Service): Placed {
   const slots = new Set(entriesOfService(state.table, service.id).map(({ row }) => row.id));
   const claimed = [...slots]
     .flatMap((slot) => entriesOf(state.table, 'claim', slot))
-    .filter(({ body }) => body.run >= RUN.started)
+    .filter(({ body }) => hasWon(body))
     .map(({ row, body }) => ({
       host: row.origin,
       address: body.address,

@@ -24,7 +24,7 @@ import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { isOnlyMember } from '../../membership/verdict/view.ts';
 import { ownRun } from '../../model/schedules/runs.ts';
 import { isAtStop, type Service } from '../../model/services/read.ts';
-import { NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
+import { hasWon, isBidding, isHealthy, isReleased, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
 import { failWork } from './failed.ts';
 import { dropEndedFormer, onContainer } from './observe.ts';
 import { keepNew } from './put-back.ts';
@@ -58,7 +58,7 @@ export function adoptInventory(state: State, containers: ObservedContainer[]): v
  */
 function matchClaim(state: State, entry: ClaimEntry): void {
   const service = state.services.get(slotService(entry.row.id));
-  if (!service || entry.body.run < RUN.started || entry.body.finished) return;
+  if (!service || !hasWon(entry.body) || entry.body.finished) return;
   const id = claimId(entry.row.id, entry.row.group);
   const mine = [...state.local.containers.values()].filter((c) => c.claim === id);
   const running = mine.find((c) => c.state === 'running');
@@ -70,7 +70,7 @@ function matchClaim(state: State, entry: ClaimEntry): void {
     // A new agent does not know when the container started, so the time that it has to become healthy begins now.
     work.startedAt ||= state.now;
     state.local.work.set(id, work);
-    if (!known && entry.body.run === RUN.healthy) keepNew(state, work);
+    if (!known && isHealthy(entry.body)) keepNew(state, work);
     onContainer(state, running);
     return;
   }
@@ -148,9 +148,7 @@ function mayResume(state: State): boolean {
   if (state.table.aside.size > 0) return false;
   // A host that ran tasks before its boot waits for all its neighbours. The first neighbour may have just
   // rebooted too, with equally old rows.
-  const hasPast = claimsOfHost(state, state.self).some(
-    (e) => e.body.run >= RUN.started && !isOfThisBoot(state, e),
-  );
+  const hasPast = claimsOfHost(state, state.self).some((e) => hasWon(e.body) && !isOfThisBoot(state, e));
   if (!hasPast) return state.gossip.synced;
   return aliveMs >= resumeAloneMs && [...state.gossip.peers.values()].every((peer) => peer.synced);
 }
@@ -166,9 +164,9 @@ function resumeOwnClaims(state: State): void {
   let isWaiting = false;
   for (const entry of claimsOfHost(state, state.self)) {
     const service = state.services.get(slotService(entry.row.id));
-    if (!service || entry.body.run === RUN.released) continue;
+    if (!service || isReleased(entry.body)) continue;
     if (isOfThisBoot(state, entry)) matchLateClaim(state, entry);
-    else if (entry.body.run === RUN.bidding) release(state, entry, { kind: 'bid-outlived' });
+    else if (isBidding(entry.body)) release(state, entry, { kind: 'bid-outlived' });
     else if (entry.body.finished) updateClaim(state, entry, presentBoot(state));
     else if (!resumeClaim(state, service, entry)) isWaiting = true;
   }

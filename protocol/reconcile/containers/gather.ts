@@ -11,7 +11,7 @@ import type { State } from '../../base/state.ts';
 import { untilRoundMs } from '../../base/time.ts';
 import type { Service } from '../../model/services/read.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isReleased } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { onContainer } from './observe.ts';
 import { restartPolicyOf } from './restart-policy.ts';
@@ -71,7 +71,7 @@ const isGathered = ({ phase, dueAt }: Work): boolean =>
 export function writeGathered(state: State): void {
   for (const work of state.local.work.values()) {
     const container = isGathered(work) && state.local.containers.get(work.container);
-    if (container && ownClaim(state, work)?.body.run !== RUN.released) onContainer(state, container);
+    if (container && !isReleased(ownClaim(state, work)?.body)) onContainer(state, container);
   }
 }
 

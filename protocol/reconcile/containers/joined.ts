@@ -5,7 +5,7 @@ import type { State } from '../../base/state.ts';
 import { slotToJoin } from '../../model/services/groups.ts';
 import { type Join, joinsOf } from '../../model/services/options/joins.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { hasWon, isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
 export interface Joined {
@@ -53,9 +53,9 @@ function containerHere(
     isGlobal(other.spec) || isGlobal(service.spec) ? slotOf(other.id, state.self) : slotToJoin(slot, other);
   if (wanted === undefined) return undefined;
   const [latest] = entriesOf(state.table, 'claim', wanted)
-    .filter(({ row, body }) => row.origin === state.self && body.run >= RUN.started)
+    .filter(({ row, body }) => row.origin === state.self && hasWon(body))
     .sort((a, b) => (a.row.group > b.row.group ? -1 : 1));
-  if (!latest || (isSteady && latest.body.run !== RUN.healthy)) return undefined;
+  if (!latest || (isSteady && !isHealthy(latest.body))) return undefined;
   const container = state.local.containers.get(latest.body.container ?? '');
   // A container that only provides volumes may have finished already.
   const isUsable = container?.state === 'running' || (part === 'volumes' && latest.body.finished);

@@ -9,7 +9,7 @@ import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
 import { anonymousFor } from '../../model/volumes/anonymous.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
 import { replacementOf } from '../../model/volumes/replacement.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isHealthy } from '../../rows/records/claim.ts';
 import { changedOrigins } from './project-paths.ts';
 import { hasOldRows } from './rollout.ts';
 
@@ -47,8 +47,6 @@ export function isSteady(state: State, service: Service): boolean {
   if (service.alike.length === 0 && hasOldRows(state, service)) return false;
   return service.slots.every((slot) => {
     const { holder, older, leaving, blocked } = viewSlot(state, service, slot);
-    return (
-      older.length + leaving.length === 0 && !blocked && (holder?.body.run ?? RUN.healthy) === RUN.healthy
-    );
+    return older.length + leaving.length === 0 && !blocked && (!holder || isHealthy(holder.body));
   });
 }

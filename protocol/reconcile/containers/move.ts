@@ -11,7 +11,7 @@ import { type Block, blockWith } from '../../base/addresses/range.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isHealthy } from '../../rows/records/claim.ts';
 import { replaceContainer } from './work.ts';
 
 export function moveContainers(state: State): void {
@@ -28,7 +28,7 @@ export function moveContainers(state: State): void {
 /** Returns true if a healthy container has an address outside the given block. */
 function isStranded(state: State, work: Work, block: Block): boolean {
   const body = ownClaim(state, work)?.body;
-  if (work.phase !== 'up' || body?.run !== RUN.healthy || body.finished || !body.address) return false;
+  if (work.phase !== 'up' || !isHealthy(body) || body.finished || !body.address) return false;
   if (blockWith(body.address) === block) return false;
   const service = state.services.get(slotService(work.slot));
   if (!service || !isOnMeshNetwork(service.spec)) return false;

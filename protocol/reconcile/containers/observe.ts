@@ -22,7 +22,7 @@ import { type Service, sharedPortsOf } from '../../model/services/read.ts';
 import { noteCopies } from '../../model/volumes/home.ts';
 import { claimedHostname } from '../../network/dns/task-names.ts';
 import { giveUpAddress } from '../../network/overlay/address-owners.ts';
-import { type ClaimPort, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
+import { type ClaimPort, isHealthy, isReleased, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
 import { failWork } from './failed.ts';
 import { endReason } from './failures.ts';
 import { noteHostname } from './hostname.ts';
@@ -93,7 +93,7 @@ export function reviewChecks(state: State): void {
   for (const work of [...state.local.work.values()]) {
     const seen = state.local.containers.get(work.container);
     const found = work.phase === 'up' && seen?.state === 'running' ? context(state, work) : undefined;
-    if (!seen || !found || found.entry.body.run === RUN.released) continue;
+    if (!seen || !found || isReleased(found.entry.body)) continue;
     const { body } = found.entry;
     if (
       body.listenedBefore ||
@@ -149,7 +149,7 @@ function onRunning(
   if (healthy) Object.assign(work, { replaces: undefined, inherited: undefined });
   if (hasBegun) work.startedAt = state.now;
   if (hasBegun) setPhase(work, 'up');
-  const wasHealthy = !hasBegun && entry.body.run === RUN.healthy && entry.body.container === seen.name;
+  const wasHealthy = !hasBegun && isHealthy(entry.body) && entry.body.container === seen.name;
   if (!healthy) work.dueAt = Number.POSITIVE_INFINITY;
   else if (!wasHealthy) work.dueAt = state.now + state.config.tunables.steadyMs;
   const failure = failedCheckOf(state, service, work, entry, seen);

@@ -32,7 +32,7 @@ import { liveHosts } from '../../membership/verdict/view.ts';
 import { hostWithPaths } from '../../model/objects/files/live-path.ts';
 import type { Service } from '../../model/services/read.ts';
 import { promisedAddress } from '../../network/overlay/address.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isHealthy, RUN } from '../../rows/records/claim.ts';
 import type { Offer } from './local.ts';
 import { isBeingPlaced, isMovable, isSteady, keepsSpread } from './movable.ts';
 import { pull } from './work.ts';
@@ -102,7 +102,7 @@ function nextStep(state: State, holder: ClaimEntry, offer: Offer): Step {
   const next = successorOf(state, holder);
   if (!next) return state.now < offer.at + TIMEOUT_MS ? 'wait' : 'take back';
   if (!current.includes(next) || next.body.finished) return 'give up';
-  if (next.body.run !== RUN.healthy) return next.body.lastFailure || offer.healthy ? 'give up' : 'wait';
+  if (!isHealthy(next.body)) return next.body.lastFailure || offer.healthy ? 'give up' : 'wait';
   offer.healthy ??= { at: state.now, container: next.body.container };
   if (offer.healthy.container !== next.body.container) return 'give up';
   const provenAt = offer.healthy.at + state.config.tunables.movedTaskMs;
@@ -195,7 +195,7 @@ interface Movable {
 function ownMovable(state: State): Movable[] {
   const hasNewcomers = state.local.rebalancing.arrivals.newcomers.size > 0;
   const healthy = claimsOfHost(state, state.self).filter(
-    ({ body }) => body.run === RUN.healthy && !body.finished && !body.reason,
+    ({ body }) => isHealthy(body) && !body.finished && !body.reason,
   );
   return [...Map.groupBy(healthy, (claim) => serviceOf(state, claim))].flatMap(([service, claims]) => {
     if (!service) return [];

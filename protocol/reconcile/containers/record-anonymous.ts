@@ -14,7 +14,7 @@ import { hostName } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import { type Anonymous, allAnonymous, anonymousOf } from '../../model/volumes/anonymous.ts';
 import { sourcesOf } from '../../model/volumes/of-slot.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { hasWon, isHealthy } from '../../rows/records/claim.ts';
 import type { AnonymousUse } from '../../rows/records/copy.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { ownerBody } from '../../rows/records/table.ts';
@@ -122,7 +122,7 @@ function recordAll(state: State, containers: readonly ObservedContainer[]): void
   for (const container of containers) {
     const of = splitClaimId(container.claim);
     const isPresent =
-      (ownClaim(state, of)?.body.run ?? RUN.released) >= RUN.started &&
+      hasWon(ownClaim(state, of)?.body) &&
       containers.find(({ claim }) => claim === container.claim) === container;
     const volumes = keptOf(container)
       .filter(({ volume }) => containers.find((one) => has(one, volume)) === container)
@@ -148,6 +148,6 @@ function isLeftBehind(
   if (running.some((one) => has(one, volume))) return false;
   const own = ownClaim(state, { slot, generation });
   // A container of the same version has other volumes only if this one was deleted behind the agent's back.
-  if (own && own.body.run >= RUN.started) return running.some(({ name }) => name === own.body.container);
-  return holder?.body.run === RUN.healthy && !(own && mayReturn(own));
+  if (own && hasWon(own.body)) return running.some(({ name }) => name === own.body.container);
+  return isHealthy(holder?.body) && !(own && mayReturn(own));
 }

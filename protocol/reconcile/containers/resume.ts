@@ -10,7 +10,7 @@ import type { ObservedContainer } from '../../base/engine.ts';
 import type { State } from '../../base/state.ts';
 import { happened } from '../../membership/verdict/happened.ts';
 import type { Service } from '../../model/services/read.ts';
-import { type ClaimBody, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
+import { type ClaimBody, hasWon, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
 import { isFormer } from './record-anonymous.ts';
 
 /** Returns the container that this task is to start again. It may still be stopping. */
@@ -48,7 +48,7 @@ export const isFormerEnd = ({ resumes }: Work, { state, endedAt }: ObservedConta
 /** Records that the task has a container again after its stop. */
 export function noteResumed(state: State, service: Service, work: Work, entry: ClaimEntry): void {
   work.resumes = undefined;
-  if (entry.body.container !== null || entry.body.run < RUN.started) return;
+  if (entry.body.container !== null || !hasWon(entry.body)) return;
   const kept = entry.body.kept ?? keptClaim(state, service, work.slot)?.body.kept;
   if (!kept) return;
   const isKept = kept.container === work.container;

@@ -38,7 +38,7 @@ import { liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isAtStop } from '../../model/services/read.ts';
 import { type UpdatePolicy, updatePolicyOf } from '../../model/services/update-policy.ts';
-import { MAX_LINE, RUN } from '../../rows/records/claim.ts';
+import { hasWon, isHealthy, MAX_LINE } from '../../rows/records/claim.ts';
 import { currentGeneration, type Generation } from '../../rows/records/generation.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import type { ReturnCause } from '../../rows/records/rollout.ts';
@@ -104,7 +104,7 @@ function goesBackForWorker(state: State, service: Service): boolean {
 
 const runsOldTask = (state: State, { id, generation }: Service): boolean =>
   claimsOfHost(state, state.self).some(
-    ({ row, body }) => row.group < generation && body.run >= RUN.started && slotService(row.id) === id,
+    ({ row, body }) => row.group < generation && hasWon(body) && slotService(row.id) === id,
   );
 
 interface Watched {
@@ -204,7 +204,7 @@ export function hasOldRows(state: State, service: Service): boolean {
  * a rollback may still restart is not gone yet (rule D8).
  */
 const isMoved = (state: State, { slot, holder, older }: SlotView): boolean =>
-  holder?.body.run === RUN.healthy &&
+  isHealthy(holder?.body) &&
   older.every(({ row }) => isUnattended(state, row.origin)) &&
   (isUnattended(state, holder.row.origin) || !isUnsure(state, { slot, holder }));
 

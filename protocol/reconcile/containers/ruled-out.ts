@@ -9,7 +9,7 @@ import { preferredSite } from '../../auction/placement/stack-site.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { hasWon } from '../../rows/records/claim.ts';
 import { isSteady } from './movable.ts';
 import { noteOutages, returnsToSite } from './site-return.ts';
 
@@ -19,7 +19,7 @@ export function leaveRuledOut(state: State): void {
   if (!canBid(state)) return;
   const sites = new Map<string, string | null>();
   for (const claim of claimsOfHost(state, state.self)) {
-    const service = claim.body.run >= RUN.started ? state.services.get(slotService(claim.row.id)) : undefined;
+    const service = hasWon(claim.body) ? state.services.get(slotService(claim.row.id)) : undefined;
     if (!service) continue;
     if (!sites.has(service.id)) sites.set(service.id, preferredSite(state, service));
     if (returnsToSite(state, service, claim, sites.get(service.id) ?? null)) {

@@ -18,7 +18,7 @@ import { oldestKept, ownRun, ownRuns, runsOf } from '../../model/schedules/runs.
 import { jobTime, ticksAround } from '../../model/schedules/ticks.ts';
 import { isAtStop, type Service } from '../../model/services/read.ts';
 import type { Schedule } from '../../model/services/schedule.ts';
-import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
+import { type ClaimBody, hasWon } from '../../rows/records/claim.ts';
 import { MAX_RUN_TASKS, MAX_RUN_TEXT, type RunRecord } from '../../rows/records/run.ts';
 import { ownerBody } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
@@ -116,9 +116,7 @@ function watchRun(
   now: Millis,
 ): void {
   const slot = slotOf(service.id, run.index);
-  const claim = claimsOfHost(state, state.self).find(
-    ({ row, body }) => row.id === slot && body.run >= RUN.started,
-  );
+  const claim = claimsOfHost(state, state.self).find(({ row, body }) => row.id === slot && hasWon(body));
   if (claim && run.result === undefined) {
     if (isAtStop(service)) {
       state.dirty.slots.add(slot);

@@ -12,7 +12,7 @@ import type { Service } from '../../model/services/read.ts';
 import { leftNames } from '../../network/dns/left-names.ts';
 import { attachmentOf } from '../../network/overlay/address.ts';
 import { spareResolver } from '../../network/overlay/spare-resolver.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isBidding } from '../../rows/records/claim.ts';
 import { passGates } from './gates/index.ts';
 import { joinedBy } from './joined.ts';
 import { containerPlan } from './plan.ts';
@@ -59,7 +59,7 @@ function planToResume(state: State, service: Service, work: Work): ContainerPlan
 
 function start(state: State, service: Service, work: Work, plan: ContainerPlan): void {
   const claim = ownClaim(state, work);
-  invariant(claim?.body.run !== RUN.bidding, 'a slot is taken before its container starts');
+  invariant(!isBidding(claim?.body), 'a slot is taken before its container starts');
   setPhase(work, 'starting');
   dropMarks(state, work.slot);
   beginRun(state, service, work);

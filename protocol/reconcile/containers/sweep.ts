@@ -18,7 +18,7 @@ import { askEngine, type State } from '../../base/state.ts';
 import { ownRun } from '../../model/schedules/runs.ts';
 import { isAtStop, reservationsOf } from '../../model/services/read.ts';
 import { isServiceRow } from '../../model/services/rows.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { hasWon, isActive, RUN } from '../../rows/records/claim.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { isRemovedService } from '../../rows/records/service.ts';
 import { keptContainers, mayKeep } from './kept.ts';
@@ -98,7 +98,7 @@ function runsUnwanted(state: State, container: ObservedContainer): boolean {
 /** Returns true if the stored claim is about this container, or may be: it may have started after the last write. */
 function isClaimed(state: State, { name, claim }: ObservedContainer): boolean {
   const body = ownClaim(state, splitClaimId(claim))?.body;
-  return body !== undefined && body.run >= RUN.started && (body.container ?? name) === name;
+  return body !== undefined && hasWon(body) && (body.container ?? name) === name;
 }
 
 /**
@@ -210,14 +210,14 @@ const isWaiting = ({ local }: State, claim: ClaimId): boolean => local.work.get(
  * ever.
  */
 const isOutdated = ({ local }: State, { row, body }: ClaimEntry, { name }: ObservedContainer): boolean =>
-  body.run <= RUN.bidding &&
+  !hasWon(body) &&
   body.container !== name &&
   !local.work.has(claimId(row.id, row.group)) &&
   !local.ending.has(body.container ?? '');
 
 /** Returns true if the claim arrived after the inventory. The next tick compares the two. */
 const isYetToMatch = (state: State, { row, body }: ClaimEntry): boolean =>
-  body.run >= RUN.started && !body.finished && !state.local.work.has(claimId(row.id, row.group));
+  isActive(body) && !state.local.work.has(claimId(row.id, row.group));
 
 /**
  * Schedules the stop of a container. A serving container stops only after a pause, in which clients forget

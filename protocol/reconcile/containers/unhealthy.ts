@@ -12,7 +12,7 @@ import type { State } from '../../base/state.ts';
 import { fromNanos, type Millis } from '../../base/time.ts';
 import { isUnattended } from '../../membership/verdict/endpoints.ts';
 import type { Service } from '../../model/services/read.ts';
-import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
+import { type ClaimBody, isHealthy, isStarting } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { missingPorts } from './listening.ts';
 import { checkRoundMs, startAllowanceMs } from './plan.ts';
@@ -36,7 +36,7 @@ export function failedCheckOf(
   // After a restart of the agent its own check begins with `starting` again.
   const known = isClaimed ? failedCheckIn(body) : undefined;
   if (known) return { ...known, output: output ?? known.output };
-  if (health === 'unhealthy' && isClaimed && body.run === RUN.healthy) return { kind: 'unhealthy', output };
+  if (health === 'unhealthy' && isClaimed && isHealthy(body)) return { kind: 'unhealthy', output };
   const afterMs = Math.round(state.now - work.startedAt);
   if (afterMs < startLimitMs(state, service, body, seen)) return undefined;
   return { kind: 'never-healthy', afterMs, ports, output };
@@ -116,7 +116,7 @@ function isNextToReplace(state: State, service: Service, own: ClaimEntry): boole
   const unwell = desiredSlots(state, service)
     .filter((slot) => slot === own.row.id || publishedClaim(state, slot) === undefined)
     .flatMap((slot) => entriesOf(state.table, 'claim', slot))
-    .filter((claim) => claim.body.run === RUN.started && claimStatus(state, claim).counts)
+    .filter((claim) => isStarting(claim.body) && claimStatus(state, claim).counts)
     .filter(({ row }) => !isUnattended(state, row.origin));
   if (unwell.some(({ body }) => !failedCheckIn(body))) return false;
   const first = unwell.find(

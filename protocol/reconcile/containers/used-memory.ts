@@ -5,7 +5,7 @@ import { measuredUseOf } from '../../auction/placement/memory.ts';
 import { hash32 } from '../../base/random.ts';
 import { splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { hasWon } from '../../rows/records/claim.ts';
 
 /** A program that has just started says little about what it will use. */
 const WARM_UP_MS = 60_000;
@@ -32,7 +32,7 @@ export function noteUsedMemory(state: State, bytesById: Record<string, number>):
     const entry = ownClaim(state, splitClaimId(claim));
     if (!entry || now - since < WARM_UP_MS) continue;
     const { row, body } = entry;
-    if (body.containerId !== id || body.run < RUN.started) continue;
+    if (body.containerId !== id || !hasWon(body)) continue;
     const usedBytes = roundedUp(bytes);
     if (usedBytes > (measuredUseOf(body) ?? 0))
       writeClaim(state, row.id, row.group, { ...body, usedBytes, usedBy: hash32(id) });

@@ -32,6 +32,20 @@ import { entriesOf, type Table } from './table.ts';
 export const RUN = { released: -1, bidding: 0, started: 1, healthy: 2 } as const;
 type Run = (typeof RUN)[keyof typeof RUN];
 
+const inPhase =
+  <Phase extends Run>(...phases: Phase[]) =>
+  <Body extends { run: Run }>(body: Body | undefined): body is Body & { run: Phase } =>
+    phases.includes(body?.run as Phase);
+
+/** The phases of a claim, in their order. A task that has finished still counts as won, but not as active. */
+export const isBidding = inPhase(RUN.bidding);
+export const isStarting = inPhase(RUN.started);
+export const isHealthy = inPhase(RUN.healthy);
+export const isReleased = inPhase(RUN.released);
+/** The host has won the slot, and has not released it. */
+export const hasWon = inPhase(RUN.started, RUN.healthy);
+export const isActive = (body: ClaimBody): boolean => hasWon(body) && !body.finished;
+
 export interface ClaimPort extends PortPlan {
   /** the host address and port that the port is bound to, such as 127.0.0.1:5432; `published` is 0 then */
   bound?: string | undefined;
@@ -255,15 +269,15 @@ export const claim: RecordKind<ClaimBody> = {
   affects: (entry, table) => (ranTerm(entry.body) >= 0 ? entriesOf(table, 'claim', entry.row.id) : []),
 };
 
-const hasNeverRun = (body: ClaimBody): boolean => body.run <= RUN.bidding && !body.ran;
+const hasNeverRun = (body: ClaimBody): boolean => !hasWon(body) && !body.ran;
 
 /**
  * Returns the highest term in which the claim is known to have run; -1: never. The value never falls,
  * whatever its host writes next.
  */
 export function ranTerm(body: ClaimBody): number {
-  if (!body.ran && body.run < RUN.started) return -1;
-  return body.run === RUN.bidding ? body.term - 1 : body.term;
+  if (!body.ran && !hasWon(body)) return -1;
+  return isBidding(body) ? body.term - 1 : body.term;
 }
 
 /**

@@ -13,22 +13,22 @@ import { type Happening, happened } from '../../membership/verdict/happened.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { hostName, hostState, isDrained } from '../../membership/verdict/view.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
-import { type ClaimBody, RUN, ranTerm } from '../../rows/records/claim.ts';
+import { type ClaimBody, hasWon, isHealthy, isReleased, ranTerm } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
 export function tellClaim(state: State, before: ClaimBody | undefined, entry: ClaimEntry): void {
   const { body } = entry;
   const about = ofTask(state, entry.row.id);
-  const ran = before !== undefined && before.run >= RUN.started;
+  const ran = before !== undefined && hasWon(before);
   // Only the record of a finished job has moved to this host.
   if (body.ranOn !== undefined) return;
-  if (body.run === RUN.released) {
+  if (isReleased(body)) {
     if (ran && !before.finished && !isToldFailed(state, about.task)) {
       happened(state, { kind: 'task.released', ...about, cause: claimText(state, body) });
     }
     return;
   }
-  if (body.run < RUN.started) return;
+  if (!hasWon(body)) return;
   if (!ran) happened(state, { ...about, ...takenFrom(state, before, entry) });
   if (body.finished) {
     const detail = String(body.exitCode ?? 'unknown');
@@ -42,7 +42,7 @@ export function tellClaim(state: State, before: ClaimBody | undefined, entry: Cl
       ? (state.local.bootCause ?? 'the host or its engine has restarted')
       : null;
   if (isBegun) happened(state, { kind: 'task.started', ...about, cause });
-  if (body.run === RUN.healthy && (isBegun || before?.run !== RUN.healthy || before.finished))
+  if (isHealthy(body) && (isBegun || !isHealthy(before) || before.finished))
     happened(state, { kind: 'task.healthy', ...about });
   if (failedCheckIn(body) && !(before && failedCheckIn(before)))
     happened(state, { kind: 'task.unhealthy', ...about, cause: claimText(state, body) });
@@ -69,7 +69,7 @@ function takenFrom(state: State, before: ClaimBody | undefined, own: ClaimEntry)
   const others = entriesOf(state.table, 'claim', own.row.id).filter(
     (entry) => entry !== own && entry.body.ran,
   );
-  const older = others.find((entry) => entry.row.group !== own.row.group && entry.body.run >= RUN.started);
+  const older = others.find((entry) => entry.row.group !== own.row.group && hasWon(entry.body));
   if (older) {
     const where = older.row.origin === state.self ? 'here' : `on ${hostName(state, older.row.origin)}`;
     return { kind: 'task.claimed', cause: `it replaces the older version ${where}` };
@@ -123,7 +123,7 @@ function lastHolder(
 }
 
 const isGivenUpAs = ({ run, reason }: ClaimBody, kinds: Set<Reason['kind']>): boolean =>
-  run === RUN.released && reason !== undefined && kinds.has(reason.kind);
+  isReleased({ run }) && reason !== undefined && kinds.has(reason.kind);
 
 const LOST: Partial<Record<ReturnType<typeof hostState>, string>> = {
   failed: 'failed',
@@ -134,7 +134,7 @@ const LOST: Partial<Record<ReturnType<typeof hostState>, string>> = {
 function whyLost(state: State, held: ClaimEntry): string {
   const host = held.row.origin;
   const name = hostName(state, host);
-  if (held.body.run === RUN.released) return `${name} released it: ${claimText(state, held.body)}`;
+  if (isReleased(held.body)) return `${name} released it: ${claimText(state, held.body)}`;
   if (offerIn(held)?.to === state.self)
     return `${hostName(state, state.self)} has less than its share of tasks`;
   if (claimStatus(state, held).counts) {

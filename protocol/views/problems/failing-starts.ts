@@ -10,7 +10,7 @@ import { wantedClaims } from '../../auction/placement/rollout-rows.ts';
 import type { Failed } from '../../base/reasons/reason.ts';
 import type { Slot } from '../../base/slot.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { ageOf } from '../queries/update.ts';
@@ -24,7 +24,7 @@ export const failingStarts: Check<ServiceReport> = (state, { service, info, slot
   const isLive = ({ row }: ClaimEntry): boolean => liveHosts(state).includes(row.origin);
   const runsFor = (slot: Slot, ms: number): boolean =>
     wantedClaims(state, service, slot).some(
-      (claim) => isLive(claim) && claim.body.run === RUN.healthy && ageOf(state, claim) >= ms,
+      (claim) => isLive(claim) && isHealthy(claim.body) && ageOf(state, claim) >= ms,
     );
   const [latest] = [...slots]
     .flatMap((slot) => entriesOf(state.table, 'claim', slot))

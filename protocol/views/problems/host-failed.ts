@@ -10,7 +10,7 @@ import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { shutdownOf } from '../../membership/verdict/shutdown.ts';
 import { hostName, hostState, isDrained } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isActive } from '../../rows/records/claim.ts';
 import { type Check, shoal } from './finding.ts';
 
 export const hostFailed: Check<HostId> = (state, host) => {
@@ -34,7 +34,7 @@ function fateOf(state: State, host: HostId): string {
 
 /** Lists the wanted slots that a host has run. */
 function slotsOf(state: State, host: HostId): { slot: Slot; service: Service }[] {
-  const held = claimsOfHost(state, host).filter(({ body }) => body.run >= RUN.started && !body.finished);
+  const held = claimsOfHost(state, host).filter(({ body }) => isActive(body));
   return [...new Set(held.map(({ row }) => row.id))].flatMap((slot) => {
     const service = state.services.get(slotService(slot));
     return service && isDesired(state, service, slot) ? { slot, service } : [];

@@ -11,7 +11,7 @@ import type { State } from '../../base/state.ts';
 import { isSettled } from '../../base/wait/standing.ts';
 import { pastTime } from '../../membership/verdict/past.ts';
 import type { Service } from '../../model/services/read.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { hasWon } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { ageOf } from '../queries/update.ts';
@@ -33,7 +33,7 @@ export function isHindered(state: State, service: Service, task: TaskInfo): bool
   const hasSuffered = entriesOf(state.table, 'claim', slot).some(
     (claim) =>
       (claim.body.lastFailure && isWantedIn(state, service, slot, claim.row.group)) ||
-      (claim.body.run >= RUN.started && !claimStatus(state, claim).counts),
+      (hasWon(claim.body) && !claimStatus(state, claim).counts),
   );
   if (hasSuffered || task.state === 'failed') return true;
   const isRefused = task.state === 'pending' && task.message !== null;

@@ -26,7 +26,7 @@ import { latestHome } from '../../model/volumes/home-row.ts';
 import { planOf, standbysOf } from '../../model/volumes/standbys.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
 import { inStateMs } from '../../network/domains/zones/hosts.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isActive } from '../../rows/records/claim.ts';
 import { type Check, shoal } from './finding.ts';
 
 /** The record of a host that returns may arrive this long before its heartbeats. */
@@ -53,7 +53,7 @@ const OF_DOMAINS: readonly ProblemKind[] = ['domain-fault', 'requests-fail'];
 
 /** Lists the slots that the host holds, or whose data it has. */
 function slotsAt(state: State, host: HostId): Slot[] {
-  const held = claimsOfHost(state, host).filter(({ body }) => body.run >= RUN.started && !body.finished);
+  const held = claimsOfHost(state, host).filter(({ body }) => isActive(body));
   const bound = [...state.services.values()].flatMap((service) =>
     service.slots.filter(
       // No host has the empty id, so this lists all homes.

@@ -15,7 +15,7 @@ import { isOnHostNetwork } from '../../model/services/options/network-mode.ts';
 import { type Service, sharedPortsOf } from '../../model/services/read.ts';
 import { routedPorts } from '../../network/domains/routes.ts';
 import { namedPorts } from '../../reconcile/containers/listening.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isHealthy } from '../../rows/records/claim.ts';
 import { closedPorts } from './closed-ports.ts';
 import { domainPages, type Target, withRoutes } from './front-pages.ts';
 
@@ -45,7 +45,7 @@ export function checkedOf(state: State, container: ObservedContainer): Checked |
   return {
     address: isOnHostNetwork(spec) ? '127.0.0.1' : (container.address ?? body?.address ?? null),
     ports: awaitedPorts(spec),
-    wasHealthy: body?.run === RUN.healthy,
+    wasHealthy: isHealthy(body),
     wasNotListening: body === undefined || body.isNotListening === true,
     listened: body?.listening,
     namedPorts: [...new Set(namedPorts(spec).map(({ first }) => first))],
@@ -81,9 +81,7 @@ export function notListeningOf(
   const closed = closedPorts(state, service, views).find(({ isLasting }) => isLasting);
   if (closed) return { notListening: closed.text };
   const tasks = views.flatMap(({ slot, holder }) =>
-    holder?.body.isNotListening &&
-    holder.body.run === RUN.healthy &&
-    state.wall - holder.body.since >= LISTEN_MS
+    holder?.body.isNotListening && isHealthy(holder.body) && state.wall - holder.body.since >= LISTEN_MS
       ? taskName(state, slot)
       : [],
   );

@@ -31,7 +31,7 @@ import {
 } from '../../membership/verdict/view.ts';
 import { wayTo } from '../../membership/verdict/way.ts';
 import { hostEncryption } from '../../network/overlay/changeover.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { hasWon } from '../../rows/records/claim.ts';
 import type { HostBody } from '../../rows/records/host.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { renewalWarnings } from './domains.ts';
@@ -77,9 +77,8 @@ export function hostInfo(state: State, host: HostId): HostInfo {
       : peer?.load
         ? { ...peer.load.load, ageMs: Math.round(state.now - peer.load.at) }
         : null,
-    tasks: claimsOfHost(state, host).filter(
-      (entry) => entry.body.run >= RUN.started && claimStatus(state, entry).counts,
-    ).length,
+    tasks: claimsOfHost(state, host).filter((entry) => hasWon(entry.body) && claimStatus(state, entry).counts)
+      .length,
     clockOffsetMs: rounded(peer ? clockOffset(state, peer) : null),
     rttMs: rounded(peer?.rttMs ?? null),
     ...(encryption.traffic !== 'plain' && hostState(state, host) !== 'left' && { encryption }),

@@ -25,7 +25,7 @@ import { homesElsewhere } from '../../model/volumes/home.ts';
 import { whyLost } from '../../model/volumes/lost.ts';
 import { volumesOf } from '../../model/volumes/of-slot.ts';
 import { failoverAdvice, volumeToFailOver } from '../../model/volumes/standbys.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isReleased } from '../../rows/records/claim.ts';
 
 /** Tells how the auction of a slot would end now. */
 export type Forecast = (slot: Slot) => Nomination | undefined;
@@ -60,9 +60,7 @@ export function openTask(
 ): TaskInfo {
   const { slot } = view;
   const best = view.current[0];
-  const latest = entries
-    .filter((e) => e.body.run === RUN.released)
-    .sort((a, b) => b.body.since - a.body.since)[0];
+  const latest = entries.filter((e) => isReleased(e.body)).sort((a, b) => b.body.since - a.body.since)[0];
   return {
     name: taskName(state, slot),
     service: service.name,

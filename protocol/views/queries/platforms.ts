@@ -12,7 +12,7 @@ import { type Described, isMet, parseConstraint } from '../../model/services/con
 import { containerOptions } from '../../model/services/options/index.ts';
 import { MAX_PLATFORMS, storedPlatforms } from '../../model/services/platforms.ts';
 import type { Service } from '../../model/services/read.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isHealthy } from '../../rows/records/claim.ts';
 
 /** The facts that the agent gathers before a command. */
 export interface PlatformFindings {
@@ -81,7 +81,7 @@ function carried(state: State, wanted: WithImage, listed: string[]): string[] | 
 
 const provenHosts = (state: State, wanted: WithImage): Described[] =>
   (wanted.held && !isNewImage(wanted) ? runningClaims(state, wanted.held) : [])
-    .filter(({ body }) => body.run === RUN.healthy && state.wall - body.since >= PROOF_MS)
+    .filter(({ body }) => isHealthy(body) && state.wall - body.since >= PROOF_MS)
     .map(({ row }) => describeHost(state, row.origin));
 
 /** The hosts that meet the service's own constraints, also those that are away. */

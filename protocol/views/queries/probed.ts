@@ -13,7 +13,7 @@ import { isRollback } from '../../model/services/history.ts';
 import { isOnHostNetwork } from '../../model/services/options/network-mode.ts';
 import type { Service } from '../../model/services/read.ts';
 import type { Domain } from '../../network/domains/routes.ts';
-import { type ClaimBody, RUN } from '../../rows/records/claim.ts';
+import { type ClaimBody, isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { latestRelease } from '../trial/failing-path.ts';
 import { type Page, pagesOf, rejectionText, withRoutes } from './front-pages.ts';
@@ -31,7 +31,7 @@ export interface ProbedTask {
   results: (Probed['pages'][number] & { page: Page })[];
 }
 
-const serves = ({ run, finished }: ClaimBody): boolean => run === RUN.healthy && !finished;
+const serves = ({ run, finished }: ClaimBody): boolean => isHealthy({ run }) && !finished;
 
 /** A page also fails through its backends, so it is probed anew when a service of its stack gets a version, starts or ends. */
 function stageOf(state: State, service: Service): string {

@@ -24,7 +24,7 @@ import { modeOf } from '../../model/services/parts.ts';
 import { isAtStop, portsOf, releaseOf, type Service, sharedPortsOf } from '../../model/services/read.ts';
 import { watchTimesOf } from '../../model/services/update-policy.ts';
 import { lostPort } from '../../network/overlay/entries.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isHealthy } from '../../rows/records/claim.ts';
 import { trialInfo } from '../trial/info.ts';
 import { isWithdrawn } from '../trial/withdrawn.ts';
 import { notListeningOf } from './checks.ts';
@@ -45,7 +45,7 @@ export function serviceInfo(state: State, service: Service): ServiceInfo {
   const views = desiredSlots(state, service).map((slot) => viewSlot(state, service, slot));
   const running = views.filter((v) =>
     [v.holder ?? lastResortIn(state, v.slot), ...v.older, ...v.leaving].some(
-      (c) => c?.body.run === RUN.healthy && !hasEndedBadly(c.body),
+      (c) => isHealthy(c?.body) && !hasEndedBadly(c.body),
     ),
   );
   const update = updateInfo(state, service, views);
@@ -116,7 +116,7 @@ function scheduleInfo(state: State, service: Service): Partial<ServiceInfo> | nu
 const updatedCount = ({ next }: Service, views: readonly SlotView[]): number =>
   next?.spec
     ? 0
-    : views.filter(({ holder }) => holder?.body.run === RUN.healthy && !hasEndedBadly(holder.body)).length;
+    : views.filter(({ holder }) => isHealthy(holder?.body) && !hasEndedBadly(holder.body)).length;
 
 /** A service with all that `shoal services` and `shoal ps` say about it. */
 export interface ServiceReport {
@@ -156,7 +156,7 @@ function problemOf(state: State, service: Service, views: SlotView[]): string | 
   const troubled = views
     .filter(
       ({ slot, holder }) =>
-        holder?.body.run !== RUN.healthy || hasEndedBadly(holder.body) || formerInSlot(state, service, slot),
+        !isHealthy(holder?.body) || hasEndedBadly(holder.body) || formerInSlot(state, service, slot),
     )
     .slice(0, MAX_LOOKED_AT);
   for (const { slot } of troubled) {
@@ -184,6 +184,6 @@ export function updateWaitMs(state: State, service: Service): Millis {
   if (serviceInfo(state, service).update === null) return 0;
   const moved = desiredSlots(state, service)
     .map((slot) => viewSlot(state, service, slot).holder)
-    .flatMap((holder) => (holder?.body.run === RUN.healthy ? [pastTime(state, holder.body.since)] : []));
+    .flatMap((holder) => (isHealthy(holder?.body) ? [pastTime(state, holder.body.since)] : []));
   return Math.max(0, state.wall - Math.max(pastTime(state, service.updatedAt), ...moved));
 }

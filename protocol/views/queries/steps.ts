@@ -6,7 +6,7 @@ import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { serviceOfWork } from '../../reconcile/containers/put-back.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isStarting } from '../../rows/records/claim.ts';
 
 export interface Step {
   slot: Slot;
@@ -25,7 +25,7 @@ export const ownSteps = (state: State): Step[] =>
     const { slot, phase } = work;
     const claim = ownClaim(state, work);
     const wanted = state.services.get(slotService(slot));
-    if (!wanted || claim?.body.run !== RUN.started) return [];
+    if (!wanted || !isStarting(claim?.body)) return [];
     const image = serviceOfWork(state, wanted, work).spec.TaskTemplate.ContainerSpec.Image;
     if (phase === 'pulling') return { slot, text: withoutDigest(image), image };
     if (phase === 'clearing' && work.awaited) return { slot, text: `waiting for ${work.awaited}` };

@@ -22,7 +22,14 @@ import { jobTime } from '../../model/schedules/ticks.ts';
 import { versionNumbers } from '../../model/services/history.ts';
 import { isGlobal, type Service, sharedPortsOf } from '../../model/services/read.ts';
 import { isUndone } from '../../model/volumes/repeat.ts';
-import { type ClaimBody, RUN, takenPort } from '../../rows/records/claim.ts';
+import {
+  type ClaimBody,
+  hasWon,
+  isHealthy,
+  isReleased,
+  isStarting,
+  takenPort,
+} from '../../rows/records/claim.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import { differingImages } from './image-ids.ts';
 import { forecastAll, forecastAlone, openTask } from './open-task.ts';
@@ -82,7 +89,7 @@ export function claimedTasks(
   const entries = entriesOf(state.table, 'claim', slot).toSorted(compareClaims);
   const lastResort = desired || isGlobal(service.spec) ? lastResortIn(state, slot) : undefined;
   const running = entries
-    .filter((e) => e.body.run >= RUN.started && (!isLost(state, e) || e === lastResort))
+    .filter((e) => hasWon(e.body) && (!isLost(state, e) || e === lastResort))
     .filter(({ row, body }) => row.group !== service.generation || !isUndone(state, service, body));
   const shown = all ? entries.filter(wasTask) : running;
   const tasks = shown
@@ -105,8 +112,7 @@ const servingFirst = ({ info: a }: ClaimedTask, { info: b }: ClaimedTask): numbe
 
 /** True for claims that were more than a bid, or than a start that came after another host's. */
 const wasTask = ({ body }: ClaimEntry): boolean =>
-  body.run >= RUN.started ||
-  (body.run === RUN.released && (body.container !== null || isFailed(body.reason)));
+  hasWon(body) || (isReleased(body) && (body.container !== null || isFailed(body.reason)));
 
 function taskInfo(state: State, service: Service, entry: ClaimEntry): TaskInfo {
   const { row, body } = entry;
@@ -128,13 +134,13 @@ function taskInfo(state: State, service: Service, entry: ClaimEntry): TaskInfo {
     digest: digestOf(body.image),
     since: isoText(body.since),
     containerId: body.containerId,
-    ports: body.run >= RUN.started ? [...ports, ...shared] : ports,
+    ports: hasWon(body) ? [...ports, ...shared] : ports,
     address: body.address,
     exitCode: body.finished ? (body.exitCode ?? -1) : null,
     ...(body.reason?.kind === 'stopped' && body.exitCode !== undefined && { stopCode: body.exitCode }),
     isFormer: service.next?.spec !== undefined || !isWantedIn(state, service, row.id, row.group),
     hasHealthCheck: body.isChecked === true,
-    ...(body.run === RUN.started && body.startLimitMs !== undefined && { startLimitMs: body.startLimitMs }),
+    ...(isStarting(body) && body.startLimitMs !== undefined && { startLimitMs: body.startLimitMs }),
     reserved: { nanoCpus: body.nanoCpus, memoryBytes: body.memoryBytes },
     restarts: body.attempts ?? 0,
     ...(body.resumed && { resumed: body.resumed }),
@@ -158,7 +164,7 @@ const RUN_ENDS = { succeeded: 'finished', failed: 'failed', 'timed-out': 'failed
 
 /** A scheduled task releases its claim however it has ended, so only the record of its run has the result. */
 function runEnd(state: State, service: Service, body: ClaimBody): Partial<TaskInfo> | null {
-  if (!service.schedule || body.run !== RUN.released) return null;
+  if (!service.schedule || !isReleased(body)) return null;
   const run = runsOf(state, service, jobTime(state)).find(({ container }) => container === body.container);
   if (!run || run.result === 'running') return null;
   return { state: RUN_ENDS[run.result], exitCode: run.exitCode ?? -1, message: run.why ?? null };
@@ -203,15 +209,14 @@ function whyLost(state: State, entry: ClaimEntry): string | null {
 
 function stateOf(state: State, entry: ClaimEntry): TaskState {
   const { body } = entry;
-  if (body.run === RUN.released) return isFailed(body.reason) ? 'failed' : 'stopped';
+  if (isReleased(body)) return isFailed(body.reason) ? 'failed' : 'stopped';
   if (!claimStatus(state, entry).counts && !isLastResort(state, entry)) return 'lost';
   if (body.finished) return body.exitCode === 0 ? 'finished' : 'failed';
-  if (body.run === RUN.healthy) return 'running';
+  if (isHealthy(body)) return 'running';
   if (failedCheckIn(body)) return 'unhealthy';
-  if (body.run === RUN.started && body.container === null && isFailed(body.reason)) return 'failed';
-  if (body.run === RUN.started && ['waits-for', 'other-writer'].includes(body.reason?.kind ?? ''))
-    return 'pending';
-  if (body.run === RUN.started) return phaseOf(state, entry) === 'pulling' ? 'pulling' : 'starting';
+  if (isStarting(body) && body.container === null && isFailed(body.reason)) return 'failed';
+  if (isStarting(body) && ['waits-for', 'other-writer'].includes(body.reason?.kind ?? '')) return 'pending';
+  if (isStarting(body)) return phaseOf(state, entry) === 'pulling' ? 'pulling' : 'starting';
   return phaseOf(state, entry);
 }
 

@@ -29,7 +29,7 @@ import type { NextRelease } from '../../model/services/next-release.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isAtStop } from '../../model/services/read.ts';
 import { updatePolicyOf, watchTimesOf } from '../../model/services/update-policy.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isHealthy } from '../../rows/records/claim.ts';
 import { isComplete } from '../../rows/records/rollout.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
 
@@ -127,9 +127,9 @@ const hasFormerTasks = (state: State, service: Service): boolean =>
 
 /** True if the update waits until the slot's new task listens (rules C32, C57). */
 function isAwaitedToListen({ holder, older }: SlotView): boolean {
-  const { run, reason, isNotListening } = holder?.body ?? {};
+  const { reason, isNotListening } = holder?.body ?? {};
   if (reason?.kind === 'not-healthy-yet') return reason.ports !== undefined;
-  return run === RUN.healthy && isNotListening === true && older.some(({ body }) => !body.isNotListening);
+  return isHealthy(holder?.body) && isNotListening === true && older.some(({ body }) => !body.isNotListening);
 }
 
 function formerRunText(state: State, service: Service, { row }: ClaimEntry): string {
@@ -149,7 +149,7 @@ function stepOf(
   const { firstMs, laterMs } = watchTimesOf(service, state.config.tunables);
   const allowed = allowedSlots(state, service);
   const serves = ({ holder }: SlotView): boolean =>
-    holder?.row.group === service.generation && holder.body.run === RUN.healthy;
+    holder?.row.group === service.generation && isHealthy(holder.body);
   const serving = views.filter(serves);
   const awaited = views.find(isAwaitedToListen);
   if (awaited) {

@@ -9,7 +9,7 @@ import { saysDnsrr } from '../../model/services/addresses.ts';
 import { previousSpecOf } from '../../model/services/last-edit.ts';
 import { concurrencyOf, isJob, type Service } from '../../model/services/read.ts';
 import { networksOf } from '../../network/overlay/circles.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isHealthy } from '../../rows/records/claim.ts';
 import { jobInfo } from '../queries/jobs.ts';
 import { meshRange } from './cluster.ts';
 import { dateText, idFromName, type SwarmObject, swarmObject } from './objects.ts';
@@ -77,7 +77,7 @@ function countTasks(
   views: readonly SlotView[],
 ): NonNullable<SwarmService['ServiceStatus']> {
   const RunningTasks = views.filter(({ holder, older, leaving }) =>
-    [holder, ...older, ...leaving].some((claim) => claim?.body.run === RUN.healthy && !claim.body.finished),
+    [holder, ...older, ...leaving].some((claim) => isHealthy(claim?.body) && !claim.body.finished),
   ).length;
   if (!isJob(spec)) return { RunningTasks, DesiredTasks: views.length, CompletedTasks: 0 };
   const CompletedTasks = views.filter(

@@ -12,7 +12,7 @@ import { knownHosts } from '../../membership/verdict/view.ts';
 import { isFlat, leasesOf } from '../../model/leases.ts';
 import { specOf } from '../../model/services/history.ts';
 import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
-import { RUN, takenPort } from '../../rows/records/claim.ts';
+import { isReleased, isStarting, takenPort } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { slotsWithTasks } from '../queries/tasks.ts';
 import { meshNetworksOf } from './networks.ts';
@@ -76,7 +76,7 @@ export function swarmTasks(state: State, service: Service): ListedTask[] {
   const read = slotReader(state, service);
   return slotsWithTasks(state, service).flatMap((slot) =>
     read(slot, desired.has(slot)).flatMap(({ info, claim }) => {
-      const isOver = info.state === 'lost' || claim?.body.run === RUN.released;
+      const isOver = info.state === 'lost' || isReleased(claim?.body);
       if (isOver && !desired.has(slot) && !isGlobal(service.spec) && !service.schedule) return [];
       const generation = claim?.row.group ?? service.generation;
       const isUpToDate = !claim || isWantedIn(state, service, slot, generation);
@@ -127,8 +127,7 @@ function statusOf(
   at: number,
 ): TaskStatus {
   const isTroubled =
-    ['pending', 'failed', 'lost'].includes(state) ||
-    (claim?.body.run === RUN.started && claim.body.lastFailure);
+    ['pending', 'failed', 'lost'].includes(state) || (isStarting(claim?.body) && claim.body.lastFailure);
   const Ports = (claim?.body.ports ?? []).filter(takenPort).map(
     (port): PortConfig => ({
       Protocol: port.protocol,

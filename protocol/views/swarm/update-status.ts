@@ -17,7 +17,7 @@ import { changedAt } from '../../model/services/auto-release.ts';
 import { lastEdit } from '../../model/services/last-edit.ts';
 import { isJob, type Service } from '../../model/services/read.ts';
 import { updatePolicyOf, watchTimesOf } from '../../model/services/update-policy.ts';
-import { RUN } from '../../rows/records/claim.ts';
+import { isHealthy } from '../../rows/records/claim.ts';
 import { isComplete } from '../../rows/records/rollout.ts';
 import { serviceReport } from '../queries/services.ts';
 import { ageOf, updateInfo } from '../queries/update.ts';
@@ -59,7 +59,7 @@ export function updateStatus(
   const isDone =
     update === null &&
     (isComplete(state.table, service.id, service.generation) ||
-      views.every(({ holder }) => holder?.body.run === RUN.healthy));
+      views.every(({ holder }) => isHealthy(holder?.body)));
   const why = isDone ? null : whyPaused(state, service, views, update === 'paused');
   // Until the steward has noted a failure, the progress only counts the replaced tasks.
   if (why !== null) return status(`${prefix}paused`, update === 'paused' ? (progress ?? why) : why);
@@ -108,7 +108,7 @@ function whyPaused(
     return problemLine(fatal);
   if (!isStopped && onFailure !== 'wait') return null;
   const [failed] = views
-    .filter(({ holder }) => holder?.body.run !== RUN.healthy)
+    .filter(({ holder }) => !isHealthy(holder?.body))
     .filter(({ slot }) => isStopped || !awaitsTurn(state, service, slot))
     .flatMap(({ slot }) => wantedClaims(state, service, slot).flatMap(({ body }) => body.lastFailure ?? []));
   if (failed) return `a new task has failed: ${lastFailureText(state, failed)}`;

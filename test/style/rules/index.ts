@@ -1,4 +1,5 @@
 /** All rules for the project's files. To add one, write its file with planted violations and add a line here. */
+
 import type { Rule } from '../rule.ts';
 import { ambient } from './ambient.ts';
 import { boundaries } from './boundaries.ts';
@@ -12,6 +13,7 @@ import { gates } from './gates.ts';
 import { labels } from './labels.ts';
 import { layers } from './layers.ts';
 import { packages } from './packages.ts';
+import { phases } from './phases.ts';
 import { plain } from './plain.ts';
 import { readmes } from './readmes.ts';
 import { registries } from './registries.ts';
@@ -31,6 +33,7 @@ export const RULES: Rule[] = [
   coreWings,
   layers,
   writers,
+  phases,
   gates,
   contract,
   storedKind,

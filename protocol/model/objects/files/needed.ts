@@ -3,7 +3,7 @@
 import type { State } from '../../../base/state.ts';
 import { stampedAt } from '../../../base/time.ts';
 import { hostState, isOnlyMember, knownHosts } from '../../../membership/verdict/view.ts';
-import { type ClaimBody, RUN } from '../../../rows/records/claim.ts';
+import { type ClaimBody, isReleased } from '../../../rows/records/claim.ts';
 import { currentGeneration } from '../../../rows/records/generation.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
 import { usesOf } from '../../files/uses.ts';
@@ -50,7 +50,7 @@ function endableVersions(state: State): Version[] {
 function versionsOfOldTasks({ table }: State, { id, spec }: Service): string[] {
   const generations = new Set(
     entriesOfService(table, id)
-      .filter(({ row, body }) => row.kind === 'claim' && (body as ClaimBody).run !== RUN.released)
+      .filter(({ row, body }) => row.kind === 'claim' && !isReleased(body as ClaimBody))
       .map(({ row }) => row.group),
   );
   generations.delete(currentGeneration(table, id));

@@ -18,7 +18,7 @@ import { serviceNamed } from '../../../model/services/find.ts';
 import { specOf } from '../../../model/services/history.ts';
 import { accessRuleStamp, hasOpenLabels } from '../../../model/services/private.ts';
 import { hostPortsOf, idOfName, isAtStop, type Service } from '../../../model/services/read.ts';
-import { type ClaimBody, RUN } from '../../../rows/records/claim.ts';
+import { type ClaimBody, isReleased } from '../../../rows/records/claim.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
 import { consoleOf, domainsOf, routedPorts } from '../routes.ts';
 import { admitsEverybody, askText, visitFault } from '../visits.ts';
@@ -88,7 +88,7 @@ function bypasses({ ofDomain }: Guard, spec: ServiceSpec): boolean {
 const hostsWithBypass = ({ table }: State, guard: Guard, service: Service): HostId[] =>
   entriesOfService(table, service.id).flatMap(({ row, body }) => {
     const isFormer =
-      row.kind === 'claim' && row.group !== service.generation && (body as ClaimBody).run !== RUN.released;
+      row.kind === 'claim' && row.group !== service.generation && !isReleased(body as ClaimBody);
     const spec = isFormer ? specOf(table, service, row.group) : null;
     return spec && bypasses(guard, { ...spec, EndpointSpec: { Ports: hostPortsOf(spec) } }) ? row.origin : [];
   });

@@ -20,7 +20,7 @@ import type { Service } from '../../../model/services/read.ts';
 import { handsOver } from '../../../model/volumes/anonymous.ts';
 import { writtenVolumesOf } from '../../../model/volumes/of-slot.ts';
 import { replacementOf } from '../../../model/volumes/replacement.ts';
-import { NO_CONTAINER, RUN } from '../../../rows/records/claim.ts';
+import { isHealthy, NO_CONTAINER, RUN } from '../../../rows/records/claim.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
 import { failWork } from '../failed.ts';
 import { stopGraceOf } from '../plan.ts';
@@ -117,8 +117,7 @@ function stopBlocking(
     const claim = ownClaim(state, older);
     if (!claim || older === work) continue;
     // Only a version that was healthy may return if the new one fails.
-    const isSound =
-      kind === 'port-needed' || claim.body.run === RUN.healthy || hasTurnedUnhealthy(claim.body);
+    const isSound = kind === 'port-needed' || isHealthy(claim.body) || hasTurnedUnhealthy(claim.body);
     release(state, claim, { kind: isSound ? kind : 'outdated' });
   }
   // If other containers of the service serve, wait until clients have forgotten this one. Otherwise stop it
