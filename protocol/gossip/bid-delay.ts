@@ -63,7 +63,7 @@ export function answeredBy({ self, gossip, now, config }: State, row: Row, hosts
 }
 
 /** How long other hosts leave a slot to its expected winner, so that its bid can arrive. */
-export const standbyMs = (state: State): Millis => 2 * (state.config.tunables.batchMs + bidDelayMs(state));
+export const fallbackMs = (state: State): Millis => 2 * (state.config.tunables.batchMs + bidDelayMs(state));
 
 /**
  * Returns the delay between a bid and the start: twice the usual time until neighbours have stored a flood,

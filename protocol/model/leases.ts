@@ -47,5 +47,5 @@ export function leasedBlocks(state: State): Block[] {
 }
 
 /** True for an address in the present block of its host. No packets are sent to other addresses. */
-export const isFlat = (state: State, host: HostId, address: string | null): address is string =>
+export const isOnOverlay = (state: State, host: HostId, address: string | null): address is string =>
   address !== null && blockWith(address) === blockOf(state, host);

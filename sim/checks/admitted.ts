@@ -2,8 +2,8 @@
 
 import type { ClaimEntry } from '../../protocol/auction/claims/order.ts';
 import { nominate } from '../../protocol/auction/placement/nominate.ts';
-import { isStopped } from '../../protocol/auction/placement/rollout-rows.ts';
-import { desiredSlots, viewSlot } from '../../protocol/auction/placement/slots.ts';
+import { isStopped } from '../../protocol/auction/slots/rollout-rows.ts';
+import { desiredSlots, viewSlot } from '../../protocol/auction/slots/slots.ts';
 import type { Load } from '../../protocol/base/load.ts';
 import type { Slot } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';

@@ -1,5 +1,5 @@
 import { claimText } from '../../protocol/auction/claims/texts.ts';
-import { unheardHolders } from '../../protocol/auction/placement/slots.ts';
+import { unheardHolders } from '../../protocol/auction/slots/slots.ts';
 import type { ClaimId } from '../../protocol/base/engine.ts';
 import type { Reason } from '../../protocol/base/reasons/reason.ts';
 import { claimId } from '../../protocol/base/slot.ts';

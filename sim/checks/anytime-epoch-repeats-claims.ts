@@ -1,4 +1,4 @@
-import { isWantedIn } from '../../protocol/auction/placement/rollout-rows.ts';
+import { isWantedIn } from '../../protocol/auction/slots/rollout-rows.ts';
 import { claimId, slotService } from '../../protocol/base/slot.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
 import { type ClaimBody, RUN } from '../../protocol/rows/records/claim.ts';

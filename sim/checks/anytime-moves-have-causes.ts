@@ -1,7 +1,7 @@
-import { itemOf, ownCandidateNow } from '../../protocol/auction/placement/candidates.ts';
-import { room } from '../../protocol/auction/placement/constraints/room.ts';
-import { isWantedIn } from '../../protocol/auction/placement/rollout-rows.ts';
-import { isDesired } from '../../protocol/auction/placement/slots.ts';
+import { itemOf, ownCandidateNow } from '../../protocol/auction/candidates/candidates.ts';
+import { room } from '../../protocol/auction/candidates/filters/room.ts';
+import { isWantedIn } from '../../protocol/auction/slots/rollout-rows.ts';
+import { isDesired } from '../../protocol/auction/slots/slots.ts';
 import type { ObservedContainer } from '../../protocol/base/engine.ts';
 import { type Slot, slotService, splitClaimId } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';

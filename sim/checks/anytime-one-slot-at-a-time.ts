@@ -1,7 +1,7 @@
+import { candidatesOf, itemOf } from '../../protocol/auction/candidates/candidates.ts';
+import { firstRefusal } from '../../protocol/auction/candidates/filters/index.ts';
 import { claimStatus } from '../../protocol/auction/claims/status.ts';
-import { candidatesOf, itemOf } from '../../protocol/auction/placement/candidates.ts';
-import { firstRefusal } from '../../protocol/auction/placement/constraints/index.ts';
-import { isDesired, viewSlot } from '../../protocol/auction/placement/slots.ts';
+import { isDesired, viewSlot } from '../../protocol/auction/slots/slots.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { Slot } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';

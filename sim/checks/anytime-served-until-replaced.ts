@@ -1,8 +1,8 @@
+import { candidatesOf, itemOf } from '../../protocol/auction/candidates/candidates.ts';
+import { firstRefusal } from '../../protocol/auction/candidates/filters/index.ts';
 import { claimText } from '../../protocol/auction/claims/texts.ts';
-import { candidatesOf, itemOf } from '../../protocol/auction/placement/candidates.ts';
-import { firstRefusal } from '../../protocol/auction/placement/constraints/index.ts';
-import { isWantedIn } from '../../protocol/auction/placement/rollout-rows.ts';
-import { isDesired } from '../../protocol/auction/placement/slots.ts';
+import { isWantedIn } from '../../protocol/auction/slots/rollout-rows.ts';
+import { isDesired } from '../../protocol/auction/slots/slots.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import { slotIndex, slotService } from '../../protocol/base/slot.ts';

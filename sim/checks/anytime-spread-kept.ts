@@ -1,4 +1,4 @@
-import { candidatesOf, itemOf, takesRoom } from '../../protocol/auction/placement/candidates.ts';
+import { candidatesOf, itemOf, takesRoom } from '../../protocol/auction/candidates/candidates.ts';
 import { takersOf } from '../../protocol/auction/placement/nominate.ts';
 import { preferredSite } from '../../protocol/auction/placement/stack-site.ts';
 import type { HostId } from '../../protocol/base/identity.ts';

@@ -1,4 +1,4 @@
-import { itemOf } from '../../protocol/auction/placement/candidates.ts';
+import { itemOf } from '../../protocol/auction/candidates/candidates.ts';
 import { offerIn } from '../../protocol/auction/placement/moves.ts';
 import { slotService } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';

@@ -1,4 +1,4 @@
-import { specifiedSlots } from '../../protocol/auction/placement/slots.ts';
+import { specifiedSlots } from '../../protocol/auction/slots/slots.ts';
 import { slotIndex } from '../../protocol/base/slot.ts';
 import { isoText } from '../../protocol/base/time.ts';
 import { runsOf } from '../../protocol/model/schedules/runs.ts';

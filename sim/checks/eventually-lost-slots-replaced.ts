@@ -1,4 +1,4 @@
-import { desiredSlots, viewSlot } from '../../protocol/auction/placement/slots.ts';
+import { desiredSlots, viewSlot } from '../../protocol/auction/slots/slots.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import { isAdmitted } from './admitted.ts';
 import type { Check } from './check.ts';

@@ -1,5 +1,5 @@
 import type { Work } from '../../protocol/auction/claims/work.ts';
-import { mayReturn } from '../../protocol/auction/placement/rollout-rows.ts';
+import { mayReturn } from '../../protocol/auction/slots/rollout-rows.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';

@@ -1,4 +1,4 @@
-import { viewSlot } from '../../protocol/auction/placement/slots.ts';
+import { viewSlot } from '../../protocol/auction/slots/slots.ts';
 import type { ClaimId } from '../../protocol/base/engine.ts';
 import { claimId, slotService, splitClaimId } from '../../protocol/base/slot.ts';
 import { running } from '../engine/engine.ts';

@@ -1,4 +1,4 @@
-import { formerInSlot } from '../../protocol/auction/placement/rollout-rows.ts';
+import { formerInSlot } from '../../protocol/auction/slots/rollout-rows.ts';
 import { familiarImage, withoutDigest } from '../../protocol/base/formats/image-name.ts';
 import { claimId, slotService, splitClaimId } from '../../protocol/base/slot.ts';
 import { hostPortsOf } from '../../protocol/model/services/read.ts';

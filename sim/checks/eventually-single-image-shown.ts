@@ -1,5 +1,5 @@
-import { meetsConstraints } from '../../protocol/auction/placement/image-reports.ts';
-import { runningClaims } from '../../protocol/auction/placement/slots.ts';
+import { meetsConstraints } from '../../protocol/auction/images/reports.ts';
+import { runningClaims } from '../../protocol/auction/slots/slots.ts';
 import { hostBody } from '../../protocol/membership/verdict/view.ts';
 import { imageIn } from '../../protocol/model/services/image.ts';
 import type { Service } from '../../protocol/model/services/read.ts';

@@ -1,6 +1,6 @@
 /** Tells from a host's rows and heartbeats who has memory for a task, without the auction's own arithmetic. */
 
-import { itemOf } from '../../protocol/auction/placement/candidates.ts';
+import { itemOf } from '../../protocol/auction/candidates/candidates.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import { hash32 } from '../../protocol/base/random.ts';
 import { type Slot, slotService } from '../../protocol/base/slot.ts';

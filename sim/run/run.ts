@@ -3,9 +3,9 @@
  * may stay broken. Then all invariants must come to hold in the core, and all work must end.
  */
 
+import { crashLoop, quarantineIn } from '../../protocol/auction/candidates/quarantine.ts';
 import { claimStatus } from '../../protocol/auction/claims/status.ts';
 import { isInDoubt } from '../../protocol/auction/placement/newcomers.ts';
-import { crashLoop, quarantineIn } from '../../protocol/auction/placement/quarantine.ts';
 import { nextFraction, type Random } from '../../protocol/base/random.ts';
 import { slotService } from '../../protocol/base/slot.ts';
 import { hlcWall, type Millis } from '../../protocol/base/time.ts';

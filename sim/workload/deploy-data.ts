@@ -1,6 +1,6 @@
 /** Deploys services that write to volumes. Each replica has its own volume; `mail` and `spool` share one. */
 
-import { viewSlot } from '../../protocol/auction/placement/slots.ts';
+import { viewSlot } from '../../protocol/auction/slots/slots.ts';
 import { nextBelow, nextFraction } from '../../protocol/base/random.ts';
 import { RUN } from '../../protocol/rows/records/claim.ts';
 import { alive, type Mesh, serviceSpec, stateOf } from '../mesh/mesh.ts';

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { endNotes } from '../../cli/base/words/end-notes.ts';
 import { problemsOf, warningsOf } from '../../cli/base/words/end-words.ts';
 import { RESTART_WATCH } from '../../cli/base/words/restarting.ts';
-import { viewsOf } from '../../protocol/auction/placement/watch.ts';
+import { viewsOf } from '../../protocol/auction/updates/watch.ts';
 import type { DeployResult, Wanted } from '../../protocol/base/contract/results.ts';
 import { createRandom, nextBelow } from '../../protocol/base/random.ts';
 import { wantedAsItIs, wantedOf } from '../../protocol/base/wait/standing.ts';

@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { definitionOf } from '../../agent/data/backups/definition.ts';
-import { configStamp } from '../../protocol/auction/placement/rollout-rows.ts';
+import { configStamp } from '../../protocol/auction/slots/rollout-rows.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { SOURCES_LABEL } from '../../protocol/base/formats/labels.ts';
 import { writeUpdate } from '../../protocol/reconcile/containers/rollout.ts';

@@ -1,7 +1,7 @@
 /** Collects what a stack's backup holds besides volumes: services, networks, configs, secrets, logins, the rules of its domains, and the names of images. */
 
-import { forNextRun } from '../../../protocol/auction/placement/job-files.ts';
-import { isOneOff } from '../../../protocol/auction/placement/one-off.ts';
+import { forNextRun } from '../../../protocol/auction/jobs/job-files.ts';
+import { isOneOff } from '../../../protocol/auction/slots/one-off.ts';
 import type { Backup } from '../../../protocol/base/contract/backup.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { titleOf } from '../../../protocol/base/formats/files.ts';

@@ -1,6 +1,6 @@
 /** Runs a drill: makes a clone from backups or standbys, waits until it is healthy, runs the checks, and removes it. */
 
-import { desiredSlots, publishedClaim } from '../../../protocol/auction/placement/slots.ts';
+import { desiredSlots, publishedClaim } from '../../../protocol/auction/slots/slots.ts';
 import type { Drill, DrillChoice } from '../../../protocol/base/contract/clones.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { shorten } from '../../../protocol/base/text/shorten.ts';

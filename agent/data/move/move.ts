@@ -1,7 +1,7 @@
 /** Moves volumes from this host to another host, with the tasks that need them. */
 import { PassThrough } from 'node:stream';
-import { dataElsewhere } from '../../../protocol/auction/placement/candidates.ts';
-import { pullOf } from '../../../protocol/auction/placement/images.ts';
+import { dataElsewhere } from '../../../protocol/auction/candidates/candidates.ts';
+import { pullOf } from '../../../protocol/auction/images/pull.ts';
 import { usersWith } from '../../../protocol/auction/placement/volume-users.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';

@@ -1,6 +1,6 @@
 /** Makes the images of a replacement present on the hosts that will run them, while the Compose project still serves. */
 
-import { pullOf } from '../../../protocol/auction/placement/images.ts';
+import { pullOf } from '../../../protocol/auction/images/pull.ts';
 import type { WaitRow } from '../../../protocol/base/contract/operations.ts';
 import { withoutDigest } from '../../../protocol/base/formats/image-name.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';

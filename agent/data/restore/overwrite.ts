@@ -1,6 +1,6 @@
 /** Takes an existing stack back to a backup. It stays stopped until all its data and its release are those of the backup (rule D36). */
 
-import { isStopping, stopAllowanceMs } from '../../../protocol/auction/placement/stopping.ts';
+import { isStopping, stopAllowanceMs } from '../../../protocol/auction/start-order/stopping.ts';
 import type { StackItem } from '../../../protocol/base/contract/recover.ts';
 import type { Wanted } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';

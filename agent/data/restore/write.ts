@@ -30,7 +30,7 @@ import type { Core } from '../../loop/core.ts';
 import { hostnamesBody } from '../backups/layout.ts';
 import { repositoryBody } from '../backups/request.ts';
 import { type ResticHost, runRestic, stopRestic } from '../backups/restic.ts';
-import { prepareAside } from '../tar/former.ts';
+import { prepareToKeepFiles } from '../tar/former.ts';
 import { syncDisk } from '../tar/tar.ts';
 import { beginArrival, makeFresh, swap } from '../tar/write.ts';
 import type { Arrivals } from '../volumes/arrivals.ts';
@@ -178,7 +178,7 @@ async function writeFile(writing: Writing, into: VolumeTarget): Promise<string |
       await freeze.commit();
       if (found?.isDirectory()) rmdirSync(real);
       const former = join(source, '.former');
-      const keep = found?.isFile() && !into.isInner ? await prepareAside(member, volume, real) : null;
+      const keep = found?.isFile() && !into.isInner ? await prepareToKeepFiles(member, volume, real) : null;
       if (keep) linkSync(real, former);
       renameSync(join(source, basename(wanted.path)), real);
       note = await keep?.(former);

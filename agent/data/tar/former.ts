@@ -50,7 +50,7 @@ async function placeFor({ engine, loop }: Keeper, volume: string, real: string) 
  * Finds a place for the files at `real`, before they are replaced. The result renames them from where they are afterwards, at once, and returns
  * a note for the operator. Neither throws.
  */
-export async function prepareAside(
+export async function prepareToKeepFiles(
   keeper: Keeper,
   volume: string,
   real: string,

@@ -18,7 +18,7 @@ import { roomIn } from '../../drivers/engine/writing.ts';
 import type { Arrival, Arrivals } from '../volumes/arrivals.ts';
 import { stopUsers } from '../volumes/stop-users.ts';
 import type { VolumeCarrier } from './carrier.ts';
-import { type Keeper, prepareAside } from './former.ts';
+import { type Keeper, prepareToKeepFiles } from './former.ts';
 import { syncDisk } from './tar.ts';
 import { unpack } from './unpack.ts';
 
@@ -122,7 +122,7 @@ export async function swap(
     await freeze.commit();
     if (!isRestore) markSpare(folder);
     const keep =
-      isRestore && keeper && !emptiness(real).isEmpty ? await prepareAside(keeper, volume, real) : null;
+      isRestore && keeper && !emptiness(real).isEmpty ? await prepareToKeepFiles(keeper, volume, real) : null;
     await replaceFolder(real);
     const note = await keep?.(formerFolder(real));
     await beforeStart?.();

@@ -1,8 +1,8 @@
 /** Finds the tasks that use a volume. */
 
-import { isOneOff } from '../../../protocol/auction/placement/one-off.ts';
-import { isWantedIn } from '../../../protocol/auction/placement/rollout-rows.ts';
-import { desiredSlots, onceHealthyClaim } from '../../../protocol/auction/placement/slots.ts';
+import { isOneOff } from '../../../protocol/auction/slots/one-off.ts';
+import { isWantedIn } from '../../../protocol/auction/slots/rollout-rows.ts';
+import { desiredSlots, onceHealthyClaim } from '../../../protocol/auction/slots/slots.ts';
 import type { RestoredTask } from '../../../protocol/base/contract/sessions.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { type Slot, slotIndex, slotService } from '../../../protocol/base/slot.ts';

@@ -1,5 +1,5 @@
 /** Looks whether this host still has the volumes of stopped services, and tells the core (rule C50). */
-import { stoppedDataHere } from '../../../protocol/auction/placement/stopped-data.ts';
+import { stoppedDataHere } from '../../../protocol/auction/slots/stopped-data.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';

@@ -1,6 +1,6 @@
 /** Names the paths at which a deploy gives services anonymous volumes, as far as this host has their images (rule D18). */
 
-import { isOneOff } from '../../../protocol/auction/placement/one-off.ts';
+import { isOneOff } from '../../../protocol/auction/slots/one-off.ts';
 import type { DeployResult } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { slotService } from '../../../protocol/base/slot.ts';

@@ -1,7 +1,7 @@
 /** Finds the containers behind tasks, for reading logs and running commands. */
 
-import { specifiedSlots } from '../../../protocol/auction/placement/slots.ts';
-import { taskName } from '../../../protocol/auction/placement/task-name.ts';
+import { specifiedSlots } from '../../../protocol/auction/slots/slots.ts';
+import { taskName } from '../../../protocol/auction/slots/task-name.ts';
 import type { TaskState } from '../../../protocol/base/contract/api.ts';
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';

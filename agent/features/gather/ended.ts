@@ -1,6 +1,6 @@
 /** Finds the ended containers of a service by asking each host which containers it has kept. */
 
-import { taskName } from '../../../protocol/auction/placement/task-name.ts';
+import { taskName } from '../../../protocol/auction/slots/task-name.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { slotService } from '../../../protocol/base/slot.ts';
 import type { State } from '../../../protocol/base/state.ts';

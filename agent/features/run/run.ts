@@ -1,7 +1,7 @@
 /** The operation that runs a one-off command: creates its service, passes on its output, and removes the service at the end. */
 import { randomInt } from 'node:crypto';
 import { z } from 'zod';
-import { isOneOff } from '../../../protocol/auction/placement/one-off.ts';
+import { isOneOff } from '../../../protocol/auction/slots/one-off.ts';
 import type { RunNews, RunResult } from '../../../protocol/base/contract/run.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';
 import { limited } from '../../../protocol/base/formats/rights.ts';

@@ -8,16 +8,16 @@ import type { HostId } from '../../base/identity.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { bytes } from '../../base/text/bytes.ts';
+import { alikeOn } from '../candidates/anti-affinity.ts';
+import { candidatesOf, itemOf, reserve } from '../candidates/candidates.ts';
+import type { Candidate, Item } from '../candidates/filters/filter.ts';
+import { firstRefusal } from '../candidates/filters/index.ts';
+import { hasMemoryFor } from '../candidates/memory.ts';
+import { replicasOn, zoneOf } from '../candidates/spread.ts';
 import type { ClaimEntry } from '../claims/order.ts';
-import { candidatesOf, itemOf, reserve } from './candidates.ts';
-import type { Candidate, Item } from './constraints/filter.ts';
-import { firstRefusal } from './constraints/index.ts';
-import { alikeOn } from './kin.ts';
-import { hasMemoryFor } from './memory.ts';
 import { offerIn, successorOf } from './moves.ts';
 import { differenceOf, measuresOf, SPREAD } from './rank.ts';
 import { hasReservations, reservedShare } from './score.ts';
-import { replicasOn, zoneOf } from './spread.ts';
 
 /** Hosts count as even if the emptier one has this much of what the fuller one has. */
 const EVEN = 0.9;

@@ -15,14 +15,14 @@ import { type ClaimReasons, isHealthy, isReleased, NO_CONTAINER, RUN } from '../
 import { ownerBody } from '../../rows/records/table.ts';
 import type { Work } from '../claims/work.ts';
 import { type Claim, writeClaim } from '../claims/write.ts';
-import { runsToEnd } from './former-runs.ts';
-import { fetchImage } from './images.ts';
-import { listenedBefore } from './listened.ts';
+import { fetchImage } from '../images/pull.ts';
+import { runsToEnd } from '../jobs/former-runs.ts';
+import { serviceInSlot, wantedClaims } from '../slots/rollout-rows.ts';
+import { type SlotView, viewSlot } from '../slots/slots.ts';
+import { listenedBefore } from '../updates/listened.ts';
 import { constraintsOf } from './misplaced.ts';
 import { EXPLAINED_BIDS, type Nomination } from './nominate.ts';
 import { meetsRequirements } from './requirements.ts';
-import { serviceInSlot, wantedClaims } from './rollout-rows.ts';
-import { type SlotView, viewSlot } from './slots.ts';
 
 const MAX_REASONS = 100;
 /** Limits the bids and loads in a claim: they are most of its size, and every claim goes to every host. */

@@ -5,13 +5,13 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { confirmedSiteOf } from '../../membership/verdict/sites.ts';
 import { hostName, liveHosts } from '../../membership/verdict/view.ts';
+import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { homeOf, homesElsewhere } from '../../model/volumes/home.ts';
 import { isLostHome, lostOn } from '../../model/volumes/lost.ts';
 import { usersOf, volumesOf } from '../../model/volumes/of-slot.ts';
 import { idsOf } from '../../rows/records/table.ts';
 import { volumeOfId } from '../../rows/records/volume.ts';
-import { bareCandidate } from './candidates.ts';
-import { unmetConstraint } from './constraints/expression.ts';
+import { bareCandidate } from '../candidates/candidates.ts';
 import { preferredSite } from './stack-site.ts';
 
 /** Lists the live hosts that take tasks, meet the constraints of the volume's services, and have the other data of its tasks. */

@@ -2,15 +2,15 @@
 
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
 import { anonymousFor } from '../../model/volumes/anonymous.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
+import { bareCandidate, candidatesOf, itemOf } from '../candidates/candidates.ts';
+import { firstRefusal } from '../candidates/filters/index.ts';
 import type { ClaimEntry } from '../claims/order.ts';
-import { bareCandidate, candidatesOf, itemOf } from './candidates.ts';
-import { unmetConstraint } from './constraints/expression.ts';
-import { firstRefusal } from './constraints/index.ts';
-import { isOneOff } from './one-off.ts';
-import { viewSlot } from './slots.ts';
+import { isOneOff } from '../slots/one-off.ts';
+import { viewSlot } from '../slots/slots.ts';
 
 interface MisplacedTask {
   claim: ClaimEntry;

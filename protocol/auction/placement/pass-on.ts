@@ -10,9 +10,9 @@ import type { Service } from '../../model/services/read.ts';
 import { beginCommand } from '../../model/services/write.ts';
 import { holdersOf, homeOf, writeHome } from '../../model/volumes/home.ts';
 import { remoteVolumesOf, usersOf } from '../../model/volumes/of-slot.ts';
-import { candidatesOf, dataElsewhere, itemOf } from './candidates.ts';
-import type { Candidate } from './constraints/filter.ts';
-import { firstRefusal } from './constraints/index.ts';
+import { candidatesOf, dataElsewhere, itemOf } from '../candidates/candidates.ts';
+import type { Candidate } from '../candidates/filters/filter.ts';
+import { firstRefusal } from '../candidates/filters/index.ts';
 import { bestOf } from './rank.ts';
 
 /**

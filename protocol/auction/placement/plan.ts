@@ -6,16 +6,16 @@
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import { lookAgainAt, type State } from '../../base/state.ts';
-import { standbyMs } from '../../gossip/bid-delay.ts';
+import { fallbackMs } from '../../gossip/bid-delay.ts';
 import { isEverybodyHeard } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
+import { candidatesOf, expectOn, itemOf } from '../candidates/candidates.ts';
+import type { Candidate } from '../candidates/filters/filter.ts';
 import type { ClaimEntry } from '../claims/order.ts';
+import { viewSlot } from '../slots/slots.ts';
 import { bidIfPlanned } from './bid.ts';
-import { candidatesOf, expectOn, itemOf } from './candidates.ts';
-import type { Candidate } from './constraints/filter.ts';
 import { nominateAmong, reserveExpected } from './nominate.ts';
 import { awaitPlan, createPlan, passedOverIn } from './progress.ts';
-import { viewSlot } from './slots.ts';
 import { preferredSite } from './stack-site.ts';
 import type { Plan } from './state.ts';
 
@@ -92,7 +92,7 @@ function leaveToBidder(state: State, draft: Draft, service: Service, slot: Slot,
 /** A host that has not heard all others expects to win too often. Without this wait, the first one to start would take every slot. */
 function awaitsUnheardHosts(state: State, service: Service, since: number): boolean {
   if (isEverybodyHeard(state)) return false;
-  const until = since + standbyMs(state) + state.config.tunables.resumeAloneMs;
+  const until = since + fallbackMs(state) + state.config.tunables.resumeAloneMs;
   if (state.now >= until) return false;
   lookAgainAt(state, service.id, until);
   return true;

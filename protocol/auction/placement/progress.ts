@@ -7,12 +7,12 @@ import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { standbyMs } from '../../gossip/bid-delay.ts';
+import { fallbackMs } from '../../gossip/bid-delay.ts';
 import { wasInStep } from '../../gossip/unlinked.ts';
-import { runsToEnd } from './former-runs.ts';
+import { runsToEnd } from '../jobs/former-runs.ts';
+import { isOneOff } from '../slots/one-off.ts';
+import type { SlotView } from '../slots/slots.ts';
 import type { PassedOver } from './nominate.ts';
-import { isOneOff } from './one-off.ts';
-import type { SlotView } from './slots.ts';
 import type { OpenSlot, Plan } from './state.ts';
 
 /** What a very slow host needs for each further slot, to read its service and to place it. */
@@ -82,7 +82,7 @@ export function auctionDueAt(state: State): Millis {
   if (state.commands.readOnly !== null) return Number.POSITIVE_INFINITY;
   const { queue, resumeAt, plans } = state.auction;
   const first = queue.size > 0 ? resumeAt : Number.POSITIVE_INFINITY;
-  const waitMs = plans.length > 0 ? standbyMs(state) : 0;
+  const waitMs = plans.length > 0 ? fallbackMs(state) : 0;
   return plans.reduce((at, plan) => Math.min(at, dueAt(state, plan, waitMs)), first);
 }
 
@@ -97,7 +97,7 @@ function dueAt({ config }: State, plan: Plan, waitMs: Millis): Millis {
 export function reviewPlans(state: State): void {
   const { auction, now, config } = state;
   if (auction.plans.length === 0) return;
-  const waitMs = standbyMs(state);
+  const waitMs = fallbackMs(state);
   for (const plan of auction.plans) {
     const lateMs = now - dueAt(state, plan, waitMs);
     if (lateMs < 0) continue;

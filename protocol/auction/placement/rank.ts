@@ -1,11 +1,11 @@
 /** The one order of the hosts that can take a task (rule C64). To add an entry, list it in `ORDER`. */
 
 import { hashAfter } from '../../base/random.ts';
-import type { Candidate, Item } from './constraints/filter.ts';
-import { alikeOn } from './kin.ts';
-import { hasMemoryFor } from './memory.ts';
+import { alikeOn } from '../candidates/anti-affinity.ts';
+import type { Candidate, Item } from '../candidates/filters/filter.ts';
+import { hasMemoryFor } from '../candidates/memory.ts';
+import { othersInZones, othersOn } from '../candidates/spread.ts';
 import { holdsPortOf, scoreOf } from './score.ts';
-import { othersInZones, othersOn } from './spread.ts';
 
 interface Entry {
   /** stored in claims and shown by the API, so it never changes */

@@ -7,7 +7,7 @@ import type { EngineEvent, Requirement } from '../../base/engine.ts';
 import { askEngine, type State } from '../../base/state.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
 import type { Service } from '../../model/services/read.ts';
-import { reportLook } from './image-reports.ts';
+import { reportLook } from '../images/reports.ts';
 
 /** Returns whether this host has all that the service needs; null: its engine has not answered yet. */
 export function meetsRequirements(state: State, { requirements }: Service): boolean | null {

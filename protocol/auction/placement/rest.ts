@@ -15,9 +15,9 @@ import { isReleased } from '../../rows/records/claim.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
+import { desiredSlots, type SlotView, viewSlot } from '../slots/slots.ts';
 import { canBid } from './bid.ts';
 import { mayPassOn } from './pass-on.ts';
-import { desiredSlots, type SlotView, viewSlot } from './slots.ts';
 
 /**
  * The facts at the time when the service was found idle. Once any of them changes, the service is evaluated
@@ -67,7 +67,7 @@ export function noteRest(state: State, service: Service): void {
   if (isWaiting && (!hasNoTaker(state, service) || mayPassOn(state, service))) return;
   const claims = [...slots].flatMap((slot) => entriesOf(state.table, 'claim', slot));
   if (isWaiting) claims.push(...liveHosts(state).flatMap((host) => claimsOfHost(state, host)));
-  const lookAt = state.standby.get(service.id) ?? Number.POSITIVE_INFINITY;
+  const lookAt = state.fallbackTimers.get(service.id) ?? Number.POSITIVE_INFINITY;
   const until = Math.min(lookAt, ...claims.map((claim) => statusEndsAt(state, claim)));
   const view = viewOf(state);
   state.atRest.set(service.id, {

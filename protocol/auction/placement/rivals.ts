@@ -6,7 +6,7 @@ import type { State } from '../../base/state.ts';
 import { connect, OTHER_SITE_MS } from '../../membership/verdict/probe.ts';
 import { isAtOtherSite } from '../../membership/verdict/sites.ts';
 import { dialAddressOf } from '../../membership/verdict/way.ts';
-import { isFlat } from '../../model/leases.ts';
+import { isOnOverlay } from '../../model/leases.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 import type { Entry } from '../../rows/records/kind.ts';
 
@@ -28,11 +28,11 @@ export function probeRival(state: State, rival: Entry<ClaimBody>, claim: string,
   const target = { about: 'rival', host, claim } as const;
   if (isAtOtherSite(state, host)) {
     // Published ports are not open between sites, so the agent answers for a container outside the overlay network.
-    const to = isFlat(state, host, address) ? { address, port: port.target } : at;
+    const to = isOnOverlay(state, host, address) ? { address, port: port.target } : at;
     return connect(state, to, OTHER_SITE_MS, target);
   }
   connect(state, { address: at.address, port: port.published }, confirmMs, target);
-  if (isFlat(state, host, address)) connect(state, { address, port: port.target }, confirmMs, target);
+  if (isOnOverlay(state, host, address)) connect(state, { address, port: port.target }, confirmMs, target);
 }
 
 export function onRivalProbed(state: State, claim: string, outcome: ProbeOutcome): void {

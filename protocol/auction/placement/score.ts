@@ -6,8 +6,8 @@
  * no harm here: a bid is never raised, and nobody bids against a claim that has started (rule C2).
  */
 
-import type { Candidate, Item, Packing } from './constraints/filter.ts';
-import { relatedOn } from './kin.ts';
+import { relatedOn } from '../candidates/anti-affinity.ts';
+import type { Candidate, Item, Packing } from '../candidates/filters/filter.ts';
 
 /**
  * The term `tasks` fades as all hosts fill up. `excess` counts only the tasks above the emptiest host's, so one more task

@@ -1,8 +1,8 @@
 /** Finds the winner of a slot without filtering and sorting all hosts. */
 
-import type { Candidate, Item } from './constraints/filter.ts';
-import { firstRefusal } from './constraints/index.ts';
-import { mustMakeRoom } from './constraints/room.ts';
+import type { Candidate, Item } from '../candidates/filters/filter.ts';
+import { firstRefusal } from '../candidates/filters/index.ts';
+import { mustMakeRoom } from '../candidates/filters/room.ts';
 import { byCounts, byScore, byTasks, contendersOf, type Measure, scoreAmong } from './rank.ts';
 
 /**

@@ -12,13 +12,13 @@ import { isGlobal, type Service } from '../../model/services/read.ts';
 import { databasesOf } from '../../model/volumes/anonymous.ts';
 import { homeOf, homesElsewhere, lastFailover } from '../../model/volumes/home.ts';
 import { hasVolumes, volumesOf } from '../../model/volumes/of-slot.ts';
-import { bareCandidate, itemOf } from './candidates.ts';
-import { expression } from './constraints/expression.ts';
-import type { Item } from './constraints/filter.ts';
-import { requirements } from './constraints/requirements.ts';
-import { alikeServices } from './kin.ts';
-import { isOneOff } from './one-off.ts';
-import { viewSlot } from './slots.ts';
+import { alikeServices } from '../candidates/anti-affinity.ts';
+import { bareCandidate, itemOf } from '../candidates/candidates.ts';
+import { expression } from '../candidates/filters/expression.ts';
+import type { Item } from '../candidates/filters/filter.ts';
+import { requirements } from '../candidates/filters/requirements.ts';
+import { isOneOff } from '../slots/one-off.ts';
+import { viewSlot } from '../slots/slots.ts';
 
 export interface StackVolume {
   volume: string;

@@ -6,11 +6,11 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { confirmedSiteOf } from '../../membership/verdict/sites.ts';
 import type { Service } from '../../model/services/read.ts';
+import { candidatesOf, itemOf } from '../candidates/candidates.ts';
+import { firstRefusal } from '../candidates/filters/index.ts';
 import type { ClaimEntry } from '../claims/order.ts';
-import { candidatesOf, itemOf } from './candidates.ts';
-import { firstRefusal } from './constraints/index.ts';
+import { viewSlot } from '../slots/slots.ts';
 import { whyTied } from './misplaced.ts';
-import { viewSlot } from './slots.ts';
 
 interface Stray {
   claim: ClaimEntry;

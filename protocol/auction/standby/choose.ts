@@ -10,11 +10,11 @@ import { confirmedSiteOf, hasSites, isSameSite } from '../../membership/verdict/
 import { hostName, hostState, isDrained, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { standbysOf } from '../../model/volumes/standbys.ts';
-import { bareCandidate, itemOf } from '../placement/candidates.ts';
-import { cores } from '../placement/constraints/cores.ts';
-import { expression } from '../placement/constraints/expression.ts';
-import { files } from '../placement/constraints/files.ts';
-import { requirements } from '../placement/constraints/requirements.ts';
+import { bareCandidate, itemOf } from '../candidates/candidates.ts';
+import { cores } from '../candidates/filters/cores.ts';
+import { expression } from '../candidates/filters/expression.ts';
+import { files } from '../candidates/filters/files.ts';
+import { requirements } from '../candidates/filters/requirements.ts';
 import { whyNoRoom } from '../placement/volume-users.ts';
 import type { VolumeSet } from './sets.ts';
 

@@ -4,7 +4,7 @@ import type { State } from '../../base/state.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { MAX_WHY } from '../../rows/records/standby.ts';
-import { fetchImage, isSeen, pullOf } from '../placement/images.ts';
+import { fetchImage, isSeen, pullOf } from '../images/pull.ts';
 import { setOf } from './sets.ts';
 
 /** Docker's prune deletes an image that no container uses, so a standby host looks again after this time. */

@@ -5,7 +5,7 @@ import { hlcWall, type Millis } from '../../base/time.ts';
 import type { Service } from '../../model/services/read.ts';
 import { type LostWork, lostWorkOf, writeLostWork } from '../../model/volumes/lost-work.ts';
 import { recordReturn } from '../../model/volumes/returns.ts';
-import { isOneOff } from '../placement/one-off.ts';
+import { isOneOff } from '../slots/one-off.ts';
 import { firstEndOf, isRolledBack, runsOf, worksOn } from './repeat-jobs.ts';
 
 export interface OlderData {

@@ -17,10 +17,10 @@ import {
 } from '../../model/volumes/repeat.ts';
 import { lastReturnAt } from '../../model/volumes/returns.ts';
 import { type ClaimBody, hasWon } from '../../rows/records/claim.ts';
-import { isAwaitedJob } from '../placement/former-runs.ts';
-import { dueRepeat, neededBy, slotsThatWrite } from '../placement/repeats.ts';
-import { wantedClaims } from '../placement/rollout-rows.ts';
-import { specifiedSlots } from '../placement/slots.ts';
+import { isAwaitedJob } from '../jobs/former-runs.ts';
+import { dueRepeat, neededBy, slotsThatWrite } from '../slots/repeats.ts';
+import { wantedClaims } from '../slots/rollout-rows.ts';
+import { specifiedSlots } from '../slots/slots.ts';
 import type { VolumeSet } from './sets.ts';
 
 interface Taken {

@@ -13,7 +13,7 @@ import { homeOf } from '../../model/volumes/home.ts';
 import { lastReturnAt } from '../../model/volumes/returns.ts';
 import { standbyRow } from '../../model/volumes/standbys.ts';
 import { MAX_WHY, type StandbyPlan } from '../../rows/records/standby.ts';
-import { isStopping } from '../placement/stopping.ts';
+import { isStopping } from '../start-order/stopping.ts';
 import { chooseStandbyHosts } from './choose.ts';
 import { fencesFor } from './fence.ts';
 import { ownMark } from './final.ts';

@@ -10,7 +10,7 @@ import { hostName, hostWord, liveHosts, presentHosts } from '../../membership/ve
 import { homeOf } from '../../model/volumes/home.ts';
 import { writtenVolumesOf } from '../../model/volumes/of-slot.ts';
 import { planOf } from '../../model/volumes/standbys.ts';
-import { runsToEnd } from '../placement/former-runs.ts';
+import { runsToEnd } from '../jobs/former-runs.ts';
 import type { VolumeUser } from '../placement/volume-users.ts';
 import { whyUnfit } from './choose.ts';
 import { askedVolumes, setOf, setsOf, type VolumeSet } from './sets.ts';

@@ -3,7 +3,7 @@
  * (rule C26).
  */
 
-import { forNextRun } from '../../auction/placement/job-files.ts';
+import { forNextRun } from '../../auction/jobs/job-files.ts';
 import type { DeployResult } from '../../base/contract/api.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';

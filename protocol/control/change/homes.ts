@@ -3,15 +3,15 @@
  * follows at once would create a volume.
  */
 
-import { bareCandidate, dataElsewhere, itemOf } from '../../auction/placement/candidates.ts';
-import { expression } from '../../auction/placement/constraints/expression.ts';
+import { bareCandidate, dataElsewhere, itemOf } from '../../auction/candidates/candidates.ts';
+import { expression } from '../../auction/candidates/filters/expression.ts';
 import { nominate } from '../../auction/placement/nominate.ts';
-import { isOneOff } from '../../auction/placement/one-off.ts';
-import { specifiedSlots, viewSlot } from '../../auction/placement/slots.ts';
 import { isBoundTo, preferredSite } from '../../auction/placement/stack-site.ts';
-import { learnService } from '../../auction/placement/standings.ts';
-import { hostOfOthers } from '../../auction/placement/together.ts';
 import { usersWith, whyNoRoom } from '../../auction/placement/volume-users.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
+import { specifiedSlots, viewSlot } from '../../auction/slots/slots.ts';
+import { hostOfOthers } from '../../auction/slots/together.ts';
+import { learnService } from '../../auction/start-order/dependency-status.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { isFolder } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';

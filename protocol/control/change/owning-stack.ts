@@ -1,6 +1,6 @@
 /** Tells which stack the configs and secrets of a deploy belong to. */
 
-import { isOneOff } from '../../auction/placement/one-off.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { Deploy } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';

@@ -3,9 +3,9 @@
  * then puts it in place (rule C27).
  */
 
-import { unmetOf } from '../../auction/placement/awaited.ts';
-import { hasRun, waitFor } from '../../auction/placement/order.ts';
-import { watchUnchecked } from '../../auction/placement/unchecked.ts';
+import { hasRun, waitFor } from '../../auction/slots/dependencies.ts';
+import { unmetOf } from '../../auction/start-order/awaited.ts';
+import { watchUnchecked } from '../../auction/start-order/unchecked.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { readDependsOn } from '../../base/formats/depends-on.ts';
 import { DEPENDS_ON_LABEL, STOPPED_LABEL } from '../../base/formats/labels.ts';

@@ -1,7 +1,7 @@
 /** Writes specifications. Only the field groups that differ are written, so that concurrent changes of other groups survive (rule R2). */
 
-import { updateFailures, wantedClaims } from '../../auction/placement/rollout-rows.ts';
-import { lastingSlots } from '../../auction/placement/slots.ts';
+import { updateFailures, wantedClaims } from '../../auction/slots/rollout-rows.ts';
+import { lastingSlots } from '../../auction/slots/slots.ts';
 import type { ServiceMode, ServiceSpec } from '../../base/contract/spec.ts';
 import { accessRuleText } from '../../base/formats/access.ts';
 import type { State } from '../../base/state.ts';

@@ -1,7 +1,7 @@
 /** Writes what a change does to one service. */
 
-import { isStopped } from '../../auction/placement/rollout-rows.ts';
-import { viewsOf } from '../../auction/placement/watch.ts';
+import { isStopped } from '../../auction/slots/rollout-rows.ts';
+import { viewsOf } from '../../auction/updates/watch.ts';
 import type { DeployResult } from '../../base/contract/api.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { ACCESS_RULE_LABEL, STOPPED_LABEL, WATCH_REQUESTS_LABEL } from '../../base/formats/labels.ts';

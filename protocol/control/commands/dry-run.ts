@@ -6,9 +6,9 @@
 import { isLost } from '../../auction/claims/status.ts';
 import { reasonText } from '../../auction/claims/texts.ts';
 import { type Nomination, nominate } from '../../auction/placement/nominate.ts';
-import { waitFor } from '../../auction/placement/order.ts';
-import { desiredSlots, type SlotView, viewSlot } from '../../auction/placement/slots.ts';
-import { taskName } from '../../auction/placement/task-name.ts';
+import { waitFor } from '../../auction/slots/dependencies.ts';
+import { desiredSlots, type SlotView, viewSlot } from '../../auction/slots/slots.ts';
+import { taskName } from '../../auction/slots/task-name.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { DeployPlan, DeployResult, PlannedTask } from '../../base/contract/results.ts';
 import type { Requirement } from '../../base/engine.ts';

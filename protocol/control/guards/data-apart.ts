@@ -1,7 +1,6 @@
 /** Finds tasks that could never reach their data (rule D9). Otherwise they would wait for ever. */
 
-import { bareCandidate } from '../../auction/placement/candidates.ts';
-import { unmetConstraint } from '../../auction/placement/constraints/expression.ts';
+import { bareCandidate } from '../../auction/candidates/candidates.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
@@ -9,6 +8,7 @@ import { isFolder } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { hostBody, hostName, knownHosts } from '../../membership/verdict/view.ts';
+import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { isGlobal, replicasOf } from '../../model/services/read.ts';
 import { followedFoldersOf } from '../../model/services/read-folders.ts';
 import { homeOf, isCreated } from '../../model/volumes/home.ts';

@@ -1,6 +1,6 @@
 /** Finds shared folders that are wrongly named, and bind mounts whose data a new container would not get (rules D25, D26). */
 
-import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
+import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { StaleFolder } from '../../base/engine.ts';
 import { READS_FOLDERS_LABEL, SHARED_FOLDERS_LABEL } from '../../base/formats/labels.ts';

@@ -4,7 +4,7 @@
  * a database loses its mount.
  */
 
-import { isOneOff } from '../../auction/placement/one-off.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { cleanPath, isFolder } from '../../base/formats/folder.ts';
 import { repositoryOf } from '../../base/formats/image-name.ts';

@@ -1,6 +1,6 @@
 /** Finds a published port that another service has (rule E1). */
 
-import { isOneOff } from '../../auction/placement/one-off.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { PortConfig, ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';

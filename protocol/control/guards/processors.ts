@@ -1,6 +1,6 @@
 /** Finds an image that the processors of its hosts cannot run (rule N23). */
 
-import { runningClaims } from '../../auction/placement/slots.ts';
+import { runningClaims } from '../../auction/slots/slots.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { familiarImage, withoutDigest } from '../../base/formats/image-name.ts';
 import { emulatorNames, fits, machineOf, platformOf } from '../../base/formats/platform.ts';

@@ -1,7 +1,7 @@
 /** Finds the specifications that a service may get without another command. Their ports and domains count as taken (rule C52). */
 
-import { versionBefore } from '../../auction/placement/return.ts';
-import { viewsOf } from '../../auction/placement/watch.ts';
+import { versionBefore } from '../../auction/updates/rollback.ts';
+import { viewsOf } from '../../auction/updates/watch.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';

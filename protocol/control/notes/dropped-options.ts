@@ -1,10 +1,10 @@
 /** Returns notes for a deploy about options that the engine accepts and then leaves out. */
 
-import { bareCandidate } from '../../auction/placement/candidates.ts';
-import { unmetConstraint } from '../../auction/placement/constraints/expression.ts';
+import { bareCandidate } from '../../auction/candidates/candidates.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { hostBody, hostName, liveHosts } from '../../membership/verdict/view.ts';
+import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { containerOptions } from '../../model/services/options/index.ts';
 import { joinsOf } from '../../model/services/options/joins.ts';
 

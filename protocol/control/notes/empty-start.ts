@@ -1,6 +1,6 @@
 /** Keeps a deploy from starting a task on an empty volume unnoticed, while its data may exist under another name or on another host (rule D20). */
 
-import { isOneOff } from '../../auction/placement/one-off.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { cleanPath, isFolder } from '../../base/formats/folder.ts';
 import { repositoryOf } from '../../base/formats/image-name.ts';

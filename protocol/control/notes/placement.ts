@@ -3,8 +3,8 @@
  * `start-first`, or its ports answer no IPv6 clients.
  */
 
-import { bareCandidate } from '../../auction/placement/candidates.ts';
-import { unmetConstraint, unmetEverywhere } from '../../auction/placement/constraints/expression.ts';
+import { bareCandidate } from '../../auction/candidates/candidates.ts';
+import { unmetEverywhere } from '../../auction/candidates/filters/expression.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
@@ -13,6 +13,7 @@ import { usesOf } from '../../model/files/uses.ts';
 import { hasKey } from '../../model/objects/keys.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { confirmAdvice, unconfirmed } from '../../model/services/constraints/confirmed.ts';
+import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { isGlobal, sharedPortsOf } from '../../model/services/read.ts';
 import { isExclusive } from '../../model/volumes/replacement.ts';
 

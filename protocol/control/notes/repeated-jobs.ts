@@ -1,6 +1,6 @@
 /** Says that later deploys can run a job again (rule C67). Only its author knows whether that destroys data. */
 
-import { isAwaitedJob } from '../../auction/placement/former-runs.ts';
+import { isAwaitedJob } from '../../auction/jobs/former-runs.ts';
 import { ONCE_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { awaitsCompletion } from '../../model/services/parts.ts';

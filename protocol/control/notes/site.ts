@@ -2,7 +2,7 @@
 
 import { hostsAt, namedSite, stackVolumesOf } from '../../auction/placement/stack-site.ts';
 import { straysOf } from '../../auction/placement/strays.ts';
-import { taskName } from '../../auction/placement/task-name.ts';
+import { taskName } from '../../auction/slots/task-name.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { hasSites } from '../../membership/verdict/sites.ts';

@@ -1,6 +1,6 @@
 /** Says who writes the volumes of a service (rules D9, D16). */
 
-import { specifiedSlots } from '../../auction/placement/slots.ts';
+import { specifiedSlots } from '../../auction/slots/slots.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostName } from '../../membership/verdict/view.ts';

@@ -1,6 +1,6 @@
 /** A deployer may run an awaited job again that it may not change, but only with the stored definition (rule C67). */
 
-import { forNextRun } from '../../auction/placement/job-files.ts';
+import { forNextRun } from '../../auction/jobs/job-files.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';

@@ -1,6 +1,6 @@
 /** Lists what a specification uses that is not its stack's own: ports, domains, and the volumes, networks and files of others (rule A8). */
 
-import { isOneOff } from '../../auction/placement/one-off.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { Grant } from '../../base/contract/users.ts';

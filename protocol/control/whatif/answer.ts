@@ -1,6 +1,6 @@
 /** Answers what the loss or the drain of hosts would do. Each case is a trial on a copy of the state, and is compared with today. */
 
-import { desiredSlots } from '../../auction/placement/slots.ts';
+import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { Dark, WhatIf, WhatIfCase, WhatIfTask } from '../../base/contract/whatif.ts';
 import { failure } from '../../base/failures/errors.ts';

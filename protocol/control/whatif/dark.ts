@@ -1,8 +1,8 @@
 /** Finds the services, domains and published ports at which no task would answer. */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { wantedClaims } from '../../auction/placement/rollout-rows.ts';
-import { desiredSlots } from '../../auction/placement/slots.ts';
+import { wantedClaims } from '../../auction/slots/rollout-rows.ts';
+import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { Dark } from '../../base/contract/whatif.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';

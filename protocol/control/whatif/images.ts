@@ -1,7 +1,7 @@
 /** Tells which hosts could get an image that no registry provides. */
 
-import { hostsThatFailed } from '../../auction/placement/image-reports.ts';
-import { pullOf } from '../../auction/placement/images.ts';
+import { pullOf } from '../../auction/images/pull.ts';
+import { hostsThatFailed } from '../../auction/images/reports.ts';
 import { digestOf, imageText } from '../../base/formats/image-name.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';

@@ -3,7 +3,7 @@
  * may bid late.
  */
 
-import { itemOf } from '../../auction/placement/candidates.ts';
+import { itemOf } from '../../auction/candidates/candidates.ts';
 import { hasReservations } from '../../auction/placement/score.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';

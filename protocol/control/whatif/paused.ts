@@ -1,6 +1,6 @@
 /** Finds the tasks that a fence would pause on the hosts that survive a trial (rule F8). */
 
-import { taskName } from '../../auction/placement/task-name.ts';
+import { taskName } from '../../auction/slots/task-name.ts';
 import { volumesWithRows } from '../../auction/standby/write.ts';
 import type { HostId } from '../../base/identity.ts';
 import { slotService } from '../../base/slot.ts';

@@ -1,14 +1,14 @@
 /** Runs the auctions of all open slots of a trial, with the filters, the scores and the order of real auctions. */
 
-import { candidatesOf, itemOf } from '../../auction/placement/candidates.ts';
-import type { Candidate } from '../../auction/placement/constraints/filter.ts';
-import { firstRefusal } from '../../auction/placement/constraints/index.ts';
-import { lastingRecord } from '../../auction/placement/finished.ts';
+import { candidatesOf, itemOf } from '../../auction/candidates/candidates.ts';
+import type { Candidate } from '../../auction/candidates/filters/filter.ts';
+import { firstRefusal } from '../../auction/candidates/filters/index.ts';
+import { lastingRecord } from '../../auction/jobs/finished.ts';
+import { slotsInQueue } from '../../auction/jobs/turns.ts';
 import { type Nomination, nominateAmong } from '../../auction/placement/nominate.ts';
-import { hasBegun } from '../../auction/placement/one-off.ts';
 import { passOnVolumes } from '../../auction/placement/pass-on.ts';
-import { desiredSlots, type SlotView, viewSlot } from '../../auction/placement/slots.ts';
-import { slotsInQueue } from '../../auction/placement/turns.ts';
+import { hasBegun } from '../../auction/slots/one-off.ts';
+import { desiredSlots, type SlotView, viewSlot } from '../../auction/slots/slots.ts';
 import type { HostId } from '../../base/identity.ts';
 import { slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';

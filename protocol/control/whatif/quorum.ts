@@ -1,7 +1,7 @@
 /** Tells when the lost hosts have most members of what may be a quorum (rule C46). */
 
-import { alikeServices } from '../../auction/placement/kin.ts';
-import { publishedClaim } from '../../auction/placement/slots.ts';
+import { alikeServices } from '../../auction/candidates/anti-affinity.ts';
+import { publishedClaim } from '../../auction/slots/slots.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 

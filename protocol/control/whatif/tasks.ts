@@ -1,15 +1,15 @@
 /** Describes what becomes of the tasks in a trial, and why. */
 
+import { awaitedDatabase } from '../../auction/candidates/anonymous-home.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
 import { lastFailureText, reasonText } from '../../auction/claims/texts.ts';
-import { awaitedDatabase } from '../../auction/placement/anonymous-home.ts';
 import { lastFailure } from '../../auction/placement/bid.ts';
-import { hasBegun, isAtWork } from '../../auction/placement/one-off.ts';
-import { awaitedInSlot } from '../../auction/placement/order.ts';
-import { isWantedIn, updateFailures } from '../../auction/placement/rollout-rows.ts';
-import { desiredSlots } from '../../auction/placement/slots.ts';
-import { taskName } from '../../auction/placement/task-name.ts';
+import { awaitedInSlot } from '../../auction/slots/dependencies.ts';
+import { hasBegun, isAtWork } from '../../auction/slots/one-off.ts';
+import { isWantedIn, updateFailures } from '../../auction/slots/rollout-rows.ts';
+import { desiredSlots } from '../../auction/slots/slots.ts';
+import { taskName } from '../../auction/slots/task-name.ts';
 import type { WhatIfTask } from '../../base/contract/whatif.ts';
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';

@@ -117,14 +117,14 @@ export interface GoneBack extends Return {
  */
 export function goneBack(table: Table, id: string): GoneBack | undefined {
   const back = returnFrom(table, id, currentGeneration(table, id), ({ to }) =>
-    mayWorkerReturn(table, id, to),
+    mayWorkerRollBack(table, id, to),
   );
   const version = back && versionOf(table, id, back.to);
   return version && { ...back, version };
 }
 
 /** True if `to` is the version just before the written one, and the service asks to roll back to it (rule T12). */
-export function mayWorkerReturn(table: Table, id: string, to: Generation): boolean {
+export function mayWorkerRollBack(table: Table, id: string, to: Generation): boolean {
   if (!asksRollback(latest(table, 'service', id, UPDATE_GROUP)?.body.value)) return false;
   const former = formerVersions(table, id);
   // An update to a former version goes by RollbackConfig, which never rolls back.

@@ -89,7 +89,7 @@ export interface Service {
   alike: readonly Generation[];
   /** the versions of earlier generations have left the history */
   keptFrom: Generation;
-  /** slots of a replicated service; for a global service `placement/slots.ts` derives them from the hosts */
+  /** slots of a replicated service; for a global service `slots/slots.ts` derives them from the hosts */
   slots: readonly Slot[];
   /** services that must run, be healthy or have finished before this one starts for the first time */
   dependsOn: readonly Dependency[];

@@ -1,7 +1,7 @@
 /** Derives the addresses of a service from the state, for DNS and for the kernel (rule L3). */
 
 import { claimStatus } from '../../auction/claims/status.ts';
-import { lastingSlots } from '../../auction/placement/slots.ts';
+import { lastingSlots } from '../../auction/slots/slots.ts';
 import { MAX_SLOT_ADDRESSES } from '../../base/addresses/service-block.ts';
 import { canonicalIpv4 } from '../../base/addresses/subnet.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -17,7 +17,7 @@ import { hasWon } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { Leases } from '../overlay/state.ts';
 import type { Translation } from '../overlay/translations.ts';
-import { atThisSite, slotTasks, takingTasks } from './leads.ts';
+import { atThisSite, routableTasks, slotTasks } from './leads.ts';
 import type { ZoneAddresses, ZoneService, ZoneSlot } from './zone-view.ts';
 
 /** `hosts`: those with a task that names lead to. A global service wants no task on a host whose agent is down, but keeps the one there. */
@@ -81,7 +81,7 @@ function hostNumbers(leases: Leases): ReadonlyMap<HostId, number> {
 export function translationOf(service: ZoneService): Translation | null {
   if (!service.addresses) return null;
   const { block, slots, isSharded } = service.addresses;
-  const taking = takingTasks(service);
+  const taking = routableTasks(service);
   const own = slotTasks(service, taking);
   return {
     block,

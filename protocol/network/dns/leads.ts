@@ -7,7 +7,7 @@ import type { ZoneService, ZoneSlot, ZoneTask } from './zone-view.ts';
 export const isReached = (task: ZoneTask): boolean => task.flat === true && !task.lost;
 
 /** Returns the tasks that take connections: the healthy ones, else those that may be down, else those that are starting (rule N12). */
-export function takingTasks({ tasks, starting = [] }: ZoneService): ZoneTask[] {
+export function routableTasks({ tasks, starting = [] }: ZoneService): ZoneTask[] {
   const reached = tasks.filter(isReached);
   const sure = reached.filter(({ suspect }) => !suspect);
   return sure.length > 0 ? sure : reached.length > 0 ? reached : starting.filter(isReached);
@@ -38,7 +38,7 @@ export function slotTasks(service: ZoneService, taking: readonly ZoneTask[]): Ma
 export function givenLeads(service: ZoneService): Lead[] {
   if (!service.addresses || service.addresses.gives === 'containers') return [];
   const { block, gives, slots, isSharded } = service.addresses;
-  const taking = takingTasks(service);
+  const taking = routableTasks(service);
   const near = atThisSite(taking);
   if (gives === 'service') return [{ address: serviceAddressIn(block), slot: null, tasks: near }];
   const own = slotTasks(service, taking);
@@ -57,7 +57,7 @@ export function givenLeads(service: ZoneService): Lead[] {
 /** Tells where any address in the block of the service leads, also one that its name gave earlier. */
 export function leadOf(service: ZoneService, address: string): Lead {
   const { block = 0, slots = [], isSharded = false } = service.addresses ?? {};
-  const taking = takingTasks(service);
+  const taking = routableTasks(service);
   const near = atThisSite(taking);
   if (address === serviceAddressIn(block)) return { address, slot: null, tasks: near };
   const slot = slots.find(({ number }) => addressIn(block, number) === address)?.slot ?? null;

@@ -3,8 +3,8 @@
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { isLastResort } from '../../auction/claims/status.ts';
 import { hasTurnedUnhealthy, listensInPart } from '../../auction/claims/unhealthy.ts';
-import { isOutOfService } from '../../auction/placement/rollout-rows.ts';
-import { isDesired, publishedClaim, startingClaim } from '../../auction/placement/slots.ts';
+import { isOutOfService } from '../../auction/slots/rollout-rows.ts';
+import { isDesired, publishedClaim, startingClaim } from '../../auction/slots/slots.ts';
 import { addressIn, type Block, blockWith, isInRange } from '../../base/addresses/range.ts';
 import { type Slot, slotIndex, slotService, splitClaimId } from '../../base/slot.ts';
 import { type ListKind, revised } from '../../base/sorted-list.ts';
@@ -21,7 +21,7 @@ import {
   labelsOf,
   viewOf,
 } from '../../membership/verdict/view.ts';
-import { blockOf, isFlat, leasedBlocks, leasesOf } from '../../model/leases.ts';
+import { blockOf, isOnOverlay, leasedBlocks, leasesOf } from '../../model/leases.ts';
 import { cloneOf } from '../../model/services/options/clone.ts';
 import { dnsOf, isLoopback } from '../../model/services/options/dns.ts';
 import { hasNoNetwork, hasOtherNetwork, isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
@@ -238,9 +238,10 @@ function zoneTask(state: State, service: Service, claim: ClaimEntry): ZoneTask {
     task.names = dockerNames(named, task.slot, containerId, hostname);
   }
   if (task.isFar || (host !== state.self && isEncrypted(state) && !hasOtherNetwork(service.spec)))
-    task.overlayOnly = isFlat(state, host, address) && hasOwnPorts(state, service) ? 'ingress' : 'direct';
+    task.overlayOnly =
+      isOnOverlay(state, host, address) && hasOwnPorts(state, service) ? 'ingress' : 'direct';
   if (!address) return task;
-  if (isFlat(state, host, address)) {
+  if (isOnOverlay(state, host, address)) {
     const isLost = state.network.up?.lost.includes(blockWith(address) ?? -1);
     // With encryption no other way is left, so the task is only the last choice (rule X3).
     const doubt = task.overlayOnly ? { suspect: true } : { lost: true as const };

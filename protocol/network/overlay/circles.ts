@@ -8,7 +8,7 @@ import { canonicalIpv4 } from '../../base/addresses/subnet.ts';
 import { METRICS_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { fromNanos, type Millis } from '../../base/time.ts';
-import { isFlat } from '../../model/leases.ts';
+import { isOnOverlay } from '../../model/leases.ts';
 import { attachmentsOf, isEnclosed } from '../../model/services/attachments.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
 import { hasWon } from '../../rows/records/claim.ts';
@@ -85,10 +85,10 @@ export function placeService(state: State, service: Service): Placed {
     .map(({ address = null }) => ({ host: state.self, address }));
   const starting = startingHere(state, service.id).map(([address]) => ({ host: state.self, address }));
   const addresses = [...claimed, ...here, ...starting].flatMap(({ host, address }) =>
-    isFlat(state, host, address) ? [canonicalIpv4(address)] : [],
+    isOnOverlay(state, host, address) ? [canonicalIpv4(address)] : [],
   );
   const unhealthy = claimed.flatMap(({ host, address, isUnhealthy }) =>
-    isUnhealthy && isFlat(state, host, address) ? [canonicalIpv4(address)] : [],
+    isUnhealthy && isOnOverlay(state, host, address) ? [canonicalIpv4(address)] : [],
   );
   const { StopGracePeriod } = service.spec.TaskTemplate.ContainerSpec;
   return {

@@ -7,7 +7,7 @@ import { hash32 } from '../../base/random.ts';
 import { emit, type State } from '../../base/state.ts';
 import { hostBody, hostState, knownHosts, viewOf } from '../../membership/verdict/view.ts';
 import { dialAddressOf, outerAddressOf, type Way, wayTo } from '../../membership/verdict/way.ts';
-import { blockOf, isFlat, leasedBlocks, leasesOf } from '../../model/leases.ts';
+import { blockOf, isOnOverlay, leasedBlocks, leasesOf } from '../../model/leases.ts';
 import type { LeaseBody } from '../../rows/records/lease.ts';
 import { noteOwners } from './address-owners.ts';
 import { type LocalBackend, localBackends } from './backends.ts';
@@ -118,7 +118,7 @@ function noteLeaving(state: State, id: string, next: Placed | undefined): void {
   // A task behind a domain has its grace twice: before its stop signal, and after it (rule E5).
   const until = state.now + state.config.tunables.drainMs + before.graceMs * (backends.has(id) ? 2 : 1);
   // Containers of this host stay in the list for as long as they run.
-  const gone = before.addresses.filter((address) => !isFlat(state, state.self, address));
+  const gone = before.addresses.filter((address) => !isOnOverlay(state, state.self, address));
   for (const address of gone)
     if (!next?.addresses.includes(address)) leaving.set(address, { ...before, addresses: [address], until });
 }

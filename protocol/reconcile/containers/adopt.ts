@@ -4,18 +4,18 @@
  * has heard the other hosts (rules C3, C4).
  */
 
+import { itemOf, ownCandidateNow } from '../../auction/candidates/candidates.ts';
+import { room } from '../../auction/candidates/filters/room.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { setPhase, type Work } from '../../auction/claims/work.ts';
 import { updateClaim } from '../../auction/claims/write.ts';
 import { release } from '../../auction/placement/auction.ts';
 import { containerName } from '../../auction/placement/bid.ts';
-import { itemOf, ownCandidateNow } from '../../auction/placement/candidates.ts';
-import { room } from '../../auction/placement/constraints/room.ts';
-import { isOneOff } from '../../auction/placement/one-off.ts';
-import { awaitedByKnown } from '../../auction/placement/order.ts';
-import { reasonOfUnwanted } from '../../auction/placement/release.ts';
-import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
-import { isDesired, isTakenOver, viewSlot } from '../../auction/placement/slots.ts';
+import { reasonOfUnwanted } from '../../auction/placement/release-claim.ts';
+import { awaitedByKnown } from '../../auction/slots/dependencies.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
+import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
+import { isDesired, isTakenOver, viewSlot } from '../../auction/slots/slots.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import type { Reason } from '../../base/reasons/reason.ts';
 import { claimId, slotService, splitClaimId } from '../../base/slot.ts';

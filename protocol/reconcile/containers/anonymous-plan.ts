@@ -1,6 +1,6 @@
 /** Tells the engine which anonymous volumes a new container takes over (rule D18). */
 import type { Work } from '../../auction/claims/work.ts';
-import { isOneOff } from '../../auction/placement/one-off.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { AnonymousPlan, AnonymousVolume } from '../../base/engine.ts';
 import { OTHER_WRITERS_LABEL } from '../../base/formats/labels.ts';
 import { claimId, slotIndex } from '../../base/slot.ts';

@@ -3,17 +3,17 @@
  * pause.
  */
 
+import { candidatesOf, itemOf } from '../../auction/candidates/candidates.ts';
+import { crashLoop } from '../../auction/candidates/quarantine.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { failureText } from '../../auction/claims/texts.ts';
 import { setPhase, type Work } from '../../auction/claims/work.ts';
 import { updateClaim } from '../../auction/claims/write.ts';
 import { release } from '../../auction/placement/auction.ts';
 import { containerName } from '../../auction/placement/bid.ts';
-import { candidatesOf, itemOf } from '../../auction/placement/candidates.ts';
 import { takersOf } from '../../auction/placement/nominate.ts';
-import { hasTried, isOneOff } from '../../auction/placement/one-off.ts';
-import { crashLoop } from '../../auction/placement/quarantine.ts';
-import { ofTask } from '../../auction/placement/task-name.ts';
+import { hasTried, isOneOff } from '../../auction/slots/one-off.ts';
+import { ofTask } from '../../auction/slots/task-name.ts';
 import type { Failed, Failure, Reason } from '../../base/reasons/reason.ts';
 import { claimId, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';

@@ -1,6 +1,6 @@
 /** Gives a task that writes a volume the same hostname in all its containers (rule D24). */
 
-import { isOneOff } from '../../auction/placement/one-off.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { AnonymousVolume, ObservedContainer } from '../../base/engine.ts';
 import { hash32 } from '../../base/random.ts';
 import { type Slot, slotIndex } from '../../base/slot.ts';

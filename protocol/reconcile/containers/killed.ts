@@ -3,7 +3,7 @@
  * removed at once, as with a removed service or a nearly full disk.
  */
 
-import { ofTask } from '../../auction/placement/task-name.ts';
+import { ofTask } from '../../auction/slots/task-name.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import { splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';

@@ -2,7 +2,7 @@
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { reasonText } from '../../auction/claims/texts.ts';
-import { isDependencyDown, isHostJustLost } from '../../auction/placement/dependency-down.ts';
+import { isDependencyDown, isHostJustLost } from '../../auction/start-order/dependency-down.ts';
 import type { Failure } from '../../base/reasons/reason.ts';
 import type { State } from '../../base/state.ts';
 import { shorten } from '../../base/text/shorten.ts';

@@ -1,6 +1,6 @@
 /** Decides whether a new task without a health check listens as its predecessor did. Until then it counts as starting (rule C57). */
 
-import { viewSlot } from '../../auction/placement/slots.ts';
+import { viewSlot } from '../../auction/slots/slots.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import { DEFAULT_PORT_LABEL, LISTENS_LABEL } from '../../base/formats/labels.ts';

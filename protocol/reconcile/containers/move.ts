@@ -6,7 +6,7 @@
 
 import type { Work } from '../../auction/claims/work.ts';
 import { ownClaim } from '../../auction/claims/write.ts';
-import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
+import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
 import { type Block, blockWith } from '../../base/addresses/range.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';

@@ -1,7 +1,7 @@
 /** Notes that the kernel has killed a process for memory in a container that runs on. */
 
 import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
-import { ofTask } from '../../auction/placement/task-name.ts';
+import { ofTask } from '../../auction/slots/task-name.ts';
 import { splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { happened } from '../../membership/verdict/happened.ts';

@@ -1,7 +1,7 @@
 /** Turns the specification of a service and a slot into the container to create. */
 
 import type { Work } from '../../auction/claims/work.ts';
-import { dueTaskIn } from '../../auction/placement/slots.ts';
+import { dueTaskIn } from '../../auction/slots/slots.ts';
 import type {
   ContainerOptions,
   ContainerPlan,

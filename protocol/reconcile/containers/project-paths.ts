@@ -1,8 +1,8 @@
 /** Follows the project paths on this host: reports those that have changed, and replaces containers that need the copy (rule D6). */
 
 import type { Work } from '../../auction/claims/work.ts';
-import { runsToEnd } from '../../auction/placement/former-runs.ts';
-import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
+import { runsToEnd } from '../../auction/jobs/former-runs.ts';
+import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
 import type { LivePath, PathLook } from '../../base/engine.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';

@@ -7,12 +7,12 @@ import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { reasonText } from '../../auction/claims/texts.ts';
 import type { Work } from '../../auction/claims/work.ts';
 import { updateClaim } from '../../auction/claims/write.ts';
+import { runsToEnd } from '../../auction/jobs/former-runs.ts';
 import { release } from '../../auction/placement/auction.ts';
 import { containerName } from '../../auction/placement/bid.ts';
-import { isDependencyDown } from '../../auction/placement/dependency-down.ts';
-import { runsToEnd } from '../../auction/placement/former-runs.ts';
-import { canReturnTo, isPausedBy, mayReturn, serviceInSlot } from '../../auction/placement/rollout-rows.ts';
-import { desiredSlots } from '../../auction/placement/slots.ts';
+import { canRollBackTo, isPausedBy, mayReturn, serviceInSlot } from '../../auction/slots/rollout-rows.ts';
+import { desiredSlots } from '../../auction/slots/slots.ts';
+import { isDependencyDown } from '../../auction/start-order/dependency-down.ts';
 import type { Failure } from '../../base/reasons/reason.ts';
 import { claimId } from '../../base/slot.ts';
 import { log, type State } from '../../base/state.ts';
@@ -74,7 +74,7 @@ function formerWithoutData(
   { slot, returnsTo }: Work,
   reason: Failure,
 ): Generation | undefined {
-  if (returnsTo === undefined || !canReturnTo(state, service, returnsTo)) return undefined;
+  if (returnsTo === undefined || !canRollBackTo(state, service, returnsTo)) return undefined;
   const runsOnce = runsToEnd(state, service) || service.spec.TaskTemplate.RestartPolicy?.Condition === 'none';
   const isTolerated = !isPausedBy(service, 1, desiredSlots(state, service).length);
   const endsOften = entriesOf(state.table, 'claim', slot).some(({ body }) => body.lastExit?.cleanEnds);

@@ -3,25 +3,25 @@
  * other hosts, and ends each move (rules C41 to C43, C65).
  */
 
+import { antiAffinityOf } from '../../auction/candidates/anti-affinity.ts';
+import { itemOf, ownCandidate } from '../../auction/candidates/candidates.ts';
+import type { Candidate } from '../../auction/candidates/filters/filter.ts';
+import { firstRefusal } from '../../auction/candidates/filters/index.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { updateClaim, writeClaim } from '../../auction/claims/write.ts';
+import { servicesWithoutImage } from '../../auction/images/reports.ts';
 import { release } from '../../auction/placement/auction.ts';
 import { gainOf, hostsAfter, isWelcome } from '../../auction/placement/balance.ts';
 import { bidBody, canBid, createWork } from '../../auction/placement/bid.ts';
-import { itemOf, ownCandidate } from '../../auction/placement/candidates.ts';
-import type { Candidate } from '../../auction/placement/constraints/filter.ts';
-import { firstRefusal } from '../../auction/placement/constraints/index.ts';
-import { servicesWithoutImage } from '../../auction/placement/image-reports.ts';
-import { kinOf } from '../../auction/placement/kin.ts';
 import { areMovesPaused, forgetDeclined, pauseMoves } from '../../auction/placement/move-pauses.ts';
 import { offerIn, successorOf } from '../../auction/placement/moves.ts';
 import { isInDoubt, noteArrivals, noteShare, takesPart } from '../../auction/placement/newcomers.ts';
 import { nominate } from '../../auction/placement/nominate.ts';
 import { differenceOf, measuresOf, SPREAD } from '../../auction/placement/rank.ts';
-import { isReached } from '../../auction/placement/release.ts';
+import { isReached } from '../../auction/placement/release-claim.ts';
 import { meetsRequirements } from '../../auction/placement/requirements.ts';
-import { viewSlot } from '../../auction/placement/slots.ts';
 import { preferredSite } from '../../auction/placement/stack-site.ts';
+import { viewSlot } from '../../auction/slots/slots.ts';
 import type { HostId } from '../../base/identity.ts';
 import { claimId, slotService } from '../../base/slot.ts';
 import { isListed } from '../../base/sorted-list.ts';
@@ -144,7 +144,7 @@ function accept(state: State, holder: ClaimEntry): void {
   if (
     gainOf(
       hostsFor(state, service, hostsAfter(state, accepted)),
-      { ...itemOf(service, slot), kin: kinOf(service) },
+      { ...itemOf(service, slot), antiAffinity: antiAffinityOf(service) },
       from,
       state.self,
     ) === 0
@@ -242,7 +242,7 @@ function movesOf(state: State, { service, claims, evensOut }: Movable, hosts: Ca
   const { newcomers } = state.local.rebalancing.arrivals;
   const item = {
     ...itemOf(service, claim.row.id),
-    kin: kinOf(service),
+    antiAffinity: antiAffinityOf(service),
     pathsOn: hostWithPaths(state, service),
   };
   const among = hostsFor(state, service, hosts);

@@ -2,9 +2,9 @@
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { ownClaim } from '../../auction/claims/write.ts';
-import { mayReturn } from '../../auction/placement/rollout-rows.ts';
-import { viewSlot } from '../../auction/placement/slots.ts';
-import { ofTask, taskName } from '../../auction/placement/task-name.ts';
+import { mayReturn } from '../../auction/slots/rollout-rows.ts';
+import { viewSlot } from '../../auction/slots/slots.ts';
+import { ofTask, taskName } from '../../auction/slots/task-name.ts';
 import type { AnonymousVolume, ObservedContainer } from '../../base/engine.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';

@@ -4,7 +4,7 @@
  */
 import type { Work } from '../../auction/claims/work.ts';
 import { ownClaim } from '../../auction/claims/write.ts';
-import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
+import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { joinsOf } from '../../model/services/options/joins.ts';

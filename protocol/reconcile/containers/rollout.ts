@@ -3,10 +3,9 @@
  * slots may move, and any other host can take over from those rows (rule C9).
  */
 
+import { candidatesOf, itemOf } from '../../auction/candidates/candidates.ts';
+import { firstRefusal } from '../../auction/candidates/filters/index.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
-import { candidatesOf, itemOf } from '../../auction/placement/candidates.ts';
-import { firstRefusal } from '../../auction/placement/constraints/index.ts';
-import { needsOperator, obstacleToReturn, versionBefore } from '../../auction/placement/return.ts';
 import {
   allowedSlots,
   configStamp,
@@ -16,9 +15,10 @@ import {
   rollsBack,
   type UpdateFailures,
   updateFailures,
-} from '../../auction/placement/rollout-rows.ts';
-import type { SlotView } from '../../auction/placement/slots.ts';
-import { updatedBefore } from '../../auction/placement/standings.ts';
+} from '../../auction/slots/rollout-rows.ts';
+import type { SlotView } from '../../auction/slots/slots.ts';
+import { updatedBefore } from '../../auction/start-order/dependency-status.ts';
+import { needsOperator, obstacleToRollback, versionBefore } from '../../auction/updates/rollback.ts';
 import {
   failureOf,
   isAnyShaky,
@@ -27,7 +27,7 @@ import {
   viewsOf,
   type Watch,
   watchUpdate,
-} from '../../auction/placement/watch.ts';
+} from '../../auction/updates/watch.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import { lookAgainAt, type State } from '../../base/state.ts';
 import { shorten } from '../../base/text/shorten.ts';
@@ -41,8 +41,8 @@ import { type UpdatePolicy, updatePolicyOf } from '../../model/services/update-p
 import { hasWon, isHealthy, MAX_LINE } from '../../rows/records/claim.ts';
 import { currentGeneration, type Generation } from '../../rows/records/generation.ts';
 import { isWorker } from '../../rows/records/member.ts';
-import type { ReturnCause } from '../../rows/records/rollout.ts';
-import { isComplete, nextReturn, type RolloutBody } from '../../rows/records/rollout.ts';
+import type { RollbackCause } from '../../rows/records/rollout.ts';
+import { isComplete, nextRollback, type RolloutBody } from '../../rows/records/rollout.ts';
 import { entriesOfService, ownerBody } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
 
@@ -170,21 +170,21 @@ function forgetRecovered(state: State, service: Service, watch: Watch): void {
 }
 
 /**
- * Rolls the whole service back to its former version, unless `obstacleToReturn` finds a reason to wait (rule
+ * Rolls the whole service back to its former version, unless `obstacleToRollback` finds a reason to wait (rule
  * C24).
  */
 function goBack(state: State, service: Service, { why, isOfRequests }: UpdateFailures): void {
   const to = versionBefore(state, service);
-  const obstacle = obstacleToReturn(state, service);
+  const obstacle = obstacleToRollback(state, service);
   if (obstacle) lookAgainAt(state, service.id, obstacle.until);
   if (to === null || obstacle || (state.identity.role !== 'operator' && needsOperator(state, service)))
     return;
-  writeReturn(state, service, to, { why: why ?? '', isOfRequests });
+  writeRollback(state, service, to, { why: why ?? '', isOfRequests });
 }
 
 /** Writes that the service returns from the version in its rows to a former one. */
-export function writeReturn(state: State, service: Service, to: Generation, cause: ReturnCause): void {
-  const times = nextReturn(state.table, service.id);
+export function writeRollback(state: State, service: Service, to: Generation, cause: RollbackCause): void {
+  const times = nextRollback(state.table, service.id);
   // The rollback must be later than the change that it takes back, whose stamp may be ahead of the clock.
   const at = Math.max(state.wall, service.updatedAt);
   const back = { from: currentGeneration(state.table, service.id), to, ...cause, times, at };

@@ -1,14 +1,14 @@
 /** Offers own replicas to other hosts, one at a time, once a changed label rules this host out, or their stack is at another site (rules C47, C63). */
 
+import { bareCandidate } from '../../auction/candidates/candidates.ts';
 import { updateClaim } from '../../auction/claims/write.ts';
 import { canBid } from '../../auction/placement/bid.ts';
-import { bareCandidate } from '../../auction/placement/candidates.ts';
-import { unmetConstraint } from '../../auction/placement/constraints/expression.ts';
 import { constraintsOf, misplacedTasks } from '../../auction/placement/misplaced.ts';
 import { preferredSite } from '../../auction/placement/stack-site.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
+import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { hasWon } from '../../rows/records/claim.ts';
 import { isSteady } from './movable.ts';
 import { noteOutages, returnsToSite } from './site-return.ts';

@@ -1,14 +1,14 @@
 /** Takes this host through an orderly shutdown: tasks and visitors leave, the other tasks stop, and the standbys get a final sync (rules V24 to V26). */
 
+import { candidatesOf, itemOf } from '../../auction/candidates/candidates.ts';
+import { firstRefusal } from '../../auction/candidates/filters/index.ts';
 import type { Work } from '../../auction/claims/work.ts';
 import { ownClaim } from '../../auction/claims/write.ts';
 import { release } from '../../auction/placement/auction.ts';
-import { candidatesOf, itemOf } from '../../auction/placement/candidates.ts';
-import { firstRefusal } from '../../auction/placement/constraints/index.ts';
-import { isAtWork, isOneOff } from '../../auction/placement/one-off.ts';
-import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
-import { viewSlot } from '../../auction/placement/slots.ts';
-import { taskName } from '../../auction/placement/task-name.ts';
+import { isAtWork, isOneOff } from '../../auction/slots/one-off.ts';
+import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
+import { viewSlot } from '../../auction/slots/slots.ts';
+import { taskName } from '../../auction/slots/task-name.ts';
 import { isMounted, missingFinals, volumesIn } from '../../auction/standby/final.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';

@@ -3,15 +3,15 @@
  * it is stopped.
  */
 
+import { itemOf, ownCandidateNow } from '../../auction/candidates/candidates.ts';
+import { room } from '../../auction/candidates/filters/room.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import type { Work } from '../../auction/claims/work.ts';
 import { ownClaim, writeClaim } from '../../auction/claims/write.ts';
-import { itemOf, ownCandidateNow } from '../../auction/placement/candidates.ts';
-import { room } from '../../auction/placement/constraints/room.ts';
-import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
-import { isDesired, unheardHolders, viewSlot } from '../../auction/placement/slots.ts';
-import { reasonToStop } from '../../auction/placement/stopping.ts';
+import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
+import { isDesired, unheardHolders, viewSlot } from '../../auction/slots/slots.ts';
 import { isFrozen } from '../../auction/standby/fence.ts';
+import { reasonToStop } from '../../auction/start-order/stopping.ts';
 import type { ClaimId, ObservedContainer } from '../../base/engine.ts';
 import { claimId, slotService, splitClaimId } from '../../base/slot.ts';
 import { askEngine, type State } from '../../base/state.ts';

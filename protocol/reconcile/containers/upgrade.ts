@@ -43,7 +43,7 @@ export const isFromBeforeConfirmations = (state: State): boolean =>
 export function confirmWorkers(state: State): void {
   if (!isDue(state)) return;
   const ids = liveServices(state.table);
-  for (const id of ids) keepReturn(state, id);
+  for (const id of ids) keepRollback(state, id);
   const services = ids
     .flatMap((id) => readService(state.table, id) ?? [])
     .filter(({ spec }) => usesOf(spec).some(({ kind }) => kind === 'secret'));
@@ -70,7 +70,7 @@ function confirmHost(state: State, host: HostId, services: readonly Service[]): 
 }
 
 /** Repeats as this host's own a rollback that a worker has written and could not write today. */
-function keepReturn(state: State, id: string): void {
+function keepRollback(state: State, id: string): void {
   const { table, self } = state;
   const generation = currentGeneration(table, id);
   const back = returnFrom(table, id, generation, () => true);

@@ -1,7 +1,7 @@
 /** Notes in this host's claims how much memory their containers use, so coarsely that the mesh still comes to rest (rule C66). */
 
+import { measuredUseOf } from '../../auction/candidates/memory.ts';
 import { ownClaim, writeClaim } from '../../auction/claims/write.ts';
-import { measuredUseOf } from '../../auction/placement/memory.ts';
 import { hash32 } from '../../base/random.ts';
 import { splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';

@@ -7,7 +7,7 @@ import type { HostId } from '../../base/identity.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostState } from '../../membership/verdict/view.ts';
-import { blockOf, isFlat } from '../../model/leases.ts';
+import { blockOf, isOnOverlay } from '../../model/leases.ts';
 import { isServedWithout } from './gates/make-way.ts';
 
 export type Stop = Extract<EngineOp, { op: 'stop' }>;
@@ -27,7 +27,7 @@ export function withdrawalOf(state: State, { name, claim }: Stop): Withdrawal | 
   if (commands.readOnly !== null) return null;
   const { address = null } = container;
   const block = blockOf(state, self);
-  if (block === undefined || !isFlat(state, self, address)) return null;
+  if (block === undefined || !isOnOverlay(state, self, address)) return null;
   // With no other task the service is down anyway, and its next task may be waiting for this one to end.
   if (!isServedWithout(state, slotService(claim), [name])) return null;
   const canAnswer = (host: HostId): boolean => hostState(state, host) === 'alive';

@@ -1,5 +1,6 @@
 /** Keeps this host's reports on images up to date, while it is in doubt whether hosts can get them (rule N30). */
 
+import { fetchImage, pullOf } from '../../auction/images/pull.ts';
 import {
   hostsThatFailed,
   imageStatus,
@@ -7,8 +8,7 @@ import {
   mayNeedImage,
   reportImage,
   reportsOf,
-} from '../../auction/placement/image-reports.ts';
-import { fetchImage, pullOf } from '../../auction/placement/images.ts';
+} from '../../auction/images/reports.ts';
 import { digestOf } from '../../base/formats/image-name.ts';
 import { emit, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';

@@ -204,7 +204,7 @@ const shape = object({
   reason: optional(reasonCheck),
   /** failure of the attempt before this one, on whatever host: shown while the next one is made */
   lastFailure: optional(failedCheck),
-  /** set if the service is in a crash loop on this host (see placement/quarantine.ts) */
+  /** set if the service is in a crash loop on this host (see candidates/quarantine.ts) */
   crashLoop: optional(failedCheck),
   /** `reason`, `lastFailure` and `crashLoop` as text, as releases up to 0.4 have stored them. Only words/older.ts reads these. */
   note: text(MAX_LINE),

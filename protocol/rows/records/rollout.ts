@@ -10,7 +10,7 @@ import { type RunRecord, runRecord } from './run.ts';
 import { isRemovedService } from './service.ts';
 import { entriesOf, entriesOfService, type Table } from './table.ts';
 
-/** Upper limit of the rollback count. `nextReturn` stays within it, whatever a member has written. */
+/** Upper limit of the rollback count. `nextRollback` stays within it, whatever a member has written. */
 const MAX_TIMES = 2 ** 30;
 
 /**
@@ -52,7 +52,7 @@ const parse = object({
 type Parsed = ReturnType<typeof parse>;
 export type RolloutBody = Pick<Parsed, 'generation' | 'slots' | 'floor'> & Partial<Parsed>;
 export type Return = NonNullable<Parsed['back']>;
-export type ReturnCause = { why: string; isOfRequests: boolean };
+export type RollbackCause = { why: string; isOfRequests: boolean };
 export type FailingPath = NonNullable<Parsed['failingPath']>;
 
 export const rollout: RecordKind<RolloutBody> = {
@@ -106,7 +106,7 @@ export function returnFrom(
 }
 
 /** Returns the count for the next automatic rollback. */
-export const nextReturn = (table: Table, service: string): number =>
+export const nextRollback = (table: Table, service: string): number =>
   Math.min(MAX_TIMES, timesReturned(table, service) + 1);
 
 /** Counts how often the service has rolled back automatically. */

@@ -1,6 +1,6 @@
 /** Tells which volumes a backup holds, on which hosts they are, and in which containers its commands run (rule G2). */
 
-import { desiredSlots, onceHealthyClaim } from '../../auction/placement/slots.ts';
+import { desiredSlots, onceHealthyClaim } from '../../auction/slots/slots.ts';
 import { standbyOf } from '../../auction/standby/info.ts';
 import { lateMs } from '../../auction/standby/sets.ts';
 import type { BackupInfo } from '../../base/contract/backups.ts';

@@ -1,6 +1,6 @@
 /** Finds the volumes of a stack that belong on one host, so that their standbys and backups are of one moment (rules D32, D33). */
 
-import { isOneOff } from '../../auction/placement/one-off.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
 import { askedBy, setsOf, type VolumeSet } from '../../auction/standby/sets.ts';
 import { imageOf, owningStack } from '../../auction/standby/together.ts';
 import type { HostId } from '../../base/identity.ts';

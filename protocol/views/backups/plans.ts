@@ -1,6 +1,6 @@
 /** Finds the stacks and volumes that have backups on a schedule. */
 
-import { isOneOff } from '../../auction/placement/one-off.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { BackupSettings, Repository } from '../../base/contract/backups.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { MESH_BACKUP } from '../../base/formats/backups.ts';

@@ -1,9 +1,9 @@
 /** Chooses the version of a service that the backup of its stack saves (rule G13). */
 
-import { runsToEnd } from '../../auction/placement/former-runs.ts';
-import { formerInSlot, keepsData } from '../../auction/placement/rollout-rows.ts';
-import type { SlotView } from '../../auction/placement/slots.ts';
-import { viewsOf } from '../../auction/placement/watch.ts';
+import { runsToEnd } from '../../auction/jobs/former-runs.ts';
+import { formerInSlot, keepsData } from '../../auction/slots/rollout-rows.ts';
+import type { SlotView } from '../../auction/slots/slots.ts';
+import { viewsOf } from '../../auction/updates/watch.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { SOURCES_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';

@@ -1,6 +1,6 @@
 /** Finds the stacks that have settings for drills, and their last results. */
 
-import { isOneOff } from '../../auction/placement/one-off.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
 import { type DrillInfo, type DrillSettings, SAVED_SOURCES } from '../../base/contract/clones.ts';
 import { tryOr } from '../../base/failures/try-or.ts';
 import { DRILL_LABEL } from '../../base/formats/labels.ts';

@@ -1,6 +1,6 @@
 /** Plans a clone: its services, the source of each volume, and all refusals that the records allow. */
 
-import { isOneOff } from '../../auction/placement/one-off.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { CloneChoice } from '../../base/contract/clones.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';

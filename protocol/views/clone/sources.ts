@@ -1,7 +1,6 @@
 /** Chooses where each volume of a clone gets its data, and on which host. No volume starts empty unless somebody has said so (rule Q4). */
 
-import { bareCandidate } from '../../auction/placement/candidates.ts';
-import { unmetConstraint } from '../../auction/placement/constraints/expression.ts';
+import { bareCandidate } from '../../auction/candidates/candidates.ts';
 import { standbyOf } from '../../auction/standby/info.ts';
 import type { DataSource } from '../../base/contract/clones.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -9,6 +8,7 @@ import type { State } from '../../base/state.ts';
 import { shellWord } from '../../base/text/shell-word.ts';
 import { hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
+import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { CLONES } from '../../model/services/options/clone.ts';
 import { homeOf, isCreated } from '../../model/volumes/home.ts';
 import { lostOn } from '../../model/volumes/lost.ts';

@@ -1,6 +1,6 @@
 /** Lists the places in which the services of a stack keep data, each with its new volume in a clone (rule Q1). */
 
-import { lastingSlots } from '../../auction/placement/slots.ts';
+import { lastingSlots } from '../../auction/slots/slots.ts';
 import { isFolder } from '../../base/formats/folder.ts';
 import { withSlot } from '../../base/formats/templates.ts';
 import { hash32 } from '../../base/random.ts';

@@ -1,7 +1,7 @@
 /** Makes events of updates from the steward's row. */
 
-import { isPausedBy } from '../../auction/placement/rollout-rows.ts';
-import { desiredSlots } from '../../auction/placement/slots.ts';
+import { isPausedBy } from '../../auction/slots/rollout-rows.ts';
+import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { happened } from '../../membership/verdict/happened.ts';

@@ -5,7 +5,7 @@ import { claimStatus, isLastResort, isLost } from '../../auction/claims/status.t
 import { claimText } from '../../auction/claims/texts.ts';
 import { failedCheckIn } from '../../auction/claims/unhealthy.ts';
 import { offerIn } from '../../auction/placement/moves.ts';
-import { ofTask } from '../../auction/placement/task-name.ts';
+import { ofTask } from '../../auction/slots/task-name.ts';
 import type { Reason } from '../../base/reasons/reason.ts';
 import { claimId, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';

@@ -3,10 +3,10 @@
  * crash while a dependency is down (rule C17). The problem ends with a good start.
  */
 
+import { quarantineIn } from '../../auction/candidates/quarantine.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { lastFailureText } from '../../auction/claims/texts.ts';
-import { quarantineIn } from '../../auction/placement/quarantine.ts';
-import { wantedClaims } from '../../auction/placement/rollout-rows.ts';
+import { wantedClaims } from '../../auction/slots/rollout-rows.ts';
 import type { Failed } from '../../base/reasons/reason.ts';
 import type { Slot } from '../../base/slot.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';

@@ -1,7 +1,7 @@
 /** The observers of a host agree that it has failed. */
 
-import { isDesired, publishedClaim, viewSlot } from '../../auction/placement/slots.ts';
-import { taskName } from '../../auction/placement/task-name.ts';
+import { isDesired, publishedClaim, viewSlot } from '../../auction/slots/slots.ts';
+import { taskName } from '../../auction/slots/task-name.ts';
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';

@@ -1,6 +1,6 @@
 /** Lists what is wrong in the mesh now. To add a kind, write its file, and name it here and in `ProblemKind`. */
 
-import { isOneOff } from '../../auction/placement/one-off.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { Problem, ProblemKind } from '../../base/contract/problems.ts';
 import type { Weight } from '../../base/contract/services.ts';
 import { byKey } from '../../base/formats/state.ts';

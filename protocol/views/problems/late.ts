@@ -1,10 +1,10 @@
 /** Tells tasks that are late from tasks that are only on their way, as after each deploy. */
 
 import { claimStatus } from '../../auction/claims/status.ts';
-import { formerRunOf } from '../../auction/placement/former-runs.ts';
-import { awaitedInSlot } from '../../auction/placement/order.ts';
-import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
-import { hasQueue } from '../../auction/placement/turns.ts';
+import { formerRunOf } from '../../auction/jobs/former-runs.ts';
+import { hasQueue } from '../../auction/jobs/turns.ts';
+import { awaitedInSlot } from '../../auction/slots/dependencies.ts';
+import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
 import type { TaskInfo } from '../../base/contract/services.ts';
 import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';

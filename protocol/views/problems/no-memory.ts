@@ -1,7 +1,7 @@
 /** A host has been short of memory for long, or its kernel has begun to kill processes (rule V37). */
 
-import { takesRoom } from '../../auction/placement/candidates.ts';
-import { taskName } from '../../auction/placement/task-name.ts';
+import { takesRoom } from '../../auction/candidates/candidates.ts';
+import { taskName } from '../../auction/slots/task-name.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { bytes } from '../../base/text/bytes.ts';

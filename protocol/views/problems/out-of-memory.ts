@@ -1,8 +1,8 @@
 /** A service runs, but its containers lose processes for memory. The problem lasts for an hour, or until the next release. */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { wantedClaims } from '../../auction/placement/rollout-rows.ts';
-import { taskName } from '../../auction/placement/task-name.ts';
+import { wantedClaims } from '../../auction/slots/rollout-rows.ts';
+import { taskName } from '../../auction/slots/task-name.ts';
 import type { State } from '../../base/state.ts';
 import { bytes } from '../../base/text/bytes.ts';
 import { hostName } from '../../membership/verdict/view.ts';

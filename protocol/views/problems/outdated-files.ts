@@ -1,6 +1,6 @@
 /** A project path has changed since the last deploy, and a task cannot see that (rule D6). */
 
-import { runningClaims } from '../../auction/placement/slots.ts';
+import { runningClaims } from '../../auction/slots/slots.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { hostName, isOnlyMember } from '../../membership/verdict/view.ts';

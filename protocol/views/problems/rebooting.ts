@@ -1,7 +1,7 @@
 /** A host reboots in good order. That and what follows from it are listed, but muted for a while (rule V27). */
 
-import { awaitedDatabase } from '../../auction/placement/anonymous-home.ts';
-import { publishedClaim } from '../../auction/placement/slots.ts';
+import { awaitedDatabase } from '../../auction/candidates/anonymous-home.ts';
+import { publishedClaim } from '../../auction/slots/slots.ts';
 import { askedVolumes } from '../../auction/standby/sets.ts';
 import type { ProblemKind } from '../../base/contract/problems.ts';
 import type { HostId } from '../../base/identity.ts';

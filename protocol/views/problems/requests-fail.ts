@@ -1,6 +1,6 @@
 /** A proxy has seen the latest requests for a domain mostly fail (rule E11). */
 
-import { stackMates } from '../../auction/placement/dependency-down.ts';
+import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { hostBody, liveHosts, sortedNames } from '../../membership/verdict/view.ts';

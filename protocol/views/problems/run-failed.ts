@@ -1,5 +1,5 @@
 /** A run of a scheduled job cannot begin, or the last one has not succeeded. The problem lasts until a later run succeeds. */
-import { specifiedSlots } from '../../auction/placement/slots.ts';
+import { specifiedSlots } from '../../auction/slots/slots.ts';
 import { slotIndex } from '../../base/slot.ts';
 import { isoText } from '../../base/time.ts';
 import { dueTasks } from '../../model/schedules/due.ts';

@@ -1,7 +1,7 @@
 /** The front page of a service answers with status 500 or 502 (rule E24). */
 
-import { stackMates } from '../../auction/placement/dependency-down.ts';
-import { runsToEnd } from '../../auction/placement/former-runs.ts';
+import { runsToEnd } from '../../auction/jobs/former-runs.ts';
+import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import { IF_INTENDED } from '../../base/formats/check.ts';
 import type { State } from '../../base/state.ts';
 import { isAtStop, releaseOf, type Service } from '../../model/services/read.ts';

@@ -1,6 +1,6 @@
 /** A stopped service could not start again, since its data is gone or its host is. */
 
-import { dataOf } from '../../auction/placement/stopped-data.ts';
+import { dataOf } from '../../auction/slots/stopped-data.ts';
 import type { State } from '../../base/state.ts';
 import { hostBody, hostName, liveHosts } from '../../membership/verdict/view.ts';
 import { homeOf } from '../../model/volumes/home.ts';

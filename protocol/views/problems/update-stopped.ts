@@ -1,6 +1,6 @@
 /** An update has paused, or cannot start a new task. */
 
-import { runsToEnd } from '../../auction/placement/former-runs.ts';
+import { runsToEnd } from '../../auction/jobs/former-runs.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, runsText, severityOf, shoal, taskText } from './finding.ts';
 import { isHindered } from './late.ts';

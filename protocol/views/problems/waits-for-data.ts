@@ -1,6 +1,6 @@
 /** A task cannot run, since the host with its data is away or the data is lost. */
 
-import { awaitedDatabase } from '../../auction/placement/anonymous-home.ts';
+import { awaitedDatabase } from '../../auction/candidates/anonymous-home.ts';
 import type { Problem } from '../../base/contract/problems.ts';
 import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';

@@ -1,7 +1,7 @@
 /** Offers a rollback in the problems that a release may have brought after its deploy had ended well. */
 
-import { runsToEnd } from '../../auction/placement/former-runs.ts';
-import { isStopped } from '../../auction/placement/rollout-rows.ts';
+import { runsToEnd } from '../../auction/jobs/former-runs.ts';
+import { isStopped } from '../../auction/slots/rollout-rows.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { read } from '../../model/objects/store.ts';

@@ -1,6 +1,6 @@
 /** Lists the addresses of services that this host tries for `shoal doctor`, each from one of its own containers. */
 
-import { taskName } from '../../auction/placement/task-name.ts';
+import { taskName } from '../../auction/slots/task-name.ts';
 import { serviceAddressIn } from '../../base/addresses/service-block.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';

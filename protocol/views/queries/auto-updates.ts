@@ -1,6 +1,6 @@
 /** Says for each set of services what becomes of the digest that its tag has now. */
 
-import { viewsOf } from '../../auction/placement/watch.ts';
+import { viewsOf } from '../../auction/updates/watch.ts';
 import type { AutoUpdateInfo } from '../../base/contract/auto-update.ts';
 import { timeWord } from '../../base/formats/auto-update.ts';
 import type { State } from '../../base/state.ts';

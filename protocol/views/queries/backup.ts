@@ -1,6 +1,6 @@
 /** Lists the desired state as objects that commands can create again: the main part of a backup. */
 
-import { isOneOff } from '../../auction/placement/one-off.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { BackupHost, BackupService, BackupVolume, NetworkInput } from '../../base/contract/api.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';

@@ -1,9 +1,9 @@
 /** Tells the agent where to ask a container whether it is well, or listens (rules C31, C32, C57). */
 
 import { ownClaim } from '../../auction/claims/write.ts';
-import { LISTEN_MS } from '../../auction/placement/release.ts';
-import type { SlotView } from '../../auction/placement/slots.ts';
-import { taskName } from '../../auction/placement/task-name.ts';
+import { LISTEN_MS } from '../../auction/placement/release-claim.ts';
+import type { SlotView } from '../../auction/slots/slots.ts';
+import { taskName } from '../../auction/slots/task-name.ts';
 import type { ServiceInfo } from '../../base/contract/api.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { ObservedContainer } from '../../base/engine.ts';

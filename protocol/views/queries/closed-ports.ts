@@ -1,8 +1,8 @@
 /** Compares the ports of a service's domains with those that its tasks listen on (rule C32). */
 
-import { LISTEN_MS } from '../../auction/placement/release.ts';
-import type { SlotView } from '../../auction/placement/slots.ts';
-import { taskName } from '../../auction/placement/task-name.ts';
+import { LISTEN_MS } from '../../auction/placement/release-claim.ts';
+import type { SlotView } from '../../auction/slots/slots.ts';
+import { taskName } from '../../auction/slots/task-name.ts';
 import { DOMAINS_LABEL } from '../../base/formats/labels.ts';
 import { NO_ANSWER } from '../../base/formats/probed.ts';
 import { type Route, routeKey, routeText } from '../../base/formats/route.ts';

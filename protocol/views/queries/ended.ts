@@ -1,6 +1,6 @@
 /** An ended container that this host still has, so that its output can be read. */
 
-import { desiredSlots, viewSlot } from '../../auction/placement/slots.ts';
+import { desiredSlots, viewSlot } from '../../auction/slots/slots.ts';
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotIndex, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';

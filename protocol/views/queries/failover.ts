@@ -1,5 +1,5 @@
 /** Tells how far a stack has come after a failover or an undo. */
-import { isOneOff } from '../../auction/placement/one-off.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { FailoverProgress } from '../../base/contract/failovers.ts';
 import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';

@@ -1,6 +1,6 @@
 /** Describes configs, secrets and logins for operators, never with their content. */
 
-import { mayHaveOldFiles } from '../../auction/placement/job-files.ts';
+import { mayHaveOldFiles } from '../../auction/jobs/job-files.ts';
 import type { FileKind, StoredFile } from '../../base/contract/files.ts';
 import type { State } from '../../base/state.ts';
 import { hlcWall, isoText, LAST_DATE_MS, stampedAt } from '../../base/time.ts';

@@ -1,7 +1,7 @@
 /** Hosts as the API shows them, and how fresh this host's knowledge is. */
 
+import { takesRoom } from '../../auction/candidates/candidates.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
-import { takesRoom } from '../../auction/placement/candidates.ts';
 import type { Freshness, HostInfo } from '../../base/contract/api.ts';
 import type { Reserved } from '../../base/contract/hosts.ts';
 import type { HostId } from '../../base/identity.ts';

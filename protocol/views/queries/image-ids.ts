@@ -3,7 +3,7 @@
  * image on each host (rule N5).
  */
 
-import { runningClaims } from '../../auction/placement/slots.ts';
+import { runningClaims } from '../../auction/slots/slots.ts';
 import { digestOf } from '../../base/formats/image-name.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';

@@ -1,8 +1,8 @@
 /** Tells ahead of time whether a host could take the next run of a scheduled job. */
 
-import { candidatesOf } from '../../auction/placement/candidates.ts';
+import { candidatesOf } from '../../auction/candidates/candidates.ts';
 import { nominateAmong } from '../../auction/placement/nominate.ts';
-import { specifiedSlots } from '../../auction/placement/slots.ts';
+import { specifiedSlots } from '../../auction/slots/slots.ts';
 import type { State } from '../../base/state.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { whyNowhere } from './open-task.ts';

@@ -1,7 +1,7 @@
 /** Scheduled jobs as the API shows them. */
 
-import { specifiedSlots } from '../../auction/placement/slots.ts';
-import { taskName } from '../../auction/placement/task-name.ts';
+import { specifiedSlots } from '../../auction/slots/slots.ts';
+import { taskName } from '../../auction/slots/task-name.ts';
 import type { JobInfo, JobRun } from '../../base/contract/jobs.ts';
 import { type Slot, slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';

@@ -1,6 +1,6 @@
 /** Tasks that are stopping or were killed. Only their hosts know of them, since a complete update voids their claims (rule C21). */
 
-import { taskName } from '../../auction/placement/task-name.ts';
+import { taskName } from '../../auction/slots/task-name.ts';
 import type { ListedTask, TaskStop } from '../../base/contract/old-tasks.ts';
 import { digestOf, withoutDigest } from '../../base/formats/image-name.ts';
 import type { HostId } from '../../base/identity.ts';

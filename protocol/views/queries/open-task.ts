@@ -1,17 +1,17 @@
 /** Describes a wanted slot that no host holds: which host bids for it, or why none can take it. */
 
+import { awaitedDatabase } from '../../auction/candidates/anonymous-home.ts';
+import { unmetEverywhere } from '../../auction/candidates/filters/expression.ts';
+import { missingEverywhere } from '../../auction/candidates/filters/requirements.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { lastFailureText, reasonText } from '../../auction/claims/texts.ts';
-import { awaitedDatabase } from '../../auction/placement/anonymous-home.ts';
+import { hasQueue } from '../../auction/jobs/turns.ts';
 import { lastFailure } from '../../auction/placement/bid.ts';
-import { unmetEverywhere } from '../../auction/placement/constraints/expression.ts';
-import { missingEverywhere } from '../../auction/placement/constraints/requirements.ts';
 import { type Nomination, nominate } from '../../auction/placement/nominate.ts';
-import { awaitedInSlot } from '../../auction/placement/order.ts';
-import { wantedClaims } from '../../auction/placement/rollout-rows.ts';
-import { desiredSlots, type SlotView } from '../../auction/placement/slots.ts';
-import { taskName } from '../../auction/placement/task-name.ts';
-import { hasQueue } from '../../auction/placement/turns.ts';
+import { awaitedInSlot } from '../../auction/slots/dependencies.ts';
+import { wantedClaims } from '../../auction/slots/rollout-rows.ts';
+import { desiredSlots, type SlotView } from '../../auction/slots/slots.ts';
+import { taskName } from '../../auction/slots/task-name.ts';
 import type { TaskInfo } from '../../base/contract/api.ts';
 import { digestOf, withoutDigest } from '../../base/formats/image-name.ts';
 import { type Slot, slotIndex } from '../../base/slot.ts';

@@ -1,4 +1,4 @@
-import { runningClaims } from '../../auction/placement/slots.ts';
+import { runningClaims } from '../../auction/slots/slots.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { digestOf } from '../../base/formats/image-name.ts';
 import { fits, platformOf } from '../../base/formats/platform.ts';

@@ -2,8 +2,8 @@
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { ownClaim } from '../../auction/claims/write.ts';
-import { stackMates } from '../../auction/placement/dependency-down.ts';
-import { viewsOf } from '../../auction/placement/watch.ts';
+import { stackMates } from '../../auction/start-order/dependency-down.ts';
+import { viewsOf } from '../../auction/updates/watch.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import { NOT_PROBED, type Probed } from '../../base/formats/probed.ts';
 import { hash32 } from '../../base/random.ts';

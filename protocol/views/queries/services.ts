@@ -1,12 +1,12 @@
 /** Services as the API shows them. */
 
 import { reasonText } from '../../auction/claims/texts.ts';
-import { hasEndedBadly } from '../../auction/placement/awaited.ts';
-import { formerRunOf, isAwaitedJob } from '../../auction/placement/former-runs.ts';
-import { formerInSlot } from '../../auction/placement/rollout-rows.ts';
-import { desiredSlots, lastResortIn, type SlotView, viewSlot } from '../../auction/placement/slots.ts';
-import { updatedBefore } from '../../auction/placement/standings.ts';
-import { isStopping, silentAtWork } from '../../auction/placement/stopping.ts';
+import { formerRunOf, isAwaitedJob } from '../../auction/jobs/former-runs.ts';
+import { formerInSlot } from '../../auction/slots/rollout-rows.ts';
+import { desiredSlots, lastResortIn, type SlotView, viewSlot } from '../../auction/slots/slots.ts';
+import { hasEndedBadly } from '../../auction/start-order/awaited.ts';
+import { updatedBefore } from '../../auction/start-order/dependency-status.ts';
+import { isStopping, silentAtWork } from '../../auction/start-order/stopping.ts';
 import type { ServiceDetail, ServiceInfo, TaskInfo } from '../../base/contract/api.ts';
 import { digestOf, withoutDigest } from '../../base/formats/image-name.ts';
 import { hasNoContainers } from '../../base/formats/stop.ts';

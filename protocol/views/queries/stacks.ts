@@ -1,6 +1,6 @@
 /** A stack as the API shows it: its services, its deploys and its compose file. */
 
-import { isOneOff } from '../../auction/placement/one-off.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { StackConfig, StackDeploy, StackDetail } from '../../base/contract/stacks.ts';
 import type { State } from '../../base/state.ts';
 import { type Hlc, hlcWall, isoText } from '../../base/time.ts';

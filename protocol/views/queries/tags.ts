@@ -1,6 +1,6 @@
 /** Decides which tags a command needs looked up, and whether it can do without their digests (rule N4). */
 
-import { runningClaims } from '../../auction/placement/slots.ts';
+import { runningClaims } from '../../auction/slots/slots.ts';
 import type { PullChoice, ServiceSpec } from '../../base/contract/spec.ts';
 import { digestOf, imageFault, registryIn, repositoryOf } from '../../base/formats/image-name.ts';
 import { ONE_OFF_LABEL, PULL_POLICY_LABEL } from '../../base/formats/labels.ts';

@@ -2,11 +2,8 @@
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimText, reasonText } from '../../auction/claims/texts.ts';
-import { unmetOf } from '../../auction/placement/awaited.ts';
-import { endsFormerRuns, formerRunOf } from '../../auction/placement/former-runs.ts';
-import { firstLeftRunning } from '../../auction/placement/left-running.ts';
-import { waitFor } from '../../auction/placement/order.ts';
-import { obstacleToReturn, versionBefore } from '../../auction/placement/return.ts';
+import { endsFormerRuns, formerRunOf } from '../../auction/jobs/former-runs.ts';
+import { waitFor } from '../../auction/slots/dependencies.ts';
 import {
   allowedSlots,
   isGivenUp,
@@ -16,9 +13,12 @@ import {
   keepsData,
   rollsBack,
   updateFailures,
-} from '../../auction/placement/rollout-rows.ts';
-import type { SlotView } from '../../auction/placement/slots.ts';
-import { taskName } from '../../auction/placement/task-name.ts';
+} from '../../auction/slots/rollout-rows.ts';
+import type { SlotView } from '../../auction/slots/slots.ts';
+import { taskName } from '../../auction/slots/task-name.ts';
+import { unmetOf } from '../../auction/start-order/awaited.ts';
+import { firstLeftRunning } from '../../auction/updates/left-running.ts';
+import { obstacleToRollback, versionBefore } from '../../auction/updates/rollback.ts';
 import type { ServiceInfo } from '../../base/contract/api.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
@@ -47,7 +47,7 @@ export function updateInfo(state: State, service: Service, views: readonly SlotV
       update: 'paused',
       progress: `the update has stopped: ${failures.why}; ${whoServes(state, service, views)}`,
     };
-  if (failures.isOfRequests && !obstacleToReturn(state, service) && versionBefore(state, service) !== null)
+  if (failures.isOfRequests && !obstacleToRollback(state, service) && versionBefore(state, service) !== null)
     return { ...about, update: 'updating', progress: `rolling back: ${failures.why}` };
   if (failures.isOfRequests || isGivenUp(service, failures.slots.size, views.length))
     return { ...about, update: 'paused', progress: whyPaused(state, service, failures.why) };
@@ -99,7 +99,7 @@ function whyPaused(state: State, service: Service, why: string | null): string {
   if (updatePolicyOf(service).onFailure !== 'rollback') return `the update has stopped: ${failed}`;
   if (versionBefore(state, service) === null)
     return `the update has stopped, since no previous version is kept: ${failed}`;
-  const obstacle = obstacleToReturn(state, service);
+  const obstacle = obstacleToRollback(state, service);
   return obstacle ? `not rolling back yet, since ${obstacle.why}: ${failed}` : `rolling back: ${failed}`;
 }
 

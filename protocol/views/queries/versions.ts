@@ -1,8 +1,8 @@
 /** The versions of a service with their differences, and what a return to each would do. */
 
-import { runsToEnd } from '../../auction/placement/former-runs.ts';
-import { takesNoRequests } from '../../auction/placement/no-requests.ts';
-import { desiredSlots } from '../../auction/placement/slots.ts';
+import { runsToEnd } from '../../auction/jobs/former-runs.ts';
+import { desiredSlots } from '../../auction/slots/slots.ts';
+import { takesNoRequests } from '../../auction/updates/no-requests.ts';
 import type { Difference, ReplacementInfo, VersionInfo } from '../../base/contract/results.ts';
 import type { Right } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';

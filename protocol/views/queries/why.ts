@@ -1,14 +1,14 @@
 /** Explains why a task runs where it does, or does not run: bids, refusals and loads, as the winner's claim has kept them. */
 
+import { expression } from '../../auction/candidates/filters/expression.ts';
+import { requirements } from '../../auction/candidates/filters/requirements.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { expression } from '../../auction/placement/constraints/expression.ts';
-import { requirements } from '../../auction/placement/constraints/requirements.ts';
 import type { Nomination } from '../../auction/placement/nominate.ts';
 import { ORDER, RANK_STEP } from '../../auction/placement/rank.ts';
-import { desiredSlots, viewSlot } from '../../auction/placement/slots.ts';
 import { preferredSite } from '../../auction/placement/stack-site.ts';
 import { straysOf, takersAt } from '../../auction/placement/strays.ts';
-import { taskName } from '../../auction/placement/task-name.ts';
+import { desiredSlots, viewSlot } from '../../auction/slots/slots.ts';
+import { taskName } from '../../auction/slots/task-name.ts';
 import type { TaskInfo, TaskState } from '../../base/contract/api.ts';
 import type { WhyInfo } from '../../base/contract/why.ts';
 import type { Load } from '../../base/load.ts';

@@ -1,6 +1,6 @@
 /** The warnings about how a service's version answers, compared with the one before it (rule C59). */
 
-import { stackMates } from '../../auction/placement/dependency-down.ts';
+import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { Finding } from '../../base/contract/findings.ts';
 import type { State } from '../../base/state.ts';
 import { hostBody, liveHosts } from '../../membership/verdict/view.ts';

@@ -1,6 +1,6 @@
 /** What the probes add to the outcome of a release besides problems: a reason to wait, and warnings (rule E24). */
 
-import { taskName } from '../../auction/placement/task-name.ts';
+import { taskName } from '../../auction/slots/task-name.ts';
 import { areAlike, NO_ANSWER, type PageAnswer } from '../../base/formats/probed.ts';
 import type { State } from '../../base/state.ts';
 import { isEngineGone } from '../../membership/verdict/endpoints.ts';

@@ -1,7 +1,7 @@
 /** Says whether the wanted version of a service is good, from the problems that `shoal status` shows (rule C59). */
 
-import { stackMates } from '../../auction/placement/dependency-down.ts';
-import { isOneOff } from '../../auction/placement/one-off.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
+import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { Problem } from '../../base/contract/problems.ts';
 import type { Outcome, ServiceInfo, Weight } from '../../base/contract/services.ts';
 import type { State } from '../../base/state.ts';

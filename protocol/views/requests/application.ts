@@ -1,9 +1,9 @@
 /** Finds the stack behind a path, and the release that is to blame if the path begins to fail (rule C59). */
 
-import { endsOnPurpose, isDependencyDown, stackMates } from '../../auction/placement/dependency-down.ts';
-import { keepsData } from '../../auction/placement/rollout-rows.ts';
-import { publishedClaim } from '../../auction/placement/slots.ts';
-import { viewsOf } from '../../auction/placement/watch.ts';
+import { keepsData } from '../../auction/slots/rollout-rows.ts';
+import { publishedClaim } from '../../auction/slots/slots.ts';
+import { endsOnPurpose, isDependencyDown, stackMates } from '../../auction/start-order/dependency-down.ts';
+import { viewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { previousVersion } from '../../model/services/history.ts';
 import { isAtStop, releaseOf, type Service } from '../../model/services/read.ts';

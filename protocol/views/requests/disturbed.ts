@@ -1,10 +1,10 @@
 /** Tells when failed requests say nothing about a release (rules C29, C59). */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { endsOnPurpose, isHostJustLost } from '../../auction/placement/dependency-down.ts';
-import { isOneOff } from '../../auction/placement/one-off.ts';
-import { publishedClaim } from '../../auction/placement/slots.ts';
-import { viewsOf } from '../../auction/placement/watch.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
+import { publishedClaim } from '../../auction/slots/slots.ts';
+import { endsOnPurpose, isHostJustLost } from '../../auction/start-order/dependency-down.ts';
+import { viewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { isRollback } from '../../model/services/history.ts';
 import { isJob, type Service } from '../../model/services/read.ts';

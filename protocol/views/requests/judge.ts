@@ -1,9 +1,9 @@
 /** Judges the requests at this host's proxy: which domains mostly fail, and whether an update has made them fail (rules C29, E11). */
 
-import { stackMates } from '../../auction/placement/dependency-down.ts';
-import { configStamp, keepsData, updateFailures } from '../../auction/placement/rollout-rows.ts';
-import { publishedClaim } from '../../auction/placement/slots.ts';
-import { viewsOf } from '../../auction/placement/watch.ts';
+import { configStamp, keepsData, updateFailures } from '../../auction/slots/rollout-rows.ts';
+import { publishedClaim } from '../../auction/slots/slots.ts';
+import { stackMates } from '../../auction/start-order/dependency-down.ts';
+import { viewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { isRollback } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';

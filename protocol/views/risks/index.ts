@@ -1,6 +1,6 @@
 /** Lists the risks of the mesh or of a stack: each kind once, and once more for its dismissed subjects. */
 
-import { isOneOff } from '../../auction/placement/one-off.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { Risk } from '../../base/contract/status.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';

@@ -1,8 +1,8 @@
 /** All kinds of risks: what would hurt on a bad day, and the line that ends it. To add one, declare it here. */
 
 import { misplacedTasks } from '../../auction/placement/misplaced.ts';
-import { desiredSlots, runningClaims } from '../../auction/placement/slots.ts';
-import { taskName } from '../../auction/placement/task-name.ts';
+import { desiredSlots, runningClaims } from '../../auction/slots/slots.ts';
+import { taskName } from '../../auction/slots/task-name.ts';
 import { ACCESS_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
 import { isPublic } from '../../base/formats/public-address.ts';
 import type { State } from '../../base/state.ts';

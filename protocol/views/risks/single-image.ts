@@ -1,7 +1,7 @@
 /** The risk that a service would be lost with the only host that has its image (rule N30). */
 
-import { imageStatus, meetsConstraints } from '../../auction/placement/image-reports.ts';
-import { runningClaims } from '../../auction/placement/slots.ts';
+import { imageStatus, meetsConstraints } from '../../auction/images/reports.ts';
+import { runningClaims } from '../../auction/slots/slots.ts';
 import type { State } from '../../base/state.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { imageIn } from '../../model/services/image.ts';

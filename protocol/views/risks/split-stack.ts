@@ -1,6 +1,5 @@
 /** A part of a stack is at another site than the rest, or than the stack names, and will not return by itself (rule C63). */
 
-import { isOneOff } from '../../auction/placement/one-off.ts';
 import {
   hostsAt,
   namedSite,
@@ -10,6 +9,7 @@ import {
 } from '../../auction/placement/stack-site.ts';
 import { straysOf, takersAt } from '../../auction/placement/strays.ts';
 import { usersWith, whyNoRoom } from '../../auction/placement/volume-users.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
 import { isFolder } from '../../base/formats/folder.ts';
 import { STACK_SITE_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';

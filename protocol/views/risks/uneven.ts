@@ -1,17 +1,17 @@
 /** Finds the services whose replicas could be spread better, and says why they are not (rule C65). */
 
+import { candidatesOf, itemOf } from '../../auction/candidates/candidates.ts';
+import { cores } from '../../auction/candidates/filters/cores.ts';
+import { engine } from '../../auction/candidates/filters/engine.ts';
+import { expression } from '../../auction/candidates/filters/expression.ts';
+import { files } from '../../auction/candidates/filters/files.ts';
+import type { Candidate, Item } from '../../auction/candidates/filters/filter.ts';
+import { replicas } from '../../auction/candidates/filters/replicas.ts';
+import { requirements } from '../../auction/candidates/filters/requirements.ts';
+import { replicasOn, zoneOf } from '../../auction/candidates/spread.ts';
 import { whyUnwelcome } from '../../auction/placement/balance.ts';
-import { candidatesOf, itemOf } from '../../auction/placement/candidates.ts';
-import { cores } from '../../auction/placement/constraints/cores.ts';
-import { engine } from '../../auction/placement/constraints/engine.ts';
-import { expression } from '../../auction/placement/constraints/expression.ts';
-import { files } from '../../auction/placement/constraints/files.ts';
-import type { Candidate, Item } from '../../auction/placement/constraints/filter.ts';
-import { replicas } from '../../auction/placement/constraints/replicas.ts';
-import { requirements } from '../../auction/placement/constraints/requirements.ts';
 import { takesPart } from '../../auction/placement/newcomers.ts';
 import { bestOf, differenceOf, measuresOf, SPREAD } from '../../auction/placement/rank.ts';
-import { replicasOn, zoneOf } from '../../auction/placement/spread.ts';
 import { preferredSite } from '../../auction/placement/stack-site.ts';
 import type { State } from '../../base/state.ts';
 import { shellWord } from '../../base/text/shell-word.ts';

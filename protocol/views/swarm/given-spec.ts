@@ -1,5 +1,5 @@
 /** Turns a specification of a Docker client into the stored form. `shown-spec.ts` goes the other way. */
-import { keepsFiles } from '../../auction/placement/job-files.ts';
+import { keepsFiles } from '../../auction/jobs/job-files.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';

@@ -1,6 +1,6 @@
 /** Services as objects of a swarm. */
 
-import { desiredSlots, type SlotView, viewSlot } from '../../auction/placement/slots.ts';
+import { desiredSlots, type SlotView, viewSlot } from '../../auction/slots/slots.ts';
 import { serviceAddressIn } from '../../base/addresses/service-block.ts';
 import type { PortConfig, ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';

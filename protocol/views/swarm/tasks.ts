@@ -1,15 +1,15 @@
 /** Claims and open slots as tasks of a swarm. */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { isWantedIn } from '../../auction/placement/rollout-rows.ts';
-import { desiredSlots } from '../../auction/placement/slots.ts';
+import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
+import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { TaskInfo, TaskState } from '../../base/contract/api.ts';
 import type { PortConfig, TaskTemplate } from '../../base/contract/spec.ts';
 import { type Slot, slotIndex, slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { indexInTaskId, taskId, taskIdOf } from '../../base/task-id.ts';
 import { knownHosts } from '../../membership/verdict/view.ts';
-import { isFlat, leasesOf } from '../../model/leases.ts';
+import { isOnOverlay, leasesOf } from '../../model/leases.ts';
 import { specOf } from '../../model/services/history.ts';
 import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
 import { isReleased, isStarting, takenPort } from '../../rows/records/claim.ts';
@@ -157,7 +157,7 @@ function attachmentsOf(
   { row, body }: ClaimEntry,
   networks: object[],
 ): NonNullable<SwarmTask['NetworksAttachments']> {
-  const Addresses = isFlat(state, row.origin, body.address)
+  const Addresses = isOnOverlay(state, row.origin, body.address)
     ? [`${body.address}/${leasesOf(state).range?.bits}`]
     : [];
   return networks.map((Network) => ({ Network, Addresses }));

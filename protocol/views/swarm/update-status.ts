@@ -4,11 +4,11 @@
  */
 
 import { lastFailureText } from '../../auction/claims/texts.ts';
-import { firstLeftRunning } from '../../auction/placement/left-running.ts';
-import { versionBefore } from '../../auction/placement/return.ts';
-import { rollsBack, wantedClaims } from '../../auction/placement/rollout-rows.ts';
-import type { SlotView } from '../../auction/placement/slots.ts';
-import { awaitsTurn, viewsOf } from '../../auction/placement/watch.ts';
+import { rollsBack, wantedClaims } from '../../auction/slots/rollout-rows.ts';
+import type { SlotView } from '../../auction/slots/slots.ts';
+import { firstLeftRunning } from '../../auction/updates/left-running.ts';
+import { versionBefore } from '../../auction/updates/rollback.ts';
+import { awaitsTurn, viewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { type Millis, stampedAt } from '../../base/time.ts';
 import { problemLine } from '../../base/wait/scope.ts';

@@ -1,7 +1,7 @@
 /** Decides whether a service keeps crashing, from the crashes of its present version on all hosts (rules C59, C60). */
 
-import { wantedClaims } from '../../auction/placement/rollout-rows.ts';
-import { desiredSlots } from '../../auction/placement/slots.ts';
+import { wantedClaims } from '../../auction/slots/rollout-rows.ts';
+import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { Finding } from '../../base/contract/findings.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';

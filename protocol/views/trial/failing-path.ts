@@ -1,6 +1,6 @@
 /** Reads which path the proxies hold against a release (rule C59). */
 
-import { stackMates } from '../../auction/placement/dependency-down.ts';
+import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import { WATCH_REQUESTS_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { releaseOf, type Service } from '../../model/services/read.ts';

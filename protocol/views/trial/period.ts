@@ -1,6 +1,6 @@
 /** The ten minutes after a deploy, in which failures are held against the release (rule C59). */
 
-import { isOneOff } from '../../auction/placement/one-off.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { State } from '../../base/state.ts';
 import { type Millis, stampedAt } from '../../base/time.ts';
 import { pastTime } from '../../membership/verdict/past.ts';

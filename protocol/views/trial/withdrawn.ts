@@ -1,8 +1,8 @@
 /** The failure of a version ends with the rollback of its stack, also where that replaces no container (rule C59). */
 
-import { hasEndedBadly } from '../../auction/placement/awaited.ts';
-import { runsToEnd } from '../../auction/placement/former-runs.ts';
-import { wantedClaims } from '../../auction/placement/rollout-rows.ts';
+import { runsToEnd } from '../../auction/jobs/former-runs.ts';
+import { wantedClaims } from '../../auction/slots/rollout-rows.ts';
+import { hasEndedBadly } from '../../auction/start-order/awaited.ts';
 import type { State } from '../../base/state.ts';
 import { read } from '../../model/objects/store.ts';
 import { stackDeploys } from '../../model/objects/types/stack-deploys.ts';

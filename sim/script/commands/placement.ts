@@ -4,7 +4,7 @@ import type { ClaimEntry } from '../../../protocol/auction/claims/order.ts';
 import { compareClaims } from '../../../protocol/auction/claims/order.ts';
 import { claimStatus, isLost } from '../../../protocol/auction/claims/status.ts';
 import { nominate } from '../../../protocol/auction/placement/nominate.ts';
-import { viewSlot } from '../../../protocol/auction/placement/slots.ts';
+import { viewSlot } from '../../../protocol/auction/slots/slots.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { bidDelayMs } from '../../../protocol/gossip/bid-delay.ts';
 import { hostName, isDrained } from '../../../protocol/membership/verdict/view.ts';

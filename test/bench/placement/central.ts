@@ -1,5 +1,5 @@
 /** Places a list from one spot that knows everything at once: by best-fit, or by the score of the auction. */
-import { bareCandidate, itemOf } from '../../../protocol/auction/placement/candidates.ts';
+import { bareCandidate, itemOf } from '../../../protocol/auction/candidates/candidates.ts';
 import { packingOf, scoreOf } from '../../../protocol/auction/placement/score.ts';
 import { createMesh, deploy, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { createLedger, type Ledger } from './ledger.ts';

@@ -2,10 +2,10 @@
 
 import { expect, it } from 'vitest';
 import { inSlices } from '../../../agent/data/standby/whatif.ts';
+import { candidatesOf } from '../../../protocol/auction/candidates/candidates.ts';
 import { bidBody } from '../../../protocol/auction/placement/bid.ts';
-import { candidatesOf } from '../../../protocol/auction/placement/candidates.ts';
 import { nominateAmong } from '../../../protocol/auction/placement/nominate.ts';
-import { viewSlot } from '../../../protocol/auction/placement/slots.ts';
+import { viewSlot } from '../../../protocol/auction/slots/slots.ts';
 import type { WhatIf } from '../../../protocol/base/contract/whatif.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { createService } from '../../../protocol/control/change/spec-rows.ts';

@@ -1,7 +1,7 @@
 /** A stack of nginx, an app, a worker, a migration and a database, with a visitor who sends one request a second. */
 
 import { answerCounter } from '../../../agent/features/domains/answers.ts';
-import { publishedClaim } from '../../../protocol/auction/placement/slots.ts';
+import { publishedClaim } from '../../../protocol/auction/slots/slots.ts';
 import { parseRange } from '../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { DEPENDS_ON_LABEL, DOMAINS_LABEL, LISTENS_LABEL } from '../../../protocol/base/formats/labels.ts';

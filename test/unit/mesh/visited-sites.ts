@@ -1,7 +1,7 @@
 /** A stack with one domain for each seed, whose visitors pass through the agent's own count of its proxy's log. */
 
 import { answerCounter } from '../../../agent/features/domains/answers.ts';
-import { publishedClaim } from '../../../protocol/auction/placement/slots.ts';
+import { publishedClaim } from '../../../protocol/auction/slots/slots.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';

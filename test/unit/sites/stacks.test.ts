@@ -1,7 +1,7 @@
 /** A stack runs at its site, and stays with its data (rules C61 to C63, F11). */
 
 import { describe, expect, it } from 'vitest';
-import { keepsCopy } from '../../../protocol/auction/placement/image-copies.ts';
+import { keepsCopy } from '../../../protocol/auction/images/copies.ts';
 import { hostForLost } from '../../../protocol/auction/placement/lost-data.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { REBALANCE_LABEL, SITE_LABEL } from '../../../protocol/base/formats/labels.ts';

@@ -1,7 +1,7 @@
 /** An orderly shutdown loses no write and sends no alert, and one that is broken off tells its loss (rules V24 to V27, D40 to D43). */
 
 import { describe, expect, it } from 'vitest';
-import { publishedClaim } from '../../../protocol/auction/placement/slots.ts';
+import { publishedClaim } from '../../../protocol/auction/slots/slots.ts';
 import { onActionEnded } from '../../../protocol/auction/standby/actions.ts';
 import { ownMark } from '../../../protocol/auction/standby/final.ts';
 import type { GivenStandby } from '../../../protocol/base/contract/standby.ts';

@@ -1,6 +1,6 @@
 /** A worker gets no secret by its own word (rule S3), and rolls back only as the service asks (rule T12). */
 import { describe, expect, it } from 'vitest';
-import { formerInSlot } from '../../../protocol/auction/placement/rollout-rows.ts';
+import { formerInSlot } from '../../../protocol/auction/slots/rollout-rows.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';

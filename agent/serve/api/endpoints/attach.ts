@@ -1,6 +1,6 @@
 /** Attaches a client to a one-off command, on whichever host gets to start it. */
 import { z } from 'zod';
-import { viewSlot } from '../../../../protocol/auction/placement/slots.ts';
+import { viewSlot } from '../../../../protocol/auction/slots/slots.ts';
 import { ATTACH_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { State } from '../../../../protocol/base/state.ts';

@@ -1,6 +1,6 @@
 /** The endpoint of `shoal compose down`: checks everything first, then stops the services, waits for their end, and removes them. */
 import { z } from 'zod';
-import { silentAtWork } from '../../../../protocol/auction/placement/stopping.ts';
+import { silentAtWork } from '../../../../protocol/auction/start-order/stopping.ts';
 import type { DownPlan } from '../../../../protocol/base/contract/stacks.ts';
 import { limited } from '../../../../protocol/base/formats/rights.ts';
 import { planDown } from '../../../../protocol/control/down/plan.ts';

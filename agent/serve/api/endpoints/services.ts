@@ -1,7 +1,7 @@
 /** Endpoints for services: deploy, list, inspect, scale, update, roll back, remove. */
 
 import { z } from 'zod';
-import { isOneOff } from '../../../../protocol/auction/placement/one-off.ts';
+import { isOneOff } from '../../../../protocol/auction/slots/one-off.ts';
 import type { DeployResult, ServiceInfo } from '../../../../protocol/base/contract/api.ts';
 import { PULL_CHOICES } from '../../../../protocol/base/contract/spec.ts';
 import type { Command, Deploy } from '../../../../protocol/base/input.ts';

@@ -1,6 +1,6 @@
 /** Endpoints for stacks: stop, start, deploys, rollback, the compose file, and removal. */
 import { z } from 'zod';
-import { isStopping, stopAllowanceMs } from '../../../../protocol/auction/placement/stopping.ts';
+import { isStopping, stopAllowanceMs } from '../../../../protocol/auction/start-order/stopping.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { planRollback } from '../../../../protocol/control/commands/services/stack-rollback.ts';
 import { findStack } from '../../../../protocol/model/services/find.ts';

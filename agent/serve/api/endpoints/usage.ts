@@ -1,6 +1,6 @@
 /** Collects the current CPU and memory usage of hosts and tasks, and the requests for domains, from all hosts that answer. */
 
-import { taskName } from '../../../../protocol/auction/placement/task-name.ts';
+import { taskName } from '../../../../protocol/auction/slots/task-name.ts';
 import type { UsageInfo } from '../../../../protocol/base/contract/api.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import { slotService } from '../../../../protocol/base/slot.ts';

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { hostForLost } from '../../../../protocol/auction/placement/lost-data.ts';
-import { onceHealthyClaim } from '../../../../protocol/auction/placement/slots.ts';
+import { onceHealthyClaim } from '../../../../protocol/auction/slots/slots.ts';
 import type { RestoredTask } from '../../../../protocol/base/contract/sessions.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { State } from '../../../../protocol/base/state.ts';

@@ -1,7 +1,7 @@
 /** Decides which jobs a deploy repeats for their bind mounts (rule C67), and stores which defaults a service follows (rule C68). */
 
-import { isAwaitedJob, runsToEnd } from '../../../auction/placement/former-runs.ts';
-import { runningClaims } from '../../../auction/placement/slots.ts';
+import { isAwaitedJob, runsToEnd } from '../../../auction/jobs/former-runs.ts';
+import { runningClaims } from '../../../auction/slots/slots.ts';
 import type { KeptDefaults } from '../../../base/contract/backup.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';

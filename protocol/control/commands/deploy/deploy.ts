@@ -1,6 +1,6 @@
 /** Deploys the services of a stack: creates new ones, changes those that differ, and removes others if `prune` is set. */
 
-import { isOneOff } from '../../../auction/placement/one-off.ts';
+import { isOneOff } from '../../../auction/slots/one-off.ts';
 import type { DeployResult } from '../../../base/contract/api.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
@@ -49,7 +49,7 @@ import { settlePorts } from './ports.ts';
 import { completeCommand, isRenewed, noteSkippedJobs, pruneNotes, withRerun } from './renewal.ts';
 import { withHeldForms, withHeldPlatforms, withHeldPorts } from './same-file.ts';
 import { setByHandNotes } from './set-by-hand.ts';
-import { leftOver, noteSuccession } from './writers.ts';
+import { leftOver, noteReplacedService } from './writers.ts';
 
 interface Checked extends Step {
   /** The lines for the operator that came up while the specification was completed. */
@@ -167,7 +167,7 @@ function recordDeploy(state: State, command: Deploy, change: Change, results: re
     const { id } = results[at]!;
     storeKept(state, command, step.held, command.services[at]!, results[at]!);
     restoreRefused(state, id, step.spec, command);
-    if (stack !== null) noteSuccession(state, id, step.spec, step.held?.spec, left);
+    if (stack !== null) noteReplacedService(state, id, step.spec, step.held?.spec, left);
     storePlatforms(state, id, step, platforms);
     storeOrigins(state, command, id, step);
   }

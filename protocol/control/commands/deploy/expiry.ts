@@ -1,6 +1,6 @@
 /** Records the volumes that a stack creates for a deployer or with `--expires`, and renews its expiry (rules A8, A9). */
 
-import { isOneOff } from '../../../auction/placement/one-off.ts';
+import { isOneOff } from '../../../auction/slots/one-off.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import { limited } from '../../../base/formats/rights.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';

@@ -1,6 +1,6 @@
 /** Gives the anonymous volumes of Compose's containers to the slots that replace them, so that these start on this host (rule D17). */
 
-import { learnService } from '../../../auction/placement/standings.ts';
+import { learnService } from '../../../auction/start-order/dependency-status.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import { slotOf } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';

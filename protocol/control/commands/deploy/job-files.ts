@@ -1,6 +1,6 @@
 /** A deploy runs no job again for content that it had already, or that a command has set (rule D11). */
 
-import { forNextRun, keepsFiles, withSetFiles } from '../../../auction/placement/job-files.ts';
+import { forNextRun, keepsFiles, withSetFiles } from '../../../auction/jobs/job-files.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { ONE_OFF_LABEL } from '../../../base/formats/labels.ts';
 import type { Deploy } from '../../../base/input.ts';

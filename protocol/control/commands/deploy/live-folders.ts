@@ -1,6 +1,6 @@
 /** Records which paths of this host a deploy has copied, and whether its containers here mount them (rule D6). */
 
-import { runsToEnd } from '../../../auction/placement/former-runs.ts';
+import { runsToEnd } from '../../../auction/jobs/former-runs.ts';
 import type { LiveFolder, ProjectFolder } from '../../../base/contract/local-files.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import type { LivePath } from '../../../base/engine.ts';

@@ -1,8 +1,7 @@
 /** Keeps a task from getting an empty folder in place of files that the machine of the command line has (rule D6). */
 
-import { bareCandidate } from '../../../auction/placement/candidates.ts';
-import { unmetConstraint } from '../../../auction/placement/constraints/expression.ts';
-import { specifiedSlots } from '../../../auction/placement/slots.ts';
+import { bareCandidate } from '../../../auction/candidates/candidates.ts';
+import { specifiedSlots } from '../../../auction/slots/slots.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { LocalFile } from '../../../base/contract/local-files.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
@@ -15,6 +14,7 @@ import type { State } from '../../../base/state.ts';
 import { fewOf } from '../../../base/text/few-of.ts';
 import { shellWord } from '../../../base/text/shell-word.ts';
 import { hostName, knownHosts } from '../../../membership/verdict/view.ts';
+import { unmetConstraint } from '../../../model/services/constraints/parse.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { nextReleaseOf } from '../../../model/services/next-release.ts';
 import { requirementsOf } from '../../../model/services/options/index.ts';

@@ -3,7 +3,7 @@
  * would run different releases once the tag moves.
  */
 
-import { runningClaims } from '../../../auction/placement/slots.ts';
+import { runningClaims } from '../../../auction/slots/slots.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { familiarImage, withoutDigest } from '../../../base/formats/image-name.ts';
 import type { State } from '../../../base/state.ts';

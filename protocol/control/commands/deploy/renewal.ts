@@ -1,9 +1,9 @@
 /** Runs failed tasks again, and completes the results of commands that make releases. */
 
-import { hasEndedBadly } from '../../../auction/placement/awaited.ts';
-import { formerInSlot, keepsData, wantedClaims } from '../../../auction/placement/rollout-rows.ts';
-import { lastingSlots } from '../../../auction/placement/slots.ts';
-import { viewsOf } from '../../../auction/placement/watch.ts';
+import { formerInSlot, keepsData, wantedClaims } from '../../../auction/slots/rollout-rows.ts';
+import { lastingSlots } from '../../../auction/slots/slots.ts';
+import { hasEndedBadly } from '../../../auction/start-order/awaited.ts';
+import { viewsOf } from '../../../auction/updates/watch.ts';
 import type { DeployResult, Wanted } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { FINISHES_LABEL } from '../../../base/formats/labels.ts';

@@ -1,6 +1,6 @@
 /** Checks, before anything stops, that a deploy starts on all the data of the Compose project that it replaces (rule D17). */
 
-import { runningClaims } from '../../../auction/placement/slots.ts';
+import { runningClaims } from '../../../auction/slots/slots.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { DeployPlan } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';

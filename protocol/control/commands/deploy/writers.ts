@@ -1,6 +1,6 @@
 /** Records at a deploy which services a new one succeeds (rule D16). */
 
-import { isOneOff } from '../../../auction/placement/one-off.ts';
+import { isOneOff } from '../../../auction/slots/one-off.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
@@ -17,7 +17,7 @@ export const leftOver = (state: State, stack: string, specs: readonly ServiceSpe
   );
 
 /** A service that takes on the volume of one that has left the file most likely replaces that service. `held`: its specification so far. */
-export function noteSuccession(
+export function noteReplacedService(
   state: State,
   id: string,
   spec: ServiceSpec,

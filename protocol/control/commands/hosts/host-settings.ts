@@ -1,7 +1,7 @@
 /** Writes an operator's settings for a host: its labels and its availability. */
 
 import { misplacedTasks } from '../../../auction/placement/misplaced.ts';
-import { taskName } from '../../../auction/placement/task-name.ts';
+import { taskName } from '../../../auction/slots/task-name.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { NAME_LABEL, PUBLIC_ADDRESS_LABEL, ROLE_LABEL } from '../../../base/formats/labels.ts';

@@ -1,6 +1,6 @@
 /** Removes hosts for good, and revokes their keys (rules T2, T8). */
 
-import { takeOverFinished } from '../../../auction/placement/finished.ts';
+import { takeOverFinished } from '../../../auction/jobs/finished.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { HostId } from '../../../base/identity.ts';

@@ -1,6 +1,6 @@
 /** Refuses changes to services while a member is too old to obey them (rule K6). */
 
-import { isOneOff } from '../../../auction/placement/one-off.ts';
+import { isOneOff } from '../../../auction/slots/one-off.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';

@@ -1,7 +1,7 @@
 /** Gives services the versions of their configs and secrets, and removes such files. */
 
-import { keepsFiles } from '../../../auction/placement/job-files.ts';
-import { isOneOff } from '../../../auction/placement/one-off.ts';
+import { keepsFiles } from '../../../auction/jobs/job-files.ts';
+import { isOneOff } from '../../../auction/slots/one-off.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { FileKind } from '../../../base/contract/files.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';

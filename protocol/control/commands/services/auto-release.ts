@@ -1,6 +1,6 @@
 /** Gives services a new image in the order of `depends_on`, with stamps that lose against every command of an operator (rule I2). */
 
-import { forNextRun } from '../../../auction/placement/job-files.ts';
+import { forNextRun } from '../../../auction/jobs/job-files.ts';
 import { digestOf } from '../../../base/formats/image-name.ts';
 import type { State } from '../../../base/state.ts';
 import type { Hlc } from '../../../base/time.ts';

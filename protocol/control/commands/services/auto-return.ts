@@ -1,14 +1,9 @@
 /** Takes an automatic update back as a whole once one of its services has failed (rule I3). */
 
-import { hasEndedBadly } from '../../../auction/placement/awaited.ts';
-import { obstacleToReturn } from '../../../auction/placement/return.ts';
-import {
-  isStopped,
-  keepsData,
-  updateFailures,
-  wantedClaims,
-} from '../../../auction/placement/rollout-rows.ts';
-import { desiredSlots } from '../../../auction/placement/slots.ts';
+import { isStopped, keepsData, updateFailures, wantedClaims } from '../../../auction/slots/rollout-rows.ts';
+import { desiredSlots } from '../../../auction/slots/slots.ts';
+import { hasEndedBadly } from '../../../auction/start-order/awaited.ts';
+import { obstacleToRollback } from '../../../auction/updates/rollback.ts';
 import { pinnedText } from '../../../base/formats/image-name.ts';
 import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
@@ -20,10 +15,10 @@ import { keptGenerations } from '../../../model/services/history.ts';
 import { droppedImage } from '../../../model/services/next-release.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { updatePolicyOf } from '../../../model/services/update-policy.ts';
-import { writeReturn } from '../../../reconcile/containers/rollout.ts';
+import { writeRollback } from '../../../reconcile/containers/rollout.ts';
 import { MAX_LINE } from '../../../rows/records/claim.ts';
 import { currentGeneration, type Generation } from '../../../rows/records/generation.ts';
-import { isComplete, type ReturnCause } from '../../../rows/records/rollout.ts';
+import { isComplete, type RollbackCause } from '../../../rows/records/rollout.ts';
 import { tasksOfSlot } from '../../../views/queries/tasks.ts';
 import { applyChange } from '../../change/apply.ts';
 import type { Step } from '../../guards/change.ts';
@@ -39,7 +34,7 @@ const isWaiting = ({ auto, next }: Service): boolean =>
 export const mayBeTakenBack = (state: State, service: Service): boolean =>
   service.auto !== undefined && (isWaiting(service) || (isInPlace(state, service) && !service.back));
 
-const because = (why: string): ReturnCause => ({ why, isOfRequests: false });
+const because = (why: string): RollbackCause => ({ why, isOfRequests: false });
 
 /** Ends this service's part of an automatic update, if the update has failed or an operator has objected. */
 export function reviewRelease(state: State, service: Service): void {
@@ -73,12 +68,12 @@ export function reviewRelease(state: State, service: Service): void {
       former,
       because('this version was abandoned on the other side of a network split'),
     );
-  else if (failure !== undefined && !all.some((one) => obstacleToReturn(state, one)))
+  else if (failure !== undefined && !all.some((one) => obstacleToRollback(state, one)))
     goBack(state, service, former, failure);
 }
 
 /** Returns why a service has failed with the image of its automatic update, or null. */
-function failureOf(state: State, service: Service, all: readonly Service[]): ReturnCause | null {
+function failureOf(state: State, service: Service, all: readonly Service[]): RollbackCause | null {
   const { auto, back } = service;
   if (!auto || !isInPlace(state, service)) return null;
   if (back) return causeOfReturn(back);
@@ -88,7 +83,7 @@ function failureOf(state: State, service: Service, all: readonly Service[]): Ret
 }
 
 /** The update of a job is complete once its task has ended, with whatever exit code. */
-function failedRun(state: State, service: Service): ReturnCause | null {
+function failedRun(state: State, service: Service): RollbackCause | null {
   const slot = desiredSlots(state, service).find((one) =>
     wantedClaims(state, service, one).some(({ body }) => hasEndedBadly(body)),
   );
@@ -96,7 +91,7 @@ function failedRun(state: State, service: Service): ReturnCause | null {
   return task ? because(`${task.name}: ${task.message ?? 'failed'}`) : null;
 }
 
-function failedUpdate(state: State, service: Service): ReturnCause | null {
+function failedUpdate(state: State, service: Service): RollbackCause | null {
   if (isComplete(state.table, service.id, service.generation)) return null;
   const { slots, why, isOfRequests } = updateFailures(state, service);
   if (isOfRequests) return { why: why ?? '', isOfRequests };
@@ -112,10 +107,10 @@ function isWithdrawn(state: State, service: Service): boolean {
   return lastStamp(state, service) > auto.stamp && imageOf({ spec: next?.spec ?? spec }) !== auto.image;
 }
 
-function goBack(state: State, service: Service, to: Generation | undefined, cause: ReturnCause): void {
+function goBack(state: State, service: Service, to: Generation | undefined, cause: RollbackCause): void {
   // A service that was only restarted has no other version.
   if (imageOf(service) !== service.auto?.image) return;
   if (cause.isOfRequests && keepsData(state, service)) return;
   if (to !== undefined && keptGenerations(state.table, service.id).includes(to))
-    writeReturn(state, service, to, { ...cause, why: shorten(cause.why, MAX_LINE) });
+    writeRollback(state, service, to, { ...cause, why: shorten(cause.why, MAX_LINE) });
 }

@@ -2,9 +2,9 @@
 
 import type { Work } from '../../../auction/claims/work.ts';
 import { ownClaim } from '../../../auction/claims/write.ts';
-import { isWantedIn } from '../../../auction/placement/rollout-rows.ts';
-import { keptAtStop } from '../../../auction/placement/stopped-container.ts';
-import { taskName } from '../../../auction/placement/task-name.ts';
+import { isWantedIn } from '../../../auction/slots/rollout-rows.ts';
+import { keptAtStop } from '../../../auction/slots/stopped-container.ts';
+import { taskName } from '../../../auction/slots/task-name.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { type Slot, slotService } from '../../../base/slot.ts';

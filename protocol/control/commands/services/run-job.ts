@@ -1,6 +1,6 @@
 /** Asks for a run of a scheduled job now. The request is due like a tick, so the auction places it. */
 
-import { specifiedSlots } from '../../../auction/placement/slots.ts';
+import { specifiedSlots } from '../../../auction/slots/slots.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { JobRequested } from '../../../base/contract/jobs.ts';
 import { failure } from '../../../base/failures/errors.ts';

@@ -1,7 +1,7 @@
 /** Takes back a stack's last deploy (rule C51). */
 
-import { isEndOfJob } from '../../../auction/placement/job-files.ts';
-import { hasRun } from '../../../auction/placement/order.ts';
+import { isEndOfJob } from '../../../auction/jobs/job-files.ts';
+import { hasRun } from '../../../auction/slots/dependencies.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Wanted } from '../../../base/contract/results.ts';
 import type { User } from '../../../base/contract/rights.ts';

@@ -1,7 +1,7 @@
 /** Stops and starts services. A stop is a label, so backups hold it and a deploy removes it (rule C50). */
 
-import { isOneOff } from '../../../auction/placement/one-off.ts';
-import { dataOf } from '../../../auction/placement/stopped-data.ts';
+import { isOneOff } from '../../../auction/slots/one-off.ts';
+import { dataOf } from '../../../auction/slots/stopped-data.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Wanted } from '../../../base/contract/results.ts';
 import { isFolder } from '../../../base/formats/folder.ts';

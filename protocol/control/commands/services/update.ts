@@ -1,7 +1,7 @@
 /** Updates and scales one service. */
 
-import { runsToEnd } from '../../../auction/placement/former-runs.ts';
-import { forNextRun } from '../../../auction/placement/job-files.ts';
+import { runsToEnd } from '../../../auction/jobs/former-runs.ts';
+import { forNextRun } from '../../../auction/jobs/job-files.ts';
 import type { DeployResult } from '../../../base/contract/api.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type {

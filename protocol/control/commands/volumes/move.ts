@@ -1,6 +1,6 @@
 /** Moves the home of volumes to a host that has just got a copy of their files. */
 
-import { bareCandidate, candidatesOf, itemOf } from '../../../auction/placement/candidates.ts';
+import { bareCandidate, candidatesOf, itemOf } from '../../../auction/candidates/candidates.ts';
 import { bestOf } from '../../../auction/placement/rank.ts';
 import { usersWith, whyNoRoom } from '../../../auction/placement/volume-users.ts';
 import { whyNoLease } from '../../../auction/standby/fence.ts';

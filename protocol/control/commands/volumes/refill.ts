@@ -1,7 +1,6 @@
 /** Decides which volumes of a backup are filled, and on which hosts. Data that exists is never overwritten (rule G7). */
 
-import { bareCandidate } from '../../../auction/placement/candidates.ts';
-import { unmetConstraint } from '../../../auction/placement/constraints/expression.ts';
+import { bareCandidate } from '../../../auction/candidates/candidates.ts';
 import { hostForLost, hostsFor } from '../../../auction/placement/lost-data.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
@@ -10,7 +9,7 @@ import { failure } from '../../../base/failures/errors.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
 import { hostName, liveHosts } from '../../../membership/verdict/view.ts';
-import { parseConstraint } from '../../../model/services/constraints/parse.ts';
+import { parseConstraint, unmetConstraint } from '../../../model/services/constraints/parse.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { groupSlots } from '../../../model/services/groups.ts';
 import { readService } from '../../../model/services/read.ts';

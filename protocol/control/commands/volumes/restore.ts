@@ -1,8 +1,8 @@
 /** Writes what a backup knows beside specifications: lost volumes (rule D22), successions (rule D16), and finished jobs (rule D36). */
 
 import { writeClaim } from '../../../auction/claims/write.ts';
-import { wantedClaims } from '../../../auction/placement/rollout-rows.ts';
-import { specifiedSlots, viewSlot } from '../../../auction/placement/slots.ts';
+import { wantedClaims } from '../../../auction/slots/rollout-rows.ts';
+import { specifiedSlots, viewSlot } from '../../../auction/slots/slots.ts';
 import { noteOlderData } from '../../../auction/standby/older-data.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Command } from '../../../base/input.ts';

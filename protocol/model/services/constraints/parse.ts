@@ -110,3 +110,16 @@ export function attributeOf(host: Described, attribute: string): string | undefi
   const subject = withoutCapitals(attribute);
   return findSubject(subject)?.value(host, subject, '', true);
 }
+
+/** Returns the first constraint that the host does not meet, in words. */
+export function unmetConstraint(candidate: Described, constraints: readonly string[]): string | null {
+  for (const text of constraints) {
+    const parsed = parseConstraint(text);
+    if ('why' in parsed) return parsed.why;
+    if (!isMet(parsed, candidate)) return unmetText(parsed);
+  }
+  return null;
+}
+
+export const unmetText = ({ operator, words }: Expression): string =>
+  `${operator === '==' ? 'without' : 'with'} ${words}`;

@@ -1,4 +1,4 @@
-import { dataElsewhere } from '../../../auction/placement/candidates.ts';
+import { dataElsewhere } from '../../../auction/candidates/candidates.ts';
 import type { Gate } from './gate.ts';
 
 /** Gives the task up if its volume was created on another host while the image was pulled. */

@@ -1,4 +1,4 @@
-import { dueTaskIn } from '../../../auction/placement/slots.ts';
+import { dueTaskIn } from '../../../auction/slots/slots.ts';
 import type { State } from '../../../base/state.ts';
 import { hostState, isEverybodyHeard, liveHosts, nearPeers } from '../../../membership/verdict/view.ts';
 import { ownRun } from '../../../model/schedules/runs.ts';

@@ -1,5 +1,5 @@
 import { updateClaim } from '../../../auction/claims/write.ts';
-import { formerRunOf } from '../../../auction/placement/former-runs.ts';
+import { formerRunOf } from '../../../auction/jobs/former-runs.ts';
 import type { Gate } from './gate.ts';
 
 /** Lets a job start only when the runs of its former versions have ended (rule C58). */

@@ -7,10 +7,10 @@
 import { hasTurnedUnhealthy } from '../../../auction/claims/unhealthy.ts';
 import type { Work } from '../../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../../auction/claims/write.ts';
+import { runsToEnd } from '../../../auction/jobs/former-runs.ts';
 import { release } from '../../../auction/placement/auction.ts';
-import { runsToEnd } from '../../../auction/placement/former-runs.ts';
-import { takesNoRequests } from '../../../auction/placement/no-requests.ts';
-import { publishedClaim } from '../../../auction/placement/slots.ts';
+import { publishedClaim } from '../../../auction/slots/slots.ts';
+import { takesNoRequests } from '../../../auction/updates/no-requests.ts';
 import type { ObservedContainer } from '../../../base/engine.ts';
 import { claimId, type Slot, slotService, splitClaimId } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';

@@ -1,5 +1,5 @@
-import { stopAllowanceMs } from '../../../auction/placement/stopping.ts';
 import { whyNoLease } from '../../../auction/standby/fence.ts';
+import { stopAllowanceMs } from '../../../auction/start-order/stopping.ts';
 import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
 import { hostWord, liveHosts } from '../../../membership/verdict/view.ts';

@@ -3,13 +3,13 @@
  * on another host, which stops it once the new claim says that the image is pulled and all is ready.
  */
 
+import { hasFormer, itemOf, ownCandidateNow } from '../../../auction/candidates/candidates.ts';
+import { mustMakeRoom } from '../../../auction/candidates/filters/room.ts';
 import type { ClaimEntry } from '../../../auction/claims/order.ts';
 import { claimStatus } from '../../../auction/claims/status.ts';
 import { updateClaim } from '../../../auction/claims/write.ts';
-import { hasFormer, itemOf, ownCandidateNow } from '../../../auction/placement/candidates.ts';
-import { mustMakeRoom } from '../../../auction/placement/constraints/room.ts';
-import { isGivingWay } from '../../../auction/placement/former-runs.ts';
-import { takesNoRequests } from '../../../auction/placement/no-requests.ts';
+import { isGivingWay } from '../../../auction/jobs/former-runs.ts';
+import { takesNoRequests } from '../../../auction/updates/no-requests.ts';
 import type { State } from '../../../base/state.ts';
 import { isUnattended } from '../../../membership/verdict/endpoints.ts';
 import { handsOver } from '../../../model/volumes/anonymous.ts';

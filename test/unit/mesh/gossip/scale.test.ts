@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { candidatesOf } from '../../../../protocol/auction/placement/candidates.ts';
+import { candidatesOf } from '../../../../protocol/auction/candidates/candidates.ts';
 import { type Nomination, nominate, nominateAmong } from '../../../../protocol/auction/placement/nominate.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import { createRandom, hash32, nextBelow } from '../../../../protocol/base/random.ts';

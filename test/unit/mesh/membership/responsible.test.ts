@@ -1,8 +1,8 @@
 /** Today's hosts choose the same host for each duty as hosts of 0.4 do (rule K5). The formulas here are those of that release. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { recordHeirOf } from '../../../../protocol/auction/placement/finished.ts';
-import { keepsCopy } from '../../../../protocol/auction/placement/image-copies.ts';
+import { keepsCopy } from '../../../../protocol/auction/images/copies.ts';
+import { recordHeirOf } from '../../../../protocol/auction/jobs/finished.ts';
 import { hash32 } from '../../../../protocol/base/random.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { collectorOf } from '../../../../protocol/gossip/collect.ts';

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { memoryMilleIn } from '../../../../agent/drivers/engine/host-usage.ts';
 import { timeoutsIn } from '../../../../agent/features/domains/visit.ts';
-import { bareCandidate } from '../../../../protocol/auction/placement/candidates.ts';
+import { bareCandidate } from '../../../../protocol/auction/candidates/candidates.ts';
 import type { Reading } from '../../../../protocol/base/load.ts';
 import { whatIf } from '../../../../protocol/control/whatif/answer.ts';
 import { statusOf } from '../../../../protocol/views/overview/status.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { allowedSlots } from '../../../../protocol/auction/placement/rollout-rows.ts';
+import { allowedSlots } from '../../../../protocol/auction/slots/rollout-rows.ts';
 import { DEFAULTS } from '../../../../protocol/base/config.ts';
 import type { DeployResult, ServiceInfo } from '../../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';

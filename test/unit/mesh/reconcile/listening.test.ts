@@ -1,7 +1,7 @@
 /** A release must listen if the one before it did (rule C57). */
 
 import { expect, it } from 'vitest';
-import { publishedClaim } from '../../../../protocol/auction/placement/slots.ts';
+import { publishedClaim } from '../../../../protocol/auction/slots/slots.ts';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL, LISTENS_LABEL, UNHEALTHY_LABEL } from '../../../../protocol/base/formats/labels.ts';

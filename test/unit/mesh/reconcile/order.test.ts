@@ -1,7 +1,7 @@
 /** Services start in the order of `depends_on`, over all hosts (rule C25). */
 
 import { expect, it } from 'vitest';
-import { refreshStanding } from '../../../../protocol/auction/placement/standings.ts';
+import { refreshDependencyStatus } from '../../../../protocol/auction/start-order/dependency-status.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { listServices } from '../../../../protocol/views/queries/services.ts';
 import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
@@ -116,11 +116,11 @@ it('a service counts as healthy only once the record of its host is that of the 
   deploy(mesh, h1, running('db', 'db:1', 'h3'), after('web', 'db:service_healthy'));
   runUntilTrue(mesh, 20_000, () => tasks(h1).join() === 'db.1 running,web.1 running');
   const state = stateOf(h1);
-  const isHealthy = () => state.order.standings.get('db')?.service_healthy;
+  const isHealthy = () => state.order.statuses.get('db')?.service_healthy;
   expect(isHealthy()).toBe(true);
   // The heartbeats of a new start arrive before its record.
   state.membership.peers.get(h3.id)!.heardIncarnation += 1;
-  refreshStanding(state, 'db');
+  refreshDependencyStatus(state, 'db');
   expect(isHealthy()).toBe(false);
 });
 

@@ -1,6 +1,6 @@
 /** An update watches its new tasks, and ends no old task while a new one fails (rule C28). */
 import { expect, it } from 'vitest';
-import { viewsOf } from '../../../../protocol/auction/placement/watch.ts';
+import { viewsOf } from '../../../../protocol/auction/updates/watch.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { entriesOf } from '../../../../protocol/rows/records/table.ts';
 import {

@@ -1,6 +1,6 @@
 /** A release that fails requests fails its update, and nothing else does (rules C29, E11). */
 import { expect, it } from 'vitest';
-import { publishedClaim } from '../../../../protocol/auction/placement/slots.ts';
+import { publishedClaim } from '../../../../protocol/auction/slots/slots.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL, WATCH_REQUESTS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { createRandom, nextBelow } from '../../../../protocol/base/random.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { reasonToRelease } from '../../../../protocol/auction/placement/release.ts';
-import { allowedSlots } from '../../../../protocol/auction/placement/rollout-rows.ts';
-import { viewSlot } from '../../../../protocol/auction/placement/slots.ts';
+import { reasonToRelease } from '../../../../protocol/auction/placement/release-claim.ts';
+import { allowedSlots } from '../../../../protocol/auction/slots/rollout-rows.ts';
+import { viewSlot } from '../../../../protocol/auction/slots/slots.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { hostBody, hostState, peerOf } from '../../../../protocol/membership/verdict/view.ts';
 import { entriesOf } from '../../../../protocol/rows/records/table.ts';

@@ -1,0 +1,281 @@
+/**
+ * Describes hosts as candidates for tasks. Labels, capacity, ports and running tasks come from rows, loads
+ * from heartbeats.
+ */
+
+import type { Placement } from '../../base/contract/spec.ts';
+import type { HostId } from '../../base/identity.ts';
+import { type Slot, slotIndex, slotService, splitClaimId } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
+import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
+import { confirmedSiteOf } from '../../membership/verdict/sites.ts';
+import {
+  availabilityOf,
+  hostBody,
+  hostName,
+  isDrained,
+  liveHosts,
+  loadOf,
+} from '../../membership/verdict/view.ts';
+import { whyUnreadable } from '../../model/objects/readers.ts';
+import { describeHost } from '../../model/services/constraints/describe.ts';
+import { hostPortsOf, isGlobal, reservationsOf, type Service } from '../../model/services/read.ts';
+import { handsOver } from '../../model/volumes/anonymous.ts';
+import { homesElsewhere } from '../../model/volumes/home.ts';
+import { lostVolumesOf } from '../../model/volumes/lost.ts';
+import { replacementOf } from '../../model/volumes/replacement.ts';
+import { isActive, takenPort } from '../../rows/records/claim.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+import { type ClaimEntry, compareClaims } from '../claims/order.ts';
+import { claimStatus, isLost } from '../claims/status.ts';
+import { failureText, reasonText } from '../claims/texts.ts';
+import { servicesWithoutImage } from '../images/reports.ts';
+import { isWantedIn } from '../slots/rollout-rows.ts';
+import { taskName } from '../slots/task-name.ts';
+import { leaderElsewhere } from '../slots/together.ts';
+import { anonymousElsewhere } from './anonymous-home.ts';
+import { antiAffinityOf, countAntiAffinity } from './anti-affinity.ts';
+import type { Candidate, Item } from './filters/filter.ts';
+import { setScoredLoads, usageOf } from './loads.ts';
+import { isInLoad, needOf } from './memory.ts';
+import { quarantineIn } from './quarantine.ts';
+
+/** `isLeftOut`: claims whose tasks are about to leave their hosts. */
+export function candidatesOf(state: State, isLeftOut?: (entry: ClaimEntry) => boolean): Candidate[] {
+  const hosts = liveHosts(state).map((host) => candidateOf(state, host, isLeftOut));
+  setScoredLoads(state, hosts);
+  return hosts;
+}
+
+/** Describes this host alone, for a last check of its free capacity before it starts something (rule C16). */
+export const ownCandidate = (state: State): Candidate => candidateOf(state, state.self);
+
+/**
+ * Describes this host with only the claims that count now. A claim of an earlier boot is resumed only if the
+ * running tasks leave capacity for it. `isLeftOut`: claims of the task being placed, or claims that must make
+ * way for that task.
+ */
+export function ownCandidateNow(
+  state: State,
+  isLeftOut: (entry: ClaimEntry) => boolean = () => false,
+): Candidate {
+  const candidate = bareCandidate(state, state.self);
+  for (const entry of claimsOfHost(state, state.self)) {
+    if (!isLeftOut(entry) && takesRoom(state, entry) && claimStatus(state, entry).counts)
+      occupy(state, candidate, entry);
+  }
+  return candidate;
+}
+
+function candidateOf(state: State, host: HostId, isLeftOut?: (entry: ClaimEntry) => boolean): Candidate {
+  const candidate = bareCandidate(state, host);
+  for (const entry of claimsOfHost(state, host)) {
+    if (entry.body.crashLoop) noteCrashLoop(state, candidate, entry);
+    if (takesRoom(state, entry) && !isLeftOut?.(entry)) occupy(state, candidate, entry);
+  }
+  return candidate;
+}
+
+function noteCrashLoop(state: State, candidate: Candidate, entry: ClaimEntry): void {
+  const failed = quarantineIn(state, entry);
+  if (failed) candidate.quarantine.set(slotService(entry.row.id), failureText(state, failed));
+}
+
+/**
+ * Returns true if a claim reserves capacity: from the moment when its host has won the slot until the task
+ * has finished.
+ */
+export const takesRoom = (state: State, entry: ClaimEntry): boolean =>
+  isActive(entry.body) && !isLost(state, entry);
+
+/** Describes a host without its tasks. */
+export function bareCandidate(state: State, host: HostId): Candidate {
+  const { diskTightMille } = state.config.tunables;
+  const body = hostBody(state, host);
+  const load = loadOf(state, host);
+  return {
+    ...describeHost(state, host),
+    site: confirmedSiteOf(state, host),
+    lacks: state.foundLacks?.get(host) ?? body?.lacks ?? [],
+    drained: isDrained(state, host) || isShuttingDown(state, host),
+    isShuttingDown: isShuttingDown(state, host),
+    paused: availabilityOf(state, host) === 'pause',
+    engineUp: body !== undefined && body.engineKind !== 'none',
+    memoryBytes: body?.memoryBytes ?? 0,
+    nanoCpus: body?.nanoCpus ?? 0,
+    usedMemoryBytes: 0,
+    usedNanoCpus: 0,
+    ports: new Map(),
+    taskName: (slot) => taskName(state, slot),
+    dataElsewhere: (slot) => dataElsewhere(state, host, slot),
+    handsOver: (slot) => handsOver(state, slot, host),
+    hasFormer: (slot) => hasFormer(state, host, slot),
+    filesMissing: (service) => {
+      const found = state.services.get(service);
+      return found ? whyUnreadable(state, found, host) : null;
+    },
+    leaderElsewhere: (slot) => leaderElsewhere(state, host, slot),
+    slots: new Set(),
+    roomOf: new Map(),
+    tasks: 0,
+    replicas: new Map(),
+    tasksByKey: new Map(),
+    antiAffinityOf: (service) => antiAffinityOf(state.services.get(service)),
+    ...usageOf(state, host),
+    needOf: (item) => needOf(state, item),
+    disk: load?.disk,
+    diskPressure: Math.max(0, ((load?.disk?.usedMille ?? 0) - diskTightMille) / (1000 - diskTightMille)),
+    quarantine: servicesWithoutImage(state, host),
+    pauses: host === state.self ? pausesHere(state) : new Map(),
+  };
+}
+
+export function hasFormer(state: State, host: HostId, slot: Slot): boolean {
+  const service = state.services.get(slotService(slot));
+  if (!service) return false;
+  return entriesOf(state.table, 'claim', slot)
+    .filter(({ row }) => row.origin === host && row.group < service.generation)
+    .some((entry) => takesRoom(state, entry) && !isWantedIn(state, service, slot, entry.row.group));
+}
+
+function occupy(state: State, candidate: Candidate, entry: ClaimEntry): void {
+  const { body } = entry;
+  state.effort.countedTasks += 1;
+  reserve(
+    candidate,
+    {
+      slot: entry.row.id,
+      memoryBytes: body.memoryBytes,
+      nanoCpus: body.nanoCpus,
+      ports: portsOf(state, entry),
+    },
+    countsForSpread(state, entry),
+    isInLoad(body),
+  );
+}
+
+/** True for the newest claim of a slot that the service still has. After a rollback, that is the wanted version. */
+function countsForSpread(state: State, entry: ClaimEntry): boolean {
+  const slot = entry.row.id;
+  const service = state.services.get(slotService(slot));
+  if (!service || !(Number(slotIndex(slot)) <= service.slots.length)) return false;
+  const wanted = ({ row }: ClaimEntry): number => Number(isWantedIn(state, service, slot, row.group));
+  const isNewer = (other: ClaimEntry): boolean => {
+    const laterTerm = other.row.group === entry.row.group ? other.body.term - entry.body.term : 0;
+    return (wanted(other) - wanted(entry) || laterTerm || compareClaims(entry, other)) > 0;
+  };
+  return !entriesOf(state.table, 'claim', slot).some(
+    (other) => other.row.origin !== entry.row.origin && takesRoom(state, other) && isNewer(other),
+  );
+}
+
+/** Adds a task to the host that is expected to win it. The task that it replaces no longer counts for the spread. */
+export function expectOn(state: State, hosts: readonly Candidate[], winner: Candidate, item: Item): void {
+  for (const { row } of entriesOf(state.table, 'claim', item.slot)) {
+    const former = hosts.find(({ host }) => host === row.origin);
+    if (former?.replicas.get(item.service)?.delete(item.slot)) countAntiAffinity(former, item.service, -1);
+  }
+  state.effort.countedTasks += 1;
+  reserve(winner, item);
+}
+
+/**
+ * Adds a task to the load of a candidate: a task that the host has, or one that this evaluation places there.
+ */
+export function reserve(
+  candidate: Candidate,
+  item: Pick<Item, 'slot' | 'memoryBytes' | 'nanoCpus' | 'ports'>,
+  isReplica = true,
+  isMeasured = false,
+): void {
+  const service = slotService(item.slot);
+  candidate.tasks += 1;
+  candidate.slots.add(item.slot);
+  const { memoryBytes = 0, nanoCpus = 0 } = candidate.roomOf.get(item.slot) ?? {};
+  candidate.roomOf.set(item.slot, {
+    memoryBytes: memoryBytes + item.memoryBytes,
+    nanoCpus: nanoCpus + item.nanoCpus,
+  });
+  const replicas = candidate.replicas.get(service) ?? new Set<Slot>();
+  if (isReplica && !replicas.has(item.slot)) {
+    candidate.replicas.set(service, replicas.add(item.slot));
+    countAntiAffinity(candidate, service, 1);
+  }
+  if (!isMeasured) candidate.headroomBytes -= candidate.needOf(item);
+  candidate.usedMemoryBytes += item.memoryBytes;
+  candidate.usedNanoCpus += item.nanoCpus;
+  for (const port of item.ports) candidate.ports.set(port, [...(candidate.ports.get(port) ?? []), item.slot]);
+}
+
+/**
+ * Returns the host ports that a claim takes up. Before its container exists, these are the ports that the specification asks
+ * for.
+ */
+function portsOf(state: State, { row, body }: ClaimEntry): string[] {
+  const service = state.services.get(slotService(row.id));
+  if (body.container === null && service && isWantedIn(state, service, row.id, row.group))
+    return itemOf(service, row.id).ports;
+  return body.ports
+    .filter((port) => takenPort(port) > 0)
+    .map((port) => `${port.protocol}/${takenPort(port)}`);
+}
+
+export function itemOf(service: Service, slot: Slot): Item {
+  const { isStopFirst, makesRoom } = replacementOf(service);
+  return {
+    slot,
+    service: service.id,
+    host: isGlobal(service.spec) ? slotIndex(slot) : null,
+    ...reservationsOf(service.spec.TaskTemplate),
+    limitNanoCpus: service.spec.TaskTemplate.Resources?.Limits?.NanoCPUs ?? 0,
+    ports: hostPortsOf(service.spec)
+      .filter((port) => (port.PublishedPort ?? 0) > 0)
+      .map((port) => `${port.Protocol ?? 'tcp'}/${port.PublishedPort}`),
+    endsFormer: isStopFirst,
+    makesRoom,
+    constraints: service.constraints,
+    requirements: service.requirements,
+    ...preferencesOf(service.spec.TaskTemplate.Placement),
+  };
+}
+
+/** Reads `Placement` defensively, since a member may have stored any value in it. */
+const preferencesOf = (placement: Placement | undefined): Pick<Item, 'maxReplicas' | 'spreadOver'> => ({
+  maxReplicas: Number(placement?.MaxReplicas) || 0,
+  spreadOver: Array.isArray(placement?.Preferences)
+    ? placement.Preferences.flatMap((one) => String(Object(Object(one).Spread).SpreadDescriptor ?? []))
+    : [],
+});
+
+/**
+ * Returns the slots that this host does not take for now, after a failure here, with the reason. Failures of older versions
+ * do not count.
+ */
+function pausesHere(state: State): Map<Slot, string> {
+  const found = new Map<Slot, string>();
+  for (const [claim, failures] of state.local.failures) {
+    const { slot, generation } = splitClaimId(claim);
+    const service = state.services.get(slotService(slot));
+    if (state.now >= failures.retryAt || !service || !isWantedIn(state, service, slot, generation)) continue;
+    found.set(slot, `waiting before it tries again: ${reasonText(state, failures.lastReason)}`);
+  }
+  return found;
+}
+
+/** Returns `its data is on h2`, or null if this host may run the slot. */
+export function dataElsewhere(
+  state: State,
+  host: HostId,
+  slot: Slot,
+  except: readonly string[] = [],
+): string | null {
+  const service = state.services.get(slotService(slot));
+  const [lost] = service ? lostVolumesOf(state, service, slot) : [];
+  if (lost !== undefined) return `no host has the files of ${lost}`;
+  const [home] = service ? homesElsewhere(state, service, slot, host, except) : [];
+  // A task whose named volumes move goes with them.
+  const other =
+    home ?? (service && except.length === 0 ? anonymousElsewhere(state, service, slot, host) : undefined);
+  return other === undefined ? null : `its data is on ${hostName(state, other)}`;
+}

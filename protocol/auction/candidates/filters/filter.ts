@@ -1,0 +1,124 @@
+/** The input of placement filters. A filter returns null if the host may take the task, else the reason in one line. */
+
+import type { Strain } from '../../../base/contract/hosts.ts';
+import type { Requirement } from '../../../base/engine.ts';
+import type { HostId } from '../../../base/identity.ts';
+import type { Disk, Load } from '../../../base/load.ts';
+import type { Slot } from '../../../base/slot.ts';
+import type { Described } from '../../../model/services/constraints/parse.ts';
+import type { AntiAffinity } from '../anti-affinity.ts';
+
+/** A host by its published records, with the tasks that the present evaluation has already placed on it. */
+export interface Candidate extends Described {
+  /** requirements of services that the host lacks, according to its host record */
+  lacks: readonly Requirement[];
+  /** empty for a host without a site */
+  site: string;
+  /** by an operator, or for a shutdown */
+  drained: boolean;
+  isShuttingDown?: boolean;
+  paused: boolean;
+  engineUp: boolean;
+  memoryBytes: number;
+  nanoCpus: number;
+  usedMemoryBytes: number;
+  usedNanoCpus: number;
+  /** slots that use each host port, by names such as `tcp/8080` */
+  ports: Map<string, Slot[]>;
+  /** name of a slot for people, used in reasons */
+  taskName(slot: Slot): string;
+  /** `its data is on h2`, or null if this host may run the slot */
+  dataElsewhere(slot: Slot): string | null;
+  /** true if the slot's old container on this host ends first, for its anonymous volumes */
+  handsOver?(slot: Slot): boolean;
+  /** why the host cannot have the configs and secrets of this service, or null */
+  filesMissing(service: string): string | null;
+  /** why the slot has to run on another host, with its group of co-located tasks; or null */
+  leaderElsewhere(slot: Slot): string | null;
+  /** capacity that the host's tasks reserve, by slot */
+  roomOf: Map<Slot, { memoryBytes: number; nanoCpus: number }>;
+  /** true if the host runs an older version in this slot */
+  hasFormer?(slot: Slot): boolean;
+  /** slots of the host's tasks */
+  slots: Set<Slot>;
+  /** tasks that run or are about to start */
+  tasks: number;
+  /** by service, the slots that count here for the spread: each one counts only at the host of its newest claim */
+  replicas: Map<string, Set<Slot>>;
+  /** the numbers of these replicas by their services' anti-affinity keys */
+  tasksByKey: Map<string, number>;
+  antiAffinityOf(service: string): AntiAffinity | undefined;
+  /** true while the mesh has hosts of 0.6, which must expect the same winners */
+  hasOlderScore?: boolean;
+  /** undefined: its load is unknown */
+  heard: { load: Load; ageMs: number } | undefined;
+  strain: Strain[];
+  /** the load that counts for the score */
+  cpuMille: number;
+  memoryMille: number;
+  /** available memory above the host's spare, less the needs of tasks that its load does not show yet */
+  headroomBytes: number;
+  /** the memory that a task is expected to use */
+  needOf(item: Pick<Item, 'slot' | 'memoryBytes'>): number;
+  disk: Disk | undefined;
+  /** 0 if the disk has plenty of space, 1 if it has none */
+  diskPressure: number;
+  /** services in a crash loop on this host, or whose image it cannot get, with the reason (rules C17, N30) */
+  quarantine: Map<string, string>;
+  /** slots that the host does not take for now after a failure, with the reason; each host knows only its own */
+  pauses: Map<Slot, string>;
+}
+
+/** How tasks with reservations are packed onto the hosts of this mesh (rule C44). */
+export interface Packing {
+  /** the share up to which the reservations of hosts are filled */
+  level: number;
+  /** the mean size of the hosts */
+  memoryBytes: number;
+  nanoCpus: number;
+}
+
+/** A task that needs a host. */
+export interface Item {
+  slot: Slot;
+  service: string;
+  /** the one host that a slot of a global service belongs to; null: any host may take it */
+  host: HostId | null;
+  memoryBytes: number;
+  nanoCpus: number;
+  /** the CPU limit; 0: none */
+  limitNanoCpus: number;
+  /** absent: the emptiest host is best */
+  packing?: Packing;
+  /** fixed host ports, as `tcp/8080` */
+  ports: string[];
+  /** tells which services it keeps apart from (rule C46) */
+  antiAffinity?: (AntiAffinity & { fewestRelated?: number }) | undefined;
+  /** tasks that must run on the same host as this task */
+  followers?: readonly Item[];
+  /** the host on which the followers run now */
+  near?: HostId | null;
+  /** the host that has the task's stopped container (rule C70) */
+  keptOn?: HostId | undefined;
+  /** the host on which the task mounts its project paths instead of copies (rule D6) */
+  pathsOn?: HostId | undefined;
+  /** the site whose hosts come first; if it is binding, no other host may take the task (rules C61, C62) */
+  site?: { name: string; isBinding: boolean } | undefined;
+  /** constraint expressions as written, `node.labels.disk==ssd` */
+  constraints: readonly string[];
+  /** requirements for the host: files, devices, runtimes, platform */
+  requirements: readonly Requirement[];
+  /** an older container of the slot on the same host ends first, so its reservations are free by then */
+  endsFormer: boolean;
+  /** it does so only if there is no room for both */
+  makesRoom?: boolean;
+  /** most tasks of the service on one host; 0: any number */
+  maxReplicas: number;
+  /** attributes of hosts over whose values the tasks are to be spread, the most important one first */
+  spreadOver: readonly string[];
+}
+
+export interface Filter {
+  name: string;
+  refuse(candidate: Candidate, item: Item): string | null;
+}

@@ -1,0 +1,72 @@
+/** What the auction knows or assumes about the measured load of a host (rule C66). */
+
+import type { HostId } from '../../base/identity.ts';
+import type { State } from '../../base/state.ts';
+import { availableOf, conditionOf, spareOf } from '../../membership/verdict/condition.ts';
+import { meshLevel, SINCE_0_7 } from '../../membership/verdict/level.ts';
+import { IDLE } from '../../membership/verdict/steady-load.ts';
+import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
+import type { Bid } from '../../rows/records/claim.ts';
+import type { Candidate } from './filters/filter.ts';
+
+const MAX_AGE_MS = 60_000;
+const UNKNOWN_MILLE = 500;
+
+function heardLoadOf(state: State, host: HostId): Candidate['heard'] {
+  const { membership } = state;
+  if (host === state.self) {
+    // A host ranks itself by the load that it last sent. Otherwise other hosts would expect a different winner (rule C14).
+    const sent = liveHosts(state).length > 1 ? membership.sentLoad : null;
+    return { load: sent ?? membership.load, ageMs: 0 };
+  }
+  const heard = membership.peers.get(host)?.load;
+  if (!heard || state.now - heard.at > MAX_AGE_MS) return undefined;
+  return { load: heard.load, ageMs: Math.max(0, Math.round(state.now - heard.at)) };
+}
+
+type Usage = Pick<Candidate, 'heard' | 'strain' | 'cpuMille' | 'memoryMille' | 'headroomBytes'>;
+
+export function usageOf(state: State, host: HostId): Usage {
+  const heard = heardLoadOf(state, host);
+  const { strain } = conditionOf(state, host);
+  const cpuMille = heard?.load.cpuMille ?? UNKNOWN_MILLE;
+  // Without a measured figure, the host's record knows best.
+  const isFullByRecord = strain.includes('memory') && !heard?.load.memoryMille;
+  const memoryMille = isFullByRecord ? 1000 : (heard?.load.memoryMille ?? UNKNOWN_MILLE);
+  const memoryBytes = hostBody(state, host)?.memoryBytes ?? 0;
+  const headroomBytes = availableOf(memoryBytes, memoryMille) - spareOf(memoryBytes);
+  return { heard, strain, cpuMille, memoryMille, headroomBytes };
+}
+
+/** Sets the loads that count for the score: those of the records, which are the same on every host. */
+export function setScoredLoads(state: State, hosts: readonly Candidate[]): void {
+  if (meshLevel(state) < SINCE_0_7.level) return scoreAsOlderHosts(hosts);
+  for (const one of hosts) {
+    const { cpuMille, memoryMille } = hostBody(state, one.host)?.load ?? IDLE;
+    one.cpuMille = cpuMille;
+    one.memoryMille = memoryMille;
+  }
+}
+
+/**
+ * Hosts of 0.6 use the loads that they have heard. If most are unknown, no host scores better than an unknown one. Otherwise each neighbourhood of a large
+ * mesh would expect a winner of its own, and all of these would bid.
+ */
+function scoreAsOlderHosts(hosts: readonly Candidate[]): void {
+  for (const host of hosts) host.hasOlderScore = true;
+  const known = hosts.filter(({ heard }) => heard);
+  if (known.length * 2 >= hosts.length) return;
+  for (const host of known) {
+    host.cpuMille = Math.max(host.cpuMille, UNKNOWN_MILLE);
+    host.memoryMille = Math.max(host.memoryMille, UNKNOWN_MILLE);
+  }
+}
+
+/** Describes a host for `shoal why`. */
+export const shownBid = ({ host, heard, disk, strain }: Candidate, score: number): Omit<Bid, 'term'> => ({
+  host,
+  score,
+  memory: heard && [heard.load.memoryMille, heard.ageMs],
+  diskMille: disk?.usedMille,
+  strain: strain.length > 0 ? strain : undefined,
+});

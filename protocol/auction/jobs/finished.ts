@@ -1,0 +1,97 @@
+/**
+ * Keeps one-off jobs finished (rule D11): when the host that holds the record of a job is drained or gone, another host
+ * takes over the record alone and starts nothing.
+ */
+
+import type { HostId } from '../../base/identity.ts';
+import { type Slot, slotService } from '../../base/slot.ts';
+import { lookAgainAt, type State } from '../../base/state.ts';
+import { fallbackMs } from '../../gossip/bid-delay.ts';
+import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
+import { responsibleFor } from '../../membership/verdict/responsible.ts';
+import { hostBody, hostName, isDrained, liveHosts } from '../../membership/verdict/view.ts';
+import { joinsOf } from '../../model/services/options/joins.ts';
+import { isAtStop, type Service } from '../../model/services/read.ts';
+import { NO_CONTAINER } from '../../rows/records/claim.ts';
+import { type ClaimEntry, compareClaims } from '../claims/order.ts';
+import { writeClaim } from '../claims/write.ts';
+import { isWantedIn, wantedClaims } from '../slots/rollout-rows.ts';
+import { isDesired, isSpecified, type SlotView, viewSlot } from '../slots/slots.ts';
+
+/**
+ * Returns the best record of a finished job on this slot. Records of older versions do not count, since a changed service
+ * runs its jobs anew.
+ */
+const finishedOf = (state: State, service: Service, slot: Slot): ClaimEntry | undefined =>
+  wantedClaims(state, service, slot)
+    .filter(({ body }) => body.finished)
+    .sort(compareClaims)[0];
+
+/** Returns the record of the slot's finished job, unless another host would have to run the job again. */
+export function lastingRecord(state: State, service: Service, slot: Slot): ClaimEntry | undefined {
+  const finished = finishedOf(state, service, slot);
+  return finished && !givesFiles(state, service) ? finished : undefined;
+}
+
+/**
+ * Returns true if the job of this open slot has finished, so that nobody may bid for it. Takes over the job's
+ * record if it is this host's turn.
+ */
+export function keepFinished(state: State, service: Service, view: SlotView): boolean {
+  const finished = lastingRecord(state, service, view.slot);
+  if (!finished) return false;
+  // A drained host keeps its own record, which counts again once it is active.
+  if (isDrained(state, state.self) || finished.row.origin === state.self) return true;
+  const until = (state.openSlots.get(view.slot)?.since ?? state.now) + fallbackMs(state);
+  if (recordHeirOf(state, view.slot) === state.self || state.now >= until)
+    takeOverRecord(state, view, finished);
+  else lookAgainAt(state, service.id, until);
+  return true;
+}
+
+/**
+ * Returns true if other services use this service's volumes. On a new host the job must run again to fill
+ * them.
+ */
+const givesFiles = ({ groups, services }: State, { name }: Service): boolean =>
+  groups.size > 0 &&
+  [...services.values()].some(({ spec }) =>
+    joinsOf(spec).some(({ part, service }) => part === 'volumes' && service === name),
+  );
+
+/**
+ * Returns the host that is to take over the record. Other hosts step in after a delay, since the chosen host
+ * may be about to fail.
+ */
+export function recordHeirOf(state: State, slot: Slot): HostId | undefined {
+  const able = liveHosts(state).filter((host) => !isDrained(state, host));
+  return responsibleFor(slot, able);
+}
+
+function takeOverRecord(state: State, view: SlotView, { row, body }: ClaimEntry): void {
+  writeClaim(state, view.slot, row.group, {
+    ...body,
+    ...NO_CONTAINER,
+    ranOn: body.ranOn ?? hostName(state, row.origin),
+    term: view.nextTerm,
+    boot: state.facts.boot,
+    engineStart: hostBody(state, state.self)?.engineStart ?? '',
+    crashLoop: undefined,
+    why: undefined,
+  });
+}
+
+/**
+ * Takes over the records of jobs that have finished on a host which is about to be removed. All rows of that host become void
+ * at once.
+ */
+export function takeOverFinished(state: State, host: HostId): void {
+  for (const entry of claimsOfHost(state, host)) {
+    const { id, group } = entry.row;
+    const service = state.services.get(slotService(id));
+    if (!entry.body.finished || !service || !isWantedIn(state, service, id, group)) continue;
+    if (!(isAtStop(service) ? isSpecified : isDesired)(state, service, id)) continue;
+    const view = viewSlot(state, service, id);
+    if (view.holder === undefined || view.holder === entry) takeOverRecord(state, view, entry);
+  }
+}

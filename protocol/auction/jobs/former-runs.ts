@@ -1,0 +1,50 @@
+/** Finds the runs of a job's former versions. A new version waits for their end, and does not cut them off (rule C58). */
+
+import type { State } from '../../base/state.ts';
+import { isUnattended } from '../../membership/verdict/endpoints.ts';
+import { isJob, type Service } from '../../model/services/read.ts';
+import { hasWon } from '../../rows/records/claim.ts';
+import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
+import type { ClaimEntry } from '../claims/order.ts';
+import { claimStatus } from '../claims/status.ts';
+import { isOneOff } from '../slots/one-off.ts';
+import { isWantedIn } from '../slots/rollout-rows.ts';
+
+/** Returns true if another service waits for this one to complete, in its present or its next release. */
+export function isAwaitedJob({ order, services }: State, { ownName }: Service): boolean {
+  const waiting = [...(order.dependants.get(ownName) ?? []), ...order.releases.keys()];
+  return waiting
+    .flatMap((id) => services.get(id) ?? [])
+    .flatMap(({ dependsOn, next }) => [...dependsOn, ...(next?.awaits ?? [])])
+    .some(({ service, condition }) => service === ownName && condition === 'service_completed_successfully');
+}
+
+/** True for the job modes, and for services whose end another one awaits. Scheduled jobs and `shoal run` are handled elsewhere (rules J1, D13). */
+export const runsToEnd = (state: State, service: Service): boolean =>
+  !service.schedule && !isOneOff(service) && (isJob(service.spec) || isAwaitedJob(state, service));
+
+/** True if the wanted version comes from `shoal update --force`. */
+export const endsFormerRuns = ({ table }: State, { id, generation }: Service): boolean =>
+  entriesOf(table, 'rollout', id).some(({ body }) => body.generation === generation && body.endsRuns);
+
+/** Returns a run that the wanted version waits for, in whatever slot. */
+export function formerRunOf(state: State, service: Service): ClaimEntry | undefined {
+  if (!runsToEnd(state, service)) return undefined;
+  const claims = entriesOfService(state.table, service.id).filter(({ row }) => row.kind === 'claim');
+  return (claims as ClaimEntry[]).find((claim) => isFormerRun(state, service, claim));
+}
+
+function isFormerRun(state: State, service: Service, claim: ClaimEntry): boolean {
+  const { row, body } = claim;
+  if (!body.isJob || row.group >= service.generation || isWantedIn(state, service, row.id, row.group))
+    return false;
+  if (!claimStatus(state, claim).counts) return false;
+  // The container of a host without an agent runs on, so only an operator may go on without it.
+  if (isUnattended(state, row.origin) && endsFormerRuns(state, service)) return false;
+  return hasWon(body) ? !body.finished : isGivingWay(claim);
+}
+
+/** True while a container is being stopped so that its successor can start. */
+export const isGivingWay = ({ body: { reason } }: ClaimEntry): boolean =>
+  (reason?.kind === 'gives-way' && !reason.hasEnded) ||
+  (reason?.kind === 'put-back' && reason.hasEnded === false);

@@ -1,0 +1,64 @@
+/** A config or secret that a command sets runs no job again. The job gets it with its next version (rule D11). */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { checkOf } from '../../base/formats/check.ts';
+import type { State } from '../../base/state.ts';
+import { stampedAt } from '../../base/time.ts';
+import { type Use, usesOf, withVersions } from '../../model/files/uses.ts';
+import { newestOf, type Version, versionsOf } from '../../model/objects/files/versions.ts';
+import { portsOf, type Service } from '../../model/services/read.ts';
+import { type ClaimBody, hasWon } from '../../rows/records/claim.ts';
+import { isOneOff } from '../slots/one-off.ts';
+import { wantedClaims } from '../slots/rollout-rows.ts';
+import { specifiedSlots } from '../slots/slots.ts';
+import { runsToEnd } from './former-runs.ts';
+
+/** A migration may be a plain service with `restart: "no"`. A server with that policy may have crashed, but it has a port or a check. */
+export function isEndOfJob(spec: ServiceSpec, { finished, exitCode }: ClaimBody): boolean {
+  const mayServe =
+    portsOf(spec).length > 0 || (spec.TaskTemplate.ContainerSpec.Healthcheck ?? checkOf(spec)) !== undefined;
+  return finished && (exitCode === 0 || !mayServe);
+}
+
+/** True for a job that has ended or is in its first try. One that waits or keeps failing may need the new content. */
+export function keepsFiles(state: State, service: Service): boolean {
+  if (service.schedule) return false;
+  const slots = specifiedSlots(state, service).map((slot) => wantedClaims(state, service, slot));
+  if (runsToEnd(state, service))
+    return slots.flat().some(({ body }) => body.finished || (hasWon(body) && !body.attempts));
+  return (
+    slots.length > 0 && slots.every((claims) => claims.some(({ body }) => isEndOfJob(service.spec, body)))
+  );
+}
+
+/** True if the service may lack content that a command has set. */
+export const mayHaveOldFiles = (state: State, service: Service): boolean =>
+  runsToEnd(state, service) || keepsFiles(state, service);
+
+/** Returns the newest version of a file that a server among `peers` has. */
+function servedVersion(state: State, { kind, name }: Use, peers: readonly Service[]): Version | undefined {
+  const servers = peers.filter((one) => !isOneOff(one) && !mayHaveOldFiles(state, one));
+  const used = new Set(servers.flatMap((one) => usesOf(one.spec)).map(({ id }) => id));
+  return versionsOf(state.table, kind, name).find(({ id }) => used.has(id));
+}
+
+/** Adds the versions that commands have set in the meantime, unless the servers among `peers` were rolled back from them. */
+export function withSetFiles(state: State, spec: ServiceSpec, peers: readonly Service[]): ServiceSpec {
+  return withVersions(spec, (use) => {
+    const { kind, name, id } = use;
+    const current = servedVersion(state, use, peers) ?? newestOf(state.table, kind, name);
+    return current?.stack === null && (id === '' || stampedAt(current.id) > stampedAt(id)) ? current.id : id;
+  });
+}
+
+/**
+ * Returns `wanted` with the files that the next run of `held` needs. For a server, those are the ones that it has.
+ * Without `wanted`, the run follows a restore. It shares the files of the servers, which a rollback may have taken back without the job.
+ */
+export function forNextRun(state: State, held: Service, wanted?: ServiceSpec): ServiceSpec {
+  const spec = wanted ?? held.spec;
+  if (usesOf(spec).length === 0 || !mayHaveOldFiles(state, held)) return spec;
+  const peers = [...state.services.values()].filter(({ stack }) => stack === held.stack);
+  const next = withSetFiles(state, spec, peers);
+  return wanted ? next : withVersions(next, (use) => servedVersion(state, use, peers)?.id ?? use.id);
+}

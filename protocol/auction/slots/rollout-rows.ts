@@ -1,0 +1,168 @@
+/** Reads from the rows of all stewards which slots may move to the wanted generation (rule C9). */
+
+import { type Slot, slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { specOf } from '../../model/services/history.ts';
+import { type Service, stampOf } from '../../model/services/read.ts';
+import { groupRow } from '../../model/services/rows.ts';
+import { configGroupOf, isOrderedByPorts, updatePolicyOf } from '../../model/services/update-policy.ts';
+import { handsOver } from '../../model/volumes/anonymous.ts';
+import { writesVolumes } from '../../model/volumes/of-slot.ts';
+import { isUndone } from '../../model/volumes/repeat.ts';
+import { replacementOf } from '../../model/volumes/replacement.ts';
+import { hasWon, isReleased } from '../../rows/records/claim.ts';
+import type { Generation } from '../../rows/records/generation.ts';
+import { isWorker } from '../../rows/records/member.ts';
+import { generationFloor } from '../../rows/records/rollout.ts';
+import { entriesOf, type Table } from '../../rows/records/table.ts';
+import type { ClaimEntry } from '../claims/order.ts';
+
+export function allowedSlots(state: State, service: Service): Set<Slot> {
+  const slots = new Set<Slot>();
+  for (const { body } of entriesOf(state.table, 'rollout', service.id)) {
+    if (body.generation === service.generation) for (const slot of body.slots) slots.add(slot);
+  }
+  return slots;
+}
+
+export interface UpdateFailures {
+  slots: ReadonlySet<Slot>;
+  /** the first failure that a steward noted, in words */
+  why: string | null;
+  /** a proxy has seen the whole release fail requests (rule C29) */
+  isOfRequests: boolean;
+}
+
+/**
+ * Returns the slots whose new task has failed, as noted by stewards. The failures are forgotten once an
+ * operator writes the service's update settings again.
+ */
+export function updateFailures({ table }: State, service: Service): UpdateFailures {
+  const config = configStamp(table, service);
+  const noted = entriesOf(table, 'rollout', service.id).flatMap(({ body }) =>
+    body.generation === service.generation && body.failed?.config === config ? body.failed : [],
+  );
+  const requests = failedRequests(table, service);
+  const why = requests ?? noted[0]?.why ?? null;
+  return { slots: new Set(noted.flatMap(({ slots }) => slots)), why, isOfRequests: requests !== undefined };
+}
+
+const failedRequests = (table: Table, service: Service): string | undefined =>
+  entriesOf(table, 'rollout', service.id).find(
+    ({ body }) =>
+      body.requests &&
+      body.generation === service.generation &&
+      body.requests.config === configStamp(table, service),
+  )?.body.requests?.why;
+
+/** The former release may not read the data that the new one has written, so failed requests take no such task back. */
+export const keepsData = (state: State, service: Service): boolean =>
+  writesVolumes(service) || service.slots.some((slot) => handsOver(state, slot));
+
+/** True for a task of a release that fails requests. It gets none while other tasks serve (rule C29). */
+export function isOutOfService(state: State, { row }: ClaimEntry): boolean {
+  const service = state.services.get(slotService(row.id));
+  return (
+    service?.generation === row.group &&
+    failedRequests(state.table, service) !== undefined &&
+    !keepsData(state, service)
+  );
+}
+
+/** True if the service is to roll back once its update is given up. */
+export const rollsBack = (state: State, service: Service): boolean =>
+  updatePolicyOf(service).onFailure === 'rollback' &&
+  !(updateFailures(state, service).isOfRequests && keepsData(state, service));
+
+/** Identifies the settings by which an update is judged. */
+export function configStamp(table: Table, service: Service): string {
+  const config = groupRow(table, service.id, configGroupOf(service));
+  return config ? stampOf(config) : '';
+}
+
+/** Returns true if so many new tasks have failed that the update goes no further. */
+export function isGivenUp(service: Service, failed: number, tasks: number): boolean {
+  const { onFailure, maxFailureRatio } = updatePolicyOf(service);
+  return (onFailure === 'pause' || onFailure === 'rollback') && failed > maxFailureRatio * tasks;
+}
+
+/** Returns true if the update goes no further for now. Without a failure action it goes on once its tasks recover. */
+export const isPausedBy = (service: Service, failed: number, tasks: number): boolean =>
+  updatePolicyOf(service).onFailure === 'wait' ? failed > 0 : isGivenUp(service, failed, tasks);
+
+/**
+ * Returns true if claims of this generation run what the service wants in this slot. An older generation with
+ * the same content counts as well (rule C23), until a later update is complete or a steward lets the slot
+ * move.
+ */
+export function isWantedIn(state: State, service: Service, slot: Slot, generation: Generation): boolean {
+  const former = formerInSlot(state, service, slot);
+  if (former !== null) return generation === former;
+  return (
+    generation === service.generation ||
+    (service.alike.includes(generation) &&
+      generation >= generationFloor(state.table, service.id) &&
+      !rolloutAllows(state, service, slot))
+  );
+}
+
+/** Returns the service as this slot runs it: in its former version if the slot has rolled back. */
+export function serviceInSlot(state: State, service: Service, slot: Slot): Service {
+  const generation = formerInSlot(state, service, slot);
+  const spec = generation === null ? null : specOf(state.table, service, generation);
+  return generation !== null && spec ? { ...service, spec, generation } : service;
+}
+
+/**
+ * Returns true if a slot has rolled back to its former version. The update then stops. Otherwise it would
+ * interrupt one task after the other (rule D8).
+ */
+export const isStopped = (state: State, service: Service): boolean =>
+  service.slots.some((slot) => formerInSlot(state, service, slot) !== null);
+
+/**
+ * Returns true if this old version was stopped for a new one that writes the same volumes. It starts again if
+ * the new version fails (rule D8).
+ */
+export const mayReturn = ({ body }: ClaimEntry): boolean =>
+  isReleased(body) && body.reason?.kind === 'data-needed';
+
+/** Returns true if the holder of the slot may still roll back to the old version. */
+export const isUnsure = (
+  { table }: State,
+  { slot, holder }: { slot: Slot; holder: ClaimEntry | undefined },
+): boolean =>
+  entriesOf(table, 'claim', slot).some((old) => old.row.origin === holder?.row.origin && mayReturn(old));
+
+/**
+ * Returns the generation to which this slot has rolled back because the wanted one did not get healthy, or
+ * null (rule D8).
+ */
+export function formerInSlot(state: State, service: Service, slot: Slot): Generation | null {
+  const claims = entriesOf(state.table, 'claim', slot);
+  for (const { row, body } of claims) {
+    if (row.group !== service.generation || body.reason?.kind !== 'put-back') continue;
+    const { needsData } = replacementOf(service, handsOver(state, slot));
+    if (!needsData && !canRollBackTo(state, service, body.reason.to)) continue;
+    // A worker puts back only its own task, and none that another host has started in this version (rule T12).
+    const isOthers = ({ row: { group, origin }, body: { ran, run } }: ClaimEntry): boolean =>
+      group === row.group && origin !== row.origin && (ran || hasWon({ run }));
+    if (!isWorker(state.table, row.origin) || !claims.some(isOthers)) return body.reason.to;
+  }
+  return null;
+}
+
+/** True if a task without data may go back to this generation. The end of the update makes its claims void (rule C21). */
+export const canRollBackTo = ({ table }: State, service: Service, to: Generation): boolean =>
+  isOrderedByPorts(service) &&
+  to >= generationFloor(table, service.id) &&
+  specOf(table, service, to) !== null;
+
+/** Returns the claims of all hosts on this slot that are of the wanted version, those of lost hosts included. Runs that a failover has undone are left out (rule J10). */
+export const wantedClaims = (state: State, service: Service, slot: Slot): ClaimEntry[] =>
+  entriesOf(state.table, 'claim', slot).filter(
+    ({ row, body }) => isWantedIn(state, service, slot, row.group) && !isUndone(state, service, body),
+  );
+
+export const rolloutAllows = (state: State, service: Service, slot: Slot): boolean =>
+  allowedSlots(state, service).has(slot);

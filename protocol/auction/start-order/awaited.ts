@@ -1,0 +1,68 @@
+/** Tells what the next release of a service still waits for (rule C27). */
+
+import type { Condition } from '../../base/contract/services.ts';
+import type { State } from '../../base/state.ts';
+import { hlcWall, stampedAt } from '../../base/time.ts';
+import { type Awaited, NEXT_GROUP, type NextRelease } from '../../model/services/next-release.ts';
+import { idOfName, type Service } from '../../model/services/read.ts';
+import { groupRow } from '../../model/services/rows.ts';
+import { type ClaimBody, hasWon, isHealthy } from '../../rows/records/claim.ts';
+import type { ClaimEntry } from '../claims/order.ts';
+import { claimStatus } from '../claims/status.ts';
+import { isStopped, wantedClaims } from '../slots/rollout-rows.ts';
+import { specifiedSlots } from '../slots/slots.ts';
+import { isProvenHealthy } from './unchecked.ts';
+
+interface Unmet extends Awaited {
+  /** the awaited release has failed for good, so only an operator can end the wait */
+  hasFailed: boolean;
+}
+
+/** Returns the first dependency whose new release does not meet its condition yet, or null. */
+export function unmetOf(state: State, next: NextRelease): Unmet | null {
+  for (const awaited of next.awaits) {
+    const other = state.services.get(idOfName(state.table, awaited.service) ?? '');
+    // A removed service keeps nobody waiting (rule C25).
+    const outcome = other ? outcomeOf(state, other, awaited, next) : 'met';
+    if (outcome === 'met' || (!awaited.required && outcome !== 'open')) continue;
+    return { ...awaited, hasFailed: outcome === 'failed' };
+  }
+  return null;
+}
+
+/** `failing`: a task has failed and is tried again. */
+type Outcome = 'met' | 'open' | 'failing' | 'failed';
+
+function outcomeOf(state: State, other: Service, awaited: Awaited, next: NextRelease): Outcome {
+  const stamp = stampedAt(other.generation);
+  if (other.next?.spec) return 'open';
+  if (stamp < awaited.since) {
+    // The awaited release has not arrived here yet, or an operator has dropped it.
+    const droppedAt = groupRow(state.table, other.id, NEXT_GROUP)?.row.hlc ?? 0;
+    return droppedAt > awaited.since ? 'failed' : 'open';
+  }
+  // A migration that an operator has taken back has not prepared the way for this release.
+  const isTakenBack = other.alike.length > 0 && hlcWall(stamp) > hlcWall(next.stamp);
+  if (isTakenBack || other.back || isStopped(state, other)) return 'failed';
+  if (other.schedule) return 'met';
+  const claims = specifiedSlots(state, other).map((slot) => wantedClaims(state, other, slot));
+  const meets = (ofSlot: ClaimEntry[]): boolean =>
+    ofSlot.some((claim) => isMet(state, claim, awaited.condition));
+  const isAll = awaited.condition === 'service_completed_successfully' || claims.length === 0;
+  if (isAll ? claims.every(meets) : claims.some(meets)) return 'met';
+  if (claims.flat().some(({ body }) => hasEndedBadly(body))) return 'failed';
+  return claims.flat().some(({ body }) => body.lastFailure) ? 'failing' : 'open';
+}
+
+function isMet(state: State, claim: ClaimEntry, condition: Condition): boolean {
+  const { finished, exitCode, run, container } = claim.body;
+  if (condition === 'service_completed_successfully') return finished && exitCode === 0;
+  if (finished) return condition === 'service_started';
+  const isUp =
+    condition === 'service_healthy'
+      ? isHealthy({ run }) && isProvenHealthy(state, claim)
+      : hasWon({ run }) && container !== null;
+  return isUp && claimStatus(state, claim).counts;
+}
+
+export const hasEndedBadly = ({ finished, exitCode }: ClaimBody): boolean => finished && exitCode !== 0;

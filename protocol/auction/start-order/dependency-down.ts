@@ -1,0 +1,67 @@
+/** Tells whether a service may be failing only because something that it needs is away (rules C59, C60). */
+
+import type { Slot } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { pastTime } from '../../membership/verdict/past.ts';
+import { hostState, presentHosts } from '../../membership/verdict/view.ts';
+import { isAtStop, isJob, type Service } from '../../model/services/read.ts';
+import { isOneOff } from '../slots/one-off.ts';
+import { keepsData } from '../slots/rollout-rows.ts';
+import { desiredSlots, publishedClaim, type SlotView, viewSlot } from '../slots/slots.ts';
+
+/** A database may refuse clients for this long after its container has started. */
+const WARM_UP_MS = 30_000;
+/** A host that has been lost for longer no longer explains failures. */
+const LOSS_MS = 60_000;
+
+/** Returns the services of the same stack, including this one, without the commands of `shoal run`. */
+export const stackMates = (state: State, service: Service): Service[] =>
+  [...state.services.values()].filter(
+    (one) => one.id === service.id || (one.stack !== null && one.stack === service.stack && !isOneOff(one)),
+  );
+
+export const isHostJustLost = (state: State): boolean =>
+  presentHosts(state).some(
+    (host) =>
+      hostState(state, host) !== 'alive' &&
+      state.now - (state.membership.peers.get(host)?.stateSince ?? 0) < LOSS_MS,
+  );
+
+/**
+ * True if the task has finished, or exits on purpose between its runs, so that its absence explains nothing. A single
+ * exit with 0 and a quick restart may be a database that somebody has stopped.
+ */
+export function endsOnPurpose({ holder }: SlotView): boolean {
+  const { cleanEnds = 0, pauseMs = 0 } = holder?.body.lastExit ?? {};
+  return holder?.body.finished === true || cleanEnds > 1 || (cleanEnds === 1 && pauseMs > WARM_UP_MS);
+}
+
+const dependsOn = (service: Service, other: Service): boolean =>
+  service.dependsOn.some((named) => named.service === other.ownName);
+
+/**
+ * Many files leave `depends_on` out, so a service without data also counts as needing those of its stack that keep data.
+ * No two services need each other, or each would excuse the other's crashes.
+ */
+export function isDependencyDown(state: State, service: Service): boolean {
+  const isNeeded = (other: Service): boolean =>
+    dependsOn(service, other) ||
+    (keepsData(state, other) && !keepsData(state, service) && !dependsOn(other, service));
+  const others = stackMates(state, service).filter(({ id, spec }) => id !== service.id && !isJob(spec));
+  return others.filter(isNeeded).some((other) => isAway(state, other));
+}
+
+function isAway(state: State, service: Service): boolean {
+  if (service.schedule) return false;
+  const slots = desiredSlots(state, service);
+  // A service that stays off must not hide failures for ever.
+  if (isAtStop(service) || slots.length === 0)
+    return Math.abs(state.wall - pastTime(state, service.updatedAt)) < state.config.tunables.trialMs;
+  const warmUpMs = keepsData(state, service) ? WARM_UP_MS : 0;
+  const isReady = (slot: Slot): boolean => {
+    if (endsOnPurpose(viewSlot(state, service, slot))) return true;
+    const claim = publishedClaim(state, slot);
+    return claim !== undefined && Math.abs(state.wall - claim.body.since) >= warmUpMs;
+  };
+  return !slots.every(isReady);
+}

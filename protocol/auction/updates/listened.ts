@@ -1,0 +1,38 @@
+/** Finds the ports that a new task's predecessor has listened on. The new claim keeps them until its task listens too (rule C57). */
+
+import type { Slot } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { isRollback } from '../../model/services/history.ts';
+import type { Service } from '../../model/services/read.ts';
+import { isActive } from '../../rows/records/claim.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+import type { ClaimEntry } from '../claims/order.ts';
+import { runsToEnd } from '../jobs/former-runs.ts';
+
+/** Returns undefined if the new task need not listen. */
+export function listenedBefore(state: State, service: Service, slot: Slot): number[] | undefined {
+  if (runsToEnd(state, service) || service.schedule || service.back) return undefined;
+  const own = entriesOf(state.table, 'claim', slot);
+  // A replica that the release adds is held to the ports of the first one.
+  const claims = own.length > 0 ? own : entriesOf(state.table, 'claim', service.slots[0] ?? slot);
+  // A return to a version that has never listened is another try of it, and no rollback.
+  const isRetry = claims.some(({ row, body }) => body.listenedBefore && service.alike.includes(row.group));
+  if (!isRetry && isRollback(state.table, service)) return undefined;
+  const body = predecessorIn(claims, service)?.body;
+  const ports = body?.listenedBefore ?? body?.listening;
+  return ports?.length ? ports : undefined;
+}
+
+/**
+ * The oldest version that still runs sets the standard, since later ones have not completed their updates. If it has
+ * stopped first, the latest try to replace it knows its ports.
+ */
+function predecessorIn(claims: readonly ClaimEntry[], { generation }: Service): ClaimEntry | undefined {
+  const [oldest] = claims
+    .filter(({ row, body }) => row.group < generation && isActive(body))
+    .sort((a, b) => (a.row.group < b.row.group ? -1 : 1));
+  if (oldest) return oldest;
+  const tries = claims.filter(({ body }) => body.ran);
+  const latest = tries.filter(({ row }) => tries.every((other) => other.row.group <= row.group));
+  return latest.every(({ body }) => body.listenedBefore) ? latest[0] : undefined;
+}

@@ -1,0 +1,73 @@
+/**
+ * Decides whether a service rolls back automatically after a failed update, and to which version (rule C24).
+ */
+
+import type { State } from '../../base/state.ts';
+import type { Millis } from '../../base/time.ts';
+import { hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
+import { keptGenerations, mayWorkerRollBack } from '../../model/services/history.ts';
+import type { Service } from '../../model/services/read.ts';
+import { hasWon, isHealthy } from '../../rows/records/claim.ts';
+import type { Generation } from '../../rows/records/generation.ts';
+import { isWorker } from '../../rows/records/member.ts';
+import { isRemovedHost } from '../../rows/records/merge.ts';
+import { entriesOfService } from '../../rows/records/table.ts';
+
+/**
+ * Returns the former version that most tasks still run. Otherwise two failed updates in a row would roll back
+ * to the first failed version. Null: no former version is kept.
+ */
+export function versionBefore(state: State, service: Service): Generation | null {
+  const kept = keptGenerations(state.table, service.id);
+  const running = entriesOfService(state.table, service.id).flatMap(({ row, body }) =>
+    row.kind === 'claim' && isHealthy(Object(body)) && kept.includes(row.group) ? row.group : [],
+  );
+  const count = (generation: Generation): number => running.filter((one) => one === generation).length;
+  return kept.reduce<Generation | null>(
+    (best, one) => (best !== null && count(best) > count(one) ? best : one),
+    null,
+  );
+}
+
+/** True if the service would roll back further than a worker may send it (rule T12). */
+export function needsOperator(state: State, service: Service): boolean {
+  const to = versionBefore(state, service);
+  return to !== null && !mayWorkerRollBack(state.table, service.id, to);
+}
+
+interface Obstacle {
+  /** the reason, as shown to the user */
+  why: string;
+  /** when the obstacle expires, even if nothing else changes */
+  until: Millis;
+}
+
+/** Returns why a service does not roll back now although its update has failed; null: it may roll back. */
+export function obstacleToRollback(state: State, service: Service): Obstacle | null {
+  if (needsOperator(state, service) && !liveHosts(state).some((host) => !isWorker(state.table, host)))
+    return {
+      why: 'only an operator host can roll back by more than one version',
+      until: Number.POSITIVE_INFINITY,
+    };
+  const [missing] = missingHosts(state, service);
+  return missing ?? null;
+}
+
+const MISSING = new Set<ReturnType<typeof hostState>>(['failed', 'suspect', 'unknown']);
+
+/**
+ * Finds hosts that ran tasks of the service and were lost a short while ago. The new version may be failing
+ * only because of a network partition.
+ */
+function missingHosts(state: State, { id }: Service): Obstacle[] {
+  const hosts = entriesOfService(state.table, id)
+    .filter(({ row, body }) => row.kind === 'claim' && hasWon(Object(body)))
+    .map(({ row }) => row.origin)
+    .filter((host) => !isRemovedHost(state.table, host) && MISSING.has(hostState(state, host)));
+  return [...new Set(hosts)]
+    .map((host) => ({
+      why: `${hostName(state, host)} is unreachable, and the new version may need it`,
+      until: (state.membership.peers.get(host)?.stateSince ?? 0) + state.config.tunables.returnWaitMs,
+    }))
+    .filter(({ until }) => state.now < until);
+}
