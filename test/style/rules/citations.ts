@@ -2,6 +2,8 @@ import type { Plant, Rule } from '../rule.ts';
 import { lineOf, type Tree } from '../tree.ts';
 
 const RULEBOOK = 'protocol/RULES.md';
+/** The rulebook is this index, and a file of the same name in each wing that has rules. */
+const isRulebook = (path: string): boolean => path.endsWith('/RULES.md');
 /** a rule in the rulebook, which begins with its code in bold letters */
 const DEFINED = /^\*\*([A-Z]\d{1,2})\*\* /gm;
 /** citations: `rule V3`, `rules C3, C4`, also across lines of a comment, and `Rule: C3, C4: ...` above planted bugs */
@@ -13,9 +15,10 @@ const TRANSCRIPT = /^test\/script\/([A-Z]\d{1,2})-[^/]+\.txt$/;
 export const citations: Rule = {
   name: 'every cited rule of the protocol is in the rulebook, and every rule there is cited',
   check: (tree) => {
-    const rules = [...(tree.get(RULEBOOK) ?? '').matchAll(DEFINED)].map(([, code = '']) => code);
+    const parts = [...tree].flatMap(([path, text]) => (isRulebook(path) ? text : []));
+    const rules = [...parts.join('\n').matchAll(DEFINED)].map(([, code = '']) => code);
     const cited = [...tree].flatMap(([path, text]) => citationsIn(path, text));
-    const used = new Set(cited.filter(({ path }) => path !== RULEBOOK).map(({ code }) => code));
+    const used = new Set(cited.filter(({ path }) => !isRulebook(path)).map(({ code }) => code));
     return {
       faults: [
         ...cited
@@ -72,6 +75,11 @@ function plants(known: string, missing: string): Plant[] {
     inCode('a code alone in brackets', `// Waits (${known}).`, new RegExp(`a\\.ts:1: write "rule ${known}"`)),
     { what: 'a transcript', files: { [`test/script/${missing}-order.txt`]: '' }, fault: isMissing },
     inRulebook('a rule that nothing cites', [known, missing], `nothing cites ${missing}`),
+    {
+      what: 'one code in two wings',
+      files: { 'protocol/rows/RULES.md': `**${known}** It holds.\n` },
+      fault: /stands there twice/,
+    },
     inRulebook('two rules of one code', [known, known], `${known} stands there twice`),
   ];
 }
