@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { createRandom, hash32, nextBelow } from '../../protocol/base/random.ts';
 import { hostState } from '../../protocol/membership/verdict/view.ts';
+import { statusOf } from '../../protocol/views/overview/status.ts';
 import { running } from '../../sim/engine/engine.ts';
 import { cutPower, type Host } from '../../sim/machine/host.ts';
 import {
@@ -100,3 +101,22 @@ describe.each(SEEDS)('with seed %i', (seed) => {
     expect(knowsAll()).toBe(true);
   });
 });
+
+it.each(SEEDS)(
+  '`status` in a deploy costs at most 2.2 times as much for twice the services, with seed %i',
+  (seed) => {
+    const effortWith = (count: number): number => {
+      const mesh = createMesh({ seed, hosts: 2 + (seed % 3) });
+      runFor(mesh, 5_000);
+      const state = stateOf(mesh.hosts[0]!);
+      const services = Array.from({ length: count }, (_, at) => specOf(`s${at}`, 3));
+      command(mesh, mesh.hosts[0]!, { command: 'deploy', stack: null, services });
+      runFor(mesh, 1);
+      const effort = (): number => state.effort.countedTasks + state.effort.viewedSlots;
+      const before = effort();
+      expect(statusOf(state).tasks).toEqual({ running: 0, desired: 3 * count });
+      return effort() - before;
+    };
+    expect(effortWith(40) / effortWith(20)).toBeLessThanOrEqual(2.2);
+  },
+);

@@ -26,12 +26,15 @@ export function fetchImage(state: State, { spec }: Service): void {
 
 export function pullOf(spec: ServiceSpec): Extract<EngineOp, { op: 'pull' }> {
   const image = spec.TaskTemplate.ContainerSpec.Image;
-  const policy = isBuilt(spec) ? 'mesh' : spec.Labels?.[PULL_POLICY_LABEL];
+  const policy = pullPolicyOf(spec);
   const { platform } = containerOptions(spec);
   const op = { op: 'pull', image, ...(platform !== undefined && { platform }) } as const;
   const isSpecial = policy === 'always' || policy === 'never' || policy === 'mesh';
   return isSpecial ? { ...op, policy } : op;
 }
+
+export const pullPolicyOf = (spec: ServiceSpec): string | undefined =>
+  isBuilt(spec) ? 'mesh' : spec.Labels?.[PULL_POLICY_LABEL];
 
 /** Notes the end of a pull. `error`: why it has failed. */
 export function noteFetched(state: State, image: string, error: string | null): void {

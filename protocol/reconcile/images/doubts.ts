@@ -8,7 +8,7 @@ import {
   reportImage,
   reportsOf,
 } from '../../auction/placement/image-reports.ts';
-import { fetchImage, pullOf } from '../../auction/placement/images.ts';
+import { fetchImage, pullPolicyOf } from '../../auction/placement/images.ts';
 import { digestOf } from '../../base/formats/image-name.ts';
 import { emit, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
@@ -24,7 +24,8 @@ const LOOK_EVERY_MS: Millis = 60_000;
 /** True if a host has failed to get the image, hosts may not pull it, or no registry is known to have it. */
 function isInDoubt(state: State, service: Service): boolean {
   if (!isImageWatched(service)) return false;
-  const { image, policy } = pullOf(service.spec);
+  const image = service.spec.TaskTemplate.ContainerSpec.Image;
+  const policy = pullPolicyOf(service.spec);
   if (policy === 'never' || hostsThatFailed(state, image).length > 0) return true;
   if (policy === 'mesh' || digestOf(image) !== null) return false;
   const started = entriesOfService(state.table, service.id)

@@ -101,7 +101,9 @@ function whyOpen(
     return { message: `waiting for its turn: at most ${concurrencyOf(service.spec)} run at a time` };
   const failed = lastFailure(state, service, slot);
   const failure = failed && lastFailureText(state, failed);
-  const nomination = forecast(slot);
+  // A forecast reads all tasks of the mesh, so a large deploy must not get one for each service (rule R21).
+  const isUnderWay = state.auction.queue.has(slot) || Boolean(state.openSlots.get(slot)?.expected);
+  const nomination = isUnderWay ? undefined : forecast(slot);
   const refusal = nomination && whyNowhere(state, service, nomination);
   const obstacle = [failure, refusal].filter(Boolean).join('; ');
   if (!blocked) return { message: obstacle || null };
