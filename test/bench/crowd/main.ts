@@ -36,7 +36,7 @@ const OPTIONS = {
   calm: { type: 'string', default: '10' },
   other: { type: 'string' },
   'other-hosts': { type: 'string' },
-  'no-counts': { type: 'boolean' },
+  plain: { type: 'boolean' },
   limit: { type: 'string', default: '180' },
   only: { type: 'string' },
 } as const;
@@ -80,7 +80,7 @@ function readPlan(args: string[]): Plan {
   if (values['other-hosts'] && !values.other)
     throw new Error('--other-hosts: also name a checkout with --other');
   const otherHosts = spreadOver(hosts, values['other-hosts'] ? whole('other-hosts', 0, hosts) : hosts);
-  const isTraced = !values['no-counts'];
+  const isTraced = !values.plain;
   const shoal = shoalOf({ other, otherHosts, isTraced });
   const programs = [shoal, serf].filter(({ name }) => name === (values.only ?? name));
   if (programs.length === 0) throw new Error(`--only ${values.only}: choose shoal or serf`);

@@ -184,7 +184,8 @@ export interface Workload {
 /** Deploys the services through the first host, and asks that host and the second one meanwhile. */
 export async function place(crowd: Crowd, { services, tasks, step }: Workload): Promise<void> {
   const { lan, print } = crowd;
-  const askers = await Promise.all(lan.hosts.slice(0, 2).map(keepAsking));
+  const askers = await Promise.all(lan.hosts.slice(0, crowd.isTraced ? 2 : 0).map(keepAsking));
+  const stalledBefore = sum(lan.hosts.map(countStalledVerdicts));
   const printWork = meterWork(crowd, lan.hosts, 'place', tasks);
   const printCpu = meterCpu(crowd, 'place');
   const took = await timed(crowd, 'placing', async (over) => {
@@ -205,7 +206,7 @@ export async function place(crowd: Crowd, { services, tasks, step }: Workload): 
   printWork();
   print('place_dns', 'ms', ...answers.flatMap(({ dns }) => dns));
   print('place_status', 'ms', ...answers.flatMap(({ status }) => status));
-  print('place_stalled', 'verdicts', sum(lan.hosts.map(countStalledVerdicts)));
+  print('place_stalled', 'verdicts', sum(lan.hosts.map(countStalledVerdicts)) - stalledBefore);
 }
 
 /** Cuts the power of `count` hosts at once. */
