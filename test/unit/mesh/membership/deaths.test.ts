@@ -172,6 +172,8 @@ describe('a lost host', () => {
 
   it('that is heard again does not fail once more because its agent restarts (rules V2, V9)', () => {
     const mesh = readyMesh(7);
+    // The judge must no longer have heartbeats from the time when the rings formed.
+    runFor(mesh, 5_000);
     const [victim] = mesh.hosts;
     const watchers = observersIn(stateOf(hostOf(mesh, 2)), victim!.id);
     const judge = mesh.hosts.find((host) => host !== victim && !watchers.includes(host.id))!;

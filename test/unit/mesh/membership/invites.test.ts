@@ -4,6 +4,7 @@ import { signAdmission } from '../../../../protocol/control/invites/admission.ts
 import { refuseStranger } from '../../../../protocol/control/invites/judge.ts';
 import { listInvites, overuseTexts, surplusText } from '../../../../protocol/control/invites/list.ts';
 import { noteOf, usesIn } from '../../../../protocol/control/invites/uses.ts';
+import { hostState } from '../../../../protocol/membership/verdict/view.ts';
 import { list } from '../../../../protocol/model/objects/store.ts';
 import { madeInvites, removedInvite } from '../../../../protocol/model/objects/types/invite.ts';
 import {
@@ -83,6 +84,7 @@ it('one use admits one host, at every member and for good; an invite without a l
   expect(refusal(two, hostBy(once, 'x'))).toMatch(/^its invite was for 1 host, and is used up/);
   expect(refusal(two, hostBy(open, 'x'))).toBeNull();
   expect(refusal(two, chainOn(third))).toBeNull();
+  runUntilTrue(mesh, 5_000, () => hostState(stateOf(third), two.id) === 'alive');
   commandOk(mesh, third, { command: 'leave' });
   runFor(mesh, 1_000);
   expect(refusal(two, hostBy(once, 'x'))).toMatch(/used up/);
