@@ -10,6 +10,7 @@ import { KINDS } from '../../protocol/rows/records/index.ts';
 import type { Entry } from '../../protocol/rows/records/kind.ts';
 import { type Row, rowKey } from '../../protocol/rows/records/row.ts';
 import { entriesOf, entryOf } from '../../protocol/rows/records/table.ts';
+import { monotonic } from '../machine/clocks.ts';
 import type { Agent, Host } from '../machine/host.ts';
 import { type Check, remembering } from './check.ts';
 
@@ -57,11 +58,12 @@ export const resumeWaits: Check = {
  * Finds or notes when this agent started. The time is taken from the core, since a copy that replaced its
  * original is seen late, and since reloading the core is no restart.
  */
-function startOf(starts: WeakMap<Agent, Start>, { agent, world }: Host, state: State): Start | undefined {
+function startOf(starts: WeakMap<Agent, Start>, host: Host, state: State): Start | undefined {
+  const { agent, world } = host;
   const known = agent && starts.get(agent);
   if (!agent || known) return known ?? undefined;
   const start = {
-    startedAt: world.now - (state.now - state.membership.startedAt),
+    startedAt: world.now - (monotonic(host) - state.membership.startedAt),
     resumed: new Map<Row, Millis>(),
   };
   starts.set(agent, start);
