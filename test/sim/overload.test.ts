@@ -1,6 +1,8 @@
 /** Slow hosts do the same work, only later. All times are virtual. `SHOAL_TEST_SEEDS` sets the number of seeds. */
+
 import { describe, expect, it } from 'vitest';
 import { createRandom, hash32, nextBelow } from '../../protocol/base/random.ts';
+import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { running } from '../../sim/engine/engine.ts';
 import { cutPower, type Host, stallMain } from '../../sim/machine/host.ts';
 import { runFor, stateOf } from '../../sim/mesh/mesh.ts';
@@ -135,14 +137,17 @@ it.each(SEEDS.filter((seed) => seed % 3 === 1))(
   },
 );
 
-/** Plants a bug: the delays of this host's bids never end. Returns the claims that it has hit so far. */
-function neverEndBids(host: Host): Set<string> {
+/** Plants a bug: the delays of this host's bids end only once `isOver` says so. Returns the claims that it has hit so far. */
+function holdBids(host: Host, isOver = (_slot: string) => false): Set<string> {
   const stuck = new Set<string>();
   const works = stateOf(host).local.work;
   const add = works.set.bind(works);
   works.set = (claim, work) => {
     stuck.add(claim);
-    Object.defineProperty(work, 'dueAt', { get: () => Number.POSITIVE_INFINITY, set: () => undefined });
+    Object.defineProperty(work, 'dueAt', {
+      get: () => (isOver(work.slot) ? stateOf(host).now : Number.POSITIVE_INFINITY),
+      set: () => undefined,
+    });
     return add(claim, work);
   };
   return stuck;
@@ -153,7 +158,7 @@ it.each(SEEDS)('a bid whose living host never starts it expires within a minute,
   const input = { ...drawn, cpuMilles: drawn.shares.map(() => 100) };
   const mesh = createCrowd(input);
   const bidder = mesh.hosts[1]!;
-  const stuck = neverEndBids(bidder);
+  const stuck = holdBids(bidder);
   // The empty host would otherwise be offered running tasks, which it takes without a bid.
   const labels = { 'shoal.rebalance': 'false' };
   const costs = deployCounted(mesh, 'shop', { ...input, labels }, 60_000);
@@ -161,3 +166,18 @@ it.each(SEEDS)('a bid whose living host never starts it expires within a minute,
   expect(running(bidder.engine)).toEqual([]);
   expectStartedOnce(costs, input);
 });
+
+it.each(SEEDS)(
+  'a bidder that wakes after its bids have expired starts none of them, with seed %i',
+  (seed) => {
+    const drawn = inputOf(seed, 24);
+    const input = { ...drawn, cpuMilles: drawn.shares.map(() => 100) };
+    const mesh = createCrowd(input);
+    for (const host of mesh.hosts.filter(({ agent }) => agent))
+      stateOf(host).local.rebalancing.offerAt = Number.POSITIVE_INFINITY;
+    const { table } = stateOf(mesh.hosts[1]!);
+    const stuck = holdBids(mesh.hosts[1]!, (slot) => entriesOf(table, 'claim', slot).length > 1);
+    expectStartedOnce(deployCounted(mesh, 'shop', input, 120_000), input);
+    expect(stuck.size).toBeGreaterThan(0);
+  },
+);

@@ -144,9 +144,11 @@ function expectUp({ driver }: OperationContext): void {
 async function pull(context: OperationContext, op: Extract<EngineOp, { op: 'pull' }>): Promise<void> {
   const { image, policy, platform } = op;
   const { driver, events, pulls, pulling } = context;
+  // The pull under way answers for both.
+  if (pulling.has(image)) return;
   try {
     expectUp(context);
-    const shared = pulling.get(image) ?? pulls.run(() => driver.pull(image, policy, platform));
+    const shared = pulls.run(() => driver.pull(image, policy, platform));
     pulling.set(image, shared);
     await shared.finally(() => pulling.delete(image));
     events.tell({ event: 'pulled', image });

@@ -135,6 +135,7 @@ export function createWork(state: State, service: Service, view: SlotView, nomin
     dueAt: state.now + delayMs,
     bidDelayMs: delayMs,
     rearmed: false,
+    expiresAt: state.now + state.config.tunables.bidExpiryMs,
     startedAt: 0,
     reasons: reasonsOf(nomination, view.nextTerm, Math.min(MAX_BIDS, share)),
     bidders: nomination.ranking.map(({ host }) => host),

@@ -9,6 +9,8 @@ import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { standbyMs } from '../../gossip/bid-delay.ts';
 import { wasInStep } from '../../gossip/unlinked.ts';
+import { levelOf, SINCE_0_7 } from '../../membership/verdict/level.ts';
+import { hasVolumes } from '../../model/volumes/of-slot.ts';
 import { runsToEnd } from './former-runs.ts';
 import type { PassedOver } from './nominate.ts';
 import { isOneOff } from './one-off.ts';
@@ -27,7 +29,7 @@ export const createPlan = ({ now }: State): Plan => ({
   madeAt: now,
   bidAt: now,
   progressAt: now,
-  isDisputed: false,
+  isInDoubt: false,
   isRearmed: false,
 });
 
@@ -53,15 +55,16 @@ export function noteClaims(state: State, { slot, current }: SlotView): void {
   open.bid = best;
   if (!best) {
     open.planned = undefined;
+    open.expected = null;
     return;
   }
   open.expected = best.origin;
+  const { plans } = state.auction;
+  for (const { bidders } of plans) bidders.add(best.origin);
   const plan = open.planned?.plan;
   if (!plan) return;
-  plan.bidders.add(best.origin);
-  plan.isDisputed ||= best.origin !== plan.winners.get(slot);
+  plan.isInDoubt ||= best.origin !== plan.winners.get(slot);
   // Hosts work through plans in order, so the later ones wait too.
-  const { plans } = state.auction;
   for (const later of plans.slice(plans.indexOf(plan))) {
     later.progressAt = state.now;
     if (!isFirst) continue;
@@ -86,12 +89,31 @@ export function auctionDueAt(state: State): Millis {
   return plans.reduce((at, plan) => Math.min(at, dueAt(state, plan, waitMs)), first);
 }
 
-/** After the last bid, a plan waits as long again as its bids have taken. While all hosts agree, it also allows for its size. */
+/** Unless a plan is in doubt, it allows for its size, and waits as long again as its bids have taken. */
 function dueAt({ config }: State, plan: Plan, waitMs: Millis): Millis {
+  if (plan.reviewAt !== undefined) return plan.reviewAt;
+  if (plan.isInDoubt) return plan.bidAt + waitMs;
   const takenMs = Math.min(config.tunables.slowHostMs, plan.bidAt - plan.madeAt);
-  const readingMs = plan.isDisputed ? 0 : Math.min(MAX_READING_MS, PER_SLOT_MS * (plan.backlog - 1));
-  return plan.reviewAt ?? plan.bidAt + waitMs + takenMs + readingMs;
+  const readingMs = Math.min(MAX_READING_MS, PER_SLOT_MS * (plan.backlog - 1));
+  return Math.max(plan.bidAt + takenMs, plan.madeAt + readingMs) + waitMs;
 }
+
+/** A winner that has all rows and is not busy will not bid any more. Called once a second. */
+export function noteIdleWinners(state: State): void {
+  const { auction, membership, self } = state;
+  for (const plan of auction.plans) {
+    const isIdle = (host: HostId): boolean =>
+      wasInStep(state, host, plan.bidAt + REVIEW_MS) &&
+      (membership.peers.get(host)?.mainAgeMs ?? 0) < REVIEW_MS;
+    plan.isInDoubt ||= awaitedWinners(state, plan).every((host) => host === self || isIdle(host));
+  }
+}
+
+const awaitedWinners = ({ openSlots }: State, plan: Plan): HostId[] =>
+  [...plan.winners].flatMap(([slot, winner]) => {
+    const open = openSlots.get(slot);
+    return open?.planned?.plan === plan && !open.bid ? winner : [];
+  });
 
 /** Handles the plans that have timed out, and forgets those whose slots are all decided. */
 export function reviewPlans(state: State): void {
@@ -110,43 +132,64 @@ export function reviewPlans(state: State): void {
   auction.plans = auction.plans.filter(({ winners }) => winners.size > 0);
 }
 
-/** Plans all slots of a silent winner again, also those that others have just taken. So hosts that time out later get the same plan. */
 function timeOut(state: State, plan: Plan): void {
+  const awaited = awaitedWinners(state, plan);
+  if (awaited.some((host) => plan.bidders.has(host))) planAfresh(state);
+  else replaceWinners(state, plan, awaited);
   const isStuck = state.now - plan.progressAt >= state.config.tunables.bidExpiryMs;
-  const slots = [...plan.winners].map(([slot, winner]) => ({
-    slot,
-    winner,
-    open: state.openSlots.get(slot),
-  }));
-  const lacksBids = slots.some(({ open }) => open?.planned?.plan === plan && !open.bid);
-  for (const { slot, winner, open } of slots) {
-    const isSilent = lacksBids && !plan.bidders.has(winner);
-    if (!open && isSilent) state.auction.queue.add(slot);
-    if (open?.planned?.plan === plan) {
-      if (isStuck) expireBid(state, plan, slot, open);
-      if (open.bid && !isSilent) continue;
-      if (isSilent && !isNew(state, winner)) passOver(plan, open, winner);
-      open.planned = undefined;
-      state.auction.queue.add(slot);
-      state.dirty.services.add(slotService(slot));
-    }
-    plan.winners.delete(slot);
+  for (const slot of plan.winners.keys()) {
+    const open = state.openSlots.get(slot);
+    if (open?.planned?.plan !== plan) plan.winners.delete(slot);
+    else if (isStuck) expireBid(state, plan, slot, open);
   }
   plan.reviewAt = state.now + REVIEW_MS;
 }
 
-function expireBid(state: State, plan: Plan, slot: Slot, open: OpenSlot): void {
-  if (!open.bid || open.bid.origin === state.self || mayRunTwice(state, slot, open.bid.origin)) return;
-  open.expired = [...(open.expired ?? []), open.bid];
-  passOver(plan, open, open.bid.origin);
-  open.bid = undefined;
+/** A winner has bid only for other slots, so the plans of the hosts differ. One plan for all slots without a bid is the same everywhere again. */
+function planAfresh(state: State): void {
+  for (const slot of [...state.openSlots.keys()].sort()) {
+    const open = state.openSlots.get(slot)!;
+    if (open.planned && !open.bid) planAgain(state, slot, open);
+  }
 }
 
-/** True for a job whose bidder may have started it without this host's knowledge, as behind a blocked link. */
-function mayRunTwice(state: State, slot: Slot, bidder: HostId): boolean {
+/** Plans all slots of silent winners again, also those that others have just taken. So hosts that time out later get the same plan. */
+function replaceWinners(state: State, plan: Plan, silent: readonly HostId[]): void {
+  for (const [slot, winner] of plan.winners) {
+    if (!silent.includes(winner)) continue;
+    const open = state.openSlots.get(slot);
+    if (!open) state.auction.queue.add(slot);
+    if (open?.planned?.plan !== plan) continue;
+    if (!isNew(state, winner)) passOver(plan, open, winner);
+    planAgain(state, slot, open);
+  }
+}
+
+function planAgain(state: State, slot: Slot, open: OpenSlot): void {
+  open.planned = undefined;
+  state.auction.queue.add(slot);
+  state.dirty.services.add(slotService(slot));
+}
+
+function expireBid(state: State, plan: Plan, slot: Slot, open: OpenSlot): void {
+  const { bid } = open;
+  if (!bid || bid.origin === state.self || !mayExpire(state, slot, bid.origin)) return;
+  open.expired = [...(open.expired ?? []), bid];
+  open.bid = undefined;
+  passOver(plan, open, bid.origin);
+  planAgain(state, slot, open);
+}
+
+/**
+ * A job or a task with data must not start twice. So this host has to know that the bidder has not started it behind a
+ * blocked link, and that the bidder will give way, which hosts of 0.6 do not.
+ */
+function mayExpire(state: State, slot: Slot, bidder: HostId): boolean {
   const service = state.services.get(slotService(slot));
-  if (!service || wasInStep(state, bidder, state.now - state.config.tunables.slowHostMs)) return false;
-  return Boolean(service.schedule) || isOneOff(service) || runsToEnd(state, service);
+  if (!service) return false;
+  const isSingle = service.schedule || isOneOff(service) || runsToEnd(state, service) || hasVolumes(service);
+  const isInStep = wasInStep(state, bidder, state.now - state.config.tunables.slowHostMs);
+  return !isSingle || (isInStep && levelOf(state, bidder) >= SINCE_0_7.level);
 }
 
 function passOver(plan: Plan, open: OpenSlot, host: HostId): void {

@@ -25,7 +25,7 @@ export interface OpenSlot {
 export interface Plan {
   /** in the order in which the slots were placed */
   winners: Map<Slot, HostId>;
-  /** hosts that have bid for any of the slots */
+  /** hosts that have bid for any slot since */
   bidders: Set<HostId>;
   /** the number of slots that were being placed when the plan was made, with those of other plans */
   backlog: number;
@@ -34,8 +34,8 @@ export interface Plan {
   bidAt: Millis;
   /** when the last slot got a bid or a holder */
   progressAt: Millis;
-  /** true once a host has bid for a slot of another host, which shows that it has another plan */
-  isDisputed: boolean;
+  /** true once a host has bid for a slot of another host, or the awaited winners are idle: slowness then does not explain a missing bid */
+  isInDoubt: boolean;
   /** true once the wait was repeated because its timer fired late */
   isRearmed: boolean;
   /** the time of the next review, if that does not depend on progress */
