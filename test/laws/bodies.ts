@@ -181,6 +181,7 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       fullDisk: fc.constant(undefined),
       fullDataDisks: fc.constant(undefined),
       strain: fc.constant(undefined),
+      load: fc.constant(undefined),
       proxyFails: fc.option(fc.boolean(), { nil: undefined }),
       proxyFault: fc.constantFrom(undefined, 'no image'),
       locks: fc.constantFrom(undefined, [1]),

@@ -5,7 +5,7 @@ import { createRandom, hash32, nextBelow } from '../../protocol/base/random.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { running } from '../../sim/engine/engine.ts';
 import { cutPower, type Host, stallMain } from '../../sim/machine/host.ts';
-import { runFor, stateOf } from '../../sim/mesh/mesh.ts';
+import { deploy, runFor, serviceSpec, stateOf } from '../../sim/mesh/mesh.ts';
 import type { Costs } from '../../sim/run/costs.ts';
 import { type Crowd, createCrowd, deployCounted, playDeploy, type Stack } from '../../sim/run/overload.ts';
 
@@ -181,3 +181,17 @@ it.each(SEEDS)(
     expect(stuck.size).toBeGreaterThan(0);
   },
 );
+
+it.each(SEEDS)('no difference in load attracts a whole deploy, with seed %i', (seed) => {
+  const draw = drawsOf(`attraction ${seed}`);
+  const mesh = createCrowd({ seed, shares: [1, 1, 1], cpuMilles: [0, draw(500, 900), draw(500, 900)] });
+  runFor(mesh, 30_000);
+  const services = Array.from({ length: draw(40, 60) }, (_, at) =>
+    serviceSpec(`s${at}`, 1, { EndpointSpec: {} }),
+  );
+  deploy(mesh, mesh.hosts[0]!, ...services);
+  runFor(mesh, 10_000);
+  const [idle = 0, ...busy] = mesh.hosts.map(({ engine }) => running(engine).length);
+  expect(idle).toBeGreaterThan(Math.max(...busy));
+  expect(idle - Math.min(...busy)).toBeLessThanOrEqual(8);
+});

@@ -68,7 +68,7 @@ interface OperationContext {
   starts: Semaphore;
   stops: Semaphore;
   pulls: Semaphore;
-  pulling: Map<string, Promise<void>>;
+  pulling: Set<string>;
   missingOf: ReturnType<typeof requirementChecker>;
   /** a list has failed and is being repeated */
   isListingAgain: boolean;
@@ -100,7 +100,7 @@ export function operations(
     starts: semaphore(STARTS.width, STARTS.releaseAfterMs),
     stops: semaphore(STOPS.width, STOPS.releaseAfterMs),
     pulls: semaphore(PULLS.width, PULLS.releaseAfterMs),
-    pulling: new Map(),
+    pulling: new Set(),
     missingOf: requirementChecker(undefined, (image) => hasImage(driver, image)),
     isListingAgain: false,
     observing: new Map(),
@@ -148,9 +148,8 @@ async function pull(context: OperationContext, op: Extract<EngineOp, { op: 'pull
   if (pulling.has(image)) return;
   try {
     expectUp(context);
-    const shared = pulls.run(() => driver.pull(image, policy, platform));
-    pulling.set(image, shared);
-    await shared.finally(() => pulling.delete(image));
+    pulling.add(image);
+    await pulls.run(() => driver.pull(image, policy, platform)).finally(() => pulling.delete(image));
     events.tell({ event: 'pulled', image });
   } catch (err) {
     events.tell({ event: 'pullFailed', image, reason: oneLineOf(err) });

@@ -119,6 +119,7 @@ export function bareCandidate(state: State, host: HostId): Candidate {
     slots: new Set(),
     roomOf: new Map(),
     tasks: 0,
+    unmeasured: 0,
     replicas: new Map(),
     kinTasks: new Map(),
     kinOf: (service) => kinOf(state.services.get(service)),
@@ -202,7 +203,10 @@ export function reserve(
     candidate.replicas.set(service, replicas.add(item.slot));
     countKin(candidate, service, 1);
   }
-  if (!isMeasured) candidate.headroomBytes -= candidate.needOf(item);
+  if (!isMeasured) {
+    candidate.unmeasured += 1;
+    candidate.headroomBytes -= candidate.needOf(item);
+  }
   candidate.usedMemoryBytes += item.memoryBytes;
   candidate.usedNanoCpus += item.nanoCpus;
   for (const port of item.ports) candidate.ports.set(port, [...(candidate.ports.get(port) ?? []), item.slot]);

@@ -113,7 +113,7 @@ export const contendersOf = (hosts: readonly Candidate[], measures: readonly Mea
 export function scoreAmong(contenders: readonly Contender[], item: Item, emptiest: Contender): void {
   const hashOf = hashAfter(`${item.slot}@`);
   for (const one of contenders) {
-    const score = scoreOf(one.candidate, item, emptiest.candidate.tasks);
+    const score = scoreOf(one.candidate, item, emptiest.candidate);
     one.score = Math.min(RANK_STEP - 1, Math.floor(score / 10));
     one.hash = hashOf(one.candidate.host);
   }
@@ -125,7 +125,7 @@ export function byCounts({ counts: a }: Contender, { counts: b }: Contender): nu
 }
 
 export const byTasks = (a: Contender, b: Contender): number =>
-  byCounts(a, b) || a.candidate.tasks - b.candidate.tasks;
+  byCounts(a, b) || a.candidate.tasks - b.candidate.tasks || a.candidate.unmeasured - b.candidate.unmeasured;
 
 export const byScore = (a: Contender, b: Contender): number =>
   byCounts(a, b) || b.score - a.score || b.hash - a.hash || (a.candidate.host > b.candidate.host ? -1 : 1);
@@ -135,18 +135,23 @@ interface Ranked {
   /** 0 is best; hosts that differ only in their scores have the same rank */
   rank: number;
   bid: number;
+  /** the host with which the score compares this one */
+  emptiest: Candidate;
 }
 
 /** Sorts the best host first. The worse ones stay in the list, since they must bid if the best one does not. */
 export function rankHosts(takers: readonly Candidate[], item: Item, measures: readonly Measure[]): Ranked[] {
   const contenders = contendersOf(takers, measures).sort(byTasks);
-  if (contenders[0]) scoreAmong(contenders, item, contenders[0]);
+  const [emptiest] = contenders;
+  if (!emptiest) return [];
+  scoreAmong(contenders, item, emptiest);
   contenders.sort(byScore);
   let rank = 0;
   return contenders.map((one, at) => {
     const previous = contenders[at - 1];
     if (previous && rank < MAX_RANK && byCounts(previous, one) !== 0) rank += 1;
-    return { candidate: one.candidate, rank, bid: (MAX_RANK - rank) * RANK_STEP + one.score };
+    const bid = (MAX_RANK - rank) * RANK_STEP + one.score;
+    return { candidate: one.candidate, rank, bid, emptiest: emptiest.candidate };
   });
 }
 

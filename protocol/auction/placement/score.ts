@@ -21,6 +21,8 @@ const ABOVE_MEAN = 1.1;
 const CROWDED = 0.6;
 const FULLEST = 0.97;
 const STEPS = 8;
+/** The load assumed for each new task that a host has more than the emptiest. So no difference in load attracts a whole deploy. */
+const NEW_TASK_LOAD = 1 / 16;
 /** Lowers the score of a host that must first stop the older container of this slot, since both need the same port. */
 const STOP_FIRST_FACTOR = 0.4;
 /** Lowers the score of a host if the task's followers run elsewhere and would have to move. */
@@ -29,25 +31,22 @@ const MOVES_OTHERS_FACTOR = 0.2;
 /** The terms of a score by name, before the factors that lower it. */
 type Parts = Record<string, number>;
 
-const partsOf = (candidate: Candidate, item: Item, fewestTasks: number): Parts =>
-  hasReservations(item) ? byReservations(candidate, item) : byLoad(candidate, item, fewestTasks);
+const partsOf = (candidate: Candidate, item: Item, emptiest: Candidate): Parts =>
+  hasReservations(item) ? byReservations(candidate, item) : byLoad(candidate, item, emptiest);
 
 /** Returns the terms in thousandths, for `why`. */
-export const shownParts = (candidate: Candidate, item: Item, fewestTasks: number): Parts =>
+export const shownParts = (candidate: Candidate, item: Item, emptiest: Candidate): Parts =>
   Object.fromEntries(
-    Object.entries(partsOf(candidate, item, fewestTasks)).map(([name, part]) => [
-      name,
-      Math.round(1000 * part),
-    ]),
+    Object.entries(partsOf(candidate, item, emptiest)).map(([name, part]) => [name, Math.round(1000 * part)]),
   );
 
 /** True if the slot's older container on this host has a port that the new one needs. */
 export const holdsPortOf = (candidate: Candidate, { ports, slot }: Item): boolean =>
   ports.some((port) => candidate.ports.get(port)?.includes(slot));
 
-/** `fewestTasks`: those of the emptiest host of the best rank. */
-export function scoreOf(candidate: Candidate, item: Item, fewestTasks = 0): number {
-  const parts = partsOf(candidate, item, fewestTasks);
+/** `emptiest`: the host of the best rank with the fewest tasks. */
+export function scoreOf(candidate: Candidate, item: Item, emptiest = candidate): number {
+  const parts = partsOf(candidate, item, emptiest);
   let value = 0;
   for (const name in parts) value += parts[name]!;
   const movesOthers = item.near != null && item.near !== candidate.host;
@@ -60,8 +59,10 @@ export function scoreOf(candidate: Candidate, item: Item, fewestTasks = 0): numb
 
 export const hasReservations = ({ memoryBytes, nanoCpus }: Item): boolean => memoryBytes + nanoCpus > 0;
 
-function byLoad(candidate: Candidate, item: Item, fewestTasks: number): Parts {
-  const excess = candidate.hasOlderScore ? candidate.tasks : Math.max(0, candidate.tasks - fewestTasks);
+function byLoad(candidate: Candidate, item: Item, emptiest: Candidate): Parts {
+  const excess = candidate.hasOlderScore ? candidate.tasks : Math.max(0, candidate.tasks - emptiest.tasks);
+  const lead = Math.max(0, Math.min(excess, candidate.unmeasured - emptiest.unmeasured));
+  const comingLoad = candidate.hasOlderScore ? 0 : lead * NEW_TASK_LOAD;
   const related = relatedOn(candidate, item);
   const memoryUsed = Math.max(
     candidate.memoryMille / 1000,
@@ -71,8 +72,8 @@ function byLoad(candidate: Candidate, item: Item, fewestTasks: number): Parts {
   return {
     spread: WEIGHT.spread / (1 + related),
     tasks: WEIGHT.tasks / (1 + candidate.tasks) + WEIGHT.excess / (1 + excess),
-    memory: WEIGHT.memory * coarse(1 - memoryUsed),
-    cpu: WEIGHT.cpu * coarse(1 - cpuUsed),
+    memory: WEIGHT.memory * coarse(1 - memoryUsed - comingLoad),
+    cpu: WEIGHT.cpu * coarse(1 - cpuUsed - comingLoad),
   };
 }
 

@@ -162,6 +162,7 @@ function host(): Bodies['host'] {
     fullDisk: undefined,
     fullDataDisks: undefined,
     strain: undefined,
+    load: undefined,
     proxyFails: undefined,
     proxyFault: undefined,
     shutdown: undefined,

@@ -43,6 +43,8 @@ export interface Candidate extends Described {
   slots: Set<Slot>;
   /** tasks that run or are about to start */
   tasks: number;
+  /** those of them that its load does not show yet */
+  unmeasured: number;
   /** by service, the slots that count here for the spread: each one counts only at the host of its newest claim */
   replicas: Map<string, Set<Slot>>;
   /** the numbers of these replicas by the keys of their services' kin */
