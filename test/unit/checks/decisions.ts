@@ -9,6 +9,7 @@ import { type Row, rowKey } from '../../../protocol/rows/records/row.ts';
 import { entriesOf, insertEntry } from '../../../protocol/rows/records/table.ts';
 import { writeRow } from '../../../protocol/rows/records/write.ts';
 import type { Asked, Wrote } from '../../../sim/checks/check.ts';
+import { monotonic } from '../../../sim/machine/clocks.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { type Mesh, stateOf } from '../../../sim/mesh/mesh.ts';
 import { claimOf, containerOf, dropRow, hostOf, peerOf, rowsOf } from './edit.ts';
@@ -162,7 +163,7 @@ export const DECISIONS: Record<string, Proof> = {
     },
     wrote: (mesh) => {
       const host = hostOf(mesh, 2);
-      stateOf(host).membership.startedAt = stateOf(host).now;
+      stateOf(host).membership.startedAt = monotonic(host);
       const claim = claimOf(mesh, 2);
       claim.body.reason = { kind: 'resumed' };
       return { ...wroteRows(host, []), claims: [claim] };
