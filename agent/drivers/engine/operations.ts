@@ -68,7 +68,7 @@ interface OperationContext {
   starts: Semaphore;
   stops: Semaphore;
   pulls: Semaphore;
-  pulling: Map<string, Promise<void>>;
+  pulling: Set<string>;
   missingOf: ReturnType<typeof requirementChecker>;
   /** a list has failed and is being repeated */
   isListingAgain: boolean;
@@ -100,7 +100,7 @@ export function operations(
     starts: semaphore(STARTS.width, STARTS.releaseAfterMs),
     stops: semaphore(STOPS.width, STOPS.releaseAfterMs),
     pulls: semaphore(PULLS.width, PULLS.releaseAfterMs),
-    pulling: new Map(),
+    pulling: new Set(),
     missingOf: requirementChecker(undefined, (image) => hasImage(driver, image)),
     isListingAgain: false,
     observing: new Map(),
@@ -144,11 +144,12 @@ function expectUp({ driver }: OperationContext): void {
 async function pull(context: OperationContext, op: Extract<EngineOp, { op: 'pull' }>): Promise<void> {
   const { image, policy, platform } = op;
   const { driver, events, pulls, pulling } = context;
+  // The pull under way answers for both.
+  if (pulling.has(image)) return;
   try {
     expectUp(context);
-    const shared = pulling.get(image) ?? pulls.run(() => driver.pull(image, policy, platform));
-    pulling.set(image, shared);
-    await shared.finally(() => pulling.delete(image));
+    pulling.add(image);
+    await pulls.run(() => driver.pull(image, policy, platform)).finally(() => pulling.delete(image));
     events.tell({ event: 'pulled', image });
   } catch (err) {
     events.tell({ event: 'pullFailed', image, reason: oneLineOf(err) });

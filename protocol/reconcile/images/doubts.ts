@@ -1,6 +1,6 @@
 /** Keeps this host's reports on images up to date, while it is in doubt whether hosts can get them (rule N30). */
 
-import { fetchImage, pullOf } from '../../auction/images/pull.ts';
+import { fetchImage, pullPolicyOf } from '../../auction/images/pull.ts';
 import {
   hostsThatFailed,
   imageStatus,
@@ -24,7 +24,8 @@ const LOOK_EVERY_MS: Millis = 60_000;
 /** True if a host has failed to get the image, hosts may not pull it, or no registry is known to have it. */
 function isInDoubt(state: State, service: Service): boolean {
   if (!isImageWatched(service)) return false;
-  const { image, policy } = pullOf(service.spec);
+  const image = service.spec.TaskTemplate.ContainerSpec.Image;
+  const policy = pullPolicyOf(service.spec);
   if (policy === 'never' || hostsThatFailed(state, image).length > 0) return true;
   if (policy === 'mesh' || digestOf(image) !== null) return false;
   const started = entriesOfService(state.table, service.id)
