@@ -263,6 +263,8 @@ export interface ObservedContainer {
   lastLine?: string;
   /** output of the last failed health check, as one line */
   probe?: string;
+  /** the application refuses the request of the agent's check, as with status 404 (rule C31) */
+  isCheckRefused?: boolean;
   /** the container's own address on its network, reachable from its own host */
   address?: string;
   /** the DNS servers that it was created with */

@@ -127,6 +127,17 @@ describe('the wait after a deploy', () => {
     },
   );
 
+  it('does not advise waiting for a check that the application refuses', async () => {
+    agent.answers = {
+      ...STACK,
+      'GET /services': () => [service({ running: 0, update: 'paused', progress: 'it waits' })],
+      'GET /tasks': () => [task({ state: 'unhealthy', isLeftRunning: true, isCheckRefused: true })],
+    };
+    const { err } = await deploy();
+    expect(err).toMatch(/correct the check.*`shoal rollback shop_web`/);
+    expect(err).not.toMatch(/wait for it|start_period/);
+  });
+
   it('fails at once when a task that never restarts has failed', async () => {
     writeFileSync(join(cwd, 'compose.yaml'), `${FILE}    restart: "no"\n`);
     agent.answers = looks(['failed', 'running']);

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { factsOf } from '../../agent/drivers/engine/owner.ts';
-import { firstVisitFault } from '../../agent/features/checks/first-visit.ts';
+import { firstVisitFault, visitUntilWell } from '../../agent/features/checks/first-visit.ts';
 import { type Finding, watchOf } from '../../agent/features/checks/watches.ts';
 import { visitPages } from '../../agent/features/domains/visit.ts';
 import { checkedOf } from '../../protocol/views/queries/checks.ts';
@@ -78,7 +78,7 @@ afterAll(() => {
   for (const server of servers) server.close();
 });
 
-async function healthOf(labels?: Record<string, string>) {
+async function findingOf(isAwaited: (found: Finding) => boolean, labels?: Record<string, string>) {
   const { seen, plan } = [...mesh.hosts[0]!.engine.containers.values()].find(
     (one) => one.plan.labels['shoal.check'],
   )!;
@@ -86,20 +86,30 @@ async function healthOf(labels?: Record<string, string>) {
   const container = { ...seen, ...factsOf(labels ?? plan.labels), address, healthcheck };
   const checked = () => ({ ...checkedOf(state(), container)!, wasHealthy: false });
   const stop = new AbortController();
-  const { health } = await new Promise<Finding>((tell) =>
-    watchOf({ container, checked, isPaused: () => false, signal: stop.signal, tell }),
+  const found = await new Promise<Finding>((resolve) =>
+    watchOf({
+      container,
+      checked,
+      isPaused: () => false,
+      signal: stop.signal,
+      tell: (one) => isAwaited(one) && resolve(one),
+    }),
   );
   stop.abort();
-  return health;
+  return found;
 }
+
+const healthOf = async (labels?: Record<string, string>) => (await findingOf(() => true, labels)).health;
+
+const servedBy = (at: number) =>
+  frontPages(state(), held('s_web')!).map((page) => ({ ...page, serving: [`${address}:${portOf(at)}`] }));
+const visitOf = (warmUpMs?: number) => ({ address, pages: servedBy(0), signIns: [], warmUpMs });
 
 async function released(old: App, next: App) {
   apps = [old, next];
-  const servedBy = (at: number) =>
-    frontPages(state(), held('s_web')!).map((page) => ({ ...page, serving: [`${address}:${portOf(at)}`] }));
   return {
     health: await healthOf(),
-    update: await firstVisitFault({ address, pages: servedBy(0), signIns: [] }),
+    update: await firstVisitFault(visitOf(0)),
     firstDeploy: (await visitPages(servedBy(1)))[0]!.fault,
   };
 }
@@ -139,4 +149,45 @@ it('a loop of any length is stopped', () =>
 it('a container of release 0.5 keeps its request', async () => {
   apps[1] = appOf({ front: 'page', allows: 'any name', refusal: 400, needsHttps: true }, 500);
   expect(await healthOf({ 'shoal.check': `${portOf(1)}/up` })).toBe('healthy');
+});
+
+it('status 500 stops a release only if the old version works and no migration may be due', () =>
+  fc.assert(
+    fc.asyncProperty(
+      TRAITS,
+      fc.constantFrom(200, 404, 500, 503),
+      fc.boolean(),
+      async (traits, before, mayBeDue) => {
+        apps = [before, 500].map((status) => appOf(traits, 200, () => [status]));
+        const fault = await firstVisitFault(visitOf(mayBeDue ? undefined : 0));
+        expect(fault).toEqual(before < 500 && !mayBeDue ? expect.stringContaining('status 500') : null);
+      },
+    ),
+    { numRuns: 30, seed: 1 },
+  ));
+
+it.each([
+  [600_000, null],
+  [0, expect.stringContaining('status 500')],
+])(
+  'four answers with status 500 are judged by a warm-up of %i ms',
+  { timeout: 60_000 },
+  async (warmUpMs, first) => {
+    let requests = 0;
+    apps = [FRONTS.page, () => [++requests > 4 ? 200 : 500]];
+    const stop = new AbortController();
+    const told = await new Promise((tell) => visitUntilWell(() => visitOf(warmUpMs), stop.signal, tell));
+    stop.abort();
+    expect(told).toEqual(first);
+  },
+);
+
+it('a failing check reports its latest result', async () => {
+  let requests = 0;
+  apps[1] = () => [++requests < 5 ? 503 : requests < 50 ? 404 : 200];
+  expect(await findingOf(({ probe }) => !probe?.endsWith('503'))).toEqual({
+    health: 'unhealthy',
+    probe: expect.stringMatching(/404$/),
+    isCheckRefused: true,
+  });
 });

@@ -1,4 +1,4 @@
-/** Visits a new version's container by its domains, which a health check at `localhost` does not prove (rule C57). */
+/** Visits a new version's container at its front pages, which a health check at `localhost` does not prove (rule C57). */
 
 import { IF_INTENDED } from '../../../protocol/base/formats/check.ts';
 import { flawText, works } from '../../../protocol/base/formats/probed.ts';
@@ -14,11 +14,13 @@ const AFTER_FAULT_MS = 5_000;
 const AGAIN_MS = 1_000;
 
 /** Only a change counts, since servers for WebSockets or S3 answer 400 in every version. */
-async function pageFault(address: string, page: FrontPage): Promise<string | null> {
+async function pageFault(address: string, page: FrontPage, countsErrors: boolean): Promise<string | null> {
   const answer = await judgePage(`${address}:${page.port}`, page, true);
-  if (!answer.flaw) return null;
+  const isFaulty = (page.route && answer.flaw) || (countsErrors && answer.status === 500);
+  if (!isFaulty) return null;
   const before = await Promise.all(page.serving.map((endpoint) => judgePage(endpoint, page, false)));
-  return before.some(works) ? `${flawText(page.url, answer)}, unlike the running version` : null;
+  const name = page.route ? page.url : `the front page at port ${page.port}`;
+  return before.some(works) ? `${flawText(name, answer)}, unlike the running version` : null;
 }
 
 async function signInFault(address: string, target: SignInTarget): Promise<string | null> {
@@ -29,12 +31,18 @@ async function signInFault(address: string, target: SignInTarget): Promise<strin
 /** Silence is no fault: an agent that cannot reach the container must hold no update up. */
 export async function firstVisitFault(visit: FirstVisit | null): Promise<string | null> {
   if (!visit?.address) return null;
-  const { address, pages, signIns } = visit;
+  const { address, pages, signIns, warmUpMs } = visit;
   const faults = await Promise.all([
     ...signIns.map((target) => signInFault(address, target)),
-    ...pages.map((page) => pageFault(address, page)),
+    ...pages.map((page) => pageFault(address, page, warmUpMs !== undefined)),
   ]);
   return faults.find(Boolean) ?? null;
+}
+
+/** Only status 500 gets time to warm up. */
+async function isWarmingUp(visit: FirstVisit | null, sinceMs: number): Promise<boolean> {
+  if (!visit || sinceMs >= (visit.warmUpMs ?? 0)) return false;
+  return (await firstVisitFault({ ...visit, warmUpMs: undefined })) === null;
 }
 
 /** Tells a fault that lasts, and null once there is none. A container that is left running may still recover. */
@@ -43,11 +51,17 @@ export async function visitUntilWell(
   signal: AbortSignal,
   tell: (fault: string | null) => void,
 ): Promise<void> {
+  const begunAt = performance.now();
+  let told: string | undefined;
   for (let tries = 1; !signal.aborted; tries++) {
     const fault = await firstVisitFault(visit());
     if (signal.aborted) return;
     if (fault === null) return tell(null);
-    if (tries === MIN_REJECTIONS) tell(`${fault} ${IF_INTENDED}`);
-    await delay(tries < MIN_REJECTIONS ? AGAIN_MS : AFTER_FAULT_MS, signal, false);
+    const isLasting = tries >= MIN_REJECTIONS && !(await isWarmingUp(visit(), performance.now() - begunAt));
+    if (isLasting && fault !== told) {
+      told = fault;
+      tell(`${fault} ${IF_INTENDED}`);
+    }
+    await delay(isLasting ? AFTER_FAULT_MS : AGAIN_MS, signal, false);
   }
 }

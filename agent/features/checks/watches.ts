@@ -10,7 +10,10 @@ import { backOff, delay } from '../../base/waiting.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
 import { probe } from '../domains/probe.ts';
 
-export type Finding = Partial<Pick<ObservedContainer, 'health' | 'probe' | 'isNotListening'>>;
+export type Finding = Partial<
+  Pick<ObservedContainer, 'health' | 'probe' | 'isCheckRefused' | 'isNotListening'>
+>;
+type Fault = Pick<Finding, 'probe' | 'isCheckRefused'>;
 
 export interface Subject {
   container: ObservedContainer;
@@ -24,6 +27,8 @@ export interface Subject {
 /** The times of a check whose service has no `healthcheck`. */
 const USUAL = { intervalMs: 5_000, timeoutMs: 5_000, startMs: 30_000, retries: 3 };
 const STARTING_EVERY_MS = 500;
+/** The statuses below 500 that ask the client to try again. */
+const TRY_LATER = [408, 425, 429];
 export const CONNECT_MS = 1_000;
 
 /** Begins the watch that the container needs, if any. Returns what holds until the watch tells more. */
@@ -66,18 +71,24 @@ async function keepChecking(
   const startEndsAt = performance.now() + (fromNanos(StartPeriod) || USUAL.startMs);
   let health: ObservedContainer['health'] = wasHealthy ? 'healthy' : 'starting';
   let failures = 0;
+  let last: string | undefined;
+  let told: string | undefined;
   const isStarting = (): boolean => health === 'starting' && performance.now() < startEndsAt;
   do {
     const where = checked();
     if (!where || isPaused()) continue;
     const fault = await faultOf(where, port ?? HTTP_PORT, path, timeoutMs);
     failures = fault === null || isStarting() || isPaused() ? 0 : failures + 1;
+    // Another result must repeat, or a check that alternates between two would rewrite its claim each time.
+    const isNews = health !== 'unhealthy' || (fault?.probe === last && last !== told);
+    last = fault?.probe;
     if (fault === null && health !== 'healthy') {
       health = 'healthy';
       tell({ health });
-    } else if (fault !== null && failures >= (Retries || USUAL.retries) && health !== 'unhealthy') {
+    } else if (fault !== null && failures >= (Retries || USUAL.retries) && isNews) {
       health = 'unhealthy';
-      tell({ health, probe: fault });
+      told = fault.probe;
+      tell({ health, ...fault });
     }
   } while (
     await delay(isStarting() ? STARTING_EVERY_MS : intervalMs, signal, false).then(() => !signal.aborted)
@@ -93,16 +104,17 @@ async function faultOf(
   port: number,
   path: string,
   ms: number,
-): Promise<string | null> {
+): Promise<Fault | null> {
   const asked = `GET ${path} at port ${port}`;
-  if (address === null) return `${asked}: the container has no address`;
-  let refusal: string | null = null;
+  if (address === null) return { probe: `${asked}: the container has no address` };
+  let refusal: Fault | null = null;
   for (const target of [...targets, directTarget(`localhost:${port}`, path)]) {
     const { status, flaw, error } = await probe(`${address}:${port}`, target, ms);
-    if (error !== undefined) return refusal ?? `${asked}: ${error}`;
-    if (status >= 500) return `${asked} answered ${status}`;
+    if (error !== undefined) return refusal ?? { probe: `${asked}: ${error}` };
+    if (status >= 500) return { probe: `${asked} answered ${status}` };
     if (status < 400 && !flaw) return null;
-    refusal ??= flaw ? `${asked} redirected in a loop` : `${asked} answered ${status}`;
+    const result = flaw ? 'redirected in a loop' : `answered ${status}`;
+    refusal ??= { probe: `${asked} ${result}`, isCheckRefused: !TRY_LATER.includes(status) };
   }
   return refusal;
 }

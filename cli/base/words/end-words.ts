@@ -37,14 +37,17 @@ export function problemsOf(standings: readonly Standing[]): Problem[] {
   return [...new Map(all.map((one) => [one.key, one])).values()];
 }
 
+function warningLine(problem: Problem): string {
+  const advice = problem.kind === 'server-error' && problem.done ? `; ${problem.done}` : '';
+  return `${problemLine(problem)}${advice}; see \`${problem.command}\``;
+}
+
 /** Returns the differences from the previous version, and the problems that the command does not answer for. */
 export function warningsOf(standings: readonly Standing[]): string[] {
   const counted = standings.flatMap(({ problems }) => problems.map(({ key }) => key));
   const outcomes = standings.flatMap(({ outcome, isReplaced }) => (outcome && !isReplaced ? outcome : []));
   const lines = outcomes.flatMap(({ problems, findings }) => [
-    ...problems
-      .filter(({ key }) => !counted.includes(key))
-      .map((one) => `${problemLine(one)}; see \`${one.command}\``),
+    ...problems.filter(({ key }) => !counted.includes(key)).map(warningLine),
     ...findings.map(({ text }) => text),
   ]);
   return [...new Set(lines)];
@@ -131,8 +134,13 @@ const adviceFor = (causes: readonly Standing[], stack?: string): string => {
 };
 
 /** A deploy with another `start_period` replaces the container, so that advice is for the next release. */
-function leftRunningAdvice({ name, service, serviceId }: TaskInfo, paused: readonly Standing[]): string {
+function leftRunningAdvice(
+  { name, service, serviceId, isCheckRefused }: TaskInfo,
+  paused: readonly Standing[],
+): string {
   const isUpdate = paused.some(({ id }) => id === serviceId);
   const other = isUpdate ? `roll back with \`shoal rollback ${service}\`` : `check \`shoal logs ${name}\``;
+  if (isCheckRefused)
+    return `${name} is running, but refuses the request of its check: correct the check and deploy again, or ${other}`;
   return `${name} was left running, since it may only be slow: wait for it, or ${other}; if it needs this long, raise \`start_period\` in your next release`;
 }

@@ -33,6 +33,7 @@ const FACTS: (keyof Claim)[] = [
   'isNotListening',
   'listening',
   'probed',
+  'returnsTo',
   'placed',
   'oomAt',
 ];

@@ -20,6 +20,7 @@ import { runsToEnd } from '../jobs/former-runs.ts';
 import { serviceInSlot, wantedClaims } from '../slots/rollout-rows.ts';
 import { type SlotView, viewSlot } from '../slots/slots.ts';
 import { listenedBefore } from '../updates/listened.ts';
+import { returnsTo } from '../updates/returns-to.ts';
 import { constraintsOf } from './misplaced.ts';
 import { EXPLAINED_BIDS, type Nomination } from './nominate.ts';
 import { meetsRequirements } from './requirements.ts';
@@ -98,6 +99,7 @@ export function bidBody(state: State, service: Service, view: SlotView, nominati
     crashLoop: held?.crashLoop,
     isJob: runsToEnd(state, service) || undefined,
     listenedBefore: listenedBefore(state, service, view.slot),
+    returnsTo: returnsTo(state, service, view.slot),
     lastExit: held?.lastExit,
     placed: constraintsOf(service).length > 0 ? 'fits' : undefined,
     lastFailure: lastFailure(state, service, view.slot),

@@ -144,12 +144,17 @@ export function formerInSlot(state: State, service: Service, slot: Slot): Genera
     if (row.group !== service.generation || body.reason?.kind !== 'put-back') continue;
     const { needsData } = replacementOf(service, handsOver(state, slot));
     if (!needsData && !canRollBackTo(state, service, body.reason.to)) continue;
-    // A worker puts back only its own task, and none that another host has started in this version (rule T12).
-    const isOthers = ({ row: { group, origin }, body: { ran, run } }: ClaimEntry): boolean =>
-      group === row.group && origin !== row.origin && (ran || hasWon({ run }));
-    if (!isWorker(state.table, row.origin) || !claims.some(isOthers)) return body.reason.to;
+    if (mayPutBack(state, { row, body }, body.reason.to)) return body.reason.to;
   }
   return null;
+}
+
+/** A worker puts back no task that another host has started in this version, unless that host has given up and names the same way back (rule T12). */
+export function mayPutBack({ table }: State, { row }: ClaimEntry, to: Generation): boolean {
+  if (!isWorker(table, row.origin)) return true;
+  return entriesOf(table, 'claim', row.id)
+    .filter((other) => other.row.group === row.group && other.row.origin !== row.origin)
+    .every(({ body: { run, ran, returnsTo } }) => !hasWon({ run }) && (!ran || returnsTo === to));
 }
 
 /** True if a task without data may go back to this generation. The end of the update makes its claims void (rule C21). */

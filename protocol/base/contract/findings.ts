@@ -15,7 +15,7 @@ export interface Finding {
 export type FindingLevel = 'info' | 'note' | 'warning' | 'ask' | 'refuse';
 
 /** Later releases may add kinds. */
-export type FindingKind = GuardKind | NoteKind | DifferenceKind | 'clean-exits';
+export type FindingKind = GuardKind | NoteKind | DifferenceKind | 'clean-exits' | 'partly-filled';
 
 /** How a new version answers, compared with the one before it. */
 export type DifferenceKind = 'changed-answers' | 'more-failures' | 'slower-answers';

@@ -97,7 +97,7 @@ export interface Outcome {
   domains: string[];
   /** those of `GET /status` that concern the version or its domains */
   problems: WeighedProblem[];
-  /** how it differs from the previous version */
+  /** how it differs from the previous version, and crashes on a new volume */
   findings: Finding[];
 }
 
@@ -162,6 +162,8 @@ export interface TaskInfo {
   outOfMemoryAt?: string;
   /** only if it is unhealthy and is never stopped for that, since it writes to a volume or has `unhealthy: keep` */
   isLeftRunning?: boolean;
+  /** the application refuses the request of its `check`, as with status 404, so waiting will not help */
+  isCheckRefused?: boolean;
   /** number of its version in the service's history; null if that version is no longer kept */
   version?: number | null;
   /** one line that explains a state other than `running`, or warns about a running task */

@@ -30,8 +30,8 @@ const FAILURES = {
   /** without a limit the whole host was out of memory */
   'out-of-memory': { limitBytes: optional(integer()), ...wrote },
   unhealthy: wrote,
-  /** `afterMs`: how long the container had run. Rows of 0.4 have none. */
-  'never-healthy': { afterMs: optional(integer()), ...unopened, ...wrote },
+  /** `afterMs`: how long the container had run. Rows of 0.4 have none. `isRefused`: the check got a status such as 404. */
+  'never-healthy': { afterMs: optional(integer()), isRefused: optional(flag), ...unopened, ...wrote },
   'container-removed': {},
   /** the container was gone when the agent looked again */
   'container-lost': {},

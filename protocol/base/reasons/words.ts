@@ -56,6 +56,7 @@ const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => str
   'never-healthy': (it) => {
     if (it.ports) return neverListened(it.ports, within(it));
     if (it.output?.endsWith(IF_INTENDED)) return it.output;
+    if (it.isRefused) return `did not become healthy (correct the path of its check)${last(it)}`;
     return `did not become healthy ${within(it)} (raise start_period if it needs longer)${last(it)}`;
   },
   'container-removed': () => 'its container was removed',

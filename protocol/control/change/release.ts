@@ -7,8 +7,7 @@ import { hasRun, waitFor } from '../../auction/slots/dependencies.ts';
 import { unmetOf } from '../../auction/start-order/awaited.ts';
 import { watchUnchecked } from '../../auction/start-order/unchecked.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { readDependsOn } from '../../base/formats/depends-on.ts';
-import { DEPENDS_ON_LABEL, STOPPED_LABEL } from '../../base/formats/labels.ts';
+import { STOPPED_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { ReasonOf } from '../../base/reasons/reason.ts';
 import type { State } from '../../base/state.ts';
@@ -33,6 +32,7 @@ import { writingAsOf } from '../../rows/records/write.ts';
 import { tellRows } from '../../views/events/rows.ts';
 import { chooseHomes } from './homes.ts';
 import { withAccessRuleOf, withAwaitedRule, withExposed } from './labels.ts';
+import { dependenciesOf, requiredJobs, staysScheduled } from './scheduled.ts';
 import { groupsToWrite, writeChanges, writeLabels, writeMode } from './spec-rows.ts';
 
 /** The services whose containers one deploy renews, by name, and the stamp at which it began. */
@@ -40,6 +40,8 @@ export interface Renewal {
   names: ReadonlySet<string>;
   /** the services that it creates */
   added?: ReadonlySet<string>;
+  /** all its specifications, changed or not */
+  specs?: readonly ServiceSpec[];
   since: Hlc;
   found?: NextValue['found'];
 }
@@ -49,9 +51,14 @@ export function awaitedBy(
   state: State,
   held: Service | undefined,
   spec: ServiceSpec,
-  { names, added, since }: Renewal,
+  { names, added, specs = [], since }: Renewal,
 ): Awaited[] {
-  const dependsOn = readDependsOn(spec.Labels?.[DEPENDS_ON_LABEL] ?? '') ?? [];
+  const dependsOn = dependenciesOf(spec);
+  if (held && staysScheduled(held, spec))
+    for (const job of requiredJobs(state, specs)) {
+      const isOfDeploy = names.has(job.service) || added?.has(job.service) || isWaitingFor(held, job.service);
+      if (isOfDeploy && !dependsOn.some(({ service }) => service === job.service)) dependsOn.push(job);
+    }
   return dependsOn.flatMap(({ service, condition, required }) => {
     if (names.has(service) || (held && added?.has(service))) return { service, condition, required, since };
     const other = serviceNamed(state, service);
@@ -83,7 +90,7 @@ export function writeRelease(
 ): string[] {
   const groups = groupsToWrite(state, held.id, spec);
   if (awaits.length === 0 || !makesVersion(groups)) return writeChanges(state, held.id, spec);
-  if (!hasRun(state, held)) {
+  if (!hasRun(state, held) && !staysScheduled(held, spec)) {
     writeGroup(state, held.id, NEXT_GROUP, { awaits });
     return writeChanges(state, held.id, spec);
   }

@@ -15,6 +15,7 @@ export const renewalOf = (state: State, given: readonly Step[], found: Renewal['
     ),
   ),
   added: new Set(given.flatMap(({ held, spec }) => (held ? [] : spec.Name))),
+  specs: given.map(({ spec }) => spec),
   since: state.meta.hlc,
   found,
 });

@@ -2,6 +2,7 @@
 
 import type { DeployResult } from '../../base/contract/api.ts';
 import type { State } from '../../base/state.ts';
+import { scheduleOf } from '../../model/services/schedule.ts';
 import { whyNoRun } from '../../views/queries/job-room.ts';
 import { jobInfo } from '../../views/queries/jobs.ts';
 import { addNotes } from './findings.ts';
@@ -9,7 +10,10 @@ import { addNotes } from './findings.ts';
 /** Adds when a deployed job runs next. A deploy waits for no run, so the note also says if no host could take one. */
 export function addRunNote(state: State, result: DeployResult): void {
   const service = state.services.get(result.id);
-  const job = service && jobInfo(state, service);
+  if (!service?.schedule) return;
+  // A version that waits for its migration may bring another schedule.
+  const schedule = scheduleOf((service.next?.spec ?? service.spec).TaskTemplate);
+  const job = jobInfo(state, { ...service, schedule });
   if (!job) return;
   const why = job.isRunning ? null : whyNoRun(state, service);
   const next = job.next

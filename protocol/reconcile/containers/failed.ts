@@ -26,7 +26,7 @@ import { declineHomes } from '../../model/volumes/home.ts';
 import { type ClaimBody, MAX_ATTEMPTS, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
 import { backOffMs, type FailureKind, noteFailure } from './failures.ts';
 import { keepFormer } from './former.ts';
-import { exitOf } from './last-exit.ts';
+import { exitOf, fillCrashOf } from './last-exit.ts';
 import { keepNew, putBack } from './put-back.ts';
 import { attemptsThatCount, mayRestart, pauseMs, restartPolicyOf } from './restart-policy.ts';
 import { endRun } from './runs.ts';
@@ -76,12 +76,14 @@ export function failWork(
   const keepsFailing = !hasStarted || loop !== undefined;
   failures.retryAt = state.now + pauseMs(policy, backOffMs(state, failures), keepsFailing);
   const lastFailure: Failed = { host: state.self, times: failures.at.length, loop, reason };
+  const end = { reason, kind, ranMs, retryAt: failures.retryAt };
   const news = {
     crashLoop: loop === undefined ? undefined : lastFailure,
     attempts: hasStarted ? Math.min(MAX_ATTEMPTS, before + 1) : entry.body.attempts,
     lastFailure,
     ...(hasStarted && {
-      lastExit: exitOf(state, service, entry, { reason, kind, ranMs, retryAt: failures.retryAt }),
+      lastExit: exitOf(state, service, entry, end),
+      fillCrash: fillCrashOf(state, service, entry, end),
     }),
   };
   const cause = failureText(state, lastFailure);
@@ -103,7 +105,7 @@ function leaveToOthers(state: State, work: Work, entry: ClaimEntry, cause: strin
   state.local.work.delete(claimId(work.slot, work.generation));
 }
 
-type News = Pick<ClaimBody, 'crashLoop' | 'attempts' | 'lastFailure' | 'lastExit' | 'reason'>;
+type News = Pick<ClaimBody, 'crashLoop' | 'attempts' | 'lastFailure' | 'lastExit' | 'fillCrash' | 'reason'>;
 
 function startLater(state: State, work: Work, entry: ClaimEntry, at: Millis, news: News): void {
   setPhase(work, 'waiting', at);

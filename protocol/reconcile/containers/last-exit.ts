@@ -8,11 +8,21 @@ import type { State } from '../../base/state.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import type { Millis } from '../../base/time.ts';
 import type { Service } from '../../model/services/read.ts';
-import { type ClaimBody, MAX_CRASHES, MAX_LATE_CRASHES, MAX_LINE } from '../../rows/records/claim.ts';
+import { filledHome, ownCopy } from '../../model/volumes/home.ts';
+import { writtenVolumesOf } from '../../model/volumes/of-slot.ts';
+import {
+  type ClaimBody,
+  isHealthy,
+  MAX_CRASHES,
+  MAX_LATE_CRASHES,
+  MAX_LINE,
+} from '../../rows/records/claim.ts';
 import type { FailureKind } from './failures.ts';
 
 /** A crash after this time is reported as `slow-crashes`. */
 const LATE_MS = 30_000;
+/** A host notes its copy of a new volume when it first sees the container, give or take this time. */
+const NOTED_MS = 1_000;
 
 interface End {
   reason: Failure;
@@ -44,4 +54,22 @@ export function exitOf(
     crashes: [...crashes, ...added].slice(-MAX_CRASHES),
     lateCrashes: end.ranMs < LATE_MS ? lateCrashes : [...lateCrashes, ...added].slice(-MAX_LATE_CRASHES),
   };
+}
+
+/** Databases fill a new volume before they listen, and skip the rest of that work after a crash (rule C59). */
+export function fillCrashOf(
+  state: State,
+  service: Service,
+  { row, body }: ClaimEntry,
+  end: End,
+): ClaimBody['fillCrash'] {
+  const wasReady = body.listening || (isHealthy(body) && end.ranMs > state.config.tunables.trialMs);
+  if (body.lastExit || wasReady || !isOwnCrash(state, service, end)) return body.fillCrash;
+  const startedAt = state.wall - end.ranMs;
+  const volume = writtenVolumesOf(state, service, row.id).find(
+    (name) => filledHome(state, name) === null && (ownCopy(state, name)?.since ?? 0) >= startedAt - NOTED_MS,
+  );
+  if (volume === undefined) return undefined;
+  const text = shorten(reasonText(state, end.reason), MAX_LINE);
+  return { at: Math.floor(state.wall), volume: shorten(volume, MAX_LINE), text };
 }

@@ -6,11 +6,17 @@
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { reasonText } from '../../auction/claims/texts.ts';
 import type { Work } from '../../auction/claims/work.ts';
-import { updateClaim } from '../../auction/claims/write.ts';
+import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
 import { runsToEnd } from '../../auction/jobs/former-runs.ts';
 import { release } from '../../auction/placement/auction.ts';
 import { containerName } from '../../auction/placement/bid.ts';
-import { canRollBackTo, isPausedBy, mayReturn, serviceInSlot } from '../../auction/slots/rollout-rows.ts';
+import {
+  canRollBackTo,
+  isPausedBy,
+  mayPutBack,
+  mayReturn,
+  serviceInSlot,
+} from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import { isDependencyDown } from '../../auction/start-order/dependency-down.ts';
 import type { Failure } from '../../base/reasons/reason.ts';
@@ -35,7 +41,7 @@ export function putBack(
   if (updatePolicyOf(service).onFailure === 'continue') return false;
   if (work.generation !== service.generation) return false;
   const former = formerClaim(state, work);
-  const group = former?.row.group ?? formerWithoutData(state, service, work, reason);
+  const group = former?.row.group ?? formerWithoutData(state, service, entry, reason);
   if (group === undefined || specOf(state.table, service, group) === null) return false;
   log(
     state,
@@ -71,13 +77,17 @@ export function putBack(
 function formerWithoutData(
   state: State,
   service: Service,
-  { slot, returnsTo }: Work,
+  entry: ClaimEntry,
   reason: Failure,
 ): Generation | undefined {
+  const { returnsTo } = entry.body;
   if (returnsTo === undefined || !canRollBackTo(state, service, returnsTo)) return undefined;
+  if (!mayPutBack(state, entry, returnsTo)) return undefined;
   const runsOnce = runsToEnd(state, service) || service.spec.TaskTemplate.RestartPolicy?.Condition === 'none';
   const isTolerated = !isPausedBy(service, 1, desiredSlots(state, service).length);
-  const endsOften = entriesOf(state.table, 'claim', slot).some(({ body }) => body.lastExit?.cleanEnds);
+  const endsOften = entriesOf(state.table, 'claim', entry.row.id).some(
+    ({ body }) => body.lastExit?.cleanEnds,
+  );
   const isUsualEnd = endsOften && reason.kind === 'exited' && reason.code === 0;
   return runsOnce || isTolerated || isUsualEnd || isDependencyDown(state, service) ? undefined : returnsTo;
 }
@@ -96,7 +106,8 @@ const formerClaims = (state: State, { slot }: Work): ClaimEntry[] =>
 
 /** Ends the update of this slot, once the new container has been healthy for a while: the old version does not return. */
 export function keepNew(state: State, work: Work): void {
-  work.returnsTo = undefined;
+  const own = ownClaim(state, work);
+  if (own?.body.returnsTo) updateClaim(state, own, { returnsTo: undefined });
   for (const former of formerClaims(state, work))
     updateClaim(state, former, { reason: { kind: 'replaced', by: state.self } });
 }

@@ -35,11 +35,13 @@ export function failedCheckOf(
   const isClaimed = body.container === name;
   // After a restart of the agent its own check begins with `starting` again.
   const known = isClaimed ? failedCheckIn(body) : undefined;
+  const isRefused = seen.isCheckRefused || undefined;
+  if (known?.kind === 'never-healthy' && output !== undefined) return { ...known, output, isRefused };
   if (known) return { ...known, output: output ?? known.output };
   if (health === 'unhealthy' && isClaimed && isHealthy(body)) return { kind: 'unhealthy', output };
   const afterMs = Math.round(state.now - work.startedAt);
   if (afterMs < startLimitMs(state, service, body, seen)) return undefined;
-  return { kind: 'never-healthy', afterMs, ports, output };
+  return { kind: 'never-healthy', afterMs, ports, output, isRefused };
 }
 
 /** Returns how long a container may take to become healthy, or to listen if it has no check. */

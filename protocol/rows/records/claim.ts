@@ -165,6 +165,8 @@ const shape = object({
   probed: optional(probedShape),
   /** the ports of the task that this one replaces, until this one is healthy (rule C57) */
   listenedBefore: optional(portList),
+  /** set since 0.7: the version of the task without requests that has stopped for this one, and returns if this one fails early (rule D8) */
+  returnsTo: optional(text(80)),
   /** while the container starts: how long its host lets it take */
   startLimitMs: optional(integer()),
   /** `fits`: the host has met the constraints under this claim; `leaves`: it no longer does, and others may bid (rule C47) */
@@ -184,6 +186,8 @@ const shape = object({
       lateCrashes: list(time, MAX_LATE_CRASHES),
     }),
   ),
+  /** set since 0.7: the crash of the first container on a new volume (rule C59) */
+  fillCrash: optional(object({ at: time, volume: text(MAX_LINE), text: text(MAX_LINE) })),
   /** when the kernel last killed a process for memory while its container ran on */
   oomAt: optional(time),
   /** the stopped container that the next start uses again; `turn` rises with each stop of the slot (rule C70) */
@@ -227,6 +231,8 @@ type Facts =
   | 'hasNoPorts'
   | 'probed'
   | 'listenedBefore'
+  | 'returnsTo'
+  | 'fillCrash'
   | 'startLimitMs'
   | 'placed'
   | 'lastExit'

@@ -6,6 +6,7 @@ import { IF_INTENDED } from '../../base/formats/check.ts';
 import type { State } from '../../base/state.ts';
 import { isAtStop, releaseOf, type Service } from '../../model/services/read.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
+import { checkLine, passesCheck } from '../queries/check-advice.ts';
 import { errorText } from '../queries/front-pages.ts';
 import { probeResults } from '../queries/probed.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
@@ -39,12 +40,16 @@ export const serverError: Check<ServiceReport> = (state, { service, info }) => {
   const stack = stackMates(state, service).filter((one) => !runsToEnd(state, one));
   // These are still starting or have problems of their own, and one outage should not raise two alerts.
   if (stack.some((one) => isDown(state, one)) || hasFailingDomain(state, service)) return null;
+  const isOfOwnRelease =
+    failed.before && passesCheck(failed.before) && releaseOf(service) === latestRelease(stack);
+  const check =
+    isOfOwnRelease && `once the page works again, \`${checkLine(service, failed.page)}\` stops such releases`;
   return {
     kind: 'server-error',
     severity: 'critical',
     text: `${info.name} is running, but its front page fails`,
     cause: `${errorText(info.name, failed.page, failed.answer.status)} ${IF_INTENDED}`,
-    done: likelyCause(state, stack),
+    done: [likelyCause(state, stack), check].filter(Boolean).join('; ') || null,
     command: shoal('logs', service.stack === null ? service.name : `stack:${service.stack}`),
   };
 };

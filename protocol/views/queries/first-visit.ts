@@ -1,25 +1,46 @@
 /** Lists what the agent asks a new version's container before that gets any visitor (rule C57). */
 
+import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
+import { works } from '../../base/formats/probed.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { fromNanos, type Millis } from '../../base/time.ts';
+import type { Service } from '../../model/services/read.ts';
+import { entriesOf } from '../../rows/records/table.ts';
 import { watchesRequests } from '../trial/failing-path.ts';
 import { checkedOf } from './checks.ts';
-import { type FrontPage, frontPages } from './front-pages.ts';
+import { type FrontPage, servedPages } from './front-pages.ts';
+import { mayAwaitMigration } from './migration.ts';
 import { type SignInTarget, signInTargets } from './visits.ts';
 
 export interface FirstVisit {
   address: string | null;
   pages: FrontPage[];
   signIns: SignInTarget[];
+  /** how long its pages may answer with status 500; absent: for ever, since a migration may be due */
+  warmUpMs?: Millis | undefined;
 }
+
+const MIN_WARM_UP_MS = 30_000;
+
+/** A published port may be unused or speak another protocol, and must then delay no update. */
+const hasWorked = (state: State, service: Service, page: FrontPage): boolean =>
+  desiredSlots(state, service)
+    .flatMap((slot) => entriesOf(state.table, 'claim', slot))
+    .some(({ body }) => body.probed?.pages.some(({ url, answer }) => url === page.url && works(answer)));
 
 /** Returns null if there is nothing to ask, as in a first deploy or a rollback. */
 export function firstVisitOf(state: State, container: ObservedContainer): FirstVisit | null {
   const service = state.services.get(slotService(container.claim));
   const checked = checkedOf(state, container);
   if (!service || !checked?.mustListen || !watchesRequests(service)) return null;
-  const pages = frontPages(state, service);
+  const isExcused = mayAwaitMigration(state, service, container);
+  const pages = servedPages(state, service).filter(
+    (page) => page.route || (!isExcused && hasWorked(state, service, page)),
+  );
+  const check = container.healthcheck ?? service.spec.TaskTemplate.ContainerSpec.Healthcheck;
+  const warmUpMs = isExcused ? undefined : Math.max(MIN_WARM_UP_MS, fromNanos(check?.StartPeriod));
   const signIns = signInTargets(state).filter(({ ask }) => ask.mustRefuse && ask.service === service.name);
-  return pages.length + signIns.length > 0 ? { address: checked.address, pages, signIns } : null;
+  return pages.length + signIns.length > 0 ? { address: checked.address, pages, signIns, warmUpMs } : null;
 }

@@ -69,7 +69,7 @@ export function withRoutes(state: State, pages: Page[]): Page[] {
   return pages.map((page) => ({ ...page, routes }));
 }
 
-function servedPages(state: State, service: Service): FrontPage[] {
+export function servedPages(state: State, service: Service): FrontPage[] {
   const zone = state.zone.services.get(service.id);
   if (!zone) return [];
   return withRoutes(state, pagesOf(service)).flatMap((page) => {

@@ -153,6 +153,7 @@ function taskInfo(state: State, service: Service, entry: ClaimEntry): TaskInfo {
     }),
     ...(body.oomAt !== undefined && { outOfMemoryAt: isoText(body.oomAt) }),
     ...(isLeftRunning(state, service, entry) && { isLeftRunning: true }),
+    ...(body.reason?.kind === 'never-healthy' && body.reason.isRefused && { isCheckRefused: true }),
     message: whyLost(state, entry) ?? messageOf(state, body) ?? failedUpdate(state, service, entry),
     ...runEnd(state, service, body),
   };

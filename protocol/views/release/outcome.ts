@@ -13,7 +13,7 @@ import { closedPorts } from '../queries/closed-ports.ts';
 import { routeFaults } from '../queries/domains.ts';
 import { rejectionOf } from '../queries/probed.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
-import { crashesOf } from '../trial/crashes.ts';
+import { crashesOf, fillCrashesOf } from '../trial/crashes.ts';
 import { watchesRequests } from '../trial/failing-path.ts';
 import { differencesOf } from './differences.ts';
 import { awaitedProbe } from './front-page.ts';
@@ -82,7 +82,8 @@ export function outcomeOf(state: State, report: ServiceReport): Outcome {
   const problems = weighedProblems(state, report, domains);
   const has = (weight: Weight): boolean => problems.some((one) => one.weight === weight);
   const awaited = awaitedProbe(state, service);
-  const findings = info.trialEndsAt || info.update ? differencesOf(state, service) : [];
+  const differences = info.trialEndsAt || info.update ? differencesOf(state, service) : [];
+  const findings = [...fillCrashesOf(state, service), ...differences];
   const details = { awaited, domains: domains.map(({ name }) => name), problems, findings };
   if (has('fails')) return { state: 'bad', ...details };
   const isOnItsWay = info.update !== null || info.running < info.desired || awaited !== null;

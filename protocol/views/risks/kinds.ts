@@ -20,6 +20,7 @@ import { isEncrypted } from '../../network/overlay/encrypted.ts';
 import { contentsOf, savedVolumes } from '../backups/contents.ts';
 import { backupPlans } from '../backups/plans.ts';
 import { outdatedPaths } from '../problems/outdated-files.ts';
+import { checkAdvice } from '../queries/check-advice.ts';
 import { listVolumes } from '../queries/volumes.ts';
 import { unfencedVolumes, volumesInFirstSync, volumesWithoutFailover } from './failover.ts';
 import { keyExpires } from './key-expires.ts';
@@ -140,7 +141,7 @@ export const RISKS: Record<string, Kind> = {
         .map(({ name }) => name),
     text: (services) =>
       `there is no health check for ${services}, so requests for a domain may reach a broken task`,
-    fix: 'x-shoal: {check: /healthz}',
+    fix: checkAdvice,
   },
   misplaced: {
     subjects: (state, services) =>

@@ -8,6 +8,7 @@ import type { Millis } from '../../base/time.ts';
 import { pastTime } from '../../membership/verdict/past.ts';
 import type { Service } from '../../model/services/read.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
+import { entriesOf } from '../../rows/records/table.ts';
 import { trialEndOf, trialPeriodOf } from './period.ts';
 
 type Exit = NonNullable<ClaimBody['lastExit']>;
@@ -96,4 +97,16 @@ export function cleanExitsOf(state: State, service: Service): Pick<Finding, 'kin
   if (counts.every((count) => count < 2)) return [];
   const text = `${name} keeps exiting with code 0, and is restarted each time: if that is not intended, see \`shoal logs --previous ${name}\``;
   return [{ kind: 'clean-exits', text }];
+}
+
+/** Warns for the length of a trial, since the next container may look well on half of its data. */
+export function fillCrashesOf(state: State, service: Service): Finding[] {
+  const { name } = service;
+  const crash = desiredSlots(state, service)
+    .flatMap((slot) => entriesOf(state.table, 'claim', slot))
+    .flatMap(({ body }) => body.fillCrash ?? [])
+    .find(({ at }) => state.wall - pastTime(state, at) < state.config.tunables.trialMs);
+  if (!crash) return [];
+  const text = `${name} crashed during its first start on the new volume ${crash.volume} (${crash.text}), so that may be only partly filled: check its data and \`shoal logs --previous ${name}\`, because databases do not run their init scripts again`;
+  return [{ kind: 'partly-filled', subject: { type: 'service', name }, level: 'warning', text }];
 }

@@ -85,7 +85,16 @@ describe.skipIf(!ready.ok)('a release fails before it gets visitors', () => {
     expect(await deploy('pr-1', only('new.test'), more)).toMatchObject(rejected);
   });
 
-  it('or gets a warning and a problem, if it answers 500 without a check or a domain', async () => {
+  it('if the same image keeps answering 500 at its published port', async () => {
+    const more = { ports: ['8089:80'], deploy: { replicas: 2 } };
+    expect(await deploy('typo', 'echo 200', more)).toMatchObject({ code: 0 });
+    expect(await deploy('typo', 'echo 500', more)).toMatchObject(
+      failing('status 500, unlike the running version'),
+    );
+    expect(await deploy('typo', 'echo 201', more)).toMatchObject({ code: 0 });
+  });
+
+  it('or gets a warning and a problem, if it answers 500 and the old task has stopped first', async () => {
     const more = { ports: ['8088:80'], deploy: { update_config: { order: 'stop-first' } } };
     const warning =
       'warning: links_web is running, but its front page fails: links_web answers GET / on its port 80 with status 500';

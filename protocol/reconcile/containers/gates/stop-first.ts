@@ -14,7 +14,7 @@ import type { State } from '../../../base/state.ts';
 import { isUnattended } from '../../../membership/verdict/endpoints.ts';
 import { handsOver } from '../../../model/volumes/anonymous.ts';
 import { replacementOf } from '../../../model/volumes/replacement.ts';
-import { hasWon, isHealthy } from '../../../rows/records/claim.ts';
+import { hasWon } from '../../../rows/records/claim.ts';
 import { entriesOf } from '../../../rows/records/table.ts';
 import type { Gate, Start } from './gate.ts';
 
@@ -27,8 +27,6 @@ export const stopFirst: Gate = (state, start) => {
   const awaited = entriesOf(state.table, 'claim', work.slot).filter(
     (entry) => isPredecessor(entry, work) && isStillThere(state, entry),
   );
-  const healthy = awaited.find(({ row, body }) => row.group < work.generation && isHealthy(body));
-  if (hasNoRequests) work.returnsTo ??= healthy?.row.group;
   if (awaited.length > 0) return { wait: { kind: 'awaits-end' } };
   if (claim?.body.reason?.kind === 'awaits-end') updateClaim(state, claim, { reason: undefined });
   return 'go';

@@ -1,0 +1,30 @@
+/** Finds the version that a task without requests goes back to if it fails early. Its claim keeps that, on whatever host (rule D8). */
+
+import type { Slot } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { meshLevel, SINCE_0_7 } from '../../membership/verdict/level.ts';
+import type { Service } from '../../model/services/read.ts';
+import { handsOver } from '../../model/volumes/anonymous.ts';
+import { replacementOf } from '../../model/volumes/replacement.ts';
+import { hasWon, isHealthy } from '../../rows/records/claim.ts';
+import type { Generation } from '../../rows/records/generation.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+import { takesNoRequests } from './no-requests.ts';
+
+export function returnsTo(state: State, service: Service, slot: Slot): Generation | undefined {
+  const claims = entriesOf(state.table, 'claim', slot);
+  const old = claims.find(
+    ({ row, body }) => row.group < service.generation && isHealthy(body) && !body.finished,
+  );
+  if (old) {
+    const { needsData } = replacementOf(service, handsOver(state, slot, state.self));
+    return !needsData && takesNoRequests(state, service, slot) ? old.row.group : undefined;
+  }
+  const tries = claims.filter(
+    ({ row, body }) => row.group === service.generation && (body.returnsTo || body.ran || hasWon(body)),
+  );
+  const to = tries[0]?.body.returnsTo;
+  if (to === undefined || meshLevel(state) < SINCE_0_7.level) return undefined;
+  // A host on which the new version has run for long enough has cleared the field.
+  return tries.every(({ body }) => body.returnsTo === to) ? to : undefined;
+}

@@ -1,0 +1,55 @@
+/** Tells whether a new version may fail only because its migration has yet to run (rule C57). */
+
+import { desiredSlots } from '../../auction/slots/slots.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { ObservedContainer } from '../../base/engine.ts';
+import { digestOf } from '../../base/formats/image-name.ts';
+import { BUILT_ID_LABEL } from '../../base/formats/labels.ts';
+import type { State } from '../../base/state.ts';
+import { stampedAt } from '../../base/time.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { usesOf } from '../../model/files/uses.ts';
+import { specOf } from '../../model/services/history.ts';
+import { allMountsIn } from '../../model/services/options/mounts.ts';
+import { idOfName, type Service } from '../../model/services/read.ts';
+import { isHealthy } from '../../rows/records/claim.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+
+function codeOf(spec: ServiceSpec) {
+  const { Image, Labels } = spec.TaskTemplate.ContainerSpec;
+  const files = usesOf(spec).flatMap(({ kind, id }) => (kind === 'config' ? id : []));
+  return {
+    image: Labels?.[BUILT_ID_LABEL] ?? Image,
+    isPinned: Boolean(Labels?.[BUILT_ID_LABEL] ?? digestOf(Image)),
+    files,
+  };
+}
+
+/** A bind mount may hold new code, and so may an image that is known only by its tag. */
+function hasSameCode(state: State, service: Service, { image }: ObservedContainer): boolean {
+  if (allMountsIn(service.spec.TaskTemplate).some(({ Type }) => Type === 'bind')) return false;
+  const code = codeOf(service.spec);
+  const older = desiredSlots(state, service)
+    .flatMap((slot) => entriesOf(state.table, 'claim', slot))
+    .filter(({ row, body }) => row.group < service.generation && isHealthy(body));
+  return older.some(({ row, body }) => {
+    const before = specOf(state.table, service, row.group);
+    return before && sameValue(codeOf(before), code) && (code.isPinned || body.imageId === image?.id);
+  });
+}
+
+/** A repeated deploy does not run its job again, so a job with the same code counts too. */
+function hasMigrated(state: State, service: Service): boolean {
+  const code = codeOf(service.spec);
+  return service.dependsOn.some(({ service: name, condition }) => {
+    const job = state.services.get(idOfName(state.table, name) ?? '');
+    if (!job || job.schedule || condition !== 'service_completed_successfully') return false;
+    const isOfRelease =
+      stampedAt(job.generation) >= stampedAt(service.generation) ||
+      (code.isPinned && sameValue(codeOf(job.spec), code));
+    return isOfRelease && state.order.statuses.get(name)?.[condition];
+  });
+}
+
+export const mayAwaitMigration = (state: State, service: Service, container: ObservedContainer): boolean =>
+  !hasSameCode(state, service, container) && !hasMigrated(state, service);

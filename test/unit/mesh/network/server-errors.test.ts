@@ -1,0 +1,77 @@
+/** When status 500 speaks against a release, and which check shoal advises (rules C31, C57). */
+
+import { expect, it } from 'vitest';
+import { warningsOf } from '../../../../cli/base/words/end-words.ts';
+import { judge } from '../../../../protocol/base/wait/standing.ts';
+import { firstVisitOf } from '../../../../protocol/views/queries/first-visit.ts';
+import { listRisks } from '../../../../protocol/views/risks/index.ts';
+import { lookAt } from '../deploy-and-wait.ts';
+import { probedMesh } from '../probed.ts';
+import { bind, content, deploying, spec } from '../users.ts';
+
+const EndpointSpec = { Ports: [{ TargetPort: 80, PublishedPort: 8088 }] };
+const image = (at: number) => ({ Image: `web${at}:listen-20-80` });
+const config = (at: number) => ({ Configs: [{ ConfigName: `code${at}`, File: { Name: '/code' } }] });
+
+it.each<[string, boolean, (at: number) => object, ((at: number) => number)?]>([
+  ['a variable', true, () => ({})],
+  ['the image', false, image],
+  ['a copied file', false, config],
+  [
+    'a variable, with code in a bind mount',
+    false,
+    () => ({ Mounts: [bind('/srv/code', { ReadOnly: true })] }),
+  ],
+  ['the image, after its job', true, image, (at) => at],
+  ['the image, after the job of an earlier deploy', false, image, () => 1],
+])('a release that changes %s answers for status 500: %s', async (_, isBlamed, changed, jobVersion) => {
+  const { tell, state, run } = probedMesh(1, () => ({ status: 200 }));
+  for (const at of [1, 2]) {
+    const Labels = jobVersion ? { 'shoal.depends-on': 's_job:service_completed_successfully' } : {};
+    const specs = [
+      spec('s_web', { ...image(1), Env: [`AT=${at}`], ...changed(at) }, { EndpointSpec, Labels }),
+    ];
+    if (jobVersion)
+      specs.push(spec('s_job', { Image: `job:ok-${jobVersion(at)}` }, { Mode: { ReplicatedJob: {} } }));
+    const files = [{ ...content(`code${at}`, `${at}`), kind: 'config' }];
+    expect(tell(deploying('s', specs, { files }))).toBe('');
+    await run(at === 1 ? 40 : 10);
+  }
+  const containers = [...state().local.containers.values()].filter((one) => one.state === 'running');
+  expect(containers.map((one) => firstVisitOf(state(), one))).toMatchObject([
+    null,
+    isBlamed ? { warmUpMs: 30_000, pages: [{ port: 80, serving: [expect.any(String)] }] } : null,
+  ]);
+});
+
+it('the warning about status 500 names the rollback and the check', async () => {
+  const { tell, state, held, run } = probedMesh(1, (name) => ({ status: name === 'web:1' ? 200 : 500 }));
+  for (const Image of ['web:1', 'web:2']) {
+    tell(deploying('s', [spec('s_web', { Image }, { EndpointSpec })]));
+    await run(40);
+  }
+  const { services, tasks } = lookAt(state());
+  const web = held('s_web')!;
+  const standing = judge(
+    { result: { id: web.id, service: web.name, result: 'updated', changed: [] }, spec: web.spec },
+    services[0],
+    tasks,
+  );
+  expect(warningsOf([standing])).toEqual([
+    expect.stringMatching(/status 500.*rollback s_web.*check: 80\/\}/),
+  ]);
+});
+
+it.each([
+  ['a.test', 200, '/'],
+  ['a.test/api', 302, '/api/'],
+  ['a.test', 404, undefined],
+  ['a.test', 401, undefined],
+  ['a.test', 0, undefined],
+])('for %s with status %i, the advised check is %s', async (host, status, path) => {
+  const { tell, state, run } = probedMesh(1, () => ({ status }));
+  tell(deploying('s', [spec('s_web', {}, { Labels: { 'shoal.host': host } })]));
+  await run(10);
+  const { fix } = listRisks(state()).find(({ kind }) => kind === 'no-check')!;
+  expect(/check: (.+)\}/.exec(fix)?.[1]).toBe(path);
+});
