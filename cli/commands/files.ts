@@ -12,7 +12,7 @@ import { harmless } from '../base/output/harmless.ts';
 import { since } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, sayJson, show } from '../connection/context.ts';
-import { resultTable } from '../follow/results.ts';
+import { resultTable, tellResults } from '../follow/results.ts';
 import { settleAll } from '../follow/wait/changes.ts';
 import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../follow/wait/settle.ts';
 import { withInspect } from './arguments/inspect.ts';
@@ -56,6 +56,7 @@ const set = async (
   tellIfDeclared(context, envelope.data);
   tellIfExposed(context, envelope.data);
   const { updated } = envelope.data;
+  if (!context.json) tellResults(context, updated);
   const isOver = waitOptions.detach === true || updated.length === 0;
   if (!context.json || isOver)
     show(context, envelope, () =>

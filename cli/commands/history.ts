@@ -9,13 +9,20 @@ import { table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
 import { type CommandModule, STACKS } from './command.ts';
 
-const row = ({ number, at, by, image, changes, current, failed, isImageGone: isGone }: Version): string[] => [
-  current ? `${number} (now)` : String(number),
-  at === null ? '' : `${since(at)} ago`,
-  by ?? '',
-  pinnedText(image) + (isGone ? ' (no longer on any host)' : ''),
-  [...changes, ...(failed === undefined ? [] : [`failed: ${failed}`])].join('; '),
-];
+function row(version: Version): string[] {
+  const { number, at, by, image, changes, current, returnsTo, isImageGone } = version;
+  const failure = version.failed ?? version.updateFailure;
+  const remarks = [...changes];
+  if (returnsTo !== undefined) remarks.push(`back to version ${returnsTo}`);
+  if (failure !== undefined) remarks.push(`failed: ${failure}`);
+  return [
+    current ? `${number} (now)` : String(number),
+    at === null ? '' : `${since(at)} ago`,
+    by ?? '',
+    pinnedText(image) + (isImageGone ? ' (no longer on any host)' : ''),
+    remarks.join('; '),
+  ];
+}
 
 const deployRows = ({ number, at, by, caller, services }: StackDeploy): string[][] =>
   services.map(({ service, result, changes }, line) => [

@@ -70,7 +70,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .argument('<service|stack>', STACKS)
     .option(
       '--to <number>',
-      'for a service: version number from `shoal history` (default: the version before the last change)',
+      'for a service: version number from `shoal history` (default: the version before the last change, skipping failed updates)',
       parseNumber,
     )
     .option('--yes', 'for a stack: do not ask before changing the image of a service that has data')

@@ -2,7 +2,7 @@
 
 import type { ClaimEntry } from '../../protocol/auction/claims/order.ts';
 import { nominate } from '../../protocol/auction/placement/nominate.ts';
-import { isStopped } from '../../protocol/auction/slots/rollout-rows.ts';
+import { fallsBack, isStopped } from '../../protocol/auction/slots/rollout-rows.ts';
 import { desiredSlots, viewSlot } from '../../protocol/auction/slots/slots.ts';
 import type { Load } from '../../protocol/base/load.ts';
 import type { Slot } from '../../protocol/base/slot.ts';
@@ -40,9 +40,14 @@ export const standIns = (state: State, service: Service): ClaimEntry[] =>
     return holder || serving.length === 0 || isAdmitted(state, service, slot) ? [] : serving;
   });
 
+/** True if the old version holds a slot again, which stops the update (rules C75, D8). */
+const hasReturned = (state: State, service: Service): boolean =>
+  isStopped(state, service) ||
+  service.slots.some((slot) => fallsBack(state, service, slot) && viewSlot(state, service, slot).holder);
+
 /** True if some live host could take the slot. No host takes it once an update was stopped and the old version still runs. */
 export const isAdmitted = (state: State, service: Service, slot: Slot): boolean =>
-  !(isStopped(state, service) && viewSlot(state, service, slot).older.length > 0) &&
+  !(hasReturned(state, service) && viewSlot(state, service, slot).older.length > 0) &&
   Object.keys(nominate(withIdleHosts(state), service, [slot])[0]?.loads ?? {}).length > 0;
 
 /** No load excuses an open slot (rule C66), so the checks ask which hosts could take it if all were idle and well. */

@@ -5,8 +5,11 @@ import { FILE_KINDS } from '../../../protocol/base/contract/files.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
+import { type Use, usesOf } from '../../../protocol/model/files/uses.ts';
+import { readVersion } from '../../../protocol/model/objects/files/versions.ts';
 import { FILE_TYPES, TYPES } from '../../../protocol/model/objects/index.ts';
 import { list } from '../../../protocol/model/objects/store.ts';
+import { specBeforeStop } from '../../../protocol/views/backups/version.ts';
 import {
   backupHosts,
   backupNetworks,
@@ -20,16 +23,18 @@ import { backupFileOf } from '../../features/inputs/file-input.ts';
 /** `isWithKeys`: with the content of secrets and of other sealed objects */
 export function desiredStateOf(state: State, isWithKeys: boolean) {
   const objects = objectsOf(state, isWithKeys);
+  const former = new Map([...state.services.values()].map((one) => [one.name, specBeforeStop(state, one)]));
+  const formerUses = [...former.values()].flatMap((spec) => (spec ? usesOf(spec) : []));
   return {
     mesh: state.identity.mesh,
     host: hostName(state, state.self),
     at: new Date().toISOString(),
     shoal: VERSION,
-    services: backupServices(state),
+    services: backupServices(state).map((one) => ({ ...one, spec: former.get(one.name) ?? one.spec })),
     hosts: backupHosts(state),
     volumes: backupVolumes(state),
     networks: backupNetworks(state),
-    files: filesOf(state, isWithKeys),
+    files: filesOf(state, isWithKeys, formerUses),
     ...(objects.length > 0 && { objects }),
   };
 }
@@ -48,8 +53,12 @@ export const objectsOf = (state: State, isWithKeys: boolean): BackupObject[] =>
     }),
   );
 
-/** Lists the newest version of each file. */
-const filesOf = (state: State, isWithKeys: boolean): BackupFile[] =>
+/** Lists the newest version of each file, but the configs from before a stopped update (rule G13). */
+const filesOf = (state: State, isWithKeys: boolean, formerUses: Use[]): BackupFile[] =>
   FILE_KINDS.filter((kind) => FILE_TYPES[kind].isInBackups).flatMap((kind) =>
-    listFiles(state, kind).map((file) => backupFileOf(state, { ...file, id: file.version }, isWithKeys)),
+    listFiles(state, kind).map((file) => {
+      const use = formerUses.find((one) => one.kind === kind && one.name === file.name);
+      const former = kind === 'config' && use ? readVersion(state.table, use.id) : undefined;
+      return backupFileOf(state, former ?? { ...file, id: file.version }, isWithKeys);
+    }),
   );

@@ -1,10 +1,12 @@
 /** The operation that runs a one-off command: creates its service, passes on its output, and removes the service at the end. */
+
 import { randomInt } from 'node:crypto';
 import { z } from 'zod';
 import { isOneOff } from '../../../protocol/auction/slots/one-off.ts';
 import type { RunNews, RunResult } from '../../../protocol/base/contract/run.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';
 import { limited } from '../../../protocol/base/formats/rights.ts';
+import { hasFailedUpdate } from '../../../protocol/views/queries/update-outcome.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { delay, until, within } from '../../base/waiting.ts';
@@ -78,6 +80,8 @@ export function beginRun(member: Logging, request: RouteRequest, routes: OwnRout
         await routes.call('POST /deploy/plan', { body });
         return { data: { exitCode: 0 } };
       }
+      if (original && member.loop.read((state) => hasFailedUpdate(state, original)))
+        report({ note: `this command runs in the new version of ${original.name}, whose update has failed` });
       await removeLeftovers(routes, service.spec);
       const spec = body.services[0]!;
       const run = { routes, name: spec.Name, report, cancelled, followers };

@@ -48,17 +48,16 @@ export async function wayBack(
     if (!isOwn(plan.deploy, results)) return null;
     const { data: meant } = await context.call('GET /targets/:names', { params: { names: stack } });
     const name = meant[0]?.kind === 'stack' ? stack : `stack:${stack}`;
-    const [took, waiting] = [true, false].map((isIn) =>
-      fewOf(
-        plan.returns.flatMap(({ service, to, keepsContainers }) =>
-          (to !== null) === isIn && !keepsContainers ? service : [],
-        ),
-        10,
-      ),
-    );
+    const renewed = plan.returns.filter(({ keepsContainers }) => !keepsContainers);
+    const stopped = causes.filter(isResumable).map((one) => one.name);
+    const begun = renewed.flatMap(({ service, to }) => (to === null ? [] : service));
+    const waiting = renewed.flatMap(({ service, to }) => (to === null ? service : []));
+    const took = begun.filter((service) => !stopped.includes(service));
+    const failed = begun.filter((service) => stopped.includes(service));
     const parts = [
-      took && `${took} got the new version`,
-      waiting && `the update is still pending for ${waiting}`,
+      took.length > 0 && `${fewOf(took, 10)} got the new version`,
+      failed.length > 0 && `the update has stopped for ${fewOf(failed, 10)}`,
+      waiting.length > 0 && `the update is still pending for ${fewOf(waiting, 10)}`,
     ].filter(Boolean);
     if (parts.length === 0) return null;
     const created = results.filter(({ result }) => result === 'created');

@@ -22,7 +22,7 @@ import { claimStatus } from '../claims/status.ts';
 import type { Work } from '../claims/work.ts';
 import { endsFormerRuns, runsToEnd } from '../jobs/former-runs.ts';
 import { isAtWork, isOneOff } from '../slots/one-off.ts';
-import { isWantedIn } from '../slots/rollout-rows.ts';
+import { isWantedIn, mayStartIn } from '../slots/rollout-rows.ts';
 import type { SlotView } from '../slots/slots.ts';
 import { isWithLeader } from '../slots/together.ts';
 import { reasonToStop } from '../start-order/stopping.ts';
@@ -78,7 +78,8 @@ const isLeaving = (state: State, own: ClaimEntry): boolean =>
 
 /** Releases a claim of an older version once the slot's new container serves and the update is trusted (rule C28). Bids of older versions end at once. */
 function replacedByNew(state: State, service: Service, view: SlotView, own: ClaimEntry): Reason | null {
-  if (isBidding(own.body) || hasNoContainerYet(state, own)) return { kind: 'outdated' };
+  const isTooLate = hasNoContainerYet(state, own) && !mayStartIn(state, service, view.slot, own.row.group);
+  if (isBidding(own.body) || isTooLate) return { kind: 'outdated' };
   if (own.body.finished) return view.holder ? { kind: 'replaced', by: view.holder.row.origin } : null;
   const next = view.holder;
   if (own.body.isJob && runsToEnd(state, service))

@@ -2,6 +2,8 @@
 
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { meshLevel, SINCE_0_7 } from '../../membership/verdict/level.ts';
+import { liveHosts } from '../../membership/verdict/view.ts';
 import { specOf } from '../../model/services/history.ts';
 import { type Service, stampOf } from '../../model/services/read.ts';
 import { groupRow } from '../../model/services/rows.ts';
@@ -16,6 +18,7 @@ import { isWorker } from '../../rows/records/member.ts';
 import { generationFloor } from '../../rows/records/rollout.ts';
 import { entriesOf, type Table } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
+import { chooseFallback, type Fallback } from './fallback.ts';
 
 export function allowedSlots(state: State, service: Service): Set<Slot> {
   const slots = new Set<Slot>();
@@ -98,6 +101,7 @@ export const isPausedBy = (service: Service, failed: number, tasks: number): boo
 export function isWantedIn(state: State, service: Service, slot: Slot, generation: Generation): boolean {
   const former = formerInSlot(state, service, slot);
   if (former !== null) return generation === former;
+  if (fallsBack(state, service, slot)) return isOfFallback(service, generation);
   return (
     generation === service.generation ||
     (service.alike.includes(generation) &&
@@ -106,11 +110,46 @@ export function isWantedIn(state: State, service: Service, slot: Slot, generatio
   );
 }
 
-/** Returns the service as this slot runs it: in its former version if the slot has rolled back. */
+/** Returns the service as this slot runs it: in its former version if the slot has rolled back or falls back. */
 export function serviceInSlot(state: State, service: Service, slot: Slot): Service {
-  const generation = formerInSlot(state, service, slot);
+  const fallback = fallsBack(state, service, slot) ? service.fallback?.generations.at(-1) : undefined;
+  return serviceAt(state, service, fallback ?? formerInSlot(state, service, slot));
+}
+
+export function serviceAt(state: State, service: Service, generation: Generation | null): Service {
   const spec = generation === null ? null : specOf(state.table, service, generation);
   return generation !== null && spec ? { ...service, spec, generation } : service;
+}
+
+export const isOfFallback = ({ fallback }: Service, generation: Generation): boolean =>
+  fallback?.generations.includes(generation) ?? false;
+
+/** Null unless the update has failed, and the last version that worked may start in this slot (rule C75). */
+function fallbackIn(state: State, service: Service, slot: Slot): Fallback | null {
+  const version = service.fallback;
+  if (!version || version.isUnproven || version.hadFinished || service.schedule) return null;
+  // A result of `serviceAt` is in that version already.
+  if (isOfFallback(service, service.generation)) return null;
+  const { slots, why, isOfRequests } = updateFailures(state, service);
+  if (why === null || meshLevel(state) < SINCE_0_7.level) return null;
+  const tasks = service.slots.length || liveHosts(state).length;
+  if (!isOfRequests && !isPausedBy(service, slots.size, tasks)) return null;
+  if (formerInSlot(state, service, slot) !== null) return null;
+  const isReached = slots.has(slot) || rolloutAllows(state, service, slot);
+  return chooseFallback(state, service, slot, { version, isReached, isOfRequests });
+}
+
+export function fallsBack(state: State, service: Service, slot: Slot): boolean {
+  const fallback = fallbackIn(state, service, slot);
+  return fallback === 'place' || fallback === 'return';
+}
+
+/** True if a claim that has won the slot may start a container. After a failed update, two versions may (rule C75). */
+export function mayStartIn(state: State, service: Service, slot: Slot, generation: Generation): boolean {
+  if (isWantedIn(state, service, slot, generation)) return true;
+  const fallback = fallbackIn(state, service, slot);
+  if (fallback === 'place') return generation === service.generation;
+  return fallback === 'restart' && isOfFallback(service, generation);
 }
 
 /**

@@ -129,7 +129,8 @@ export function viewSlot(state: State, service: Service, slot: Slot): SlotView {
   current.sort(compareClaims);
   const holder = current.find((entry) => hasWon(entry.body));
   const nextTerm = Math.min(MAX_TERM, highestTerm + 1);
-  const allowed = older.length === 0 || rolloutAllows(state, service, slot);
+  const isMoving = leaving.some(({ row }) => row.group === service.generation);
+  const allowed = older.length === 0 || isMoving || rolloutAllows(state, service, slot);
   const open = holder === undefined && !blocked && allowed && !isRunBegun(state, service, slot);
   const isWaiting =
     open &&

@@ -9,7 +9,7 @@ import { replacementOf } from '../../model/volumes/replacement.ts';
 import { hasWon, isHealthy } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { takesNoRequests } from './no-requests.ts';
+import { takesNoRequests } from '../slots/no-requests.ts';
 
 export function returnsTo(state: State, service: Service, slot: Slot): Generation | undefined {
   const claims = entriesOf(state.table, 'claim', slot);

@@ -5,33 +5,21 @@
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
-import { keptGenerations, mayWorkerRollBack } from '../../model/services/history.ts';
+import { formerVersions, lastWorking, mayWorkerRollBack } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
-import { hasWon, isHealthy } from '../../rows/records/claim.ts';
+import { hasWon } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
 
-/**
- * Returns the former version that most tasks still run. Otherwise two failed updates in a row would roll back
- * to the first failed version. Null: no former version is kept.
- */
-export function versionBefore(state: State, service: Service): Generation | null {
-  const kept = keptGenerations(state.table, service.id);
-  const running = entriesOfService(state.table, service.id).flatMap(({ row, body }) =>
-    row.kind === 'claim' && isHealthy(Object(body)) && kept.includes(row.group) ? row.group : [],
-  );
-  const count = (generation: Generation): number => running.filter((one) => one === generation).length;
-  return kept.reduce<Generation | null>(
-    (best, one) => (best !== null && count(best) > count(one) ? best : one),
-    null,
-  );
-}
+/** Returns the generation of the last version that worked (rule C76). Null: no such version is kept. */
+export const workingGeneration = ({ table }: State, { id }: Service): Generation | null =>
+  lastWorking(formerVersions(table, id))?.generations.at(-1) ?? null;
 
 /** True if the service would roll back further than a worker may send it (rule T12). */
 export function needsOperator(state: State, service: Service): boolean {
-  const to = versionBefore(state, service);
+  const to = workingGeneration(state, service);
   return to !== null && !mayWorkerRollBack(state.table, service.id, to);
 }
 

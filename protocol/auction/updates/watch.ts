@@ -104,7 +104,7 @@ function watchSlot(state: State, service: Service, watch: Watch, { slot, holder 
   const isUp = isHealthy(body) && !hasEndedBadly(body);
   // The count of restarts shows a failure whose row came and went unseen.
   const attempts = Math.max(task.attempts, body?.attempts ?? 0);
-  if (attempts > task.attempts || (!isUp && triesOf(state, service, slot).failed)) {
+  if (attempts > task.attempts || (!isUp && hasFailed(state, service, slot))) {
     const ranMs = task.upAt === null ? 0 : state.now - task.upAt;
     const leastMs = Math.max(task.recoveryMs, watch.firstMs, state.config.tunables.steadyMs);
     task.recoveryMs = Math.max(leastMs, Math.min(MAX_RECOVERY_MS, 2 * ranMs));
@@ -114,6 +114,11 @@ function watchSlot(state: State, service: Service, watch: Watch, { slot, holder 
   task.upAt = !isUp ? null : body.finished ? Number.NEGATIVE_INFINITY : (task.upAt ?? state.now);
   task.firstAt ??= task.upAt;
   return task;
+}
+
+/** The steward's note outlasts a reboot or the loss of a host, after which the failed claim counts no more. */
+function hasFailed(state: State, service: Service, slot: Slot): boolean {
+  return triesOf(state, service, slot).failed !== undefined || updateFailures(state, service).slots.has(slot);
 }
 
 /** Returns true if `since` is at least `ms` ago, and otherwise schedules an evaluation for that moment. */

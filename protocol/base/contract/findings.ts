@@ -101,6 +101,8 @@ export type NoteKind =
   | 'replica-volumes'
   | 'restarted-dependant'
   | 'rolls-forward'
+  | 'earlier-secret'
+  | 'failed-update'
   | 'rule-not-in-file'
   | 'running-dependant'
   | 'second-copy'

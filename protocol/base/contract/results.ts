@@ -92,6 +92,12 @@ export interface VersionInfo {
   current: boolean;
   /** why the service rolled back from this version automatically; absent if it did not */
   failed?: string;
+  /** why the update to this version failed, if the service did not roll back automatically */
+  updateFailure?: string | undefined;
+  /** the earlier number of this version, if the service has returned to it */
+  returnsTo?: number | undefined;
+  /** a rollback without a number leads to this version */
+  isRollbackTarget?: true | undefined;
   /** only on request */
   details?: VersionDetails;
 }

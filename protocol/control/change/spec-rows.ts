@@ -33,6 +33,7 @@ import { groupsOf, newId, writeGroup } from '../../model/services/write.ts';
 import { isLabelGroup } from '../../rows/records/label.ts';
 import { isComplete, returnFrom } from '../../rows/records/rollout.ts';
 import { entriesOf, latest } from '../../rows/records/table.ts';
+import { updateOutcome } from '../../views/queries/update-outcome.ts';
 import { crashesOf } from '../../views/trial/crashes.ts';
 import { recentlyFailed } from '../../views/trial/failing-path.ts';
 
@@ -76,6 +77,7 @@ function endingOf(state: State, id: string): Ending {
   const claims = lastingSlots(state, service).flatMap((slot) => wantedClaims(state, service, slot));
   const hasEnded = claims.length > 0 && claims.every(({ body }) => body.finished && body.exitCode === 0);
   return {
+    ...updateOutcome(state, service),
     wasFailing: isFailing(state, id),
     hadFinished: !schedule && (isJob(spec) || hasEnded),
     settings: releaseSettings(spec),

@@ -1,11 +1,11 @@
 /** Finds the specifications that a service may get without another command. Their ports and domains count as taken (rule C52). */
 
-import { versionBefore } from '../../auction/updates/rollback.ts';
+import { workingGeneration } from '../../auction/updates/rollback.ts';
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { asksRollback, keptGenerations, madeOf, specOf, withMade } from '../../model/services/history.ts';
+import { asksRollback, madeOf, specOf, withMade } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isComplete } from '../../rows/records/rollout.ts';
 import { updateInfo } from '../../views/queries/update.ts';
@@ -26,10 +26,10 @@ function mayRollBack(state: State, service: Service): boolean {
   return update !== null || isWatched;
 }
 
-/** It would return to the version that most tasks still run, and once none runs, to the previous one. */
 function earlierSpecs(state: State, service: Service): ServiceSpec[] {
-  const generations = [versionBefore(state, service), keptGenerations(state.table, service.id).at(-1)];
-  return [...new Set(generations)].flatMap((one) => (one && specOf(state.table, service, one)) || []);
+  const generation = workingGeneration(state, service);
+  const spec = generation && specOf(state.table, service, generation);
+  return spec ? [spec] : [];
 }
 
 /** Lists what a service would roll back to by itself if its update to `spec` failed. */
@@ -38,7 +38,7 @@ export function specsAfterFailure(state: State, held: Service, spec: ServiceSpec
   const present = madeOf(state.table, held.id);
   // After an update that has not succeeded, the tasks may still run an earlier version.
   const isSettled = !held.back && isComplete(state.table, held.id, held.generation);
-  const earlier = isSettled ? null : versionBefore(state, held);
+  const earlier = isSettled ? null : workingGeneration(state, held);
   const specs = [
     present && withMade(spec, present),
     earlier && specOf(state.table, { id: held.id, spec }, earlier),

@@ -15,6 +15,7 @@ import {
   routeNotes,
 } from './domains.ts';
 import { droppedOptionNotes } from './dropped-options.ts';
+import { earlierSecretNotes, failedUpdateNotes } from './earlier-files.ts';
 import { emptiedNotes } from './emptied-variables.ts';
 import { emptyStartNotes, lackingNotes, passedOverNotes, swapNotes, unmountedNotes } from './empty-start.ts';
 import { replacedFolderNotes, sharedFolderNotes, uncheckedFolderNotes } from './folders.ts';
@@ -108,6 +109,8 @@ export const NOTES: Record<NoteKind, [Level] | [Level, Origin[], Moment, Find]> 
   'lost-grant':          [NOTE],
   'kept-settings':       [NOTE],
   'rolls-forward':       [NOTE],
+  'earlier-secret':      [NOTE, ['rollback'], 'before', ofStep(earlierSecretNotes)],
+  'failed-update':       [NOTE, ['secret'], 'before', ofStep(failedUpdateNotes)],
   'restarted-dependant': [NOTE],
   'dropped-release':     [NOTE],
   'ambiguous-name':      [NOTE],

@@ -20,13 +20,14 @@ import {
   returnedGeneration,
   TASK_GROUP,
 } from '../../rows/records/generation.ts';
-import { type Return, returnFrom } from '../../rows/records/rollout.ts';
+import { generationFloor, type Return, returnFrom } from '../../rows/records/rollout.ts';
 import { entriesOf, latest, type Table } from '../../rows/records/table.ts';
 import { rowSizeFault } from '../../rows/records/write.ts';
 import { changedAt } from './auto-release.ts';
 import { changesOfMade, type Made } from './changes.ts';
 import { isReadable } from './check.ts';
 import { withNeeds, withoutNeeds } from './needs.ts';
+import { allMountsIn } from './options/mounts.ts';
 import { pinnedTask, sharedPortsOf, UPDATE_GROUP } from './parts.ts';
 import type { Settings } from './release-settings.ts';
 
@@ -55,13 +56,26 @@ const shape = object({
   hostPorts: list(plain),
   shared: optional(list(plain)),
   wasFailing: optional(flag),
+  isUnproven: optional(flag),
+  updateFailure: optional(text(1_000)),
+  hasData: optional(flag),
+  returnsTo: optional(integer(1, 2 ** 40)),
   hadFinished: optional(flag),
   settings: optional(plain),
   accessRule: optional(text(100_000)),
 });
 
+/** What had come of a version's own update when another version replaced it (rule C76). */
+export interface Outcome {
+  /** the update had failed, or was still under way */
+  isUnproven?: boolean | undefined;
+  updateFailure?: string | undefined;
+  /** this unproven version was the last to write some of the service's data */
+  hasData?: boolean | undefined;
+}
+
 /** How the service was when another version replaced this one. Hosts of 0.5 store only `wasFailing`. */
-export interface Ending {
+export interface Ending extends Outcome {
   /** No problem offers a version that was failing as the way back. */
   wasFailing?: boolean | undefined;
   /** true if it was a job, or its task had ended well and for good */
@@ -77,23 +91,38 @@ export interface Version extends Made, Ending {
   generations: Generation[];
   /** why the service has rolled back from this version automatically */
   failed?: string;
+  /** the number that the same version had before */
+  returnsTo?: number | undefined;
 }
 
 /** Former versions, oldest first. Members may write anything, so unreadable values are skipped. */
-function formerVersions(table: Table, id: string): (Version & { group: string })[] {
+export function formerVersions(table: Table, id: string): (Version & { group: string })[] {
   const found = GROUPS.flatMap((group) => {
     const value = latest(table, 'service', id, group)?.body.value;
     if (value === undefined || value === null) return [];
     try {
       const { task, hostPorts, shared, ...about } = shape(value, group);
       const made = readMade(task, hostPorts, shared);
-      return made ? [{ ...about, ...made, group }] : [];
+      return made ? [{ ...about, ...made, ...olderOutcome(table, id, { ...about, ...made }), group }] : [];
     } catch {
       return [];
     }
   });
   return found.sort((a, b) => a.number - b.number || (a.at ?? 0) - (b.at ?? 0));
 }
+
+/** Hosts before 0.7 store no outcome. A failing version after the last complete update has failed its own. */
+function olderOutcome(table: Table, id: string, stored: Version): Outcome {
+  const { isUnproven, wasFailing, number, generations, task } = stored;
+  if (isUnproven !== undefined || !wasFailing || number === 1) return {};
+  const isLater = generations.length === 1 && generations[0]! > generationFloor(table, id);
+  const hasData = allMountsIn(task).some((mount) => mount.Type !== 'tmpfs' && !mount.ReadOnly);
+  return isLater ? { isUnproven: true, updateFailure: 'its tasks were failing', hasData } : {};
+}
+
+/** Returns the last of these versions that worked. It passes none that has the data, which earlier ones may not read (rule C76). */
+export const lastWorking = <V extends Version>(versions: readonly V[]): V | undefined =>
+  versions.findLast(({ isUnproven, hasData }) => !isUnproven || hasData);
 
 /** Null if this version cannot read the value. */
 export function readMade(task: unknown, hostPorts: unknown, shared?: unknown): Made | null {
@@ -209,10 +238,11 @@ export function versionsOf(state: State, id: string): Version[] {
   const generation = currentGeneration(table, id);
   const back = goneBack(table, id);
   const [written] = back ? writtenForms(table, id) : [];
-  if (!back || !written) return [...versions, { ...made, ...about, generations: [generation] }];
+  const returnsTo = versions.findLast(isWantedAgain(table, id))?.number;
+  if (!back || !written) return [...versions, { ...made, ...about, generations: [generation], returnsTo }];
   versions.push({ ...written, ...about, generations: [generation], failed: back.why });
   const generations = [returnedGeneration(generation)];
-  return [...versions, { ...made, number: next(), at: back.at, by: NOBODY, generations }];
+  return [...versions, { ...made, number: next(), at: back.at, by: NOBODY, generations, returnsTo }];
 }
 
 export const isSameMade = (a: Made, b: Made): boolean =>
@@ -233,7 +263,8 @@ export function formerRow(
   const kept = formerVersions(state.table, id);
   const same = kept.find(isWantedAgain(state.table, id));
   const free = GROUPS.find((group) => !kept.some((version) => version.group === group));
-  const group = same?.group ?? free ?? kept[0]?.group ?? GROUP;
+  const needed = ending.isUnproven ? lastWorking(kept) : undefined;
+  const group = same?.group ?? free ?? kept.find((version) => version !== needed)?.group ?? GROUP;
   const generations = [...alikeGenerations(state.table, id), ...current.generations].slice(-MAX_GENERATIONS);
   const whole: Version = { ...current, ...ending, task: withNeeds(current.task), generations };
   const fits = (value: Version): boolean =>
@@ -329,6 +360,8 @@ export function historyOf(state: State, id: string): VersionInfo[] {
     changes: at === 0 ? [] : changesOfMade(versions[at - 1]!, version),
     current: version === current,
     ...(version.failed !== undefined && { failed: version.failed }),
+    updateFailure: version.updateFailure,
+    returnsTo: version.returnsTo,
   }));
   return shown.filter((_, at) => versions[at] === current || !isAgain(versions[at]!)).reverse();
 }

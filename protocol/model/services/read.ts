@@ -27,8 +27,9 @@ import { entriesOf, hasEntry, idsOf, latest, type Table } from '../../rows/recor
 import { canHaveAddresses, storedBlock } from './addresses.ts';
 import { type AutoRelease, autoReleaseOf } from './auto-release.ts';
 import { isReadable } from './check.ts';
-import { alikeGenerations, type GoneBack, goneBack, keptFrom, withMade } from './history.ts';
+import { alikeGenerations, type GoneBack, goneBack, keptFrom, type Version, withMade } from './history.ts';
 import { readKept } from './kept-defaults.ts';
+import { fallbackOf } from './last-working.ts';
 import { withNeeds, withoutNeeds } from './needs.ts';
 import { type NextRelease, nextReleaseOf } from './next-release.ts';
 import { requirementsOf } from './options/index.ts';
@@ -87,6 +88,8 @@ export interface Service {
   back: GoneBack | undefined;
   /** older generations whose containers are made the same, for example after a rollback; they count as up to date */
   alike: readonly Generation[];
+  /** the last version that worked, until the update from it is complete (rule C76) */
+  fallback?: Version | undefined;
   /** the versions of earlier generations have left the history */
   keptFrom: Generation;
   /** slots of a replicated service; for a global service `slots/slots.ts` derives them from the hosts */
@@ -150,6 +153,7 @@ export function readService(table: Table, id: string): Service | undefined {
     generation: back ? returnedGeneration(generation) : generation,
     back,
     alike: alikeGenerations(table, id),
+    fallback: fallbackOf(table, id),
     keptFrom: keptFrom(table, id),
     slots: isGlobal(spec)
       ? []

@@ -14,7 +14,7 @@ import { containerName } from '../../auction/placement/bid.ts';
 import { reasonOfUnwanted } from '../../auction/placement/release-claim.ts';
 import { awaitedByKnown } from '../../auction/slots/dependencies.ts';
 import { isOneOff } from '../../auction/slots/one-off.ts';
-import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
+import { isOfFallback, isWantedIn, mayStartIn } from '../../auction/slots/rollout-rows.ts';
 import { isDesired, isTakenOver, viewSlot } from '../../auction/slots/slots.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import type { Reason } from '../../base/reasons/reason.ts';
@@ -192,10 +192,13 @@ function resumeClaim(state: State, service: Service, entry: ClaimEntry): boolean
   adoptUnclaimed(state);
   const view = viewSlot(state, service, entry.row.id);
   const isDesiredHere = isDesired(state, service, entry.row.id);
-  const isOfNow = isWantedIn(state, service, entry.row.id, entry.row.group);
-  if (!isDesiredHere || !isOfNow || view.holder) {
+  const isOfNow = mayStartIn(state, service, entry.row.id, entry.row.group);
+  // The task of a failed update does not stand for one of the version that worked (rule C75).
+  const isFallback = isOfNow && !isWantedIn(state, service, entry.row.id, entry.row.group);
+  const holder = isFallback ? view.older.find(({ row }) => isOfFallback(service, row.group)) : view.holder;
+  if (!isDesiredHere || !isOfNow || holder) {
     const unwanted: Reason = isDesiredHere ? { kind: 'outdated' } : reasonOfUnwanted(state, service);
-    release(state, entry, view.holder ? { kind: 'taken-over' } : unwanted);
+    release(state, entry, holder ? { kind: 'taken-over' } : unwanted);
     return true;
   }
   if (isTakenOver(state, entry)) return false;

@@ -6,7 +6,7 @@
 
 import type { Work } from '../../auction/claims/work.ts';
 import { ownClaim } from '../../auction/claims/write.ts';
-import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
+import { mayStartIn } from '../../auction/slots/rollout-rows.ts';
 import { type Block, blockWith } from '../../base/addresses/range.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -32,5 +32,5 @@ function isStranded(state: State, work: Work, block: Block): boolean {
   if (blockWith(body.address) === block) return false;
   const service = state.services.get(slotService(work.slot));
   if (!service || !isOnMeshNetwork(service.spec)) return false;
-  return isWantedIn(state, service, work.slot, work.generation);
+  return mayStartIn(state, service, work.slot, work.generation);
 }

@@ -9,7 +9,7 @@ import { runsToEnd } from '../../auction/jobs/former-runs.ts';
 import { containerName } from '../../auction/placement/bid.ts';
 import { offerIn } from '../../auction/placement/moves.ts';
 import { isOneOff } from '../../auction/slots/one-off.ts';
-import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
+import { mayStartIn } from '../../auction/slots/rollout-rows.ts';
 import { isFrozen, whyFrozen } from '../../auction/standby/fence.ts';
 import type { ObservedContainer, ObservedPort } from '../../base/engine.ts';
 import { digestOf, withoutDigest } from '../../base/formats/image-name.ts';
@@ -191,7 +191,7 @@ function onRunning(
  */
 function noteVolumes(state: State, service: Service, work: Work, seen: ObservedContainer): void {
   noteHostname(state, serviceOfWork(state, service, work), work.slot, seen);
-  if (isWantedIn(state, service, work.slot, work.generation))
+  if (mayStartIn(state, service, work.slot, work.generation))
     noteCopies(state, serviceOfWork(state, service, work), work.slot);
 }
 

@@ -2,7 +2,7 @@
 
 import type { Work } from '../../auction/claims/work.ts';
 import { runsToEnd } from '../../auction/jobs/former-runs.ts';
-import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
+import { mayStartIn } from '../../auction/slots/rollout-rows.ts';
 import type { LivePath, PathLook } from '../../base/engine.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -82,7 +82,7 @@ export function remount(state: State): void {
     const due = mountingTasks(state, service).find(
       ({ work, paths }) =>
         paths.some((live) => live.inode !== null && (isRolledBack(live) || isGone(state, work, live))) &&
-        isWantedIn(state, service, work.slot, work.generation),
+        mayStartIn(state, service, work.slot, work.generation),
     );
     if (due && !isStarting(state, service)) replaceContainer(state, service, due.work);
   }

@@ -12,9 +12,11 @@ import { release } from '../../auction/placement/auction.ts';
 import { containerName } from '../../auction/placement/bid.ts';
 import {
   canRollBackTo,
+  isOfFallback,
   isPausedBy,
   mayPutBack,
   mayReturn,
+  serviceAt,
   serviceInSlot,
 } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
@@ -114,6 +116,7 @@ export function keepNew(state: State, work: Work): void {
 
 /** Returns the service in the version that this task runs: after a failed update, the former version. */
 export function serviceOfWork(state: State, service: Service, { slot, generation }: Work): Service {
+  if (isOfFallback(service, generation)) return serviceAt(state, service, generation);
   const inSlot = serviceInSlot(state, service, slot);
   return inSlot.generation === generation ? inSlot : service;
 }

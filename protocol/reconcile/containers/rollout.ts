@@ -9,6 +9,7 @@ import { claimStatus } from '../../auction/claims/status.ts';
 import {
   allowedSlots,
   configStamp,
+  fallsBack,
   isGivenUp,
   isStopped,
   isUnsure,
@@ -18,7 +19,7 @@ import {
 } from '../../auction/slots/rollout-rows.ts';
 import type { SlotView } from '../../auction/slots/slots.ts';
 import { updatedBefore } from '../../auction/start-order/dependency-status.ts';
-import { needsOperator, obstacleToRollback, versionBefore } from '../../auction/updates/rollback.ts';
+import { needsOperator, obstacleToRollback, workingGeneration } from '../../auction/updates/rollback.ts';
 import {
   failureOf,
   isAnyShaky,
@@ -134,6 +135,7 @@ function noteComplete(state: State, service: Service, { views, watch }: Watched)
   const isAlike = views.some(({ holder }) => holder && service.alike.includes(holder.row.group));
   if (isAlike || isComplete(state.table, service.id, service.generation)) return;
   if (!views.every((view) => isMoved(state, view))) return;
+  if (views.some(({ slot }) => fallsBack(state, service, slot))) return;
   const isWatched = ({ slot }: SlotView): boolean =>
     isRecent(state, service, watch, slot, watch.isProven ? watch.laterMs : watch.firstMs);
   if (views.some(isWatched)) return;
@@ -174,7 +176,7 @@ function forgetRecovered(state: State, service: Service, watch: Watch): void {
  * C24).
  */
 function goBack(state: State, service: Service, { why, isOfRequests }: UpdateFailures): void {
-  const to = versionBefore(state, service);
+  const to = workingGeneration(state, service);
   const obstacle = obstacleToRollback(state, service);
   if (obstacle) lookAgainAt(state, service.id, obstacle.until);
   if (to === null || obstacle || (state.identity.role !== 'operator' && needsOperator(state, service)))

@@ -6,7 +6,7 @@ import type { Work } from '../../auction/claims/work.ts';
 import { ownClaim } from '../../auction/claims/write.ts';
 import { release } from '../../auction/placement/auction.ts';
 import { isAtWork, isOneOff } from '../../auction/slots/one-off.ts';
-import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
+import { mayStartIn } from '../../auction/slots/rollout-rows.ts';
 import { viewSlot } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import { isMounted, missingFinals, volumesIn } from '../../auction/standby/final.ts';
@@ -143,7 +143,7 @@ function stopInPlace(state: State, service: Service, work: Work): void {
     release(state, claim, { kind: 'drained', isShutdown: true });
     return;
   }
-  if (!isWantedIn(state, service, work.slot, work.generation)) {
+  if (!mayStartIn(state, service, work.slot, work.generation)) {
     release(state, claim, { kind: 'outdated' });
     return;
   }

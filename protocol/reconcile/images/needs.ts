@@ -4,7 +4,7 @@ import { digestOf, familiarImage } from '../../base/formats/image-name.ts';
 import { BUILT_ID_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { isEverybodyHeard, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
-import { isOfThePast, PREVIOUS_GROUP } from '../../model/services/history.ts';
+import { formerVersions, isOfThePast, lastWorking, PREVIOUS_GROUP } from '../../model/services/history.ts';
 import { pinnedTask } from '../../model/services/parts.ts';
 import { liveServices } from '../../model/services/read.ts';
 import { groupRow, serviceRows } from '../../model/services/rows.ts';
@@ -42,6 +42,7 @@ function needsOf({ table, services }: State, service: string): Need[] {
     ...needOf(services.get(service)?.spec.TaskTemplate, 'current'),
     ...needOf(services.get(service)?.next?.spec?.TaskTemplate, 'current'),
     ...needOf(written && pinnedTask(table, service, written), 'current'),
+    ...needOf(lastWorking(formerVersions(table, service))?.task, 'previous'),
     ...[...groups].filter(isOfThePast).flatMap((group) => {
       const { task } = Object(groupRow(table, service, group)?.body.value);
       return needOf(task, group === PREVIOUS_GROUP ? 'previous' : 'older');

@@ -6,9 +6,10 @@ import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { read } from '../../model/objects/store.ts';
 import { stackDeploys } from '../../model/objects/types/stack-deploys.ts';
-import { isSameMade, versionsOf } from '../../model/services/history.ts';
+import { isSameMade, lastWorking, type Version, versionsOf } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isUndone } from '../queries/stacks.ts';
+import { hasFailedUpdate } from '../queries/update-outcome.ts';
 import { shoal } from './finding.ts';
 
 const NEW_MS = 24 * 3_600_000;
@@ -29,10 +30,14 @@ export function rollbackOffer(state: State, service: Service): string | null {
   const former = versionsOf(state, id);
   const current = former.pop();
   if (!current) return null;
-  const good = former
-    .filter((one) => !one.hadFinished && !isUndone(state, service, one.number))
-    .findLast((one) => !one.wasFailing && !one.failed && !isSameMade(one, current));
-  if (!good) return null;
+  const isSound = (one: Version): boolean =>
+    !one.hadFinished &&
+    !one.wasFailing &&
+    !one.failed &&
+    !isSameMade(one, current) &&
+    !isUndone(state, service, one.number);
+  const good = lastWorking(former.filter((one) => one.hasData || isSound(one)));
+  if (!good || good.isUnproven) return null;
   if (good !== former.at(-1))
     return `\`${shoal('rollback', name, '--to', String(good.number))}\` goes back to the last version without problems`;
   if (stack !== null && isOfJointDeploy(state, id, stack, current.number))
@@ -62,6 +67,7 @@ export function twoReleasesText(state: State, { id, stack }: Service): string {
     const other = state.services.get(one.id);
     if (!other || one.id === id || other.back || isStopped(state, other) || runsToEnd(state, other))
       return false;
+    if (hasFailedUpdate(state, other)) return false;
     return one.versions !== undefined && versionsOf(state, one.id).at(-1)?.number === one.versions[1];
   });
   if (ahead.length === 0) return '';

@@ -18,7 +18,7 @@ import type { SlotView } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import { unmetOf } from '../../auction/start-order/awaited.ts';
 import { firstLeftRunning } from '../../auction/updates/left-running.ts';
-import { obstacleToRollback, versionBefore } from '../../auction/updates/rollback.ts';
+import { obstacleToRollback, workingGeneration } from '../../auction/updates/rollback.ts';
 import type { ServiceInfo } from '../../base/contract/api.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
@@ -47,7 +47,11 @@ export function updateInfo(state: State, service: Service, views: readonly SlotV
       update: 'paused',
       progress: `the update has stopped: ${failures.why}; ${whoServes(state, service, views)}`,
     };
-  if (failures.isOfRequests && !obstacleToRollback(state, service) && versionBefore(state, service) !== null)
+  if (
+    failures.isOfRequests &&
+    !obstacleToRollback(state, service) &&
+    workingGeneration(state, service) !== null
+  )
     return { ...about, update: 'updating', progress: `rolling back: ${failures.why}` };
   if (failures.isOfRequests || isGivenUp(service, failures.slots.size, views.length))
     return { ...about, update: 'paused', progress: whyPaused(state, service, failures.why) };
@@ -97,7 +101,7 @@ function whoServes(state: State, service: Service, views: readonly SlotView[]): 
 function whyPaused(state: State, service: Service, why: string | null): string {
   const failed = why ?? 'a new task failed';
   if (updatePolicyOf(service).onFailure !== 'rollback') return `the update has stopped: ${failed}`;
-  if (versionBefore(state, service) === null)
+  if (workingGeneration(state, service) === null)
     return `the update has stopped, since no previous version is kept: ${failed}`;
   const obstacle = obstacleToRollback(state, service);
   return obstacle ? `not rolling back yet, since ${obstacle.why}: ${failed}` : `rolling back: ${failed}`;

@@ -1,8 +1,8 @@
 /** The versions of a service with their differences, and what a return to each would do. */
 
 import { runsToEnd } from '../../auction/jobs/former-runs.ts';
+import { takesNoRequests } from '../../auction/slots/no-requests.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
-import { takesNoRequests } from '../../auction/updates/no-requests.ts';
 import type { Difference, ReplacementInfo, VersionInfo } from '../../base/contract/results.ts';
 import type { Right } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
@@ -10,6 +10,7 @@ import type { State } from '../../base/state.ts';
 import type { Made } from '../../model/services/changes.ts';
 import { differencesOf } from '../../model/services/differences.ts';
 import { historyOf, versionsOf, withMade } from '../../model/services/history.ts';
+import { rollbackTarget } from '../../model/services/last-working.ts';
 import { isJob } from '../../model/services/parts.ts';
 import type { Service } from '../../model/services/read.ts';
 import { withSettings } from '../../model/services/release-settings.ts';
@@ -17,6 +18,17 @@ import { updatePolicyOf } from '../../model/services/update-policy.ts';
 import { anonymousOf, startsFirst } from '../../model/volumes/anonymous.ts';
 import { sourcesOf } from '../../model/volumes/of-slot.ts';
 import { holdsPartOfHost, needsHostPort, replacementOf } from '../../model/volumes/replacement.ts';
+import { updateOutcome } from './update-outcome.ts';
+
+export function serviceHistory(state: State, service: Service): VersionInfo[] {
+  const { updateFailure } = updateOutcome(state, service);
+  const target = rollbackTarget(state, service)?.number;
+  return historyOf(state, service.id).map((info) =>
+    info.current
+      ? { ...info, updateFailure }
+      : { ...info, isRollbackTarget: info.number === target || undefined },
+  );
+}
 
 export function detailedHistory(state: State, service: Service, right: Right): VersionInfo[] {
   const versions = versionsOf(state, service.id);
@@ -26,7 +38,7 @@ export function detailedHistory(state: State, service: Service, right: Right): V
   const hasAnonymous = desiredSlots(state, service).some((slot) =>
     anonymousOf(state, slot).some(({ isFormer }) => !isFormer),
   );
-  return historyOf(state, service.id).map((info) => {
+  return serviceHistory(state, service).map((info) => {
     const at = versions.findIndex(({ number }) => number === info.number);
     const [before, made] = [versions[at - 1], versions[at]!];
     const spec = info.current ? service.spec : withSettings(withMade(service.spec, made), made.settings);

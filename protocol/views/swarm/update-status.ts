@@ -7,7 +7,7 @@ import { lastFailureText } from '../../auction/claims/texts.ts';
 import { rollsBack, wantedClaims } from '../../auction/slots/rollout-rows.ts';
 import type { SlotView } from '../../auction/slots/slots.ts';
 import { firstLeftRunning } from '../../auction/updates/left-running.ts';
-import { versionBefore } from '../../auction/updates/rollback.ts';
+import { workingGeneration } from '../../auction/updates/rollback.ts';
 import { awaitsTurn, viewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { type Millis, stampedAt } from '../../base/time.ts';
@@ -99,7 +99,7 @@ function whyPaused(
 ): string | null {
   const { onFailure } = updatePolicyOf(service);
   // The service is about to roll back automatically, and clients should wait for that.
-  const mayRollBack = rollsBack(state, service) && versionBefore(state, service) !== null;
+  const mayRollBack = rollsBack(state, service) && workingGeneration(state, service) !== null;
   if (mayRollBack && !firstLeftRunning(state, service, views)) return null;
   // Docker's clients cannot tell whether the problem of a domain is older than their command.
   const { problems } = outcomeOf(state, serviceReport(state, service));

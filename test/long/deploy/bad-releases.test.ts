@@ -8,11 +8,18 @@ import { type Customers, startCustomers } from '../../hosts/apps/customers.ts';
 import { copyExample, type Example } from '../../hosts/apps/examples.ts';
 import { lostOrders, SHOP_APPS, untilRunning, writeVersion } from '../../hosts/apps/shop.ts';
 import * as faults from '../../hosts/apps/shop-faults.ts';
-import { type Bed, ok, type Result } from '../../hosts/bed.ts';
+import { type Bed, ok, type Result, until } from '../../hosts/bed.ts';
 import { type Container, running } from '../../hosts/containers.ts';
 import { type Registry, registryAvailable, registryOf } from '../../hosts/registry.ts';
 import { type Behaviour, type Relay, relayOf } from '../../hosts/registry-relay.ts';
-import { mesh } from '../../hosts/scenario.ts';
+import {
+  deploy as deployText,
+  HEAL_MS,
+  live,
+  mesh,
+  servicesAt,
+  untilAllAlive,
+} from '../../hosts/scenario.ts';
 
 const ready = await registryAvailable();
 if (!ready.ok) console.warn(`left out: bad releases of the shop, because ${ready.why}`);
@@ -159,5 +166,93 @@ describe.skipIf(!ready.ok)('the shop', () => {
       await expectGood(command, { registry: { delayMs: 300 } });
       expect(await faults.failuresBesideCrashes(bed.host(1), customers.orders)).toEqual([]);
     });
+  });
+});
+
+/** Only the release `good` starts. */
+const siteFile = (release: string): string => `
+services:
+  web:
+    image: shoal/busybox:test
+    environment: {RELEASE: ${release}}
+    labels: {release: ${release}}
+    command: [sh, -c, '[ $$RELEASE = good ] || exit 1; mkdir -p /www; echo $$RELEASE > /www/index.html; exec httpd -f -p 80 -h /www']
+    ports: ["8080:80"]
+    stop_grace_period: 1s
+    x-shoal: {check: /}
+    deploy: {replicas: 2}
+`;
+
+describe.skipIf(!ready.ok)('a site after two failed releases', () => {
+  let site: Bed;
+  const shoal = (...words: string[]) => site.shoal(live(site)[0]!.index, ...words);
+
+  async function frontPage(): Promise<string> {
+    const options = { headers: { connection: 'close' }, signal: AbortSignal.timeout(5_000) };
+    const answer = await fetch(`http://${live(site)[0]!.address}:8080/`, options);
+    return answer.text();
+  }
+
+  async function untilServed(replicas: number): Promise<Container[]> {
+    const found = await until(`${replicas} good containers run`, HEAL_MS, async () => {
+      const sound = (await running(site, 'site_web')).filter(({ labels }) => labels['release'] === 'good');
+      return sound.length === replicas ? sound : undefined;
+    });
+    await until(
+      'the good release answers',
+      HEAL_MS,
+      async () => (await frontPage().catch(String)) === 'good\n',
+    );
+    return found;
+  }
+
+  beforeAll(async () => {
+    vi.stubEnv('SHOAL_MONITOR', '');
+    site = await mesh('long-failed-release', 2);
+    await deployText(site, 1, 'site', siteFile('good'));
+    for (const release of ['bad', 'worse']) {
+      await expect(deployText(site, 1, 'site', siteFile(release))).rejects.toThrow('shoal rollback site');
+      await until(
+        'the update has stopped',
+        HEAL_MS,
+        async () => (await servicesAt(site.host(1)))[0]?.update === 'paused',
+      );
+    }
+  });
+  afterAll(() => site?.down());
+
+  it('serves again after a crash, and after a power cut', async () => {
+    for (const { host, id } of await untilServed(2)) ok(await site.docker(host, 'kill', id));
+    await untilServed(2);
+    await Promise.all(site.hosts().map(({ index }) => site.kill(index)));
+    await Promise.all(site.hosts().map(({ index }) => site.raise(index)));
+    await untilAllAlive(site);
+    await untilServed(2);
+    await until('a problem names the rollback', HEAL_MS, async () =>
+      (await shoal('status', '--json')).stdout.includes('shoal rollback'),
+    );
+  });
+
+  it('runs a one-off command in the new version, and says so', async () => {
+    const { stdout, stderr } = await shoal('run', 'site_web', '--', 'env');
+    expect(stdout, stderr).toContain('RELEASE=worse');
+    expect(stderr).toContain('whose update has failed');
+  });
+
+  it('adds replicas of the good release, and replaces those of a lost host', async () => {
+    ok(await shoal('scale', '-d', 'site_web=3'));
+    const { host } = (await untilServed(3))[0]!;
+    await site.kill(host);
+    await untilServed(3);
+    await site.raise(host);
+    await untilAllAlive(site);
+  });
+
+  it('returns to the good release by one rollback', async () => {
+    ok(await shoal('rollback', 'site'));
+    await untilServed(3);
+    const { stdout } = await shoal('history', 'site_web', '--json');
+    const failed = { updateFailure: expect.any(String) };
+    expect(JSON.parse(stdout).data).toMatchObject([{ number: 4, returnsTo: 1 }, failed, failed]);
   });
 });

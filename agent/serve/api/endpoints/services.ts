@@ -10,12 +10,11 @@ import { planDeploy, requirementsToCheck } from '../../../../protocol/control/co
 import { addNotes } from '../../../../protocol/control/notes/findings.ts';
 import { addRunNote } from '../../../../protocol/control/notes/next-run.ts';
 import { findStack } from '../../../../protocol/model/services/find.ts';
-import { historyOf } from '../../../../protocol/model/services/history.ts';
 import type { VolumeFindings } from '../../../../protocol/model/volumes/search.ts';
 import type { PlatformFindings } from '../../../../protocol/views/queries/platforms.ts';
 import { listServices, serviceDetail } from '../../../../protocol/views/queries/services.ts';
 import type { TagFindings } from '../../../../protocol/views/queries/tags.ts';
-import { detailedHistory } from '../../../../protocol/views/queries/versions.ts';
+import { detailedHistory, serviceHistory } from '../../../../protocol/views/queries/versions.ts';
 import { withOutcome } from '../../../../protocol/views/release/outcome.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { besideCompose, composeHosts, type Finding } from '../../../data/replace-compose/find.ts';
@@ -123,7 +122,7 @@ export const services = {
       const service = namedService(state, request.params['service'] ?? '');
       return request.query.get('details') === 'true'
         ? detailedHistory(state, service, request.caller.right)
-        : historyOf(state, service.id);
+        : serviceHistory(state, service);
     }),
   }),
   'DELETE /services/:service': (request) =>

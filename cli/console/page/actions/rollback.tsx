@@ -9,14 +9,21 @@ import { Differences } from './differences.tsx';
 import { rollbackEffects } from './effects.ts';
 import { release } from './outcomes.ts';
 
-/** `to`: the version that is chosen at first; by default the latest one that has not failed. */
+/** `to`: the version that is chosen at first; by default the last one that worked. */
 export function Rollback({ service, to, onClose }: ActionProps & { to?: number | undefined }) {
   const change = useChange(service);
   const { id, name, version } = change.read;
   const [number, setNumber] = useState(to);
-  const former = change.history.data?.filter(({ current }) => !current) ?? [];
+  const former = (change.history.data ?? [])
+    .filter(({ current }) => !current)
+    .map((one) => ({ ...one, failed: one.failed ?? one.updateFailure }));
+  // A second rollback would lead to the version that has just failed.
+  const hasReturned = change.history.data?.[0]?.returnsTo !== undefined;
   const chosen =
-    former.find((one) => one.number === number) ?? former.find(({ failed }) => !failed) ?? former[0];
+    former.find((one) => one.number === number) ??
+    former.find((one) => one.isRollbackTarget && !hasReturned) ??
+    former.find(({ failed }) => !failed) ??
+    former[0];
   const images = useCall('GET /images', chosen?.builtId ? {} : null);
   const isGone = chosen && images.data && isImageGone(chosen, images.data);
   const effects =

@@ -3,7 +3,7 @@
 import { isStopped, keepsData, updateFailures, wantedClaims } from '../../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../../auction/slots/slots.ts';
 import { hasEndedBadly } from '../../../auction/start-order/awaited.ts';
-import { obstacleToRollback } from '../../../auction/updates/rollback.ts';
+import { obstacleToRollback, workingGeneration } from '../../../auction/updates/rollback.ts';
 import { pinnedText } from '../../../base/formats/image-name.ts';
 import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
@@ -58,7 +58,7 @@ export function reviewRelease(state: State, service: Service): void {
   // A migration must not be interrupted, and the former one must not run on the new data.
   if (runsToEnd(service, all) && !service.schedule && failureOf(state, service, all) === null) return;
   const kept = keptDespite(state.table, id, auto);
-  const former = keptGenerations(state.table, id).at(-1);
+  const former = workingGeneration(state, service) ?? undefined;
   if (kept !== undefined && stampedAt(kept) < auto.stamp)
     goBack(state, service, kept, because('an operator turned off its automatic updates at the same time'));
   else if (droppedImage(state.table, id) === auto.image)

@@ -15,6 +15,7 @@ import {
   versionNumbered,
   withMade,
 } from '../../../model/services/history.ts';
+import { rollbackTarget } from '../../../model/services/last-working.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { isUndone } from '../../../views/queries/stacks.ts';
 import { applyChange } from '../../change/apply.ts';
@@ -24,8 +25,8 @@ import { isGoingBack, runsOnce } from './stack-rollback.ts';
 import { resultOf, staleRefusal, tellRollback } from './update.ts';
 
 /**
- * Returns a service to the version before its last change, or to version `to` of its history. A second rollback undoes the
- * first one, which is then the last change.
+ * Returns a service to the version before its last change, past those whose update has failed, or to version `to` of its
+ * history. A second rollback undoes the first one, which is then the last change.
  */
 export function rollbackService(
   state: State,
@@ -48,14 +49,18 @@ export function rollbackService(
     });
     return isFailure(dropped) ? dropped : resultOf(dropped);
   }
-  const made = to === undefined ? versionBefore(state, service.id) : versionNumbered(state, service.id, to);
+  const made = to === undefined ? rollbackTarget(state, service) : versionNumbered(state, service.id, to);
   if (!made) return failure('BAD_REQUEST', `${service.name} has no ${missing(state, service, to)}`);
   if (to === undefined && isUndone(state, service, made.number))
     return failure(
       'BAD_REQUEST',
       `${service.name} was rolled back with its stack already: choose an older version from \`shoal history ${service.name}\`, or go forward again with \`shoal rollback ${service.name} --to ${made.number}\``,
     );
-  const goesForward = to === undefined && !service.back && isRollback(state.table, service);
+  const goesForward =
+    to === undefined &&
+    !service.back &&
+    isRollback(state.table, service) &&
+    made.number === versionBefore(state, service.id)?.number;
   const result = returnTo(state, service, made, user);
   if (goesForward && !isFailure(result))
     addNotes(result, 'rolls-forward', [

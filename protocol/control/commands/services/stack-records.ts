@@ -3,6 +3,7 @@
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import { accessRuleText } from '../../../base/formats/access.ts';
+import { SOURCES_LABEL } from '../../../base/formats/labels.ts';
 import { limited } from '../../../base/formats/rights.ts';
 import { IMAGE_LABEL } from '../../../base/formats/spec.ts';
 import type { Command } from '../../../base/input.ts';
@@ -20,6 +21,7 @@ import { isOnlyForced, versionsOf, withMade } from '../../../model/services/hist
 import { isObject } from '../../../model/services/parts.ts';
 import { hostPortsOf, portsOf, readService, type Service } from '../../../model/services/read.ts';
 import { changedSettings, releaseSettings, withSettings } from '../../../model/services/release-settings.ts';
+import { withLabels } from '../../../model/services/write.ts';
 import { membersOf, stackConfig } from '../../../views/queries/stacks.ts';
 
 const KEPT = 10;
@@ -134,8 +136,11 @@ function entryOf(
   const { held, number } = former;
   const wanted = after.next?.spec ?? after.spec;
   const isRenewed = !isOnlyForced(madeBy(held.spec), madeBy(wanted));
-  const image = held.spec.Labels?.[IMAGE_LABEL];
-  const Labels = { ...wanted.Labels, ...(image !== undefined && { [IMAGE_LABEL]: image }) };
+  // These labels describe the image, and are no changes of their own.
+  const { Labels } = withLabels(wanted, {
+    [IMAGE_LABEL]: held.spec.Labels?.[IMAGE_LABEL],
+    [SOURCES_LABEL]: held.spec.Labels?.[SOURCES_LABEL],
+  });
   const others = listChanges(held.spec, { ...wanted, Labels, TaskTemplate: held.spec.TaskTemplate });
   const versions = [number, after.next?.spec ? number + 1 : numberOf(state, id)];
   const rest = inBrief(others.map(({ text }) => text));

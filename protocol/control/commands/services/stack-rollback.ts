@@ -19,6 +19,7 @@ import type { StoredDeploy } from '../../../model/objects/types/stack-deploys.ts
 import { changesOf } from '../../../model/services/changes.ts';
 import { findStack, isFailure } from '../../../model/services/find.ts';
 import { versionNumbered, withMade } from '../../../model/services/history.ts';
+import { skipFailed } from '../../../model/services/last-working.ts';
 import type { Awaited } from '../../../model/services/next-release.ts';
 import { isAtStop, readService, type Service } from '../../../model/services/read.ts';
 import { releaseSettings } from '../../../model/services/release-settings.ts';
@@ -28,6 +29,7 @@ import { writesData } from '../../../model/volumes/of-slot.ts';
 import { labelGroup } from '../../../rows/records/label.ts';
 import { entriesOf } from '../../../rows/records/table.ts';
 import { deployInfo, membersOf } from '../../../views/queries/stacks.ts';
+import { hasFailedUpdate } from '../../../views/queries/update-outcome.ts';
 import { applyChange, withRestarted } from '../../change/apply.ts';
 import { DROPPED } from '../../change/release.ts';
 import { refuseLostFiles } from '../../guards/lost-files.ts';
@@ -90,7 +92,8 @@ function fateOf(state: State, { id, result, versions, earlier }: Touched, all: S
     settings: earlier && { ...releaseSettings(held.spec), ...settings },
     accessRule: earlier?.accessRule,
   });
-  const made = versionNumbered(state, id, before);
+  const previous = versionNumbered(state, id, before);
+  const made = previous && skipFailed(state.table, id, previous);
   const spec = made && withMade(held.spec, made);
   const isThere = spec && changesOf(held.spec, spec).length === 0;
   if (versions && (held.back || isThere)) {
@@ -100,7 +103,8 @@ function fateOf(state: State, { id, result, versions, earlier }: Touched, all: S
       ? { why }
       : { why, earlier: returning(held.spec, now) };
   }
-  if (now > after) return { why: 'it was changed again after this deploy' };
+  const hasFailedSince = held.fallback?.number === made?.number && hasFailedUpdate(state, held);
+  if (now > after && !hasFailedSince) return { why: 'it was changed again after this deploy' };
   if (made?.hadFinished || runsOnce(state, held, all)) {
     // If the deploy has made it restart after each run, only that is taken back.
     const key = labelGroup(FINISHES_LABEL);
@@ -110,7 +114,12 @@ function fateOf(state: State, { id, result, versions, earlier }: Touched, all: S
   if (!versions) return { earlier: returning(held.spec, now) };
   if (!spec) return { why: 'its previous version is no longer kept' };
   const why = refuseLostFiles(state, spec)?.message;
-  return why ? { why } : { earlier: returning(spec, before) };
+  if (why) return { why };
+  const back = returning(spec, made.number);
+  // The deploy's record has the settings of the version that is skipped.
+  return {
+    earlier: made === previous ? back : { ...back, settings: made.settings, accessRule: made.accessRule },
+  };
 }
 
 /** True if the release that waits comes from a rollback of the stack. */

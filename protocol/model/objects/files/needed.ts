@@ -72,6 +72,7 @@ export function unneededVersions(state: State): Version[] {
   const used = new Set(
     services
       .flatMap(({ spec, next }) => [...usesOf(spec), ...usesOf(next?.spec ?? spec)])
+      .concat(services.flatMap(({ fallback }) => (fallback ? usesOf({ TaskTemplate: fallback.task }) : [])))
       .map(({ id }) => id)
       .concat(services.flatMap((service) => versionsOfOldTasks(state, service))),
   );

@@ -9,7 +9,7 @@ import type { ClaimEntry } from '../../../auction/claims/order.ts';
 import { claimStatus } from '../../../auction/claims/status.ts';
 import { updateClaim } from '../../../auction/claims/write.ts';
 import { isGivingWay } from '../../../auction/jobs/former-runs.ts';
-import { takesNoRequests } from '../../../auction/updates/no-requests.ts';
+import { takesNoRequests } from '../../../auction/slots/no-requests.ts';
 import type { State } from '../../../base/state.ts';
 import { isUnattended } from '../../../membership/verdict/endpoints.ts';
 import { handsOver } from '../../../model/volumes/anonymous.ts';

@@ -114,7 +114,10 @@ describe('a rollback', () => {
 
   it('finds at most ten former versions', () => {
     const mesh = readyMesh(1);
-    for (let i = 1; i <= 15; i++) deploy(mesh, hostOf(mesh, 1), web(`web:${i}`));
+    for (let i = 1; i <= 15; i++) {
+      deploy(mesh, hostOf(mesh, 1), web(`web:${i}`));
+      atRest(mesh, 60_000);
+    }
     expect(versions(mesh).map(({ number }) => number)).toEqual([15, 14, 13, 12, 11, 10, 9, 8, 7, 6, 5]);
   });
 });

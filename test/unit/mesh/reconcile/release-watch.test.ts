@@ -73,12 +73,15 @@ it.each([1, 2])(
   (Parallelism) => {
     const UpdateConfig = Parallelism > 1 ? { Parallelism, Delay: 4e9 } : undefined;
     const mesh = serving(24, { UpdateConfig });
+    const before = idsOf(mesh);
     release(mesh, hostOf(mesh, 1), [{ ...service('web:fail-12', 24), UpdateConfig }]);
     runFor(mesh, 18_000);
-    const left = oldOnes(mesh);
-    expect(left).toBeGreaterThan(0);
+    const left = idsOf(mesh).filter((id) => before.includes(id));
+    expect(left.length).toBeGreaterThan(0);
     runFor(mesh, 180_000);
-    expect(oldOnes(mesh)).toBe(left);
+    expect(idsOf(mesh)).toEqual(expect.arrayContaining(left));
+    // The slots whose old task had ended get one again (rule C75).
+    expect(oldOnes(mesh)).toBe(24);
   },
 );
 

@@ -27,7 +27,8 @@ export function Versions({ service, onRollback }: VersionsProps) {
 }
 
 function Version({ version, service, onRollback }: VersionsProps & { version: VersionInfo }) {
-  const { number, at, by, image, changes, current, failed, details } = version;
+  const { number, at, by, image, changes, current, returnsTo, details } = version;
+  const failed = version.failed ?? version.updateFailure;
   const running = mesh.value?.tasks.filter(
     (task) => task.serviceId === service.id && task.version === number && task.state === 'running',
   );
@@ -44,6 +45,7 @@ function Version({ version, service, onRollback }: VersionsProps & { version: Ve
         <span class="muted">
           {at && <Age at={at} />}
           {by && ` on ${by}`}
+          {returnsTo !== undefined && ` · back to version ${returnsTo}`}
           {running?.length ? ` · ${count(running.length, 'running task')}` : ''}
         </span>
       </div>

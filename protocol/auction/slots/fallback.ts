@@ -1,0 +1,104 @@
+/** Decides where the last version that worked starts while an update has failed (rule C75). */
+
+import type { Slot } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
+import { isDrained } from '../../membership/verdict/view.ts';
+import type { Version } from '../../model/services/history.ts';
+import type { Service } from '../../model/services/read.ts';
+import { updatePolicyOf } from '../../model/services/update-policy.ts';
+import { handsOver } from '../../model/volumes/anonymous.ts';
+import { isAwayFromData } from '../../model/volumes/home.ts';
+import { freeVolumesOf, writesData, writtenVolumesOf } from '../../model/volumes/of-slot.ts';
+import { replacementOf } from '../../model/volumes/replacement.ts';
+import { type ClaimBody, hasWon, isHealthy } from '../../rows/records/claim.ts';
+import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
+import type { ClaimEntry } from '../claims/order.ts';
+import { claimStatus } from '../claims/status.ts';
+import { takesNoRequests } from './no-requests.ts';
+import { isLeftBehind } from './together.ts';
+
+/** A new task that cannot run beside the old one is given up after so many crashes. */
+const MAX_TRIES_ALONE = 5;
+
+interface FailedUpdate {
+  /** the last version that worked */
+  version: Version;
+  /** the update has tried the new version in this slot, or may do so */
+  isReached: boolean;
+  isOfRequests: boolean;
+}
+
+/**
+ * `restart`: a task of the earlier version starts again if it ends. `place`: the slot lacks such a task, so its next
+ * auction is for that version. `return`: that version has the slot, and the new one is not tried any more.
+ */
+export type Fallback = 'restart' | 'place' | 'return';
+
+/** Null: the earlier version must not start in this slot. */
+export function chooseFallback(
+  state: State,
+  service: Service,
+  slot: Slot,
+  update: FailedUpdate,
+): Fallback | null {
+  const { version, isReached } = update;
+  const claims = entriesOf(state.table, 'claim', slot);
+  if (claims.some(({ body }) => body.isJob) || isWrittenSince(state, service, slot, version)) return null;
+  const tries = claims.filter(({ row }) => row.group === service.generation);
+  const trying = tries.filter((entry) => isHeld(state, entry));
+  const { isStopFirst } = replacementOf(service, handsOver(state, slot));
+  const hasGivenWay = claims.some(({ body }) => body.reason?.kind === 'gives-way');
+  const runsAlone = isStopFirst || hasGivenWay || takesNoRequests(state, service, slot);
+  if (runsAlone && (isReached || trying.length > 0)) {
+    if (trying.some(({ body }) => body.container !== null)) return null;
+    const isOver = isStopFirst && !version.wasFailing && tries.some(({ body }) => isLastTry(service, body));
+    return isOver ? 'return' : 'restart';
+  }
+  const earlier = claims.filter(({ row }) => version.generations.includes(row.group));
+  // The versions take turns if the earlier one cannot start either, or it would keep the slot from a fix.
+  const lastRefused = claims.filter(couldNotStart).sort((a, b) => b.row.hlc - a.row.hlc)[0];
+  if (trying.length === 0 && lastRefused && earlier.includes(lastRefused)) return 'restart';
+  // A task that fails requests is healthy, but does not make up for a lost one.
+  const needsEarlier = update.isOfRequests && earlier.some(({ body }) => hasWon(body));
+  const serving = needsEarlier ? [] : claims.filter(({ body }) => isHealthy(body));
+  return [...earlier, ...serving].some((entry) => isStaying(state, service, entry)) ? 'restart' : 'place';
+}
+
+const isHeld = (state: State, entry: ClaimEntry): boolean =>
+  hasWon(entry.body) && claimStatus(state, entry).counts;
+
+function isStaying(state: State, service: Service, entry: ClaimEntry): boolean {
+  const { id: slot, origin: host } = entry.row;
+  if (!isHeld(state, entry) || isDrained(state, host) || isShuttingDown(state, host)) return false;
+  return !isAwayFromData(state, service, slot, host) && !isLeftBehind(state, slot, host);
+}
+
+function couldNotStart({ body }: ClaimEntry): boolean {
+  const cause = body.lastFailure?.reason.kind;
+  return body.reason?.kind === 'left-to-others' && (cause === 'image-failed' || cause === 'start-failed');
+}
+
+/** An engine may refuse starts only for a while, so that ends no update that waits for its tasks. */
+function isLastTry(service: Service, { attempts = 0, lastFailure }: ClaimBody): boolean {
+  if (lastFailure?.reason.kind === 'start-failed') return updatePolicyOf(service).onFailure !== 'wait';
+  return lastFailure !== undefined && attempts >= MAX_TRIES_ALONE;
+}
+
+/** False only if the claim shows that it has never had a container. */
+export const mayHaveStarted = ({ ran, container, attempts, lastFailure }: ClaimBody): boolean =>
+  ran && (container !== null || attempts !== undefined || lastFailure?.reason.kind !== 'image-failed');
+
+/** True if a later version may have written a volume of this slot, in whatever slot. */
+function isWrittenSince(state: State, service: Service, slot: Slot, { generations }: Version): boolean {
+  if (!writesData(service) && !handsOver(state, slot)) return false;
+  const volumesIn = (one: Slot): string[] => [
+    ...writtenVolumesOf(state, service, one),
+    ...freeVolumesOf(service, one).map(({ name }) => name),
+  ];
+  const own = volumesIn(slot);
+  return entriesOfService(state.table, service.id)
+    .filter(({ row }) => row.kind === 'claim' && generations.every((generation) => generation < row.group))
+    .filter(({ body }) => mayHaveStarted(body as ClaimBody))
+    .some(({ row }) => row.id === slot || volumesIn(row.id).some((name) => own.includes(name)));
+}

@@ -1,0 +1,48 @@
+/** Finds the versions that a failed update and a plain rollback lead to (rule C76). */
+
+import type { State } from '../../base/state.ts';
+import { generationFloor } from '../../rows/records/rollout.ts';
+import type { Table } from '../../rows/records/table.ts';
+import {
+  alikeGenerations,
+  formerVersions,
+  isOnlyForced,
+  lastWorking,
+  madeOf,
+  type Version,
+  versionBefore,
+} from './history.ts';
+
+/** Returns the last version that worked, unless that is the wanted one. */
+export function fallbackOf(table: Table, id: string): Version | undefined {
+  const version = lastWorking(formerVersions(table, id));
+  const generation = version?.generations.at(-1);
+  if (!version || !generation || generation < generationFloor(table, id)) return undefined;
+  const wanted = madeOf(table, id);
+  const isWanted =
+    !wanted || isOnlyForced(version, wanted) || alikeGenerations(table, id).includes(generation);
+  return isWanted ? undefined : version;
+}
+
+/** Goes back from this version past those whose own update has failed, but never past the last that worked. */
+export function skipFailed(table: Table, id: string, from: Version): Version {
+  if (from.updateFailure === undefined) return from;
+  const versions = formerVersions(table, id).filter(({ number }) => number <= from.number);
+  const working = lastWorking(versions);
+  return versions.findLast((one) => one === working || one.updateFailure === undefined) ?? from;
+}
+
+/** A second rollback undoes the first, even if that has left a failed version. */
+export function rollbackTarget(
+  state: State,
+  { id, back }: { id: string; back: unknown },
+): Version | undefined {
+  const before = versionBefore(state, id);
+  if (!before) return undefined;
+  const alike = alikeGenerations(state.table, id);
+  const again = formerVersions(state.table, id).find(({ generations }) =>
+    generations.some((one) => alike.includes(one)),
+  );
+  const isSecond = !back && again !== undefined && again.updateFailure === undefined;
+  return isSecond ? before : skipFailed(state.table, id, before);
+}

@@ -1,0 +1,164 @@
+/**
+ * A service without data that served before a failed release serves again without a command, and one plain rollback
+ * ends at a version that worked (rules C75, C76). The oracle reads the images of the engines' containers.
+ */
+
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { definitionOf } from '../../agent/data/backups/definition.ts';
+import { desiredStateOf } from '../../agent/data/backups/desired-state.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { die, running } from '../../sim/engine/engine.ts';
+import type { ImageModel } from '../../sim/engine/model.ts';
+import { boot, cutPower } from '../../sim/machine/host.ts';
+import { alive, commandOk, type Mesh, runFor, runUntilTrue, stateOf } from '../../sim/mesh/mesh.ts';
+import { imagesOf, infoOf, release, releaseMesh, service } from '../unit/mesh/releases.ts';
+import { draw, SEEDS } from './projects.ts';
+
+const FAULTS: Record<string, Partial<ImageModel>> = {
+  exits: { exitMs: 300, exitCode: 1 },
+  crashes: { exitMs: 8_000, exitCode: 1 },
+  refused: { refusal: 'no such program' },
+};
+const image = (name: string) => FAULTS[name.split(/[:.]/)[1]!] ?? {};
+const operator = (mesh: Mesh) => alive(mesh)[0]!;
+const count = (mesh: Mesh, name: string) => imagesOf(mesh, 'app').filter((one) => one === name).length;
+
+function deploy(mesh: Mesh, spec: ServiceSpec, waitMs = 30_000): void {
+  release(mesh, operator(mesh), [spec], undefined, 'shop');
+  runFor(mesh, waitMs);
+}
+
+function setSecret(mesh: Mesh, text: string) {
+  const file = {
+    kind: 'secret' as const,
+    name: 'key',
+    bytes: new TextEncoder().encode(text),
+    isFolder: false,
+  };
+  return commandOk(mesh, operator(mesh), { command: 'setFile', file, stack: null });
+}
+
+function withSecret(spec: ServiceSpec): ServiceSpec {
+  spec.TaskTemplate.ContainerSpec['Secrets'] = [{ File: { Name: 'key' }, SecretName: 'key' }];
+  return spec;
+}
+
+function crash(mesh: Mesh): void {
+  for (const { engine } of alive(mesh)) for (const one of running(engine)) die(engine, one.name, 1);
+}
+
+function reboot(mesh: Mesh): void {
+  const hosts = alive(mesh);
+  for (const host of hosts) cutPower(host);
+  runFor(mesh, 2_000);
+  for (const host of hosts) boot(host);
+}
+
+const rollBack = (mesh: Mesh) => commandOk(mesh, operator(mesh), { command: 'rollback', service: 'app' });
+
+const EVENTS = ['crash', 'reboot', 'loss', 'drain', 'scale', 'secret', 'release'] as const;
+const story = fc.record({
+  hosts: fc.constantFrom(1, 3, 3),
+  replicas: fc.integer({ min: 1, max: 2 }),
+  policy: fc.constantFrom(undefined, undefined, { FailureAction: 'pause' as const }),
+  earlier: fc.subarray(['app:good.0', 'app:exits.0']),
+  faults: fc.shuffledSubarray(Object.keys(FAULTS), { minLength: 2 }),
+  events: fc.shuffledSubarray([...EVENTS], { minLength: 6 }),
+});
+
+it.each(SEEDS)('the last version that worked serves until a rollback, with seed %i', (seed) => {
+  const drawn = draw(story, seed);
+  const mesh = releaseMesh(drawn.hosts, { image, seed });
+  let { replicas } = drawn;
+  const ship = (name: string) =>
+    deploy(mesh, withSecret({ ...service(name, replicas), UpdateConfig: drawn.policy }));
+  const busyHost = () => alive(mesh).find((host) => count({ ...mesh, hosts: [host] }, 'app:good') > 0)!;
+  const acts = {
+    crash,
+    reboot,
+    loss: () => drawn.hosts > 1 && cutPower(busyHost()),
+    drain() {
+      if (drawn.hosts === 1) return;
+      const host = busyHost();
+      commandOk(mesh, host, { command: 'setAvailability', host: host.name, availability: 'drain' });
+      runUntilTrue(mesh, 120_000, () => count({ ...mesh, hosts: [host] }, 'app:good') === 0);
+    },
+    scale: () => commandOk(mesh, operator(mesh), { command: 'scale', service: 'app', replicas: ++replicas }),
+    secret: () => setSecret(mesh, 'second'),
+    release: () => ship(`app:${drawn.faults[1]}`),
+  };
+  setSecret(mesh, 'first');
+  for (const name of [...drawn.earlier, 'app:good', `app:${drawn.faults[0]}`]) ship(name);
+  for (const event of drawn.events) {
+    const about = JSON.stringify({ event, ...drawn });
+    acts[event](mesh);
+    runFor(mesh, event === 'loss' || event === 'reboot' ? 120_000 : 30_000);
+    expect(count(mesh, 'app:good'), about).toBe(replicas);
+    expect(infoOf(mesh, 'app')?.update, about).toBe('paused');
+    const state = stateOf(operator(mesh));
+    for (const { services } of [definitionOf(state, 'shop'), desiredStateOf(state, false)])
+      expect(services[0]?.spec.TaskTemplate.ContainerSpec.Image, about).toBe('app:good');
+  }
+  if (seed % 2 === 0) rollBack(mesh);
+  else commandOk(mesh, operator(mesh), { command: 'rollbackStack', stack: 'shop' });
+  runFor(mesh, 40_000);
+  expect(imagesOf(mesh, 'app')).toEqual(Array(replicas).fill('app:good'));
+  expect(infoOf(mesh, 'app')).toMatchObject({ image: 'app:good', update: null });
+});
+
+it('a version that recovers completes its update, also after a reboot', () => {
+  let isBroken = true;
+  const mesh = releaseMesh(1, { image: (name) => (isBroken ? image(name) : {}) });
+  for (const name of ['app:good', 'app:exits']) deploy(mesh, service(name, 2));
+  reboot(mesh);
+  runUntilTrue(mesh, 60_000, () => count(mesh, 'app:good') === 2);
+  isBroken = false;
+  runFor(mesh, 120_000);
+  expect(imagesOf(mesh, 'app')).toEqual(['app:exits', 'app:exits']);
+});
+
+it.each(['app:exits', 'app:refused'])(
+  'a task that stopped first for %s returns, and never runs beside it',
+  (name) => {
+    const mesh = releaseMesh(2, { image });
+    const UpdateConfig = { Order: 'stop-first' as const };
+    deploy(mesh, { ...service('app:good'), UpdateConfig });
+    deploy(mesh, { ...service(name), UpdateConfig }, 0);
+    for (let ms = 0; ms < 120_000; ms += 200) {
+      runFor(mesh, 200);
+      expect(imagesOf(mesh, 'app').length).toBeLessThan(2);
+      if (ms > 60_000) expect(imagesOf(mesh, 'app')).toEqual(['app:good']);
+    }
+  },
+);
+
+it('the history keeps the version that worked, and a second rollback undoes the first', () => {
+  const mesh = releaseMesh(1, { image });
+  setSecret(mesh, 'first');
+  deploy(mesh, withSecret(service('app:good')));
+  for (let at = 1; at <= 11; at++) deploy(mesh, withSecret(service(`app:exits.${at}`)), 5_000);
+  expect(JSON.stringify(setSecret(mesh, 'second').result)).toContain('keep the earlier content');
+  runFor(mesh, 5_000);
+  expect(JSON.stringify(rollBack(mesh).result)).toContain('earlier value of the secret key');
+  runFor(mesh, 10_000);
+  expect(infoOf(mesh, 'app')?.image).toBe('app:good');
+  rollBack(mesh);
+  expect(infoOf(mesh, 'app')?.image).toBe('app:exits.11');
+});
+
+it('neither a reboot nor a rollback skips a version that has written the data', () => {
+  const mesh = releaseMesh(1, {
+    image: (name) => (name.includes('slow') ? { healthyMs: null } : image(name)),
+  });
+  for (const name of ['app:good', 'app:slow.1', 'app:slow.2']) {
+    const spec = service(name);
+    spec.TaskTemplate.ContainerSpec.Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
+    deploy(mesh, spec, 200_000);
+  }
+  reboot(mesh);
+  runFor(mesh, 30_000);
+  expect(imagesOf(mesh, 'app')).toEqual(['app:slow.2']);
+  rollBack(mesh);
+  expect(infoOf(mesh, 'app')?.image).toBe('app:slow.1');
+});
