@@ -1,4 +1,4 @@
-import { candidatesOf, itemOf } from '../../protocol/auction/candidates/candidates.ts';
+import { candidatesOf, placementRequest } from '../../protocol/auction/candidates/candidates.ts';
 import { firstRefusal } from '../../protocol/auction/candidates/filters/index.ts';
 import { claimStatus } from '../../protocol/auction/claims/status.ts';
 import { isDesired, viewSlot } from '../../protocol/auction/slots/slots.ts';
@@ -63,6 +63,7 @@ function isAwaited(state: State, service: Service, slot: Slot, news: ReadonlySet
     );
   if (blocked) return !claims.some(({ row }) => news.has(row.origin));
   return candidatesOf(state).some(
-    (candidate) => !news.has(candidate.host) && firstRefusal(candidate, itemOf(service, slot)) === null,
+    (candidate) =>
+      !news.has(candidate.host) && firstRefusal(candidate, placementRequest(state, service, slot)) === null,
   );
 }

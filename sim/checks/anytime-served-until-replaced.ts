@@ -1,4 +1,4 @@
-import { candidatesOf, itemOf } from '../../protocol/auction/candidates/candidates.ts';
+import { candidatesOf, placementRequest } from '../../protocol/auction/candidates/candidates.ts';
 import { firstRefusal } from '../../protocol/auction/candidates/filters/index.ts';
 import { claimText } from '../../protocol/auction/claims/texts.ts';
 import { isWantedIn } from '../../protocol/auction/slots/rollout-rows.ts';
@@ -239,7 +239,8 @@ function faultOfUpdate(state: State, service: Service, own: Claim, isReached: Is
 
 const isAdmittedElsewhere = (state: State, service: Service, { row }: Claim): boolean =>
   candidatesOf(state).some(
-    (other) => other.host !== state.self && firstRefusal(other, itemOf(service, row.id)) === null,
+    (other) =>
+      other.host !== state.self && firstRefusal(other, placementRequest(state, service, row.id)) === null,
   );
 
 /**

@@ -12,6 +12,7 @@ import {
   type SavedData,
 } from '../../../protocol/control/commands/volumes/refill.ts';
 import { mayOpen } from '../../../protocol/model/objects/mesh-backup.ts';
+import { requirementsOf } from '../../../protocol/model/services/options/index.ts';
 import { isOut } from '../../../protocol/model/volumes/advice.ts';
 import { refuseStalled } from '../../../protocol/model/volumes/handover.ts';
 import { isWorker } from '../../../protocol/rows/records/member.ts';
@@ -19,6 +20,7 @@ import { jobsAfterLoss } from '../../../protocol/views/queries/lost-jobs.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { answersOf, presentHosts } from '../../between/calls/ask-hosts.ts';
 import { peerOf } from '../../between/calls/reach.ts';
+import { findLacks } from '../../features/gather/lacks.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
 import { repositoryBody } from '../backups/request.ts';
 import { askVolumes } from '../volumes/call-volumes.ts';
@@ -67,8 +69,9 @@ export async function planData(
   const { heard, holders, readers } = await findData(member, volumes, names);
   const filled = Object.fromEntries(names.map((name) => [name, holders(name)]));
   const able = Object.fromEntries(volumes.map((volume) => [volume.name, readers(volume)]));
+  const lacks = await findLacks(member, [...new Set(specs.flatMap(requirementsOf))]);
   return orFail(
-    member.loop.read((state) => planRefill(state, specs, volumes, { filled, heard, able }, labels)),
+    member.loop.read((state) => planRefill(state, specs, volumes, { filled, heard, able, lacks }, labels)),
   );
 }
 

@@ -24,6 +24,7 @@ import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import type { Operation, Report } from '../../between/operations/operation.ts';
 import { freshFolder } from '../../drivers/engine/replace-folder.ts';
 import { roomIn } from '../../drivers/engine/writing.ts';
+import type { Checking } from '../../features/gather/lacks.ts';
 import type { Images } from '../../features/images/open.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import type { Core } from '../../loop/core.ts';
@@ -59,6 +60,7 @@ export type Wanted = z.infer<typeof wantedBody>;
 
 export type Restoring = Core &
   Looking &
+  Checking &
   ResticHost & { engine: Arrivals; identity: { mesh: MeshId }; images: Pick<Images, 'hold'> };
 
 type Writing = { member: Restoring; wanted: Wanted; report: Report; signal: AbortSignal };

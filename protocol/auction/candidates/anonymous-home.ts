@@ -4,10 +4,8 @@ import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isRebooting, isShuttingDown } from '../../membership/verdict/shutdown.ts';
-import { hostBody, hostState, isDrained } from '../../membership/verdict/view.ts';
-import { describeHost } from '../../model/services/constraints/describe.ts';
-import { isMet, parseConstraint } from '../../model/services/constraints/parse.ts';
-import { slotsWith } from '../../model/services/groups.ts';
+import { hostState, isDrained } from '../../membership/verdict/view.ts';
+import { servicesWith, slotsWith } from '../../model/services/groups.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import {
   type Anonymous,
@@ -19,6 +17,7 @@ import {
 import { homesElsewhere } from '../../model/volumes/home.ts';
 import { sourcesByTarget } from '../../model/volumes/of-slot.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
+import { canRun } from './feasible.ts';
 
 /** Returns the host that the slot stays on, unless that is `host` itself or the slot may run anywhere. */
 export function anonymousElsewhere(
@@ -31,13 +30,12 @@ export function anonymousElsewhere(
   const group = slotsWith(state, slot);
   // A task that lives with others follows its leader, so the leader stays for all of them.
   if (group[0] !== slot) return undefined;
-  const users = group.flatMap((one) => state.services.get(slotService(one)) ?? []);
   const database = awaitedDatabase(state, slot);
   if (database) return database.host === host ? undefined : database.host;
   const homes = group
     .flatMap((one) => anonymousFor(state, one).map((volume) => volume.host))
     .filter((home) => !isLost(state, home) && !isDrained(state, home) && !isShuttingDown(state, home))
-    .filter((home) => users.every((user) => suits(state, home, user)))
+    .filter((home) => canRun(state, home, servicesWith(state, slot), true))
     .filter((home) => homesElsewhere(state, service, slot, home).length === 0);
   return homes.includes(host) ? undefined : homes[0];
 }
@@ -50,7 +48,7 @@ export function awaitedDatabase(state: State, slot: Slot): Anonymous | undefined
   return group
     .flatMap((one) => [...databasesOf(state, one), ...keptInShutdown(state, one)])
     .filter((one) => !isReplacedElsewhere(state, one))
-    .find(({ host }) => isLost(state, host) || users.every((user) => suits(state, host, user)));
+    .find(({ host }) => isLost(state, host) || canRun(state, host, users, true));
 }
 
 /** True if a named volume of another host is now mounted at its path. No host could run a task that waits for both. */
@@ -80,11 +78,3 @@ function keptInShutdown(state: State, slot: Slot): Anonymous[] {
 
 const isLost = (state: State, host: HostId): boolean =>
   isRemovedHost(state.table, host) || ['failed', 'left'].includes(hostState(state, host));
-
-function suits(state: State, host: HostId, { constraints, requirements }: Service): boolean {
-  const described = describeHost(state, host);
-  return (
-    constraints.map(parseConstraint).every((parsed) => 'why' in parsed || isMet(parsed, described)) &&
-    !hostBody(state, host)?.lacks?.some((lack) => requirements.includes(lack))
-  );
-}

@@ -19,7 +19,7 @@ import {
   loadOf,
 } from '../../membership/verdict/view.ts';
 import { whyUnreadable } from '../../model/objects/readers.ts';
-import { describeHost } from '../../model/services/constraints/describe.ts';
+import { servicesWith, slotsWith } from '../../model/services/groups.ts';
 import { hostPortsOf, isGlobal, reservationsOf, type Service } from '../../model/services/read.ts';
 import { handsOver } from '../../model/volumes/anonymous.ts';
 import { homesElsewhere } from '../../model/volumes/home.ts';
@@ -33,10 +33,12 @@ import { failureText, reasonText } from '../claims/texts.ts';
 import { servicesWithoutImage } from '../images/reports.ts';
 import { isWantedIn } from '../slots/rollout-rows.ts';
 import { taskName } from '../slots/task-name.ts';
-import { leaderElsewhere } from '../slots/together.ts';
+import { hostOfOthers, leaderElsewhere } from '../slots/together.ts';
 import { anonymousElsewhere } from './anonymous-home.ts';
 import { antiAffinityOf, countAntiAffinity } from './anti-affinity.ts';
+import { hostFactsOf, needsOf } from './feasible.ts';
 import type { Candidate, Item } from './filters/filter.ts';
+import { firstRefusal } from './filters/index.ts';
 import { setScoredLoads, usageOf } from './loads.ts';
 import { isInLoad, needOf } from './memory.ts';
 import { quarantineIn } from './quarantine.ts';
@@ -95,15 +97,13 @@ export function bareCandidate(state: State, host: HostId): Candidate {
   const body = hostBody(state, host);
   const load = loadOf(state, host);
   return {
-    ...describeHost(state, host),
+    ...hostFactsOf(state, host),
     site: confirmedSiteOf(state, host),
-    lacks: state.foundLacks?.get(host) ?? body?.lacks ?? [],
     drained: isDrained(state, host) || isShuttingDown(state, host),
     isShuttingDown: isShuttingDown(state, host),
     paused: availabilityOf(state, host) === 'pause',
     engineUp: body !== undefined && body.engineKind !== 'none',
     memoryBytes: body?.memoryBytes ?? 0,
-    nanoCpus: body?.nanoCpus ?? 0,
     usedMemoryBytes: 0,
     usedNanoCpus: 0,
     ports: new Map(),
@@ -232,16 +232,31 @@ export function itemOf(service: Service, slot: Slot): Item {
     service: service.id,
     host: isGlobal(service.spec) ? slotIndex(slot) : null,
     ...reservationsOf(service.spec.TaskTemplate),
-    limitNanoCpus: service.spec.TaskTemplate.Resources?.Limits?.NanoCPUs ?? 0,
     ports: hostPortsOf(service.spec)
       .filter((port) => (port.PublishedPort ?? 0) > 0)
       .map((port) => `${port.Protocol ?? 'tcp'}/${port.PublishedPort}`),
     endsFormer: isStopFirst,
     makesRoom,
-    constraints: service.constraints,
-    requirements: service.requirements,
+    ...needsOf(service),
     ...preferencesOf(service.spec.TaskTemplate.Placement),
   };
+}
+
+/** Describes a task with the co-located tasks that follow it to its host. */
+export function placementRequest(state: State, service: Service, slot: Slot): Item {
+  const [leader, ...others] = slotsWith(state, slot);
+  if (others.length === 0 || leader !== slot) return itemOf(service, slot);
+  const followers = others.flatMap((one) => {
+    const follower = state.services.get(slotService(one));
+    return follower ? { ...itemOf(follower, one), ...needsOf(follower, servicesWith(state, slot)) } : [];
+  });
+  return { ...itemOf(service, slot), followers, near: hostOfOthers(state, slot) };
+}
+
+/** Lists the hosts that could take a task and its followers now. */
+export function ableHosts(state: State, service: Service, slot: Slot, ...ignored: string[]): Candidate[] {
+  const item = placementRequest(state, service, slot);
+  return candidatesOf(state).filter((host) => firstRefusal(host, item, ...ignored) === null);
 }
 
 /** Reads `Placement` defensively, since a member may have stored any value in it. */

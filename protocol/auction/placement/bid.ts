@@ -13,6 +13,7 @@ import { type Service, shortName } from '../../model/services/read.ts';
 import { repeatOf } from '../../model/volumes/repeat.ts';
 import { type ClaimReasons, isHealthy, isReleased, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
 import { ownerBody } from '../../rows/records/table.ts';
+import { placementRequest } from '../candidates/candidates.ts';
 import type { Work } from '../claims/work.ts';
 import { type Claim, writeClaim } from '../claims/write.ts';
 import { fetchImage } from '../images/pull.ts';
@@ -36,10 +37,11 @@ const MAX_NAME_PART = 63;
 export const canBid = (state: State): boolean =>
   state.local.hasInventory && state.local.isReady && state.local.engine !== null && !state.membership.isAway;
 
-/** The bid waits until the engine has found all that the service needs. */
+/** The bid waits until the engine has found all that the task and its followers need. */
 export function bidIfPlanned(state: State, service: Service, slot: Slot): void {
   const planned = state.openSlots.get(slot)?.planned;
-  if (!planned?.nomination || !canBid(state) || meetsRequirements(state, service) !== true) return;
+  if (!planned?.nomination || !canBid(state)) return;
+  if (meetsRequirements(state, placementRequest(state, service, slot)) !== true) return;
   const { nomination } = planned;
   planned.nomination = undefined;
   const view = viewSlot(state, service, slot);

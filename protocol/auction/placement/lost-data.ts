@@ -12,10 +12,12 @@ import { usersOf, volumesOf } from '../../model/volumes/of-slot.ts';
 import { idsOf } from '../../rows/records/table.ts';
 import { volumeOfId } from '../../rows/records/volume.ts';
 import { bareCandidate } from '../candidates/candidates.ts';
+import { canRun } from '../candidates/feasible.ts';
 import { preferredSite } from './stack-site.ts';
+import { usersWith } from './volume-users.ts';
 
 /** Lists the live hosts that take tasks, meet the constraints of the volume's services, and have the other data of its tasks. */
-export function hostsFor(state: State, volume: string): HostId[] {
+export function allowedHosts(state: State, volume: string): HostId[] {
   const users = usersOf(state, volume);
   const hasRest = (host: HostId): boolean =>
     users.every((service) =>
@@ -28,6 +30,14 @@ export function hostsFor(state: State, volume: string): HostId[] {
     const isMet = users.every(({ constraints }) => unmetConstraint(candidate, constraints) === null);
     return isMet && !candidate.drained && !candidate.paused && hasRest(host);
   });
+}
+
+/** Lists those that can run all tasks that go with the volume. If none can, the data is still restored, and the tasks wait. */
+export function hostsFor(state: State, volume: string): HostId[] {
+  const group = usersWith(state, volume).map(({ service }) => service);
+  const allowed = allowedHosts(state, volume);
+  const feasible = allowed.filter((host) => canRun(state, host, group));
+  return feasible.length > 0 ? feasible : allowed;
 }
 
 /**

@@ -6,8 +6,7 @@ import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
 import { anonymousFor } from '../../model/volumes/anonymous.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
-import { bareCandidate, candidatesOf, itemOf } from '../candidates/candidates.ts';
-import { firstRefusal } from '../candidates/filters/index.ts';
+import { ableHosts, bareCandidate } from '../candidates/candidates.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { isOneOff } from '../slots/one-off.ts';
 import { viewSlot } from '../slots/slots.ts';
@@ -49,9 +48,5 @@ function whyStays(state: State, service: Service, { row, body }: ClaimEntry): st
   const tied = whyTied(state, service, row.id);
   if (tied !== null) return tied;
   if (body.placed === undefined) return 'its host did not meet the constraints before the upgrade either';
-  const item = itemOf(service, row.id);
-  const isTaken = candidatesOf(state).some(
-    (host) => firstRefusal({ ...host, pauses: new Map() }, item) === null,
-  );
-  return isTaken ? null : 'no other host is suitable';
+  return ableHosts(state, service, row.id, 'pause').length > 0 ? null : 'no other host is suitable';
 }

@@ -10,7 +10,7 @@ import type { Service } from '../../model/services/read.ts';
 import { beginCommand } from '../../model/services/write.ts';
 import { holdersOf, homeOf, writeHome } from '../../model/volumes/home.ts';
 import { remoteVolumesOf, usersOf } from '../../model/volumes/of-slot.ts';
-import { candidatesOf, dataElsewhere, itemOf } from '../candidates/candidates.ts';
+import { candidatesOf, dataElsewhere, placementRequest } from '../candidates/candidates.ts';
 import type { Candidate } from '../candidates/filters/filter.ts';
 import { firstRefusal } from '../candidates/filters/index.ts';
 import { bestOf } from './rank.ts';
@@ -39,7 +39,7 @@ export function passOnVolumes(
 ): void {
   if (!mayPassOn(state, service)) return;
   const volumes = volumesHere(state, service);
-  const item = itemOf(service, slot);
+  const item = placementRequest(state, service, slot);
   const candidates = hostsIn(state).map((candidate) => ({
     ...candidate,
     dataElsewhere: () => dataElsewhere(state, candidate.host, slot, volumes),

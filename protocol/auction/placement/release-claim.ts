@@ -15,8 +15,7 @@ import { isAtStop, isGlobal, type Service } from '../../model/services/read.ts';
 import { isUndone } from '../../model/volumes/repeat.ts';
 import { isOnGivenUpData } from '../../model/volumes/volume-failover.ts';
 import { hasWon, isBidding, isHealthy } from '../../rows/records/claim.ts';
-import { candidatesOf, itemOf } from '../candidates/candidates.ts';
-import { firstRefusal } from '../candidates/filters/index.ts';
+import { ableHosts } from '../candidates/candidates.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import type { Work } from '../claims/work.ts';
@@ -181,7 +180,6 @@ function drainedAway(state: State, service: Service, view: SlotView, own: ClaimE
   if (isWithLeader(state, view.slot)) return null;
   // The only host that can take the task may not have been heard yet (rule C3).
   if (!isEverybodyHeard(state)) return null;
-  const item = itemOf(service, view.slot);
-  const others = candidatesOf(state).filter((c) => c.host !== state.self && firstRefusal(c, item) === null);
+  const others = ableHosts(state, service, view.slot).filter(({ host }) => host !== state.self);
   return others.length === 0 ? { kind: 'drained' } : null;
 }

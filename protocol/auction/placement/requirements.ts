@@ -3,14 +3,16 @@
  * hosts read the result in the host record, so a task goes at once to a host that meets its requirements
  * (rule C30).
  */
+
 import type { EngineEvent, Requirement } from '../../base/engine.ts';
 import { askEngine, type State } from '../../base/state.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
-import type { Service } from '../../model/services/read.ts';
+import type { Item } from '../candidates/filters/filter.ts';
 import { reportLook } from '../images/reports.ts';
 
-/** Returns whether this host has all that the service needs; null: its engine has not answered yet. */
-export function meetsRequirements(state: State, { requirements }: Service): boolean | null {
+/** Returns whether this host has all that a task and its followers need; null: its engine has not answered yet. */
+export function meetsRequirements(state: State, task: Pick<Item, 'requirements' | 'followers'>) {
+  const requirements = [...new Set([task, ...(task.followers ?? [])].flatMap((one) => one.requirements))];
   const { known, asked } = state.local.requirements;
   const unknown = requirements.filter((requirement) => !known.has(requirement));
   const unasked = unknown.filter((requirement) => !asked.has(requirement));

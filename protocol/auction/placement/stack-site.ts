@@ -2,21 +2,20 @@
 
 import { SITE_LABEL, STACK_SITE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
-import { type Slot, slotService } from '../../base/slot.ts';
+import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { confirmedSiteOf, hasSites } from '../../membership/verdict/sites.ts';
 import { presentHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
-import { leaderOf, slotsWith } from '../../model/services/groups.ts';
+import { leaderOf, servicesWith } from '../../model/services/groups.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { databasesOf } from '../../model/volumes/anonymous.ts';
 import { homeOf, homesElsewhere, lastFailover } from '../../model/volumes/home.ts';
 import { hasVolumes, volumesOf } from '../../model/volumes/of-slot.ts';
 import { alikeServices } from '../candidates/anti-affinity.ts';
-import { bareCandidate, itemOf } from '../candidates/candidates.ts';
-import { expression } from '../candidates/filters/expression.ts';
+import { itemOf } from '../candidates/candidates.ts';
+import { canRun } from '../candidates/feasible.ts';
 import type { Item } from '../candidates/filters/filter.ts';
-import { requirements } from '../candidates/filters/requirements.ts';
 import { isOneOff } from '../slots/one-off.ts';
 import { viewSlot } from '../slots/slots.ts';
 
@@ -61,13 +60,10 @@ const isEverywhere = (state: State, service: Service): boolean =>
   itemOf(service, '').spreadOver.includes(`node.labels.${SITE_LABEL}`) ||
   isLargeCluster(state, service);
 
-/** True if a host of the site, alive or not, meets the constraints and requirements of the service. */
+/** True if a host of the site, alive or not, can run the service and those that share its host. */
 function suitsSite(state: State, service: Service, site: string): boolean {
-  const item = itemOf(service, '');
-  return hostsAt(state, site).some((host) => {
-    const candidate = bareCandidate(state, host);
-    return !expression.refuse(candidate, item) && !requirements.refuse(candidate, item);
-  });
+  const group = [service, ...servicesWith(state, service.slots[0] ?? '')];
+  return hostsAt(state, site).some((host) => canRun(state, host, group));
 }
 
 function stackOf(state: State, service: Service): Service[] {
@@ -117,9 +113,9 @@ function siteForNewData(state: State, members: readonly Service[]): string | nul
 
 /** True if the task would create volumes, and waits for the site that its stack names (rule C62). */
 export function isBoundTo(state: State, service: Service, slot: Slot, site: string): boolean {
-  const group = slotsWith(state, slot);
-  const users = group.flatMap((one) => state.services.get(slotService(one)) ?? []);
-  if (group[0] !== slot || !users.some(hasVolumes) || site !== namedSite(state, service)) return false;
+  const users = servicesWith(state, slot);
+  if (leaderOf(state, slot) !== slot || !users.some(hasVolumes) || site !== namedSite(state, service))
+    return false;
   if (homesElsewhere(state, service, slot, '').length > 0) return false;
   const { maxReplicas } = itemOf(service, slot);
   const isSurplus =

@@ -6,8 +6,7 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { confirmedSiteOf } from '../../membership/verdict/sites.ts';
 import type { Service } from '../../model/services/read.ts';
-import { candidatesOf, itemOf } from '../candidates/candidates.ts';
-import { firstRefusal } from '../candidates/filters/index.ts';
+import { ableHosts } from '../candidates/candidates.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { viewSlot } from '../slots/slots.ts';
 import { whyTied } from './misplaced.ts';
@@ -33,8 +32,7 @@ export function straysOf(state: State, service: Service, site: string, slots = s
 
 /** Lists the hosts of a site that could start the task now. */
 export function takersAt(state: State, service: Service, slot: Slot, site: string): HostId[] {
-  const item = itemOf(service, slot);
-  return candidatesOf(state)
-    .filter((one) => one.site === site && !one.quarantine.has(service.id) && !firstRefusal(one, item))
+  return ableHosts(state, service, slot)
+    .filter((one) => one.site === site && !one.quarantine.has(service.id))
     .map(({ host }) => host);
 }

@@ -10,11 +10,9 @@ import { confirmedSiteOf, hasSites, isSameSite } from '../../membership/verdict/
 import { hostName, hostState, isDrained, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { standbysOf } from '../../model/volumes/standbys.ts';
-import { bareCandidate, itemOf } from '../candidates/candidates.ts';
-import { cores } from '../candidates/filters/cores.ts';
-import { expression } from '../candidates/filters/expression.ts';
-import { files } from '../candidates/filters/files.ts';
-import { requirements } from '../candidates/filters/requirements.ts';
+import { bareCandidate } from '../candidates/candidates.ts';
+import { needsOf } from '../candidates/feasible.ts';
+import { whyInfeasible } from '../candidates/filters/index.ts';
 import { whyNoRoom } from '../placement/volume-users.ts';
 import type { VolumeSet } from './sets.ts';
 
@@ -26,12 +24,9 @@ const MAX_REASONS = 3;
 /** Returns why the tasks could never run on this host, or null. */
 export function whyUnfit(state: State, { users }: VolumeSet, host: HostId): string | null {
   const candidate = bareCandidate(state, host);
-  const refusals = users.flatMap(({ service, slot }) =>
-    [expression, requirements, cores, files].flatMap(
-      (one) => one.refuse(candidate, itemOf(service, slot)) ?? [],
-    ),
-  );
-  return refusals[0] ?? null;
+  const group = users.map(({ service }) => needsOf(service));
+  const [unreadable = null] = users.flatMap(({ service }) => candidate.filesMissing(service.id) ?? []);
+  return whyInfeasible(candidate, group) ?? unreadable;
 }
 
 /** Returns why the host is no good standby host at present, or null. `isStandbyHost`: it was chosen before. */

@@ -14,8 +14,7 @@ import { updatePolicyOf, type WatchTimes, watchTimesOf } from '../../model/servi
 import { isHealthy } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { candidatesOf, itemOf } from '../candidates/candidates.ts';
-import { firstRefusal } from '../candidates/filters/index.ts';
+import { ableHosts } from '../candidates/candidates.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import { lastFailureText } from '../claims/texts.ts';
@@ -217,9 +216,5 @@ function failedIn({ row, body }: ClaimEntry): Failed | undefined {
   return isHealthy(body) ? undefined : body.lastFailure;
 }
 
-function isTriedEverywhere(state: State, service: Service, slot: Slot, hosts: readonly HostId[]): boolean {
-  const item = itemOf(service, slot);
-  return candidatesOf(state).every(
-    (host) => hosts.includes(host.host) || firstRefusal({ ...host, pauses: new Map() }, item) !== null,
-  );
-}
+const isTriedEverywhere = (state: State, service: Service, slot: Slot, hosts: readonly HostId[]): boolean =>
+  ableHosts(state, service, slot, 'pause').every(({ host }) => hosts.includes(host));

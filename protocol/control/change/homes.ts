@@ -3,8 +3,8 @@
  * follows at once would create a volume.
  */
 
-import { bareCandidate, dataElsewhere, itemOf } from '../../auction/candidates/candidates.ts';
-import { expression } from '../../auction/candidates/filters/expression.ts';
+import { bareCandidate, dataElsewhere } from '../../auction/candidates/candidates.ts';
+import { canRun } from '../../auction/candidates/feasible.ts';
 import { nominate } from '../../auction/placement/nominate.ts';
 import { isBoundTo, preferredSite } from '../../auction/placement/stack-site.ts';
 import { usersWith, whyNoRoom } from '../../auction/placement/volume-users.ts';
@@ -18,7 +18,7 @@ import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { confirmedSiteOf, hasSites } from '../../membership/verdict/sites.ts';
-import { groupSlots, leaderOf } from '../../model/services/groups.ts';
+import { groupSlots, leaderOf, servicesWith } from '../../model/services/groups.ts';
 import { isGlobal, readService, type Service } from '../../model/services/read.ts';
 import { followedFoldersOf } from '../../model/services/read-folders.ts';
 import { isServiceRow } from '../../model/services/rows.ts';
@@ -100,7 +100,11 @@ function voidHomes(state: State, service: Service, slot: Slot): void {
     // Readers may be running at the home of a folder that no writer has created yet.
     if (isOneOff(service) && isFolder(name)) continue;
     const candidate = bareCandidate(state, home);
-    if (candidate.drained || candidate.paused || expression.refuse(candidate, itemOf(service, slot)) !== null)
+    if (
+      candidate.drained ||
+      candidate.paused ||
+      !canRun(state, home, [service, ...servicesWith(state, slot)])
+    )
       writeHome(state, name, null, false);
   }
 }
@@ -201,17 +205,14 @@ function nearTiedData(
 const preferring = (hosts: HostId[], isBetter: (host: HostId) => boolean): HostId[] =>
   hosts.some(isBetter) ? hosts.filter(isBetter) : hosts;
 
-/** True if the constraints and the data of all readers of these folders, and of their other writers, allow this host. */
+/** True if the needs and the data of all readers of these folders, and of their other writers, allow this host. */
 function suitsReaders(state: State, host: HostId, folders: readonly string[]): boolean {
   const readers = [...state.services.values()].filter(({ spec }) =>
     followedFoldersOf(spec).some((path) => folders.includes(path)),
   );
-  const candidate = bareCandidate(state, host);
   const followed = readers.flatMap(({ spec }) => followedFoldersOf(spec));
   const writers = followed.flatMap((path) => usersOf(state, path)).filter(({ spec }) => !isGlobal(spec));
-  return [...readers, ...writers].every((service) =>
-    specifiedSlots(state, service).every(
-      (slot) => !expression.refuse(candidate, itemOf(service, slot)) && !dataElsewhere(state, host, slot),
-    ),
-  );
+  const group = [...readers, ...writers].filter((service) => specifiedSlots(state, service).length > 0);
+  const slots = group.flatMap((service) => specifiedSlots(state, service));
+  return canRun(state, host, group) && slots.every((slot) => !dataElsewhere(state, host, slot));
 }

@@ -3,6 +3,7 @@
  * real deploy.
  */
 
+import { mayAppear } from '../../auction/candidates/feasible.ts';
 import { isLost } from '../../auction/claims/status.ts';
 import { reasonText } from '../../auction/claims/texts.ts';
 import { type Nomination, nominate } from '../../auction/placement/nominate.ts';
@@ -12,12 +13,11 @@ import { taskName } from '../../auction/slots/task-name.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { DeployPlan, DeployResult, PlannedTask } from '../../base/contract/results.ts';
 import type { Requirement } from '../../base/engine.ts';
-import { isBelow, isFolder } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Deploy } from '../../base/input.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { hostBody, hostName } from '../../membership/verdict/view.ts';
+import { hostName } from '../../membership/verdict/view.ts';
 import { differencesOf } from '../../model/services/differences.ts';
 import { isFailure } from '../../model/services/find.ts';
 import { groupSlots, leaderOf } from '../../model/services/groups.ts';
@@ -45,20 +45,14 @@ export type Lacks = ReadonlyMap<HostId, readonly Requirement[] | null>;
  */
 export function requirementsToCheck(state: State, command: Deploy): Requirement[] {
   const specs = specsAfter(state, command);
-  const written = specs.flatMap(sourcesOf).filter(isFolder);
-  const mayAppear = (path: string): boolean =>
-    written.some((folder) => isBelow(path, folder) || isBelow(folder, path));
-  return [...new Set(specs.flatMap(requirementsOf))].filter(
-    (one) => !(one.startsWith('path:') && mayAppear(one.slice('path:'.length))),
-  );
+  const written = specs.flatMap(sourcesOf);
+  return [...new Set(specs.flatMap(requirementsOf))].filter((one) => !mayAppear(one, written));
 }
 
 export function planDeploy(state: State, command: Deploy, lacks: Lacks = new Map()): DeployPlan[] | Failure {
   if (state.commands.readOnly !== null) return readOnlyRefusal(state.commands);
   const after = copyOf(state);
-  after.foundLacks = new Map(
-    [...lacks].map(([host, found]) => [host, [...(found ?? []), ...(hostBody(state, host)?.lacks ?? [])]]),
-  );
+  after.foundLacks = lacks;
   const results = carryOut(after, command) as DeployResult[] | Failure;
   if (isFailure(results)) return results;
   const waits = new Map<string, string>();

@@ -1,6 +1,6 @@
 /** Runs the auctions of all open slots of a trial, with the filters, the scores and the order of real auctions. */
 
-import { candidatesOf, itemOf } from '../../auction/candidates/candidates.ts';
+import { candidatesOf, placementRequest } from '../../auction/candidates/candidates.ts';
 import type { Candidate } from '../../auction/candidates/filters/filter.ts';
 import { firstRefusal } from '../../auction/candidates/filters/index.ts';
 import { lastingRecord } from '../../auction/jobs/finished.ts';
@@ -97,7 +97,7 @@ function auction({ trial, copies, candidates }: Auctions, { service, view: { slo
   const lacking: Nomination['refused'] = [];
   const able = possible.filter((candidate) => {
     const reason = imageMissing(trial, copies, service, candidate.host);
-    if (reason === null || firstRefusal(candidate, itemOf(service, slot))) return true;
+    if (reason === null || firstRefusal(candidate, placementRequest(trial, service, slot))) return true;
     lacking.push({ host: candidate.host, filter: IMAGE_FILTER, reason });
     return false;
   });

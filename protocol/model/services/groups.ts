@@ -2,7 +2,9 @@
  * Finds the groups of co-located tasks: tasks that must share a host, since one uses the network, processes
  * or volumes of another (rule C40). The `placement/` folder keeps a group together without knowing why.
  */
-import { type Slot, slotIndex } from '../../base/slot.ts';
+
+import { type Slot, slotIndex, slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
 import { joinsOf } from './options/joins.ts';
 import { isGlobal, type Service } from './read.ts';
 
@@ -49,6 +51,9 @@ function unite(groups: Map<Slot, Slot[]>, one: Slot, other: Slot): void {
 /** Returns all slots of this slot's group, or only the slot itself if it has no group. */
 export const slotsWith = ({ groups }: { groups: Groups }, slot: Slot): readonly Slot[] =>
   groups.get(slot) ?? [slot];
+
+export const servicesWith = (state: Pick<State, 'groups' | 'services'>, slot: Slot): Service[] =>
+  slotsWith(state, slot).flatMap((one) => state.services.get(slotService(one)) ?? []);
 
 /** Returns the leader of this slot's group, which decides the host; the slot itself if it has no group. */
 export const leaderOf = ({ groups }: { groups: Groups }, slot: Slot): Slot => groups.get(slot)?.[0] ?? slot;

@@ -3,8 +3,7 @@
  * slots may move, and any other host can take over from those rows (rule C9).
  */
 
-import { candidatesOf, itemOf } from '../../auction/candidates/candidates.ts';
-import { firstRefusal } from '../../auction/candidates/filters/index.ts';
+import { ableHosts } from '../../auction/candidates/candidates.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
 import {
   allowedSlots,
@@ -216,9 +215,8 @@ function isOnItsWay(state: State, service: Service, { slot, holder, blocked }: S
   // A stalled host keeps the slot until other hosts may take it.
   if (holder) return state.now < claimStatus(state, holder).opensAt;
   if (blocked) return true;
-  const item = itemOf(service, slot);
   // Ignore pauses after failures. Otherwise a version that always fails would replace one task after the other (rule P8).
-  return candidatesOf(state).some((host) => firstRefusal({ ...host, pauses: new Map() }, item) === null);
+  return ableHosts(state, service, slot, 'pause').length > 0;
 }
 
 /** Writes that these slots may move to the wanted generation. */

@@ -1,7 +1,6 @@
 /** Takes this host through an orderly shutdown: tasks and visitors leave, the other tasks stop, and the standbys get a final sync (rules V24 to V26). */
 
-import { candidatesOf, itemOf } from '../../auction/candidates/candidates.ts';
-import { firstRefusal } from '../../auction/candidates/filters/index.ts';
+import { ableHosts } from '../../auction/candidates/candidates.ts';
 import type { Work } from '../../auction/claims/work.ts';
 import { ownClaim } from '../../auction/claims/write.ts';
 import { release } from '../../auction/placement/auction.ts';
@@ -63,8 +62,7 @@ function runningHere(state: State): Running[] {
 function canMove(state: State, { service, slot }: Running): boolean {
   if (isGlobal(service.spec)) return false;
   if (viewSlot(state, service, slot).current.length > 0) return true;
-  const item = itemOf(service, slot);
-  return candidatesOf(state).some((candidate) => firstRefusal(candidate, item) === null);
+  return ableHosts(state, service, slot).length > 0;
 }
 
 const listed = (names: string[]): string => fewOf([...new Set(names)].sort(), 4);

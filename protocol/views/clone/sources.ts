@@ -1,6 +1,7 @@
 /** Chooses where each volume of a clone gets its data, and on which host. No volume starts empty unless somebody has said so (rule Q4). */
 
 import { bareCandidate } from '../../auction/candidates/candidates.ts';
+import { canRun } from '../../auction/candidates/feasible.ts';
 import { standbyOf } from '../../auction/standby/info.ts';
 import type { DataSource } from '../../base/contract/clones.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -8,7 +9,7 @@ import type { State } from '../../base/state.ts';
 import { shellWord } from '../../base/text/shell-word.ts';
 import { hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
-import { unmetConstraint } from '../../model/services/constraints/parse.ts';
+import { servicesWith } from '../../model/services/groups.ts';
 import { CLONES } from '../../model/services/options/clone.ts';
 import { homeOf, isCreated } from '../../model/volumes/home.ts';
 import { lostOn } from '../../model/volumes/lost.ts';
@@ -41,12 +42,10 @@ function hostForBackup(state: State, stores: readonly Store[], home: HostId | nu
   const isFit = (host: HostId): boolean =>
     whyUnfit(state, host) === null && (!isOfMesh || isOperator(state, host));
   if (home !== null && isFit(home)) return home;
-  const constraints = stores
+  const group = stores
     .filter(({ volumes }) => volumes.some(({ name }) => homeOf(state, name) === home))
-    .flatMap(({ users }) => users.flatMap((one) => one.constraints));
-  return liveHosts(state).find(
-    (host) => isFit(host) && unmetConstraint(bareCandidate(state, host), constraints) === null,
-  );
+    .flatMap(({ users }) => users.flatMap((one) => [one, ...servicesWith(state, one.slots[0] ?? '')]));
+  return liveHosts(state).find((host) => isFit(host) && canRun(state, host, group));
 }
 
 type Place = Pick<Copy, 'from' | 'host'>;

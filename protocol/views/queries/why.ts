@@ -1,7 +1,5 @@
 /** Explains why a task runs where it does, or does not run: bids, refusals and loads, as the winner's claim has kept them. */
 
-import { expression } from '../../auction/candidates/filters/expression.ts';
-import { requirements } from '../../auction/candidates/filters/requirements.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import type { Nomination } from '../../auction/placement/nominate.ts';
 import { ORDER, RANK_STEP } from '../../auction/placement/rank.ts';
@@ -84,10 +82,10 @@ function refusalsOf(kept: ClaimReasons | undefined, now: Nomination | undefined)
   const named = new Set(kept.refused.map(({ host }) => host));
   // A label may have changed since the auction.
   const isOver = ({ host, filter }: (typeof present)[number]): boolean =>
-    filter === expression.name && now !== undefined && !present.some((one) => one.host === host);
+    filter === 'constraint' && now !== undefined && !present.some((one) => one.host === host);
   return [
     ...kept.refused.filter((one) => !isOver(one)),
-    ...present.filter(({ host, filter }) => filter === requirements.name && !named.has(host)),
+    ...present.filter(({ host, filter }) => filter === 'things' && !named.has(host)),
   ];
 }
 

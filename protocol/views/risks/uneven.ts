@@ -1,13 +1,8 @@
 /** Finds the services whose replicas could be spread better, and says why they are not (rule C65). */
 
-import { candidatesOf, itemOf } from '../../auction/candidates/candidates.ts';
-import { cores } from '../../auction/candidates/filters/cores.ts';
-import { engine } from '../../auction/candidates/filters/engine.ts';
-import { expression } from '../../auction/candidates/filters/expression.ts';
-import { files } from '../../auction/candidates/filters/files.ts';
+import { candidatesOf, itemOf, placementRequest } from '../../auction/candidates/candidates.ts';
 import type { Candidate, Item } from '../../auction/candidates/filters/filter.ts';
-import { replicas } from '../../auction/candidates/filters/replicas.ts';
-import { requirements } from '../../auction/candidates/filters/requirements.ts';
+import { firstRefusal } from '../../auction/candidates/filters/index.ts';
 import { replicasOn, zoneOf } from '../../auction/candidates/spread.ts';
 import { whyUnwelcome } from '../../auction/placement/balance.ts';
 import { takesPart } from '../../auction/placement/newcomers.ts';
@@ -30,8 +25,8 @@ interface Move {
   to: Candidate;
 }
 
-/** A host that one of these filters refuses is not meant to run the task. */
-const LIMITS = [expression, requirements, cores, files, engine, replicas];
+/** A host that any other filter refuses is not meant to run the task. */
+const OBSTACLES = ['data', 'disk', 'pause', 'ports', 'room'];
 
 /** Replicas that share local data, or follow another service, have no choice of hosts. */
 const isMeantToSpread = (state: State, service: Service): boolean =>
@@ -51,11 +46,11 @@ function missingMove(state: State, service: Service, all: readonly Candidate[]):
   for (const [from] of Map.groupBy(hosts, (host) => zoneOf(host, spreadOver)).values()) {
     const slot = service.slots.findLast((one) => from?.replicas.get(service.id)?.has(one));
     if (!from || !slot) continue;
-    const item = itemOf(service, slot);
+    const item = placementRequest(state, service, slot);
     const measures = measuresOf(item, hosts, SPREAD);
     const better = hosts
       .filter((host) => differenceOf(measures, host, from).lead > 0)
-      .filter((host) => !host.drained && !host.paused && LIMITS.every(({ refuse }) => !refuse(host, item)));
+      .filter((host) => firstRefusal(host, item, ...OBSTACLES) === null);
     const able = better.filter((host) => obstacleOn(host, item) === null);
     const to = bestOf(able.length > 0 ? able : better, item, hosts);
     if (to) return { service, item, from, to };

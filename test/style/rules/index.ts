@@ -9,6 +9,7 @@ import { contract } from './contract.ts';
 import { coreWings } from './core-wings.ts';
 import { cycles } from './cycles.ts';
 import { unusedExports } from './exports.ts';
+import { filters } from './filters.ts';
 import { gates } from './gates.ts';
 import { labels } from './labels.ts';
 import { layers } from './layers.ts';
@@ -34,6 +35,7 @@ export const RULES: Rule[] = [
   layers,
   writers,
   phases,
+  filters,
   gates,
   contract,
   storedKind,

@@ -1,9 +1,10 @@
 /** Checks the constraints that a service names. `services/constraints` parses them. */
 import { parseConstraint, unmetConstraint, unmetText } from '../../../model/services/constraints/parse.ts';
-import type { Filter, Item } from './filter.ts';
+import type { Filter, HostFacts, Item, Needs } from './filter.ts';
 
-export const expression: Filter = {
+export const expression: Filter<HostFacts, Needs> = {
   name: 'constraint',
+  outranksData: true,
   refuse: (candidate, { constraints }) => unmetConstraint(candidate, constraints),
 };
 

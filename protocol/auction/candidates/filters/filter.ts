@@ -120,7 +120,13 @@ export interface Item {
   spreadOver: readonly string[];
 }
 
-export interface Filter {
+/** What permanent filters may read: the facts that no other task and no waiting changes. */
+export type HostFacts = Described & Pick<Candidate, 'lacks' | 'nanoCpus'>;
+export type Needs = Pick<Item, 'constraints' | 'requirements' | 'limitNanoCpus'>;
+
+export interface Filter<Host = Candidate, Task = Item> {
   name: string;
-  refuse(candidate: Candidate, item: Item): string | null;
+  /** a task leaves its anonymous volumes on a host that this filter refuses; otherwise it waits (rule D19) */
+  outranksData?: true;
+  refuse(candidate: Host, item: Task): string | null;
 }

@@ -1,10 +1,11 @@
 import type { Requirement } from '../../../base/engine.ts';
 import { partsOfMount } from '../../../model/services/shared-folders.ts';
-import type { Filter, Item } from './filter.ts';
+import type { Filter, HostFacts, Item, Needs } from './filter.ts';
 
 /** Refuses a host that lacks a file, device, runtime or processor which the task needs. */
-export const requirements: Filter = {
+export const requirements: Filter<HostFacts, Needs> = {
   name: 'things',
+  outranksData: true,
   refuse: ({ lacks }, { requirements: needed }) => {
     const missing = needed.find((requirement) => lacks.includes(requirement));
     return missing === undefined ? null : refusalOf(missing);

@@ -40,6 +40,7 @@ export interface DataFindings {
   heard: HostId[];
   /** those of them that can read the backup of a volume, by its name */
   able: Record<string, HostId[]>;
+  lacks?: State['foundLacks'];
 }
 
 /** `former`: the lost host whose copy is given up. `isSeen` is false if the host does not answer. */
@@ -63,6 +64,7 @@ export function planRefill(
   labels?: readonly Labelling[],
 ): Refill[] | Failure {
   const after = copyOf(state);
+  after.foundLacks = findings.lacks;
   beginCommand(after);
   for (const { host, set } of labels ?? []) labelHost(after, host, set, []);
   const plan = volumes.map((volume) => presentOf(state, volume.name, findings));

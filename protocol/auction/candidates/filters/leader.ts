@@ -1,0 +1,7 @@
+import type { Filter } from './filter.ts';
+
+/** Refuses every host but the one that runs the leader of this task's group of co-located tasks. */
+export const leader: Filter = {
+  name: 'together',
+  refuse: (candidate, item) => candidate.leaderElsewhere(item.slot),
+};

@@ -1,0 +1,108 @@
+/** Whoever chooses a host chooses one that can run the whole group, and no task leaves its data for that (rule C71). */
+import { describe, expect, it } from 'vitest';
+import { hostForLost } from '../../protocol/auction/placement/lost-data.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
+import { planRefill } from '../../protocol/control/commands/volumes/refill.ts';
+import { running } from '../../sim/engine/engine.ts';
+import { cutPower } from '../../sim/machine/host.ts';
+import { commandOk, createMesh, deploy, type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
+
+const DEVICE = { Type: 'bind', Source: '/dev/dri', Target: '/dev/dri' };
+const DATA = { Type: 'volume', Source: 'data', Target: '/data' };
+const JOINS = { 'shoal.joins': 'network=vpn' };
+
+const spec = (Name: string, need = '', mounts: object[] = [], Labels = {}) =>
+  ({
+    Name,
+    TaskTemplate: {
+      ContainerSpec: { Image: `${Name}:1`, Labels, Mounts: need === 'device' ? [DEVICE, ...mounts] : mounts },
+      ...(need === 'cores' && { Resources: { Limits: { NanoCPUs: 4e9 } } }),
+    },
+  }) as ServiceSpec;
+
+/** Only the named hosts have the device and the cores. */
+function meshWith(...suitable: string[]) {
+  const mesh = createMesh({ hosts: 3, seed: 1 });
+  for (const { engine } of mesh.hosts.filter(({ name }) => !suitable.includes(name))) {
+    engine.lacks.add('path:/dev/dri');
+    engine.info.nanoCpus = 2e9;
+  }
+  runFor(mesh, 8_000);
+  return { mesh, first: mesh.hosts[0]!, good: mesh.hosts.find(({ name }) => name === suitable[0])! };
+}
+
+function settle(mesh: Mesh, ...specs: ServiceSpec[]): void {
+  deploy(mesh, mesh.hosts[0]!, ...specs);
+  runFor(mesh, 20_000);
+}
+
+const hostsOf = ({ hosts }: Mesh, service: string): string[] =>
+  hosts
+    .filter(({ engine }) => running(engine).some(({ name }) => name.startsWith(`${service}.`)))
+    .map(({ name }) => name);
+
+describe.each(['h1', 'h2', 'h3'])('%s differs from the other hosts', (name) => {
+  it.each([
+    ['no volume', [], []],
+    ["the leader's volume", [DATA], []],
+    ["the follower's volume", [], [DATA]],
+  ])("a group with %s goes to its follower's device", (_, ofLeader, ofFollower) => {
+    const { mesh } = meshWith(name);
+    settle(mesh, spec('vpn', '', ofLeader), spec('app', 'device', ofFollower, JOINS));
+    expect(hostsOf(mesh, 'app')).toEqual([name]);
+  });
+
+  it('a group whose host dies goes to the other one with the device', () => {
+    const suitable = ['h1', 'h2', 'h3'].filter((one) => one !== name);
+    const { mesh } = meshWith(...suitable);
+    settle(mesh, spec('vpn'), spec('app', 'device', [], JOINS));
+    const [home] = hostsOf(mesh, 'vpn');
+    cutPower(mesh.hosts.find((host) => host.name === home)!);
+    runFor(mesh, 30_000);
+    expect(hostsOf(mesh, 'app')).toEqual(suitable.filter((one) => one !== home));
+  });
+
+  it.each(['device', 'cores'])('a lost volume is restored where a follower has its %s', (need) => {
+    const { mesh, first, good } = meshWith(name);
+    commandOk(mesh, first, { command: 'loseVolume', volume: 'data', hostName: 'former' });
+    settle(mesh, spec('vpn', '', [DATA]), spec('app', need, [], JOINS));
+    expect(hostForLost(stateOf(first), 'data')).toBe(good.id);
+  });
+
+  it('a restore into a new mesh goes by what the hosts have just answered', () => {
+    const { mesh, first, good } = meshWith(name);
+    const heard = mesh.hosts.map(({ id }) => id);
+    const lacks = new Map(heard.map((id) => [id, id === good.id ? [] : ['path:/dev/dri' as const]]));
+    const findings = { filled: {}, heard, able: { data: heard }, lacks };
+    const plan = planRefill(
+      stateOf(first),
+      [spec('app', 'device', [DATA])],
+      [{ name: 'data', hostName: 'h1' }],
+      findings,
+    );
+    expect(plan).toEqual([{ action: 'fill', host: good.id }]);
+  });
+
+  it('neither a higher CPU limit nor a new follower moves a running task', () => {
+    const { mesh } = meshWith(name);
+    const anonymous = [{ Type: 'volume', Target: '/data' }];
+    settle(mesh, spec('db', '', anonymous), spec('vpn'));
+    const before = [hostsOf(mesh, 'db'), hostsOf(mesh, 'vpn')];
+    expect(before.flat()).toHaveLength(2);
+    settle(mesh, spec('db', 'cores', anonymous), spec('app', 'device', [], JOINS));
+    expect([hostsOf(mesh, 'db'), hostsOf(mesh, 'vpn')]).toEqual(before);
+    const forced = spec('vpn');
+    forced.TaskTemplate.ForceUpdate = 1;
+    settle(mesh, forced);
+    expect(hostsOf(mesh, 'app')).toEqual([name]);
+  });
+});
+
+it('a leader does not wait for the folder that it creates for its follower', () => {
+  const { mesh } = meshWith();
+  for (const { engine } of mesh.hosts) engine.lacks.add('path:/srv/out');
+  const folder = { Type: 'bind', Source: '/srv/out', Target: '/out' };
+  const writer = spec('vpn', '', [folder]);
+  settle(mesh, writer, spec('app', '', [{ ...folder, ReadOnly: true }], JOINS));
+  expect(hostsOf(mesh, 'vpn')).toHaveLength(1);
+});
