@@ -51,7 +51,8 @@ it.each<[string, Release, string]>([
     }),
   );
   const { now } = shop.mesh.world;
-  expect(now - (shop.firstFailureAt ?? now)).toBeLessThan(120_000);
+  // The rare path gets a request every 11 s, and needs up to twelve of them, depending on when the release begins.
+  expect(now - (shop.firstFailureAt ?? now)).toBeLessThan(135_000);
   expect(shop.deploy(bad)).toBe(false);
   expect(shop.deploy({})).toBe(true);
   expect(faultsOf(shop)).toEqual([]);
