@@ -3,6 +3,7 @@
 import { hash32 } from '../../base/random.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { meshLevel, SINCE_0_7 } from '../../membership/verdict/level.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 import type { Entry } from '../../rows/records/kind.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
@@ -17,19 +18,28 @@ export const isInLoad = (body: ClaimBody): boolean =>
   measuredUseOf(body) !== undefined || (!body.keepsSpread && body.containerId !== null);
 
 /** The table makes a new list whenever a row of the service changes. */
-const largestUses = new WeakMap<readonly Entry[], number>();
+const largestUses = new WeakMap<readonly Entry[], { ofAll: number; withoutCache: number }>();
 
-/** Returns the largest figure among the service's claims, of any version and host, or else the task's reservation. */
-export function needOf({ table }: State, { slot, memoryBytes }: Pick<Item, 'slot' | 'memoryBytes'>): number {
-  const entries = entriesOfService(table, slotService(slot));
+/**
+ * Returns the largest figure among the service's claims, of any version and host, or else the task's reservation.
+ * The figures of 0.6 count only until all hosts are upgraded and one task is measured again.
+ */
+export function needOf(state: State, { slot, memoryBytes }: Pick<Item, 'slot' | 'memoryBytes'>): number {
+  const entries = entriesOfService(state.table, slotService(slot));
   let largest = largestUses.get(entries);
   if (largest === undefined) {
-    largest = 0;
-    for (const { row, body } of entries)
-      if (row.kind === 'claim') largest = Math.max(largest, (body as ClaimBody).usedBytes ?? 0);
+    largest = { ofAll: 0, withoutCache: 0 };
+    for (const { row, body } of entries) {
+      if (row.kind !== 'claim') continue;
+      const { usedBytes = 0, excludesCache } = body as ClaimBody;
+      largest.ofAll = Math.max(largest.ofAll, usedBytes);
+      if (excludesCache) largest.withoutCache = Math.max(largest.withoutCache, usedBytes);
+    }
     largestUses.set(entries, largest);
   }
-  return largest || memoryBytes;
+  const { ofAll, withoutCache } = largest;
+  const isOutdated = withoutCache > 0 && withoutCache < ofAll && meshLevel(state) >= SINCE_0_7.level;
+  return isOutdated ? withoutCache : ofAll || memoryBytes;
 }
 
 /** True if the host would keep its spare memory with this task, and with those that must run beside it. */

@@ -34,7 +34,7 @@ export function noteUsedMemory(state: State, bytesById: Record<string, number>):
     const { row, body } = entry;
     if (body.containerId !== id || !hasWon(body)) continue;
     const usedBytes = roundedUp(bytes);
-    if (usedBytes > (measuredUseOf(body) ?? 0))
-      writeClaim(state, row.id, row.group, { ...body, usedBytes, usedBy: hash32(id) });
+    if (!body.excludesCache || usedBytes > (measuredUseOf(body) ?? 0))
+      writeClaim(state, row.id, row.group, { ...body, usedBytes, usedBy: hash32(id), excludesCache: true });
   }
 }

@@ -147,6 +147,8 @@ const shape = object({
   /** the most memory that a container was measured to use, rounded up, and the hash of that container's id (rule C66) */
   usedBytes: optional(integer()),
   usedBy: optional(integer()),
+  /** absent if 0.6 has measured `usedBytes`, which then includes the active page cache */
+  excludesCache: optional(flag),
   image: text(),
   /** the image's id on this host, and its digests in registries if the name has none */
   imageId: optional(text(100)),
@@ -232,6 +234,7 @@ type Facts =
   | 'lastExit'
   | 'usedBytes'
   | 'usedBy'
+  | 'excludesCache'
   | 'oomAt';
 export type ClaimBody = Omit<Shape, keyof Reasons | keyof Lines | Facts> &
   Partial<Reasons & Pick<Shape, Facts>> &

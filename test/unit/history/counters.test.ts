@@ -31,13 +31,14 @@ const v1 = (group: string) => ({
   'proc/42/cgroup': `5:memory:${group}\n3:cpu,cpuacct:${group}\n1:name=systemd:${group}\n0::${group}\n`,
   [`sys/fs/cgroup/cpuacct${group}/cpuacct.usage`]: '2500000000\n',
   [`sys/fs/cgroup/memory${group}/memory.usage_in_bytes`]: '1000\n',
-  [`sys/fs/cgroup/memory${group}/memory.stat`]: 'inactive_file 1\ntotal_inactive_file 300\n',
+  [`sys/fs/cgroup/memory${group}/memory.stat`]:
+    'inactive_file 1\nactive_file 2\ntotal_cache 700\ntotal_shmem 400\ntotal_inactive_file 100\ntotal_active_file 200\n',
 });
 const v2 = (group: string, below = '') => ({
   'proc/42/cgroup': `0::${group}${below}\n`,
   [`sys/fs/cgroup${group}/cpu.stat`]: 'usage_usec 2500000\nuser_usec 1\n',
   [`sys/fs/cgroup${group}/memory.current`]: '1000\n',
-  [`sys/fs/cgroup${group}/memory.stat`]: 'active_file 5\ninactive_file 300\n',
+  [`sys/fs/cgroup${group}/memory.stat`]: 'file 700\nshmem 400\ninactive_file 100\nactive_file 200\n',
 });
 
 it.each([`/docker/${ID}`, `/system.slice/docker-${ID}.scope`])('reads the cgroup %s', (group) => {

@@ -23,16 +23,23 @@ export function readCgroup(id: string, main: MainProcess, root = ''): Counters |
     : numberIn(read('', 'cpu.stat'), /^usage_usec (\d+)/m);
   if (cpu === null) return null;
   const used = numberIn(isV1 ? read('memory', 'memory.usage_in_bytes') : read('', 'memory.current'));
-  // Like `docker stats`, leave out the page cache that can be dropped.
-  const cache = isV1
-    ? numberIn(read('memory', 'memory.stat'), /^total_inactive_file (\d+)/m)
-    : numberIn(read('', 'memory.stat'), /^inactive_file (\d+)/m);
+  const stat = read(isV1 ? 'memory' : '', 'memory.stat');
+  const cache = reclaimableCache((key) => numberIn(stat, new RegExp(`^${key} (\\d+)`, 'm')));
   return {
     startedMs: main.startedMs,
     cpuMs: cpu / (isV1 ? 1e6 : 1e3),
-    memoryBytes: used === null || cache === null ? null : Math.max(0, used - cache),
+    memoryBytes: used === null || stat === '' ? null : Math.max(0, used - cache),
     ...totalOf(main.hasOwnNetwork ? [...readTraffic(`${root}/proc/${main.pid}/net/dev`).values()] : []),
   };
+}
+
+/**
+ * Returns the page cache that the kernel can drop, from the figures of `memory.stat`. A file that was read twice is on the active list.
+ * Shared memory, tmpfs and locked pages are on neither list. In cgroup v1, only the totals include the groups further down.
+ */
+export function reclaimableCache(stat: (key: string) => number | null): number {
+  const bytesOn = (list: string): number => stat(`total_${list}`) || stat(list) || 0;
+  return bytesOn('active_file') + bytesOn('inactive_file');
 }
 
 /** The container's group for each controller; that of v2 is ''. The drivers name it `ID` or `docker-ID.scope`. */

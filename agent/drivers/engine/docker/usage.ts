@@ -1,6 +1,7 @@
 /** Measures the load of our running containers over about one second. */
 import type { ContainerUsage } from '../contract.ts';
 import { type Counters, totalOf } from '../counters.ts';
+import { reclaimableCache } from './cgroup.ts';
 import { type Connection, field } from './connection.ts';
 import type { MainProcess } from './main-process.ts';
 import type { Observer } from './observe.ts';
@@ -26,7 +27,7 @@ const amount = (of: unknown, ...path: string[]): number => {
   return typeof value === 'number' && Number.isFinite(value) ? value : 0;
 };
 
-/** Calculates like `docker stats`: CPU time relative to the whole host, memory without the page cache that can be dropped. */
+/** Calculates CPU time like `docker stats`. Memory is lower than there, since Docker counts the active page cache. */
 export function usageIn(stats: unknown): Omit<ContainerUsage, 'container'> {
   const busy =
     amount(stats, 'cpu_stats', 'cpu_usage', 'total_usage') -
@@ -35,10 +36,7 @@ export function usageIn(stats: unknown): Omit<ContainerUsage, 'container'> {
     amount(stats, 'cpu_stats', 'system_cpu_usage') - amount(stats, 'precpu_stats', 'system_cpu_usage');
   const cores = amount(stats, 'cpu_stats', 'online_cpus') || 1;
   const used = amount(stats, 'memory_stats', 'usage');
-  // cgroups version 2, else version 1
-  const cache =
-    amount(stats, 'memory_stats', 'stats', 'inactive_file') ||
-    amount(stats, 'memory_stats', 'stats', 'total_inactive_file');
+  const cache = reclaimableCache((key) => amount(stats, 'memory_stats', 'stats', key));
   return {
     cpuMille: whole > 0 ? Math.max(0, Math.round((busy / whole) * cores * 1000)) : 0,
     memoryBytes: Math.max(0, used - cache),
