@@ -4,6 +4,7 @@ import type { ClaimEntry } from '../../protocol/auction/claims/order.ts';
 import { nominate } from '../../protocol/auction/placement/nominate.ts';
 import { isStopped } from '../../protocol/auction/slots/rollout-rows.ts';
 import { desiredSlots, viewSlot } from '../../protocol/auction/slots/slots.ts';
+import { isLeftBehind } from '../../protocol/auction/slots/together.ts';
 import type { Load } from '../../protocol/base/load.ts';
 import type { Slot } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
@@ -29,14 +30,17 @@ export function isUnreported(mesh: Mesh, state: State, service: Service, slot: S
   return holder.body.run < RUN.healthy && !isAdmitted(state, service, slot);
 }
 
-/** Claims that still serve because no live host can replace them: of older generations, or on a copy that does not count (rules P7, D4). */
+/** Claims that still serve because no live host can replace them: of older generations, on a copy that does not count, or away from their group (rules P7, D4, C40). */
 export const standIns = (state: State, service: Service): ClaimEntry[] =>
   desiredSlots(state, service).flatMap((slot) => {
     const { holder, older, leaving } = viewSlot(state, service, slot);
-    const onOtherCopy = leaving
+    const misplaced = leaving
       .filter(({ row, body }) => body.run === RUN.healthy && !body.finished && !isDrained(state, row.origin))
-      .filter(({ row }) => isAwayFromData(state, service, slot, row.origin));
-    const serving = [...older, ...onOtherCopy];
+      .filter(
+        ({ row }) =>
+          isAwayFromData(state, service, slot, row.origin) || isLeftBehind(state, slot, row.origin),
+      );
+    const serving = [...older, ...misplaced];
     return holder || serving.length === 0 || isAdmitted(state, service, slot) ? [] : serving;
   });
 

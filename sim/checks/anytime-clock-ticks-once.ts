@@ -36,7 +36,13 @@ export const clockTicksOnce: Check = {
       const isIdle = [...state.local.work.values()].every(
         ({ phase, dueAt }) => phase === 'up' && dueAt === Number.POSITIVE_INFINITY,
       );
-      const isCalm = isWell(host) && isIdle && steadyMs(mesh, memory) > STEADY_MS && anew.seq === before?.seq;
+      const awaitsBids = state.auction.plans.length > 0;
+      const isCalm =
+        isWell(host) &&
+        isIdle &&
+        !awaitsBids &&
+        steadyMs(mesh, memory) > STEADY_MS &&
+        anew.seq === before?.seq;
       if (!before || !isCalm) {
         recall(memory).set(state, { ...anew, calmSince: at, fewest: Number.POSITIVE_INFINITY });
         return [];

@@ -1,6 +1,7 @@
 import { slotService } from '../../protocol/base/slot.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
 import { hostName } from '../../protocol/membership/verdict/view.ts';
+import { leaderOf } from '../../protocol/model/services/groups.ts';
 import { isAwayFromData } from '../../protocol/model/volumes/home.ts';
 import { type ClaimBody, RUN } from '../../protocol/rows/records/claim.ts';
 import { KINDS } from '../../protocol/rows/records/index.ts';
@@ -29,6 +30,10 @@ export const yieldKeepsOriginal: Check = {
         const isAway = service !== undefined && isAwayFromData(state, service, row.id, host.id);
         if (body.reason?.kind !== 'yielded' || isAway) return [];
         const { to } = body.reason;
+        // A sidecar follows the leader of its group (rule C40).
+        const leader = leaderOf(state, row.id);
+        const leading = leader === row.id ? [] : entriesOf(state.table, 'claim', leader);
+        if (leading.some((one) => one.row.origin === to && one.body.run >= RUN.started)) return [];
         // A rival that ended or started again in this turn is not the one that the host yielded to.
         const rivals = entriesOf(state.table, 'claim', row.id).filter(
           (rival) =>

@@ -2,7 +2,7 @@ import { whyService } from '../../protocol/views/queries/why.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
-/** For each slot, `why` names the holder, the refusals or another reason. */
+/** For each slot, `why` names the holder or a reason. The refusals of some hosts do not explain why the others wait. */
 export const reasonsGiven: Check = {
   name: 'every slot can be explained by `why`',
   when: 'finally',
@@ -12,7 +12,7 @@ export const reasonsGiven: Check = {
       const state = stateOf(host);
       return [...state.services.values()]
         .flatMap((service) => whyService(state, service, null))
-        .filter((why) => why.holder === null && why.message === null && why.refused.length === 0)
+        .filter((why) => why.holder === null && why.message === null)
         .map((why) => `${host.name} has no reason why ${why.task} does not run`);
     }),
 };

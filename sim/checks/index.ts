@@ -76,6 +76,7 @@ import { verdictHasObservers } from './anytime-verdict-has-observers.ts';
 import { verdictsSettle } from './anytime-verdicts-settle.ts';
 import { versionMeansContent } from './anytime-version-means-content.ts';
 import { versionRises } from './anytime-version-rises.ts';
+import { waitingExplained } from './anytime-waiting-explained.ts';
 import { yieldKeepsOriginal } from './anytime-yield-keeps-original.ts';
 import { type Check, createMemory, type Memory, type When } from './check.ts';
 import { kept } from './eventually-kept.ts';
@@ -105,6 +106,7 @@ import { removedIsGone } from './finally-removed-is-gone.ts';
 import { restartEqual } from './finally-restart-equal.ts';
 import { sameStatus } from './finally-same-status.ts';
 import { stateIsLean } from './finally-state-is-lean.ts';
+import { suitedGroupsRun } from './finally-suited-groups-run.ts';
 import { type Watcher, watchWith } from './watch.ts';
 
 export const CHECKS: Check[] = [
@@ -184,6 +186,7 @@ export const CHECKS: Check[] = [
   verdictHasObservers,
   verdictsSettle,
   versionMeansContent,
+  waitingExplained,
   kept,
   lastTickRun,
   lostSlotsReplaced,
@@ -211,6 +214,7 @@ export const CHECKS: Check[] = [
   removedIsGone,
   restartEqual,
   stateIsLean,
+  suitedGroupsRun,
 ];
 
 /** Tests the `anytime` invariants on a mesh from now on until its end; the run reads `violations`. */

@@ -69,6 +69,10 @@ function anonymousOf({ name, options, unnamed: plan }: ContainerPlan): Pick<Obse
 export function refusalOf(engine: EngineModel, { plan }: Container): string | null {
   const taken = plan.ports.find((port) => port.published > 0 && isTaken(engine, port));
   if (taken) return `port ${taken.published}/${taken.protocol} is taken by another container`;
+  const { Devices, NanoCpus = 0 } = plan.options.HostConfig ?? {};
+  const device = Array.isArray(Devices) && Devices.find((one) => engine.lacks.has(`path:${one.PathOnHost}`));
+  if (device) return `this host has no ${device.PathOnHost}`;
+  if (Number(NanoCpus) > engine.info.nanoCpus) return 'the CPU limit is above the number of cores';
   return imageOf(engine, plan.image).refusal;
 }
 

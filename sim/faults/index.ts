@@ -27,6 +27,7 @@ import { eventsLost } from './events-lost.ts';
 import { floodsLost } from './floods-lost.ts';
 import { foreign } from './foreign.ts';
 import { imagesRemoved } from './images-removed.ts';
+import { looksLost } from './looks-lost.ts';
 import { lyingDisk } from './lying-disk.ts';
 import { meddle } from './meddle.ts';
 import { nameTaken } from './name-taken.ts';
@@ -91,4 +92,5 @@ export const FAULTS: Record<string, Action> = {
   upgrade,
   'blocked-link': blockedLink,
   'disk-hung': diskHung,
+  'looks-lost': looksLost,
 };

@@ -67,6 +67,8 @@ export interface MeshOptions {
   /** the share of a core of each host, from h1 on; the work of further hosts takes no time */
   coreShares?: number[] | undefined;
   shell?: Host['shell'];
+  /** changes each new machine before its agent starts */
+  equip?: ((host: Host) => void) | undefined;
 }
 
 /** Makes hosts `h1`, `h2` ... that all join through the first. Nothing is deployed yet. */
@@ -113,6 +115,7 @@ export function addHost(mesh: Mesh, inviter?: Host, chain?: Uint8Array): Host {
     ...(labels && { labels: labels(index) }),
     ...(memoryBytes && { memoryBytes }),
   });
+  options.equip?.(host);
   host.coreShare = options.coreShares?.[index - 1] ?? null;
   if (isAtHome) mesh.net.paths.home.add(host.id);
   if (options.home) host.net.wireGuard = 'works';

@@ -25,6 +25,7 @@ export function startTwin(mesh: Mesh, host: Host, address: string): Host {
     isOlder,
     ...(image && { image }),
   });
+  mesh.options.equip?.(twin);
   twin.disk.rows = new Map(host.disk.rows);
   twin.disk.meta = { ...host.disk.meta };
   // The copy lacks the rows that its original had lost before.

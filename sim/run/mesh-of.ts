@@ -5,6 +5,7 @@ import { createRandom, hash32 } from '../../protocol/base/random.ts';
 import { slotService } from '../../protocol/base/slot.ts';
 import { type Loads, measureLoads } from '../mesh/loads.ts';
 import { createMesh, type Mesh } from '../mesh/mesh.ts';
+import { equipAtRandom } from '../mesh/unlike.ts';
 import { imageModel } from '../workload/images.ts';
 import { START_MS } from '../world/world.ts';
 import { pick } from './event.ts';
@@ -39,6 +40,7 @@ export function meshOf(plan: Plan): Mesh {
     seed: plan.seed,
     image: imageModel,
     older: plan.older,
+    equip: plan.unlike?.length ? equipAtRandom : undefined,
     coreShares: plan.slowdowns?.map((slowdown) => 1 / slowdown),
     ...(plan.isFlat && { range: FEW_BLOCKS }),
     ...(plan.home && { home: plan.home }),

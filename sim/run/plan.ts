@@ -32,6 +32,8 @@ export interface Plan {
   hasLoads?: boolean;
   /** each of these numbers divides the core of one host, from h1 on; the work of further hosts takes no time */
   slowdowns?: number[];
+  /** if not empty, the hosts differ, and these operations and faults happen besides the others */
+  unlike?: string[];
   /** hosts behind a router; no seed chooses this by itself */
   home?: string[];
 }
@@ -62,7 +64,9 @@ const BLOCKED = 'blocked-link';
 const HUNG = 'disk-hung';
 /** These faults hand out private addresses, which would put a second site behind NAT. */
 const READDRESSING = ['address', 'all-moved', 'twin'];
-const USUAL_FAULTS = Object.keys(FAULTS).filter((name) => name !== BLOCKED && name !== HUNG);
+const NEEDS = 'deploy-needs';
+const LOOKS = 'looks-lost';
+const USUAL_FAULTS = Object.keys(FAULTS).filter((name) => ![BLOCKED, HUNG, LOOKS].includes(name));
 
 /** Chooses a random share of the kinds of faults or operations. If each run had all kinds, they would mask one another. */
 const someOf = (random: { seed: number }, names: string[], share: number): string[] =>
@@ -82,12 +86,19 @@ function slowdownsOf(seed: number, hosts: number): number[] {
   return Array.from({ length: hosts }, () => pick(random, [1, 2, 4, 8, 12]));
 }
 
+/** In a quarter of the seeds the hosts differ, by a random stream of its own, unless the caller chooses what happens. */
+function unlikeOf(seed: number, { operations, faults }: PlanOptions): string[] {
+  const random = createRandom(hash32(`machines of ${seed}`));
+  if (operations || faults || nextBelow(random, 4) !== 0) return [];
+  return [NEEDS, NEEDS, NEEDS, NEEDS, 'join', LOOKS];
+}
+
 export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const random = createRandom(seed * 2_654_435_761);
   const hosts = options.hosts ?? 1 + nextBelow(random, 7);
   const names = Array.from({ length: hosts }, (_, i) => `h${i + 1}`);
   const usual = Object.keys(OPERATIONS).filter(
-    (name) => ![DATA, ORDER, REVOKE, NOTIFY, ...STORES, ...JOBS, ...STANDBYS].includes(name),
+    (name) => ![DATA, NEEDS, ORDER, REVOKE, NOTIFY, ...STORES, ...JOBS, ...STANDBYS].includes(name),
   );
   const operations = someOf(random, usual, 0.7);
   const volumes = createRandom(hash32(`volumes of ${seed}`));
@@ -138,6 +149,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     isFlat: false,
     hasLoads: true,
     slowdowns: slowdownsOf(seed, hosts),
+    unlike: unlikeOf(seed, options),
     ...options,
   };
 }

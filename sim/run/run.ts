@@ -14,7 +14,9 @@ import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
 import { LONG_PAUSE_MS } from '../../protocol/membership/verdict/refute.ts';
 import { hostState, isEverybodyHeard, knownHosts } from '../../protocol/membership/verdict/view.ts';
 import { versions } from '../../protocol/model/objects/files/versions.ts';
+import { createMemory } from '../checks/check.ts';
 import { hasUnsent } from '../checks/finally-alerts-told.ts';
+import { suitedGroupsRun } from '../checks/finally-suited-groups-run.ts';
 import { createRestWatcher, faults, lastFaults, watch } from '../checks/index.ts';
 import type { Watcher } from '../checks/watch.ts';
 import { FAULTS } from '../faults/index.ts';
@@ -52,6 +54,8 @@ export interface Outcome {
 }
 
 const MAX_SETTLE_MS = 90_000;
+/** The mean number of further events in a run whose hosts differ. */
+const UNLIKE_EVENTS = 10;
 const START_UP_MS = 4_000;
 /** Time for acknowledged rows of a host that was cut off to reach the other hosts before operators act again. */
 const SPREAD_MS = 3_000;
@@ -211,6 +215,7 @@ function draw(session: Session): void {
   for (const [stream, kinds, everyMs] of [
     ['workload', plan.operations, plan.commandEveryMs],
     ['faults', plan.faults, plan.faultEveryMs],
+    ['unlike', plan.unlike ?? [], plan.chaosMs / UNLIKE_EVENTS],
   ] as const) {
     if (kinds.length > 0) drawNext(session, streamOf(mesh.world, stream), kinds, everyMs, from);
   }
@@ -244,13 +249,18 @@ function settle(mesh: Mesh, from: Millis): Millis {
   const isAtRest = createRestWatcher();
   const leastMs = believedMs(mesh);
   const isWaiting = (): boolean =>
-    mesh.world.now - from < leastMs || !isAtRest(mesh) || longestAsideMs(mesh) > 0;
+    mesh.world.now - from < leastMs || !isAtRest(mesh) || longestAsideMs(mesh) > 0 || isPlacing(mesh);
   while (isWaiting() && mesh.world.now - from < limitMs) {
     removeRivals(mesh);
     runFor(mesh, LOOK_EVERY_MS);
   }
   return mesh.world.now - from;
 }
+
+/** True while a host has yet to repeat a lost look at its devices, or a group has yet to reach a host that suits it. */
+const isPlacing = (mesh: Mesh): boolean =>
+  alive(mesh).some((host) => stateOf(host).local.requirements.asked.size > 0) ||
+  suitedGroupsRun.look(mesh, createMemory()).length > 0;
 
 /**
  * How long other hosts trust claims without a TCP port while the holder's agent does not answer. Only then do these

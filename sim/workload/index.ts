@@ -6,6 +6,7 @@ import { deploy } from './deploy.ts';
 import { deployData } from './deploy-data.ts';
 import { deployGlobal } from './deploy-global.ts';
 import { deployHeavy } from './deploy-heavy.ts';
+import { deployNeeds } from './deploy-needs.ts';
 import { deployOrder } from './deploy-order.ts';
 import { deployPorts } from './deploy-ports.ts';
 import { deployStack } from './deploy-stack.ts';
@@ -58,6 +59,7 @@ export const OPERATIONS: Record<string, Action> = {
   'deploy-heavy': deployHeavy,
   'deploy-ports': deployPorts,
   'deploy-order': deployOrder,
+  'deploy-needs': deployNeeds,
   rollback,
   'revoke-host': revokeHost,
   notify,

@@ -304,6 +304,14 @@ const AT_REST: Record<string, Proof> = {
       for (const work of stateOf(hostOf(mesh, 2)).local.work.values()) work.phase = 'pulling';
     },
   },
+  'every waiting task has a reason': {
+    doctor: (mesh) => {
+      const host = hostOf(mesh, 2);
+      dropRow(host, claimOf(mesh, 2).row);
+      host.engine.containers.clear();
+      Object.defineProperty(stateOf(host), 'now', { get: () => mesh.world.now });
+    },
+  },
   'an unfilled slot shows a reason': {
     doctor: (mesh) => void dropRow(hostOf(mesh, 2), claimOf(mesh, 2).row),
   },
@@ -347,6 +355,7 @@ const AT_THE_END: Record<string, Proof> = {
   'every slot can be explained by `why`': {
     doctor: (mesh) => void dropRow(hostOf(mesh, 2), claimOf(mesh, 2).row),
   },
+  'a group runs if a host suits it': { doctor: (mesh) => hostOf(mesh, 2).engine.containers.clear() },
   'removed services are gone': {
     doctor: (mesh) => {
       const [row] = [...mesh.acknowledged.values()];

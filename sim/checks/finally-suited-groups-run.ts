@@ -1,0 +1,49 @@
+import { slotIndex } from '../../protocol/base/slot.ts';
+import type { State } from '../../protocol/base/state.ts';
+import { availabilityOf } from '../../protocol/membership/verdict/view.ts';
+import { whyUnreadable } from '../../protocol/model/objects/readers.ts';
+import { slotsWith } from '../../protocol/model/services/groups.ts';
+import type { Host } from '../machine/host.ts';
+import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
+import type { Check } from './check.ts';
+import {
+  areDependenciesMet,
+  hasRoom,
+  isBoundElsewhere,
+  slotsOn,
+  suits,
+  type Task,
+  waitingTasks,
+  wantedTasks,
+} from './suitable.ts';
+import { isHalfBroken } from './truth.ts';
+
+/** A wanted group whose dependencies are met runs if an active host suits it and has room, and no data binds it elsewhere. */
+export const suitedGroupsRun: Check = {
+  name: 'a group runs if a host suits it',
+  when: 'finally',
+  source: 'rules P9, C30, C40',
+  look(mesh) {
+    const [first] = alive(mesh);
+    if (!first) return [];
+    const state = stateOf(first);
+    const wanted = wantedTasks(mesh, state);
+    // A broken host can neither start the rest of its group nor hand it over.
+    const stuck = mesh.hosts.filter((host) => isHalfBroken(mesh, host)).flatMap(slotsOn);
+    return waitingTasks(mesh, state).flatMap(({ service, slot }) => {
+      const group = wanted.filter((task) => slotsWith(state, slot).includes(task.slot));
+      if (group.some((task) => stuck.includes(task.slot) || !areDependenciesMet(mesh, state, task)))
+        return [];
+      const host = alive(mesh).find((one) => canRun(mesh, state, one, group));
+      return host
+        ? `${service.name}.${slotIndex(slot)} does not run, though ${host.name} suits its group`
+        : [];
+    });
+  },
+};
+
+const canRun = (mesh: Mesh, state: State, host: Host, group: Task[]): boolean =>
+  availabilityOf(state, host.id) === 'active' &&
+  hasRoom(host, group) &&
+  group.every((task) => suits(state, host, task) && !isBoundElsewhere(mesh, state, host, task)) &&
+  group.every(({ service }) => whyUnreadable(state, service, host.id) === null);
