@@ -87,6 +87,7 @@ export function bidBody(state: State, service: Service, view: SlotView, nominati
     term: view.nextTerm,
     score: nomination.score,
     keepsSpread: true,
+    movesWithGroup: true,
     boot: bootOf(state),
     engineStart: state.local.engine?.startId ?? '',
     memoryBytes: nomination.item.memoryBytes,

@@ -38,10 +38,17 @@ export function misplacedTasks(state: State, service: Service): MisplacedTask[] 
 
 /** Returns why a running task cannot move by itself, or null. */
 export function whyTied(state: State, service: Service, slot: Slot): string | null {
+  const together = state.groups.has(slot)
+    ? 'it must run on the same host as a task of another service'
+    : null;
+  return whyTiedAlone(state, service, slot) ?? together;
+}
+
+/** Returns why a running task cannot move even with its group, or null. */
+export function whyTiedAlone(state: State, service: Service, slot: Slot): string | null {
   const endsForGood = service.spec.TaskTemplate.RestartPolicy?.Condition === 'none';
   if (isJob(service.spec) || isOneOff(service) || endsForGood) return 'it is a job';
-  if (hasVolumes(service) || anonymousFor(state, slot).length > 0) return 'its data is there';
-  return state.groups.has(slot) ? 'it must run on the same host as a task of another service' : null;
+  return hasVolumes(service) || anonymousFor(state, slot).length > 0 ? 'its data is there' : null;
 }
 
 function whyStays(state: State, service: Service, { row, body }: ClaimEntry): string | null {

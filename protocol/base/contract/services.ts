@@ -156,7 +156,7 @@ export interface TaskInfo {
   resumed?: { turn: number; isKept: boolean };
   /** only after a restart: when and how its last container has ended; `isClean`: with code 0, absent before 0.6 */
   lastExit?: { at: string; text: string; isClean?: boolean };
-  /** only during the short pause after the loss of its host: what else keeps it from starting, or an empty text */
+  /** only during the short pause after the loss of its host, or while a host is late to take it: what else keeps it from starting, or an empty text */
   obstacle?: string;
   /** only if the kernel has killed one of its processes for memory: the last time, to a minute */
   outOfMemoryAt?: string;

@@ -1,7 +1,8 @@
-/** Offers own replicas to other hosts, one at a time, once a changed label rules this host out, or their stack is at another site (rules C47, C63). */
+/** Offers own replicas to other hosts, once a changed label or a follower rules this host out, or their stack is at another site (rules C40, C47, C63). */
 
 import { bareCandidate } from '../../auction/candidates/candidates.ts';
 import { updateClaim } from '../../auction/claims/write.ts';
+import { release } from '../../auction/placement/auction.ts';
 import { canBid } from '../../auction/placement/bid.ts';
 import { constraintsOf, misplacedTasks } from '../../auction/placement/misplaced.ts';
 import { preferredSite } from '../../auction/placement/stack-site.ts';
@@ -12,6 +13,7 @@ import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { hasWon } from '../../rows/records/claim.ts';
 import { isSteady } from './movable.ts';
 import { noteOutages, returnsToSite } from './site-return.ts';
+import { awaitsLeaderInVain, leavesForFollower } from './stranded.ts';
 
 /** Called once a second. */
 export function leaveRuledOut(state: State): void {
@@ -21,8 +23,15 @@ export function leaveRuledOut(state: State): void {
   for (const claim of claimsOfHost(state, state.self)) {
     const service = hasWon(claim.body) ? state.services.get(slotService(claim.row.id)) : undefined;
     if (!service) continue;
+    if (awaitsLeaderInVain(state, claim)) {
+      release(state, claim, { kind: 'unsuitable' });
+      continue;
+    }
     if (!sites.has(service.id)) sites.set(service.id, preferredSite(state, service));
-    if (returnsToSite(state, service, claim, sites.get(service.id) ?? null)) {
+    if (
+      returnsToSite(state, service, claim, sites.get(service.id) ?? null) ||
+      leavesForFollower(state, service, claim)
+    ) {
       if (claim.body.placed !== 'leaves') updateClaim(state, claim, { placed: 'leaves' });
       continue;
     }

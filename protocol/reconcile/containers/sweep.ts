@@ -165,6 +165,7 @@ function adoptContainer(state: State, container: ObservedContainer): boolean {
   writeClaim(state, slot, generation, {
     run: RUN.started,
     ran: true,
+    movesWithGroup: true,
     finished: false,
     exitCode: undefined,
     ranOn: undefined,

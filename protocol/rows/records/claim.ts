@@ -139,6 +139,8 @@ const shape = object({
   score: integer(0, 1_000_000),
   /** set since 0.6: the score begins with the host's rank, and the service may be evened out (rules C64, C65) */
   keepsSpread: optional(flag),
+  /** absent if 0.6 or earlier has placed the task, so that an upgrade does not move it (rule C40) */
+  movesWithGroup: optional(flag),
   boot: text(200),
   engineStart: text(200),
   /** reserved resources, so that all hosts compute the same free capacity */
@@ -219,6 +221,7 @@ type Facts =
   | 'endedAt'
   | 'hostname'
   | 'keepsSpread'
+  | 'movesWithGroup'
   | 'kept'
   | 'resumed'
   | 'repeats'

@@ -19,6 +19,7 @@ import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { isoText } from '../../base/time.ts';
 import { hostName, presentHosts } from '../../membership/verdict/view.ts';
+import { servicesWith } from '../../model/services/groups.ts';
 import { concurrencyOf, reservationsOf, type Service } from '../../model/services/read.ts';
 import { forgetAdvice, isOut, lostHomeAdvice, rejoinAdvice, volumesAt } from '../../model/volumes/advice.ts';
 import { homesElsewhere } from '../../model/volumes/home.ts';
@@ -88,7 +89,7 @@ const AFTER_FAILURES = ['pause', 'quarantine'];
 function whyOpen(
   state: State,
   service: Service,
-  { slot, blocked }: SlotView,
+  { slot, blocked, current }: SlotView,
   forecast: Forecast,
 ): Pick<TaskInfo, 'message' | 'obstacle'> {
   const lost = whyLost(state, service, slot);
@@ -104,9 +105,21 @@ function whyOpen(
   const nomination = isUnderWay ? undefined : forecast(slot);
   const refusal = nomination && whyNowhere(state, service, nomination);
   const obstacle = [failure, refusal].filter(Boolean).join('; ');
-  if (!blocked) return { message: obstacle || null };
+  const late = !obstacle && current.length === 0 && whyLate(state, slot, nomination?.expected);
+  if (!blocked) return late ? { message: late, obstacle } : { message: obstacle || null };
   const pause = 'its host was lost a moment ago: other hosts wait briefly before they take it over';
   return { message: [failure, pause, refusal].filter(Boolean).join('; '), obstacle };
+}
+
+/** Names the host whose bid is overdue. Null: the auction has only just begun. */
+function whyLate(state: State, slot: Slot, expected: Nomination['expected'] | undefined): string | null {
+  const since = state.openSlots.get(slot)?.since ?? state.now;
+  if (!expected || state.now - since < state.config.tunables.slowHostMs) return null;
+  const host = hostName(state, expected);
+  const needsLook = servicesWith(state, slot).some(({ requirements }) => requirements.length > 0);
+  return needsLook
+    ? `waiting for ${host} to check that it has the files, devices and runtime that the task needs`
+    : `waiting for ${host}, which can run it but has not taken it yet`;
 }
 
 /** Returns why no host can take the slot. Null: some host can, or all hosts only pause after a failure. */
