@@ -1,8 +1,9 @@
-import { candidatesOf, itemOf } from '../../protocol/auction/candidates/candidates.ts';
+import { candidatesOf, placementRequest } from '../../protocol/auction/candidates/candidates.ts';
 import { firstRefusal } from '../../protocol/auction/candidates/filters/index.ts';
 import { preferredSite } from '../../protocol/auction/placement/stack-site.ts';
 import { slotService } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
+import { leaderOf } from '../../protocol/model/services/groups.ts';
 import { isJob, type Service } from '../../protocol/model/services/read.ts';
 import { isShared, sourcesOf } from '../../protocol/model/volumes/of-slot.ts';
 import { listRisks } from '../../protocol/views/risks/index.ts';
@@ -34,8 +35,9 @@ function containersByHost(mesh: Mesh, state: State, service: Service): number[] 
   const [slot] = service.slots;
   if (!slot || isJob(service.spec) || sourcesOf(service.spec).some((name) => isShared(state, name)))
     return [];
+  if (leaderOf(state, slot) !== slot) return [];
   // Neither a lack of room nor data on another host excuses a missing risk.
-  const item = { ...itemOf(service, slot), memoryBytes: 0, nanoCpus: 0 };
+  const item = { ...placementRequest(state, service, slot), memoryBytes: 0, nanoCpus: 0 };
   if (item.spreadOver.length > 0) return [];
   const site = preferredSite(state, service);
   return candidatesOf(state)
