@@ -105,16 +105,17 @@ function whyOpen(
   const nomination = isUnderWay ? undefined : forecast(slot);
   const refusal = nomination && whyNowhere(state, service, nomination);
   const obstacle = [failure, refusal].filter(Boolean).join('; ');
-  const late = !obstacle && current.length === 0 && whyLate(state, slot, nomination?.expected);
+  const late = !obstacle && current.length === 0 && whyLate(state, slot, nomination);
   if (!blocked) return late ? { message: late, obstacle } : { message: obstacle || null };
   const pause = 'its host was lost a moment ago: other hosts wait briefly before they take it over';
   return { message: [failure, pause, refusal].filter(Boolean).join('; '), obstacle };
 }
 
 /** Names the host whose bid is overdue. Null: the auction has only just begun. */
-function whyLate(state: State, slot: Slot, expected: Nomination['expected'] | undefined): string | null {
-  const since = state.openSlots.get(slot)?.since ?? state.now;
-  if (!expected || state.now - since < state.config.tunables.slowHostMs) return null;
+function whyLate(state: State, slot: Slot, forecast: Nomination | undefined): string | null {
+  const open = state.openSlots.get(slot);
+  const expected = (forecast ?? open)?.expected;
+  if (!open || !expected || state.now - open.since < state.config.tunables.slowHostMs) return null;
   const host = hostName(state, expected);
   const needsLook = servicesWith(state, slot).some(({ requirements }) => requirements.length > 0);
   return needsLook
