@@ -5,7 +5,7 @@ import { whyUnreadable } from '../../protocol/model/objects/readers.ts';
 import { slotsWith } from '../../protocol/model/services/groups.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
-import type { Check } from './check.ts';
+import { type Check, createMemory } from './check.ts';
 import {
   areDependenciesMet,
   hasRoom,
@@ -41,6 +41,11 @@ export const suitedGroupsRun: Check = {
     });
   },
 };
+
+/** True while a host has yet to repeat a lost look at its devices, or a group has yet to reach a host that suits it. */
+export const isPlacing = (mesh: Mesh): boolean =>
+  alive(mesh).some((host) => stateOf(host).local.requirements.asked.size > 0) ||
+  suitedGroupsRun.look(mesh, createMemory()).length > 0;
 
 const canRun = (mesh: Mesh, state: State, host: Host, group: Task[]): boolean =>
   availabilityOf(state, host.id) === 'active' &&

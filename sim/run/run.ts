@@ -14,9 +14,8 @@ import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
 import { LONG_PAUSE_MS } from '../../protocol/membership/verdict/refute.ts';
 import { hostState, isEverybodyHeard, knownHosts } from '../../protocol/membership/verdict/view.ts';
 import { versions } from '../../protocol/model/objects/files/versions.ts';
-import { createMemory } from '../checks/check.ts';
 import { hasUnsent } from '../checks/finally-alerts-told.ts';
-import { suitedGroupsRun } from '../checks/finally-suited-groups-run.ts';
+import { isPlacing } from '../checks/finally-suited-groups-run.ts';
 import { createRestWatcher, faults, lastFaults, watch } from '../checks/index.ts';
 import type { Watcher } from '../checks/watch.ts';
 import { FAULTS } from '../faults/index.ts';
@@ -256,11 +255,6 @@ function settle(mesh: Mesh, from: Millis): Millis {
   }
   return mesh.world.now - from;
 }
-
-/** True while a host has yet to repeat a lost look at its devices, or a group has yet to reach a host that suits it. */
-const isPlacing = (mesh: Mesh): boolean =>
-  alive(mesh).some((host) => stateOf(host).local.requirements.asked.size > 0) ||
-  suitedGroupsRun.look(mesh, createMemory()).length > 0;
 
 /**
  * How long other hosts trust claims without a TCP port while the holder's agent does not answer. Only then do these

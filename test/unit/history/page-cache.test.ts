@@ -1,7 +1,7 @@
 /** A task's memory leaves out what the kernel can reclaim, and nothing else (rule C66). */
 import { expect, it } from 'vitest';
 import { usageIn } from '../../../agent/drivers/engine/docker/usage.ts';
-import { needOf } from '../../../protocol/auction/placement/memory.ts';
+import { needOf } from '../../../protocol/auction/candidates/memory.ts';
 import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
 import { claimsOfHost } from '../../../protocol/membership/verdict/endpoints.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
