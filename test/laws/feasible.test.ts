@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { hostForLost } from '../../protocol/auction/placement/lost-data.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { planRefill } from '../../protocol/control/commands/volumes/refill.ts';
+import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
 import { running } from '../../sim/engine/engine.ts';
 import { cutPower } from '../../sim/machine/host.ts';
 import { commandOk, createMesh, deploy, type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
@@ -83,12 +84,21 @@ describe.each(['h1', 'h2', 'h3'])('%s differs from the other hosts', (name) => {
     expect(plan).toEqual([{ action: 'fill', host: good.id }]);
   });
 
-  it('neither a higher CPU limit nor a new follower moves a running task', () => {
+  it('a leader without data moves to the device of a new follower', () => {
+    const { mesh } = meshWith(name);
+    settle(mesh, spec('vpn'));
+    settle(mesh, spec('app', 'device', [], JOINS));
+    expect([hostsOf(mesh, 'vpn'), hostsOf(mesh, 'app')]).toEqual([[name], [name]]);
+  });
+
+  it('neither a higher CPU limit nor a new follower moves a task that 0.6 has placed', () => {
     const { mesh } = meshWith(name);
     const anonymous = [{ Type: 'volume', Target: '/data' }];
     settle(mesh, spec('db', '', anonymous), spec('vpn'));
     const before = [hostsOf(mesh, 'db'), hostsOf(mesh, 'vpn')];
     expect(before.flat()).toHaveLength(2);
+    for (const host of mesh.hosts)
+      for (const { body } of claimsOfHost(stateOf(host), host.id)) body.movesWithGroup = undefined;
     settle(mesh, spec('db', 'cores', anonymous), spec('app', 'device', [], JOINS));
     expect([hostsOf(mesh, 'db'), hostsOf(mesh, 'vpn')]).toEqual(before);
     const forced = spec('vpn');
