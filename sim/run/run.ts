@@ -15,6 +15,7 @@ import { LONG_PAUSE_MS } from '../../protocol/membership/verdict/refute.ts';
 import { hostState, isEverybodyHeard, knownHosts } from '../../protocol/membership/verdict/view.ts';
 import { versions } from '../../protocol/model/objects/files/versions.ts';
 import { hasUnsent } from '../checks/finally-alerts-told.ts';
+import { isPlacing } from '../checks/finally-suited-groups-run.ts';
 import { createRestWatcher, faults, lastFaults, watch } from '../checks/index.ts';
 import type { Watcher } from '../checks/watch.ts';
 import { FAULTS } from '../faults/index.ts';
@@ -52,6 +53,8 @@ export interface Outcome {
 }
 
 const MAX_SETTLE_MS = 90_000;
+/** The mean number of further events in a run whose hosts differ. */
+const UNLIKE_EVENTS = 10;
 const START_UP_MS = 4_000;
 /** Time for acknowledged rows of a host that was cut off to reach the other hosts before operators act again. */
 const SPREAD_MS = 3_000;
@@ -211,6 +214,7 @@ function draw(session: Session): void {
   for (const [stream, kinds, everyMs] of [
     ['workload', plan.operations, plan.commandEveryMs],
     ['faults', plan.faults, plan.faultEveryMs],
+    ['unlike', plan.unlike ?? [], plan.chaosMs / UNLIKE_EVENTS],
   ] as const) {
     if (kinds.length > 0) drawNext(session, streamOf(mesh.world, stream), kinds, everyMs, from);
   }
@@ -244,7 +248,7 @@ function settle(mesh: Mesh, from: Millis): Millis {
   const isAtRest = createRestWatcher();
   const leastMs = believedMs(mesh);
   const isWaiting = (): boolean =>
-    mesh.world.now - from < leastMs || !isAtRest(mesh) || longestAsideMs(mesh) > 0;
+    mesh.world.now - from < leastMs || !isAtRest(mesh) || longestAsideMs(mesh) > 0 || isPlacing(mesh);
   while (isWaiting() && mesh.world.now - from < limitMs) {
     removeRivals(mesh);
     runFor(mesh, LOOK_EVERY_MS);

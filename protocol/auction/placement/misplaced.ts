@@ -6,8 +6,7 @@ import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
 import { anonymousFor } from '../../model/volumes/anonymous.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
-import { bareCandidate, candidatesOf, itemOf } from '../candidates/candidates.ts';
-import { firstRefusal } from '../candidates/filters/index.ts';
+import { ableHosts, bareCandidate } from '../candidates/candidates.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { isOneOff } from '../slots/one-off.ts';
 import { viewSlot } from '../slots/slots.ts';
@@ -39,19 +38,22 @@ export function misplacedTasks(state: State, service: Service): MisplacedTask[] 
 
 /** Returns why a running task cannot move by itself, or null. */
 export function whyTied(state: State, service: Service, slot: Slot): string | null {
+  const together = state.groups.has(slot)
+    ? 'it must run on the same host as a task of another service'
+    : null;
+  return whyTiedAlone(state, service, slot) ?? together;
+}
+
+/** Returns why a running task cannot move even with its group, or null. */
+export function whyTiedAlone(state: State, service: Service, slot: Slot): string | null {
   const endsForGood = service.spec.TaskTemplate.RestartPolicy?.Condition === 'none';
   if (isJob(service.spec) || isOneOff(service) || endsForGood) return 'it is a job';
-  if (hasVolumes(service) || anonymousFor(state, slot).length > 0) return 'its data is there';
-  return state.groups.has(slot) ? 'it must run on the same host as a task of another service' : null;
+  return hasVolumes(service) || anonymousFor(state, slot).length > 0 ? 'its data is there' : null;
 }
 
 function whyStays(state: State, service: Service, { row, body }: ClaimEntry): string | null {
   const tied = whyTied(state, service, row.id);
   if (tied !== null) return tied;
   if (body.placed === undefined) return 'its host did not meet the constraints before the upgrade either';
-  const item = itemOf(service, row.id);
-  const isTaken = candidatesOf(state).some(
-    (host) => firstRefusal({ ...host, pauses: new Map() }, item) === null,
-  );
-  return isTaken ? null : 'no other host is suitable';
+  return ableHosts(state, service, row.id, 'pause').length > 0 ? null : 'no other host is suitable';
 }

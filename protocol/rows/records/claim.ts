@@ -139,6 +139,8 @@ const shape = object({
   score: integer(0, 1_000_000),
   /** set since 0.6: the score begins with the host's rank, and the service may be evened out (rules C64, C65) */
   keepsSpread: optional(flag),
+  /** absent if 0.6 or earlier has placed the task, so that an upgrade does not move it (rule C40) */
+  movesWithGroup: optional(flag),
   boot: text(200),
   engineStart: text(200),
   /** reserved resources, so that all hosts compute the same free capacity */
@@ -147,6 +149,8 @@ const shape = object({
   /** the most memory that a container was measured to use, rounded up, and the hash of that container's id (rule C66) */
   usedBytes: optional(integer()),
   usedBy: optional(integer()),
+  /** absent if 0.6 has measured `usedBytes`, which then includes the active page cache */
+  excludesCache: optional(flag),
   image: text(),
   /** the image's id on this host, and its digests in registries if the name has none */
   imageId: optional(text(100)),
@@ -221,6 +225,7 @@ type Facts =
   | 'endedAt'
   | 'hostname'
   | 'keepsSpread'
+  | 'movesWithGroup'
   | 'kept'
   | 'resumed'
   | 'repeats'
@@ -238,6 +243,7 @@ type Facts =
   | 'lastExit'
   | 'usedBytes'
   | 'usedBy'
+  | 'excludesCache'
   | 'oomAt';
 export type ClaimBody = Omit<Shape, keyof Reasons | keyof Lines | Facts> &
   Partial<Reasons & Pick<Shape, Facts>> &
