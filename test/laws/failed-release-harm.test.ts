@@ -127,3 +127,48 @@ it.each([
     findings: isWarned ? [warning] : [],
   });
 });
+
+it('a scheduled job waits for an unchanged migration that has failed', () => {
+  const mesh = releaseMesh(1);
+  for (const [job, migration] of [
+    [1, 'ok-1'],
+    [1, 'fail-1'],
+    [2, 'fail-1'],
+  ] as const) {
+    release(mesh, mesh.hosts[0]!, [scheduled(`nightly:ok-${job}`), ...shop(migration, '1')]);
+    runFor(mesh, 40_000);
+  }
+  const images = [...stateOf(mesh.hosts[0]!).services.values()].map(
+    ({ spec }) => spec.TaskTemplate.ContainerSpec.Image,
+  );
+  expect(images).toContain('nightly:ok-1');
+});
+
+it.each([
+  ['a good app that stops first', [80], 2, 'app:2'],
+  ['a worker whose next version is bad', [], 3, 'app:1'],
+])('after crashes without its database, %s ends in a working version', (_, ports, last, wanted) => {
+  let isDown = false;
+  const image = (name: string) => ({
+    listens: { ports, afterMs: 0 },
+    ...((name === 'app:3' || (isDown && name === 'app:2')) && { exitMs: 300, exitCode: 1 }),
+  });
+  const { mesh, tell } = usersMesh(1, { image });
+  for (const at of [1, 2, last]) {
+    isDown = at === 2 && !isDown;
+    const db = spec(
+      's_db',
+      { Mounts: [volume('data')] },
+      { Mode: { Replicated: { Replicas: isDown ? 0 : 1 } } },
+    );
+    const app = spec(
+      's_app',
+      { Image: `app:${at}` },
+      ports.length > 0 ? { UpdateConfig: { Order: 'stop-first', FailureAction: 'pause' } } : {},
+    );
+    const isRepeated = at === 2 && !isDown;
+    expect(tell(deploying('s', isRepeated ? [db] : [db, app]))).toBe('');
+    runFor(mesh, at === 3 ? 400_000 : 100_000);
+  }
+  expect(imagesOf(mesh, 'app')).toEqual([wanted]);
+});

@@ -162,3 +162,13 @@ it('neither a reboot nor a rollback skips a version that has written the data', 
   rollBack(mesh);
   expect(infoOf(mesh, 'app')?.image).toBe('app:slow.1');
 });
+
+it('a version stays failed when its service is stopped', () => {
+  const mesh = releaseMesh(1, { image });
+  for (const name of ['app:good', 'app:exits.1']) deploy(mesh, service(name));
+  commandOk(mesh, operator(mesh), { command: 'stop', names: ['app'] });
+  runFor(mesh, 90_000);
+  deploy(mesh, service('app:exits.2'));
+  rollBack(mesh);
+  expect(infoOf(mesh, 'app')?.image).toBe('app:good');
+});

@@ -191,3 +191,8 @@ it('a failing check reports its latest result', async () => {
     isCheckRefused: true,
   });
 });
+
+it('a rejected version answers for status 500 even if the old one does not work', async () => {
+  apps = [() => [500], () => [500]];
+  expect(await firstVisitFault({ ...visitOf(0), isRetry: true })).toContain('status 500');
+});

@@ -14,13 +14,15 @@ const AFTER_FAULT_MS = 5_000;
 const AGAIN_MS = 1_000;
 
 /** Only a change counts, since servers for WebSockets or S3 answer 400 in every version. */
-async function pageFault(address: string, page: FrontPage, countsErrors: boolean): Promise<string | null> {
+async function pageFault(address: string, page: FrontPage, visit: FirstVisit): Promise<string | null> {
   const answer = await judgePage(`${address}:${page.port}`, page, true);
-  const isFaulty = (page.route && answer.flaw) || (countsErrors && answer.status === 500);
+  const isError = visit.warmUpMs !== undefined && answer.status === 500;
+  const isFaulty = (page.route && answer.flaw) || isError;
   if (!isFaulty) return null;
   const before = await Promise.all(page.serving.map((endpoint) => judgePage(endpoint, page, false)));
   const name = page.route ? page.url : `the front page at port ${page.port}`;
-  return before.some(works) ? `${flawText(name, answer)}, unlike the running version` : null;
+  if (before.some(works)) return `${flawText(name, answer)}, unlike the running version`;
+  return isError && visit.isRetry ? flawText(name, answer) : null;
 }
 
 async function signInFault(address: string, target: SignInTarget): Promise<string | null> {
@@ -31,10 +33,10 @@ async function signInFault(address: string, target: SignInTarget): Promise<strin
 /** Silence is no fault: an agent that cannot reach the container must hold no update up. */
 export async function firstVisitFault(visit: FirstVisit | null): Promise<string | null> {
   if (!visit?.address) return null;
-  const { address, pages, signIns, warmUpMs } = visit;
+  const { address, pages, signIns } = visit;
   const faults = await Promise.all([
     ...signIns.map((target) => signInFault(address, target)),
-    ...pages.map((page) => pageFault(address, page, warmUpMs !== undefined)),
+    ...pages.map((page) => pageFault(address, page, visit)),
   ]);
   return faults.find(Boolean) ?? null;
 }

@@ -119,7 +119,7 @@ const adviceFor = (causes: readonly Standing[], stack?: string): string => {
   if (left) return leftRunningAdvice(left, paused);
   const resumable = causes.filter(isResumable).map(({ name }) => name);
   if (resumable.length > 0)
-    return `if an old task crashes or its host goes down, the failed version may replace it: repeat this command to resume the update, or roll back with ${rollbackCommands(stack ? [stack] : resumable)}`;
+    return `repeat this command to resume the update, or roll back with ${rollbackCommands(stack ? [stack] : resumable)}`;
   const down = paused.find(({ running }) => running === 0);
   if (down)
     return `the update has stopped, and no task is running: \`shoal why ${down.name}\` shows the reason`;

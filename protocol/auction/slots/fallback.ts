@@ -3,7 +3,9 @@
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
-import { isDrained } from '../../membership/verdict/view.ts';
+import { isDrained, liveHosts } from '../../membership/verdict/view.ts';
+import { describeHost } from '../../model/services/constraints/describe.ts';
+import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import type { Version } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
@@ -18,7 +20,7 @@ import { claimStatus } from '../claims/status.ts';
 import { takesNoRequests } from './no-requests.ts';
 import { isLeftBehind } from './together.ts';
 
-/** A new task that cannot run beside the old one is given up after so many crashes. */
+/** A new task that cannot run beside the old one is given up after so many crashes of its own (rule C60). */
 const MAX_TRIES_ALONE = 5;
 
 interface FailedUpdate {
@@ -49,11 +51,11 @@ export function chooseFallback(
   const trying = tries.filter((entry) => isHeld(state, entry));
   const { isStopFirst } = replacementOf(service, handsOver(state, slot));
   const hasGivenWay = claims.some(({ body }) => body.reason?.kind === 'gives-way');
-  const runsAlone = isStopFirst || hasGivenWay || takesNoRequests(state, service, slot);
-  if (runsAlone && (isReached || trying.length > 0)) {
+  const stopsFirst = isStopFirst || takesNoRequests(state, service, slot);
+  if ((stopsFirst || hasGivenWay) && (isReached || trying.length > 0)) {
     if (trying.some(({ body }) => body.container !== null)) return null;
-    const isOver = isStopFirst && !version.wasFailing && tries.some(({ body }) => isLastTry(service, body));
-    return isOver ? 'return' : 'restart';
+    const isOver = stopsFirst && !version.wasFailing && hasHadLastTry(service, tries);
+    return isOver && hasHostFor(state, version) ? 'return' : 'restart';
   }
   const earlier = claims.filter(({ row }) => version.generations.includes(row.group));
   // The versions take turns if the earlier one cannot start either, or it would keep the slot from a fix.
@@ -62,8 +64,14 @@ export function chooseFallback(
   // A task that fails requests is healthy, but does not make up for a lost one.
   const needsEarlier = update.isOfRequests && earlier.some(({ body }) => hasWon(body));
   const serving = needsEarlier ? [] : claims.filter(({ body }) => isHealthy(body));
-  return [...earlier, ...serving].some((entry) => isStaying(state, service, entry)) ? 'restart' : 'place';
+  if ([...earlier, ...serving].some((entry) => isStaying(state, service, entry))) return 'restart';
+  return hasHostFor(state, version) ? 'place' : 'restart';
 }
+
+const hasHostFor = (state: State, { task }: Version): boolean =>
+  liveHosts(state)
+    .filter((host) => !isDrained(state, host))
+    .some((host) => unmetConstraint(describeHost(state, host), task.Placement?.Constraints ?? []) === null);
 
 const isHeld = (state: State, entry: ClaimEntry): boolean =>
   hasWon(entry.body) && claimStatus(state, entry).counts;
@@ -80,9 +88,11 @@ function couldNotStart({ body }: ClaimEntry): boolean {
 }
 
 /** An engine may refuse starts only for a while, so that ends no update that waits for its tasks. */
-function isLastTry(service: Service, { attempts = 0, lastFailure }: ClaimBody): boolean {
-  if (lastFailure?.reason.kind === 'start-failed') return updatePolicyOf(service).onFailure !== 'wait';
-  return lastFailure !== undefined && attempts >= MAX_TRIES_ALONE;
+function hasHadLastTry(service: Service, tries: readonly ClaimEntry[]): boolean {
+  const isRefused = tries.some(({ body }) => body.lastFailure?.reason.kind === 'start-failed');
+  if (isRefused && updatePolicyOf(service).onFailure !== 'wait') return true;
+  const crashes = tries.flatMap(({ body }) => body.lastExit?.crashes ?? []);
+  return crashes.length >= MAX_TRIES_ALONE;
 }
 
 /** False only if the claim shows that it has never had a container. */

@@ -4,7 +4,7 @@ import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { meshLevel, SINCE_0_7 } from '../../membership/verdict/level.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
-import { specOf } from '../../model/services/history.ts';
+import { formerVersions, specOf } from '../../model/services/history.ts';
 import { type Service, stampOf } from '../../model/services/read.ts';
 import { groupRow } from '../../model/services/rows.ts';
 import { configGroupOf, isOrderedByPorts, updatePolicyOf } from '../../model/services/update-policy.ts';
@@ -12,11 +12,11 @@ import { handsOver } from '../../model/volumes/anonymous.ts';
 import { writesVolumes } from '../../model/volumes/of-slot.ts';
 import { isUndone } from '../../model/volumes/repeat.ts';
 import { replacementOf } from '../../model/volumes/replacement.ts';
-import { hasWon, isReleased } from '../../rows/records/claim.ts';
+import { type ClaimBody, hasWon, isReleased } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { generationFloor } from '../../rows/records/rollout.ts';
-import { entriesOf, type Table } from '../../rows/records/table.ts';
+import { entriesOf, entriesOfService, type Table } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { chooseFallback, type Fallback } from './fallback.ts';
 
@@ -134,9 +134,28 @@ function fallbackIn(state: State, service: Service, slot: Slot): Fallback | null
   if (why === null || meshLevel(state) < SINCE_0_7.level) return null;
   const tasks = service.slots.length || liveHosts(state).length;
   if (!isOfRequests && !isPausedBy(service, slots.size, tasks)) return null;
-  if (formerInSlot(state, service, slot) !== null) return null;
+  if (formerInSlot(state, service, slot) !== null || !isFailureTrusted(state, service)) return null;
   const isReached = slots.has(slot) || rolloutAllows(state, service, slot);
   return chooseFallback(state, service, slot, { version, isReached, isOfRequests });
+}
+
+/** The word of workers alone leads back by only one version (rule T12). */
+function isFailureTrusted({ table }: State, service: Service): boolean {
+  const config = configStamp(table, service);
+  const isNoted = entriesOf(table, 'rollout', service.id)
+    .filter(({ row, body }) => body.generation === service.generation && !isWorker(table, row.origin))
+    .some(({ body }) => body.failed?.config === config || body.requests?.config === config);
+  if (isNoted) return true;
+  const isShown = entriesOfService(table, service.id)
+    .filter(
+      ({ row }) => row.kind === 'claim' && row.group === service.generation && !isWorker(table, row.origin),
+    )
+    .map(({ body }) => body as ClaimBody)
+    .some(
+      ({ lastFailure, lastExit }) =>
+        lastExit?.crashes?.length || (lastFailure?.host && !isWorker(table, lastFailure.host)),
+    );
+  return isShown || formerVersions(table, service.id).at(-1)?.number === service.fallback?.number;
 }
 
 export function fallsBack(state: State, service: Service, slot: Slot): boolean {

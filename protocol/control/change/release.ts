@@ -56,7 +56,10 @@ export function awaitedBy(
   const dependsOn = dependenciesOf(spec);
   if (held && staysScheduled(held, spec))
     for (const job of requiredJobs(state, specs)) {
-      const isOfDeploy = names.has(job.service) || added?.has(job.service) || isWaitingFor(held, job.service);
+      const isOfDeploy =
+        names.has(job.service) ||
+        specs.some(({ Name }) => Name === job.service) ||
+        isWaitingFor(held, job.service);
       if (isOfDeploy && !dependsOn.some(({ service }) => service === job.service)) dependsOn.push(job);
     }
   return dependsOn.flatMap(({ service, condition, required }) => {

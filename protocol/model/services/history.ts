@@ -7,6 +7,7 @@
 import type { VersionInfo } from '../../base/contract/api.ts';
 import type { PortConfig, ServiceSpec } from '../../base/contract/spec.ts';
 import { BUILT_ID_LABEL } from '../../base/formats/labels.ts';
+import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isoText, LAST_DATE_MS } from '../../base/time.ts';
 import { sameValue } from '../../base/wire/same.ts';
@@ -27,6 +28,7 @@ import { changedAt } from './auto-release.ts';
 import { changesOfMade, type Made } from './changes.ts';
 import { isReadable } from './check.ts';
 import { withNeeds, withoutNeeds } from './needs.ts';
+import { joinsOf } from './options/joins.ts';
 import { allMountsIn } from './options/mounts.ts';
 import { pinnedTask, sharedPortsOf, UPDATE_GROUP } from './parts.ts';
 import type { Settings } from './release-settings.ts';
@@ -116,7 +118,12 @@ function olderOutcome(table: Table, id: string, stored: Version): Outcome {
   const { isUnproven, wasFailing, number, generations, task } = stored;
   if (isUnproven !== undefined || !wasFailing || number === 1) return {};
   const isLater = generations.length === 1 && generations[0]! > generationFloor(table, id);
-  const hasData = allMountsIn(task).some((mount) => mount.Type !== 'tmpfs' && !mount.ReadOnly);
+  const hasData =
+    allMountsIn(task).some((mount) => mount.Type !== 'tmpfs' && !mount.ReadOnly) ||
+    joinsOf({ Name: id, TaskTemplate: task }).some(
+      ({ part, isReadOnly }) => part === 'volumes' && !isReadOnly,
+    ) ||
+    [...table.unnamedBySlot.keys()].some((slot) => slotService(slot) === id);
   return isLater ? { isUnproven: true, updateFailure: 'its tasks were failing', hasData } : {};
 }
 

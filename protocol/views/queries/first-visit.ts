@@ -1,16 +1,18 @@
 /** Lists what the agent asks a new version's container before that gets any visitor (rule C57). */
 
+import { ownClaim } from '../../auction/claims/write.ts';
+import { isOfFallback, updateFailures } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import { works } from '../../base/formats/probed.ts';
-import { slotService } from '../../base/slot.ts';
+import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { fromNanos, type Millis } from '../../base/time.ts';
 import type { Service } from '../../model/services/read.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { watchesRequests } from '../trial/failing-path.ts';
 import { checkedOf } from './checks.ts';
-import { type FrontPage, servedPages } from './front-pages.ts';
+import { type FrontPage, pagesOf, servedPages, withRoutes } from './front-pages.ts';
 import { mayAwaitMigration } from './migration.ts';
 import { type SignInTarget, signInTargets } from './visits.ts';
 
@@ -20,6 +22,8 @@ export interface FirstVisit {
   signIns: SignInTarget[];
   /** how long its pages may answer with status 500; absent: for ever, since a migration may be due */
   warmUpMs?: Millis | undefined;
+  /** a visit or check has already failed this update, so status 500 counts even if no old task works */
+  isRetry?: boolean;
 }
 
 const MIN_WARM_UP_MS = 30_000;
@@ -30,17 +34,39 @@ const hasWorked = (state: State, service: Service, page: FrontPage): boolean =>
     .flatMap((slot) => entriesOf(state.table, 'claim', slot))
     .some(({ body }) => body.probed?.pages.some(({ url, answer }) => url === page.url && works(answer)));
 
+/** A claim records a failed visit as a failed check. */
+const hasFailedCheck = (state: State, service: Service): boolean =>
+  [...updateFailures(state, service).slots]
+    .flatMap((slot) => entriesOf(state.table, 'claim', slot))
+    .some(
+      ({ row, body }) =>
+        row.group === service.generation && body.lastFailure?.reason.kind === 'never-healthy',
+    );
+
+const unservedPages = (state: State, service: Service, ports: number[]): FrontPage[] =>
+  withRoutes(state, pagesOf(service))
+    .filter(({ route, port }) => route || ports.includes(port))
+    .map((page) => ({ ...page, service: service.name, serving: [] }));
+
 /** Returns null if there is nothing to ask, as in a first deploy or a rollback. */
 export function firstVisitOf(state: State, container: ObservedContainer): FirstVisit | null {
   const service = state.services.get(slotService(container.claim));
   const checked = checkedOf(state, container);
   if (!service || !checked?.mustListen || !watchesRequests(service)) return null;
-  const isExcused = mayAwaitMigration(state, service, container);
-  const pages = servedPages(state, service).filter(
+  const claim = splitClaimId(container.claim);
+  if (isOfFallback(service, claim.generation)) return null;
+  const wasRejected = hasFailedCheck(state, service);
+  const isExcused = mayAwaitMigration(state, service, container, wasRejected);
+  const isRetry = wasRejected && !isExcused;
+  const served = servedPages(state, service).filter(
     (page) => page.route || (!isExcused && hasWorked(state, service, page)),
   );
+  const ports = ownClaim(state, claim)?.body.listenedBefore ?? [];
+  const pages = isRetry && served.length === 0 ? unservedPages(state, service, ports) : served;
   const check = container.healthcheck ?? service.spec.TaskTemplate.ContainerSpec.Healthcheck;
   const warmUpMs = isExcused ? undefined : Math.max(MIN_WARM_UP_MS, fromNanos(check?.StartPeriod));
   const signIns = signInTargets(state).filter(({ ask }) => ask.mustRefuse && ask.service === service.name);
-  return pages.length + signIns.length > 0 ? { address: checked.address, pages, signIns, warmUpMs } : null;
+  return pages.length + signIns.length > 0
+    ? { address: checked.address, pages, signIns, warmUpMs, isRetry }
+    : null;
 }

@@ -9,10 +9,9 @@ import type { State } from '../../base/state.ts';
 import { stampedAt } from '../../base/time.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { usesOf } from '../../model/files/uses.ts';
-import { specOf } from '../../model/services/history.ts';
+import { formerVersions, lastWorking, withMade } from '../../model/services/history.ts';
 import { allMountsIn } from '../../model/services/options/mounts.ts';
 import { idOfName, type Service } from '../../model/services/read.ts';
-import { isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
 function codeOf(spec: ServiceSpec) {
@@ -26,16 +25,23 @@ function codeOf(spec: ServiceSpec) {
 }
 
 /** A bind mount may hold new code, and so may an image that is known only by its tag. */
-function hasSameCode(state: State, service: Service, { image }: ObservedContainer): boolean {
+function hasSameCode(
+  state: State,
+  service: Service,
+  { image }: ObservedContainer,
+  wasRejected: boolean,
+): boolean {
   if (allMountsIn(service.spec.TaskTemplate).some(({ Type }) => Type === 'bind')) return false;
   const code = codeOf(service.spec);
-  const older = desiredSlots(state, service)
+  const working = lastWorking(formerVersions(state.table, service.id));
+  if (!working || !sameValue(codeOf(withMade(service.spec, working)), code)) return false;
+  if (code.isPinned) return true;
+  const ids = desiredSlots(state, service)
     .flatMap((slot) => entriesOf(state.table, 'claim', slot))
-    .filter(({ row, body }) => row.group < service.generation && isHealthy(body));
-  return older.some(({ row, body }) => {
-    const before = specOf(state.table, service, row.group);
-    return before && sameValue(codeOf(before), code) && (code.isPinned || body.imageId === image?.id);
-  });
+    .filter(({ row, body }) => working.generations.includes(row.group) && body.containerId !== null)
+    .map(({ body }) => body.imageId);
+  // After a reboot no claim may name the old image, and the earlier verdict stands.
+  return ids.length === 0 ? wasRejected : ids.includes(image?.id);
 }
 
 /** A repeated deploy does not run its job again, so a job with the same code counts too. */
@@ -51,5 +57,9 @@ function hasMigrated(state: State, service: Service): boolean {
   });
 }
 
-export const mayAwaitMigration = (state: State, service: Service, container: ObservedContainer): boolean =>
-  !hasSameCode(state, service, container) && !hasMigrated(state, service);
+export const mayAwaitMigration = (
+  state: State,
+  service: Service,
+  container: ObservedContainer,
+  wasRejected: boolean,
+): boolean => !hasSameCode(state, service, container, wasRejected) && !hasMigrated(state, service);

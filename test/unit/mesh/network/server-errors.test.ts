@@ -5,6 +5,9 @@ import { warningsOf } from '../../../../cli/base/words/end-words.ts';
 import { judge } from '../../../../protocol/base/wait/standing.ts';
 import { firstVisitOf } from '../../../../protocol/views/queries/first-visit.ts';
 import { listRisks } from '../../../../protocol/views/risks/index.ts';
+import { observe } from '../../../../sim/engine/driver.ts';
+import { boot, cutPower } from '../../../../sim/machine/host.ts';
+import { runUntilTrue } from '../../../../sim/mesh/mesh.ts';
 import { lookAt } from '../deploy-and-wait.ts';
 import { probedMesh } from '../probed.ts';
 import { bind, content, deploying, spec } from '../users.ts';
@@ -74,4 +77,30 @@ it.each([
   await run(10);
   const { fix } = listRisks(state()).find(({ kind }) => kind === 'no-check')!;
   expect(/check: (.+)\}/.exec(fix)?.[1]).toBe(path);
+});
+
+it('after a reboot, only the rejected version is visited, though no old task serves yet', async () => {
+  const { mesh, tell, state, run } = probedMesh(1, () => ({ status: 200 }));
+  const host = mesh.hosts[0]!;
+  for (const at of [1, 2]) {
+    tell(deploying('s', [spec('s_web', { ...image(1), Env: [`AT=${at}`] }, { EndpointSpec })]));
+    await run(at === 1 ? 40 : 10);
+  }
+  const containers = () =>
+    [...host.engine.containers.values()].filter(({ seen }) => seen.state === 'running');
+  const { seen: bad } = containers()[1]!;
+  Object.assign(bad, { health: 'unhealthy', probe: 'status 500' });
+  observe(host.engine, bad.name);
+  await run(15);
+  cutPower(host);
+  boot(host);
+  const again = () => containers().find(({ seen }) => seen.claim === bad.claim);
+  runUntilTrue(mesh, 60_000, () => again() !== undefined);
+  expect(firstVisitOf(state(), again()!.seen)).toMatchObject({
+    isRetry: true,
+    warmUpMs: 30_000,
+    pages: [{ port: 80 }],
+  });
+  runUntilTrue(mesh, 60_000, () => containers().length === 2);
+  expect(containers().filter(({ seen }) => firstVisitOf(state(), seen))).toEqual([again()]);
 });
