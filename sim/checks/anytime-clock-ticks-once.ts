@@ -36,7 +36,9 @@ export const clockTicksOnce: Check = {
       const isIdle = [...state.local.work.values()].every(
         ({ phase, dueAt }) => phase === 'up' && dueAt === Number.POSITIVE_INFINITY,
       );
-      const awaitsBids = state.auction.plans.length > 0;
+      const awaitsBids = state.auction.plans.some(
+        ({ madeAt }) => state.now - madeAt < state.config.tunables.bidExpiryMs,
+      );
       const isCalm =
         isWell(host) &&
         isIdle &&

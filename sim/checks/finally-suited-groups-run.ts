@@ -1,8 +1,9 @@
 import { slotIndex } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
+import { meshLevel, SINCE_0_7 } from '../../protocol/membership/verdict/level.ts';
 import { availabilityOf } from '../../protocol/membership/verdict/view.ts';
 import { whyUnreadable } from '../../protocol/model/objects/readers.ts';
-import { slotsWith } from '../../protocol/model/services/groups.ts';
+import { leaderOf, slotsWith } from '../../protocol/model/services/groups.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { type Check, createMemory } from './check.ts';
@@ -34,6 +35,8 @@ export const suitedGroupsRun: Check = {
       const group = wanted.filter((task) => slotsWith(state, slot).includes(task.slot));
       if (group.some((task) => stuck.includes(task.slot) || !areDependenciesMet(mesh, state, task)))
         return [];
+      // Beside hosts of 0.6, a leader is placed without regard to its followers' requirements (rule C71).
+      if (leaderOf(state, slot) !== slot && meshLevel(state) < SINCE_0_7.level) return [];
       const host = alive(mesh).find((one) => canRun(mesh, state, one, group));
       return host
         ? `${service.name}.${slotIndex(slot)} does not run, though ${host.name} suits its group`
@@ -42,9 +45,16 @@ export const suitedGroupsRun: Check = {
   },
 };
 
-/** True while a host has yet to repeat a lost look at its devices, or a group has yet to reach a host that suits it. */
+/** True if a lost look has yet to be repeated, or the next one will drop from the host record what no service needs any more. */
+function awaitsLook({ local, services }: State): boolean {
+  const { asked, known } = local.requirements;
+  const wanted = [...services.values()].flatMap(({ requirements }) => requirements);
+  return asked.size > 0 || [...known].some(([one, isHere]) => !isHere && !wanted.includes(one));
+}
+
+/** True while a host has yet to look at its devices, or a group has yet to reach a host that suits it. */
 export const isPlacing = (mesh: Mesh): boolean =>
-  alive(mesh).some((host) => stateOf(host).local.requirements.asked.size > 0) ||
+  alive(mesh).some((host) => awaitsLook(stateOf(host))) ||
   suitedGroupsRun.look(mesh, createMemory()).length > 0;
 
 const canRun = (mesh: Mesh, state: State, host: Host, group: Task[]): boolean =>

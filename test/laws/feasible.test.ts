@@ -4,7 +4,8 @@ import { hostForLost } from '../../protocol/auction/placement/lost-data.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { planRefill } from '../../protocol/control/commands/volumes/refill.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
-import { running } from '../../sim/engine/engine.ts';
+import { hasWon } from '../../protocol/rows/records/claim.ts';
+import { die, running } from '../../sim/engine/engine.ts';
 import { cutPower } from '../../sim/machine/host.ts';
 import { commandOk, createMesh, deploy, type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
 
@@ -82,6 +83,15 @@ describe.each(['h1', 'h2', 'h3'])('%s differs from the other hosts', (name) => {
       findings,
     );
     expect(plan).toEqual([{ action: 'fill', host: good.id }]);
+    findings.able.data = heard.filter((id) => id !== good.id);
+    expect(
+      planRefill(
+        stateOf(first),
+        [spec('app', 'device', [DATA])],
+        [{ name: 'data', hostName: 'h1' }],
+        findings,
+      ),
+    ).toMatchObject([{ action: 'fill' }]);
   });
 
   it('a leader without data moves to the device of a new follower', () => {
@@ -115,4 +125,75 @@ it('a leader does not wait for the folder that it creates for its follower', () 
   const writer = spec('vpn', '', [folder]);
   settle(mesh, writer, spec('app', '', [{ ...folder, ReadOnly: true }], JOINS));
   expect(hostsOf(mesh, 'vpn')).toHaveLength(1);
+});
+
+describe('a follower does its leader no harm', () => {
+  const APP = spec('app', 'device', [], JOINS);
+  const JOB = { Mode: { ReplicatedJob: {} } };
+  const containersOf = ({ hosts }: Mesh): string[] =>
+    hosts
+      .flatMap(({ engine }) => running(engine).map(({ name }) => name))
+      .filter((name) => name.startsWith('vpn.'));
+
+  /** Starts the leader, and then gives the device to all hosts without it. */
+  function awayFromDevice(leader: ServiceSpec) {
+    const { mesh } = meshWith();
+    settle(mesh, leader);
+    const homes = mesh.hosts.filter(({ name }) => hostsOf(mesh, 'vpn').includes(name));
+    for (const host of mesh.hosts) if (!homes.includes(host)) host.engine.lacks.clear();
+    return { mesh, home: homes[0]!, before: containersOf(mesh) };
+  }
+
+  it.each([DATA, { Type: 'volume', Target: '/data' }])('it is updated beside its volume %j', (volume) => {
+    const leader = spec('vpn', '', [volume]);
+    const { mesh, home, before } = awayFromDevice(leader);
+    settle(mesh, APP);
+    settle(mesh, { ...leader, TaskTemplate: { ...leader.TaskTemplate, ForceUpdate: 1 } });
+    expect(hostsOf(mesh, 'vpn')).toEqual([home.name]);
+    expect(containersOf(mesh)).not.toEqual(before);
+  });
+
+  it.each(['dies', 'is drained'])('it moves alone if the only host with the device %s', (fault) => {
+    const { mesh, first, good } = meshWith('h2');
+    settle(mesh, spec('vpn'), APP);
+    if (fault === 'dies') cutPower(good);
+    else commandOk(mesh, first, { command: 'setAvailability', host: 'h2', availability: 'drain' });
+    runFor(mesh, 30_000);
+    expect(hostsOf(mesh, 'vpn').join()).toMatch(/^h[13]$/);
+  });
+
+  it('it stays on a host that it fills, while the follower keeps crashing', () => {
+    const leader = spec('vpn');
+    leader.TaskTemplate.Resources = { Reservations: { NanoCPUs: 1.5e9 } };
+    const { mesh, home, before } = awayFromDevice(leader);
+    settle(mesh, spec('app', '', [], JOINS));
+    for (let second = 0; second < 90; second++) {
+      for (const { name } of running(home.engine)) if (name.startsWith('app.')) die(home.engine, name, 1);
+      runFor(mesh, 1_000);
+    }
+    expect(containersOf(mesh)).toEqual(before);
+  });
+
+  it.each([
+    ['for a job', [{ ...APP, ...JOB }]],
+    ['while a job runs beside it', [{ ...spec('job', '', [], JOINS), ...JOB }, APP]],
+  ])('it does not move %s', (_, followers) => {
+    const { mesh, before } = awayFromDevice(spec('vpn'));
+    settle(mesh, ...followers);
+    expect(containersOf(mesh)).toEqual(before);
+  });
+
+  it('its replicas move one at a time', () => {
+    const Mode = { Replicated: { Replicas: 2 } };
+    const { mesh, home, before } = awayFromDevice({ ...spec('vpn'), Mode });
+    const added = () => containersOf(mesh).filter((name) => !before.includes(name));
+    deploy(mesh, home, { ...APP, Mode });
+    let most = 0;
+    for (let ms = 0; ms < 40_000 && added().length < 2; ms += 50) {
+      runFor(mesh, 50);
+      const claims = mesh.hosts.flatMap((host) => [...claimsOfHost(stateOf(host), host.id)]);
+      most = Math.max(most, claims.filter(({ body }) => hasWon(body) && body.placed === 'leaves').length);
+    }
+    expect([added().length, most]).toEqual([2, 1]);
+  });
 });

@@ -8,6 +8,7 @@ import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotIndex, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
+import { meshLevel, SINCE_0_7 } from '../../membership/verdict/level.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { confirmedSiteOf } from '../../membership/verdict/sites.ts';
 import {
@@ -20,8 +21,8 @@ import {
 } from '../../membership/verdict/view.ts';
 import { whyUnreadable } from '../../model/objects/readers.ts';
 import { servicesWith, slotsWith } from '../../model/services/groups.ts';
-import { hostPortsOf, isGlobal, reservationsOf, type Service } from '../../model/services/read.ts';
-import { handsOver } from '../../model/volumes/anonymous.ts';
+import { hostPortsOf, isAtStop, isGlobal, reservationsOf, type Service } from '../../model/services/read.ts';
+import { anonymousFor, handsOver } from '../../model/volumes/anonymous.ts';
 import { homesElsewhere } from '../../model/volumes/home.ts';
 import { lostVolumesOf } from '../../model/volumes/lost.ts';
 import { replacementOf } from '../../model/volumes/replacement.ts';
@@ -31,14 +32,16 @@ import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { claimStatus, isLost } from '../claims/status.ts';
 import { failureText, reasonText } from '../claims/texts.ts';
 import { servicesWithoutImage } from '../images/reports.ts';
+import { isOneOff } from '../slots/one-off.ts';
 import { isWantedIn } from '../slots/rollout-rows.ts';
+import { viewSlot } from '../slots/slots.ts';
 import { taskName } from '../slots/task-name.ts';
 import { hostOfOthers, leaderElsewhere } from '../slots/together.ts';
 import { anonymousElsewhere } from './anonymous-home.ts';
 import { antiAffinityOf, countAntiAffinity } from './anti-affinity.ts';
 import { hostFactsOf, needsOf } from './feasible.ts';
 import type { Candidate, Item } from './filters/filter.ts';
-import { firstRefusal } from './filters/index.ts';
+import { firstRefusal, whyInfeasible } from './filters/index.ts';
 import { setScoredLoads, usageOf } from './loads.ts';
 import { isInLoad, needOf } from './memory.ts';
 import { quarantineIn } from './quarantine.ts';
@@ -243,14 +246,49 @@ export function itemOf(service: Service, slot: Slot): Item {
 }
 
 /** Describes a task with the co-located tasks that follow it to its host. */
-export function placementRequest(state: State, service: Service, slot: Slot): Item {
+export function groupRequest(state: State, service: Service, slot: Slot): Item {
   const [leader, ...others] = slotsWith(state, slot);
   if (others.length === 0 || leader !== slot) return itemOf(service, slot);
   const followers = others.flatMap((one) => {
     const follower = state.services.get(slotService(one));
     return follower ? { ...itemOf(follower, one), ...needsOf(follower, servicesWith(state, slot)) } : [];
   });
-  return { ...itemOf(service, slot), followers, near: hostOfOthers(state, slot) };
+  const item = { ...itemOf(service, slot), followers, near: hostOfOthers(state, slot) };
+  const homes = [slot, ...others].flatMap((one) => anonymousFor(state, one));
+  const hasData = homes.some(({ host }) => liveHosts(state).includes(host) && !isDrained(state, host));
+  // Hosts of 0.6 must expect the same winner.
+  if (hasData || meshLevel(state) < SINCE_0_7.level) return item;
+  return { ...item, required: followers.filter((one) => isMeantToRun(state, one)) };
+}
+
+function isMeantToRun(state: State, item: Item): boolean {
+  const service = state.services.get(item.service);
+  if (!service || isAtStop(service) || isOneOff(service)) return false;
+  return !viewSlot(state, service, item.slot).holder?.body.finished;
+}
+
+/** Like `groupRequest`, but a leader does not stay down for want of a host that suits its followers (rule C71). */
+export function placementRequest(state: State, service: Service, slot: Slot): Item {
+  const item = groupRequest(state, service, slot);
+  if (!item.required) return item;
+  const { required, ...relaxed } = item;
+  // A leader that moves for its follower still serves, so it can wait.
+  const { leaving } = viewSlot(state, service, slot);
+  if (leaving.some(({ row, body }) => body.placed === 'leaves' && !isDrained(state, row.origin))) return item;
+  // Most followers suit every host, which is much cheaper to find out.
+  const suits = (host: HostId): boolean =>
+    whyInfeasible(hostFactsOf(state, host), required) === null &&
+    servicesWith(state, slot).every((one) => whyUnreadable(state, one, host) === null);
+  return liveHosts(state).every(suits) || hasHostForGroup(state, item) ? item : relaxed;
+}
+
+/** True if a host can take the whole group. One on which the leader keeps crashing, or whose bid is overdue, does not count. */
+export function hasHostForGroup(state: State, item: Item, ...ignored: string[]): boolean {
+  const silent = state.openSlots.get(item.slot)?.silent;
+  const overdue = silent && state.now - silent.since >= state.config.tunables.slowHostMs ? silent.hosts : [];
+  return candidatesOf(state)
+    .filter(({ host, quarantine }) => !quarantine.has(item.service) && !overdue.includes(host))
+    .some((host) => firstRefusal(host, item, 'pause', ...ignored) === null);
 }
 
 /** Lists the hosts that could take a task and its followers now. */

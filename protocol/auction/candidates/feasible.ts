@@ -12,8 +12,10 @@ import { sourcesOf } from '../../model/volumes/of-slot.ts';
 import type { HostFacts, Needs } from './filters/filter.ts';
 import { whyInfeasible } from './filters/index.ts';
 
+/** `hasData`: the host has the group's anonymous volumes, so only the requirements of its leader count. */
 export function canRun(state: State, host: HostId, group: readonly Service[], hasData = false): boolean {
   const needs = group.map((service) => needsOf(service, group));
+  if (hasData) for (const follower of needs.slice(1)) follower.requirements = [];
   return whyInfeasible(hostFactsOf(state, host), needs, hasData) === null;
 }
 

@@ -37,7 +37,7 @@ const MAX_NAME_PART = 63;
 export const canBid = (state: State): boolean =>
   state.local.hasInventory && state.local.isReady && state.local.engine !== null && !state.membership.isAway;
 
-/** The bid waits until the engine has found all that the task and its followers need. */
+/** The bid waits until the engine has found all that the task and its required followers need. */
 export function bidIfPlanned(state: State, service: Service, slot: Slot): void {
   const planned = state.openSlots.get(slot)?.planned;
   if (!planned?.nomination || !canBid(state)) return;
@@ -93,6 +93,7 @@ export function bidBody(state: State, service: Service, view: SlotView, nominati
     memoryBytes: nomination.item.memoryBytes,
     nanoCpus: nomination.item.nanoCpus,
     usedBytes: held?.usedBytes,
+    excludesCache: held?.excludesCache,
     kept: held?.kept,
     image: service.spec.TaskTemplate.ContainerSpec.Image,
     ...NO_CONTAINER,

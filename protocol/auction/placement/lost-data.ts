@@ -33,9 +33,13 @@ export function allowedHosts(state: State, volume: string): HostId[] {
 }
 
 /** Lists those that can run all tasks that go with the volume. If none can, the data is still restored, and the tasks wait. */
-export function hostsFor(state: State, volume: string): HostId[] {
+export function hostsFor(
+  state: State,
+  volume: string,
+  isAble: (host: HostId) => boolean = () => true,
+): HostId[] {
   const group = usersWith(state, volume).map(({ service }) => service);
-  const allowed = allowedHosts(state, volume);
+  const allowed = allowedHosts(state, volume).filter(isAble);
   const feasible = allowed.filter((host) => canRun(state, host, group));
   return feasible.length > 0 ? feasible : allowed;
 }
@@ -47,11 +51,12 @@ export function hostsFor(state: State, volume: string): HostId[] {
 export function hostForLost(
   state: State,
   volume: string,
-  isAble: (host: HostId) => boolean = () => true,
+  isAble?: (host: HostId) => boolean,
+  isWanted: (host: HostId) => boolean = () => true,
 ): HostId | null {
   const former = lostOn(state, volume);
   if (!former) return null;
-  const able = hostsFor(state, volume).filter(isAble);
+  const able = hostsFor(state, volume, isAble).filter(isWanted);
   const namesake = able.find((host) => hostName(state, host) === former);
   if (namesake) return namesake;
   // The stack will follow this volume, so its own site comes first (rule C61).

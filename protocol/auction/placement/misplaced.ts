@@ -44,10 +44,12 @@ export function whyTied(state: State, service: Service, slot: Slot): string | nu
   return whyTiedAlone(state, service, slot) ?? together;
 }
 
+export const endsForGood = ({ spec }: Service): boolean =>
+  isJob(spec) || isOneOff({ spec }) || spec.TaskTemplate.RestartPolicy?.Condition === 'none';
+
 /** Returns why a running task cannot move even with its group, or null. */
 export function whyTiedAlone(state: State, service: Service, slot: Slot): string | null {
-  const endsForGood = service.spec.TaskTemplate.RestartPolicy?.Condition === 'none';
-  if (isJob(service.spec) || isOneOff(service) || endsForGood) return 'it is a job';
+  if (endsForGood(service)) return 'it is a job';
   return hasVolumes(service) || anonymousFor(state, slot).length > 0 ? 'its data is there' : null;
 }
 

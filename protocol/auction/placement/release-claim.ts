@@ -180,6 +180,6 @@ function drainedAway(state: State, service: Service, view: SlotView, own: ClaimE
   if (isWithLeader(state, view.slot)) return null;
   // The only host that can take the task may not have been heard yet (rule C3).
   if (!isEverybodyHeard(state)) return null;
-  const others = ableHosts(state, service, view.slot).filter(({ host }) => host !== state.self);
+  const others = ableHosts(state, service, view.slot, 'followers').filter(({ host }) => host !== state.self);
   return others.length === 0 ? { kind: 'drained' } : null;
 }

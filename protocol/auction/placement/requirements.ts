@@ -10,9 +10,9 @@ import { publishHost } from '../../membership/verdict/self.ts';
 import type { Item } from '../candidates/filters/filter.ts';
 import { reportLook } from '../images/reports.ts';
 
-/** Returns whether this host has all that a task and its followers need; null: its engine has not answered yet. */
-export function meetsRequirements(state: State, task: Pick<Item, 'requirements' | 'followers'>) {
-  const requirements = [...new Set([task, ...(task.followers ?? [])].flatMap((one) => one.requirements))];
+/** Returns whether this host has all that a task and its required followers need; null: its engine has not answered yet. */
+export function meetsRequirements(state: State, task: Pick<Item, 'requirements' | 'required'>) {
+  const requirements = [...new Set([task, ...(task.required ?? [])].flatMap((one) => one.requirements))];
   const { known, asked } = state.local.requirements;
   const unknown = requirements.filter((requirement) => !known.has(requirement));
   const unasked = unknown.filter((requirement) => !asked.has(requirement));

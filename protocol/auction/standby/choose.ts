@@ -24,7 +24,8 @@ const MAX_REASONS = 3;
 /** Returns why the tasks could never run on this host, or null. */
 export function whyUnfit(state: State, { users }: VolumeSet, host: HostId): string | null {
   const candidate = bareCandidate(state, host);
-  const group = users.map(({ service }) => needsOf(service));
+  const services = users.map(({ service }) => service);
+  const group = services.map((service) => needsOf(service, services));
   const [unreadable = null] = users.flatMap(({ service }) => candidate.filesMissing(service.id) ?? []);
   return whyInfeasible(candidate, group) ?? unreadable;
 }

@@ -1,15 +1,24 @@
 /** Finds groups of co-located tasks of which only a part has a host (rule C40). */
 
-import { ableHosts } from '../../auction/candidates/candidates.ts';
+import {
+  ableHosts,
+  candidatesOf,
+  groupRequest,
+  hasHostForGroup,
+  takesRoom,
+} from '../../auction/candidates/candidates.ts';
+import { firstRefusal } from '../../auction/candidates/filters/index.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { whyTiedAlone } from '../../auction/placement/misplaced.ts';
+import { runsToEnd } from '../../auction/jobs/former-runs.ts';
+import { endsForGood, whyTiedAlone } from '../../auction/placement/misplaced.ts';
 import { viewSlot } from '../../auction/slots/slots.ts';
 import { isLeftBehind, isWithLeader } from '../../auction/slots/together.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { leaderOf } from '../../model/services/groups.ts';
+import { leaderOf, slotsWith } from '../../model/services/groups.ts';
 import type { Service } from '../../model/services/read.ts';
-import { anonymousFor } from '../../model/volumes/anonymous.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+import { isSteady } from './movable.ts';
 
 /** True if the task has found no host for a while, and no older version runs in its place. */
 function isStranded(state: State, slot: Slot): boolean {
@@ -20,16 +29,44 @@ function isStranded(state: State, slot: Slot): boolean {
 }
 
 /** True if this leader is to move, because a follower cannot start here and another host can take the whole group. */
-export function leavesForFollower(state: State, service: Service, { row, body }: ClaimEntry): boolean {
-  const group = state.groups.get(row.id);
-  if (group?.[0] !== row.id || !body.movesWithGroup || body.finished) return false;
-  const isLeaving = body.placed === 'leaves';
-  if (!isLeaving && !group.slice(1).some((slot) => isStranded(state, slot))) return false;
-  if (isLeaving && viewSlot(state, service, row.id).holder) return true;
-  if (whyTiedAlone(state, service, row.id) !== null) return false;
-  if (group.some((slot) => anonymousFor(state, slot).length > 0)) return false;
-  const able = ableHosts(state, service, row.id, 'pause');
-  return able.length > 0 && able.every(({ host }) => host !== state.self);
+export function leavesForFollower(state: State, service: Service, claim: ClaimEntry): boolean {
+  const { row, body } = claim;
+  if (state.groups.get(row.id)?.[0] !== row.id || body.finished) return false;
+  if (body.placed === 'leaves')
+    return viewSlot(state, service, row.id).holder !== undefined || hasBetterHost(state, service, claim);
+  if (!lacksFollower(state, row.id) || !isSteady(state, service)) return false;
+  // All hosts find the same first slot, so only one moves at a time (rule C47).
+  const holders = service.slots.flatMap((slot) => viewSlot(state, service, slot).holder ?? []);
+  return (
+    claim === holders.find((one) => lacksFollower(state, one.row.id) && hasBetterHost(state, service, one))
+  );
+}
+
+const followersOf = (state: State, leader: Slot) =>
+  slotsWith(state, leader)
+    .slice(1)
+    .flatMap((slot) => {
+      const service = state.services.get(slotService(slot));
+      return service ? { service, slot, isJob: endsForGood(service) || runsToEnd(state, service) } : [];
+    });
+
+/** A follower that only pauses after a crash will start again where it is. */
+const lacksFollower = (state: State, leader: Slot): boolean =>
+  followersOf(state, leader).some(
+    ({ service, slot, isJob }) =>
+      !isJob && isStranded(state, slot) && ableHosts(state, service, slot, 'pause').length === 0,
+  );
+
+function hasBetterHost(state: State, service: Service, { row, body }: ClaimEntry): boolean {
+  const item = groupRequest(state, service, row.id);
+  if (!item.required || !body.movesWithGroup || whyTiedAlone(state, service, row.id) !== null) return false;
+  const jobs = followersOf(state, row.id).filter(({ isJob }) => isJob);
+  const runs = jobs.flatMap(({ slot }) => entriesOf(state.table, 'claim', slot));
+  if (runs.some((run) => takesRoom(state, run))) return false;
+  // The group's own reservations must not count against its present host.
+  const hosts = candidatesOf(state, (entry) => leaderOf(state, entry.row.id) === row.id);
+  const fits = hosts.some((one) => one.host === row.origin && firstRefusal(one, item, 'pause') === null);
+  return !fits && hasHostForGroup(state, item);
 }
 
 /** True if this follower holds its slot for a leader that will not come. */

@@ -9,6 +9,7 @@ import type { State } from '../../base/state.ts';
 import { shellWord } from '../../base/text/shell-word.ts';
 import { hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
+import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { servicesWith } from '../../model/services/groups.ts';
 import { CLONES } from '../../model/services/options/clone.ts';
 import { homeOf, isCreated } from '../../model/volumes/home.ts';
@@ -41,11 +42,15 @@ function hostForBackup(state: State, stores: readonly Store[], home: HostId | nu
   // No worker may open the mesh's repository (rule U13).
   const isFit = (host: HostId): boolean =>
     whyUnfit(state, host) === null && (!isOfMesh || isOperator(state, host));
-  if (home !== null && isFit(home)) return home;
-  const group = stores
+  const users = stores
     .filter(({ volumes }) => volumes.some(({ name }) => homeOf(state, name) === home))
-    .flatMap(({ users }) => users.flatMap((one) => [one, ...servicesWith(state, one.slots[0] ?? '')]));
-  return liveHosts(state).find((host) => isFit(host) && canRun(state, host, group));
+    .flatMap((store) => store.users);
+  const group = users.flatMap((one) => [one, ...servicesWith(state, one.slots[0] ?? '')]);
+  const constraints = users.flatMap((one) => one.constraints);
+  const hosts = [...(home === null ? [] : [home]), ...liveHosts(state)].filter(isFit);
+  const isAllowed = (host: HostId): boolean =>
+    host === home || unmetConstraint(bareCandidate(state, host), constraints) === null;
+  return hosts.find((host) => canRun(state, host, group)) ?? hosts.find(isAllowed);
 }
 
 type Place = Pick<Copy, 'from' | 'host'>;

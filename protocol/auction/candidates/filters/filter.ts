@@ -98,6 +98,8 @@ export interface Item {
   antiAffinity?: (AntiAffinity & { fewestRelated?: number }) | undefined;
   /** tasks that must run on the same host as this task */
   followers?: readonly Item[];
+  /** those of them that the host must suit in every respect; absent: the task does not wait for such a host (rule C71) */
+  required?: readonly Item[];
   /** the host on which the followers run now */
   near?: HostId | null;
   /** the host that has the task's stopped container (rule C70) */

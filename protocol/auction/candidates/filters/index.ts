@@ -32,6 +32,7 @@ export function firstRefusal(candidate: Candidate, item: Item, ...ignored: strin
     const reason = ignored.includes(filter.name) ? null : filter.refuse(candidate, item);
     if (reason !== null) return { filter: filter.name, reason };
   }
+  if (ignored.includes('followers')) return null;
   const reason = item.followers && refuseFollowers(candidate, item, item.followers);
   return reason ? { filter: 'followers', reason } : null;
 }
@@ -39,10 +40,12 @@ export function firstRefusal(candidate: Candidate, item: Item, ...ignored: strin
 function refuseFollowers(host: Candidate, item: Item, followers: readonly Item[]): string | null {
   const coming = followers.filter(({ slot }) => !host.slots.has(slot));
   for (const one of followers) {
-    const obstacle = coming.includes(one) ? (files.refuse(host, one) ?? ports.refuse(host, one)) : null;
-    const reason = whyInfeasible(host, [one]) ?? obstacle;
+    const filters: Filter[] = item.required?.includes(one) ? [...PERMANENT, files] : [];
+    if (coming.includes(one)) filters.push(expression, cores, ports);
+    const [reason = null] = filters.flatMap((filter) => filter.refuse(host, one) ?? []);
     if (reason !== null) return `${host.taskName(one.slot)} has to run there too: ${reason}`;
   }
+  if (coming.length === 0) return null;
   const sum = (part: 'memoryBytes' | 'nanoCpus'): number =>
     coming.reduce((total, one) => total + one[part], item[part]);
   return room.refuse(host, { ...item, memoryBytes: sum('memoryBytes'), nanoCpus: sum('nanoCpus') });

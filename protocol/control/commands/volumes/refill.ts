@@ -1,7 +1,7 @@
 /** Decides which volumes of a backup are filled, and on which hosts. Data that exists is never overwritten (rule G7). */
 
 import { bareCandidate } from '../../../auction/candidates/candidates.ts';
-import { hostForLost, hostsFor } from '../../../auction/placement/lost-data.ts';
+import { allowedHosts, hostForLost, hostsFor } from '../../../auction/placement/lost-data.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
@@ -172,9 +172,9 @@ function place(
     able[name]?.includes(host) === true && !filled[name]?.includes(host);
   const hasNeighbour = (host: HostId): boolean => neighbours.some((name) => homeOf(after, name) === host);
   const suitsAll = (host: HostId): boolean =>
-    neighbours.every((name) => canTake(name, host) && hostsFor(after, name).includes(host));
+    neighbours.every((name) => hostsFor(after, name, (one) => canTake(name, one)).includes(host));
   const choose = (isWanted: (host: HostId) => boolean) =>
-    hostForLost(after, volume, (one) => canTake(volume, one) && isWanted(one));
+    hostForLost(after, volume, (one) => canTake(volume, one), isWanted);
   const host = choose(hasNeighbour) ?? choose(suitsAll) ?? choose(() => true);
   if (host === null) return { action: 'refuse', why: whyNowhere(after, volume) };
   writeHome(after, volume, host, true);
@@ -183,7 +183,7 @@ function place(
 }
 
 function whyNowhere(state: State, volume: string): string {
-  const suiting = hostsFor(state, volume).map((host) => hostName(state, host));
+  const suiting = allowedHosts(state, volume).map((host) => hostName(state, host));
   if (suiting.length > 0)
     return `${volume} can only be restored on ${suiting.sort().join(' or ')}, which either cannot read the backup or has an older copy: delete such a copy with \`shoal volume rm ${volume} --host HOST\``;
   const constraints = usersOf(state, volume).flatMap(
