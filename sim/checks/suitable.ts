@@ -62,7 +62,7 @@ export function suits(state: State, host: Host, { service, slot }: Task): boolea
   if ((Resources?.Limits?.NanoCPUs ?? 0) > host.engine.info.nanoCpus) return false;
   const created = JSON.parse(ContainerSpec.Labels?.[CREATE_LABEL] ?? '{}');
   const devices: { PathOnHost: string }[] = created.HostConfig?.Devices ?? [];
-  const mounts = ContainerSpec.Mounts ?? [];
+  const mounts = (ContainerSpec.Mounts ?? []) as { Source?: string }[];
   const paths = [...devices.map(({ PathOnHost }) => PathOnHost), ...mounts.map(({ Source }) => Source)];
   if (paths.some((path) => host.engine.lacks.has(`path:${path}`))) return false;
   return (Placement?.Constraints ?? []).every((constraint) => meets(state, host, constraint));
