@@ -100,9 +100,11 @@ const SETTLED = new Set<TaskState>(['running', 'finished']);
 
 function describe(state: State, service: Service, last: Described | undefined): Described {
   const { table, atRest } = state;
-  const marks = isAtRest(state, service)
-    ? [atRest.get(service.id), table.servicesChangedAt, table.hostChanges, table.leaseChanges]
-    : null;
+  // The next run of a scheduled job becomes due by time alone.
+  const marks =
+    isAtRest(state, service) && !service.schedule
+      ? [atRest.get(service.id), table.servicesChangedAt, table.hostChanges, table.leaseChanges]
+      : null;
   if (marks && last?.marks && isSame(marks, last.marks)) return last;
   const report = serviceReport(state, service);
   const { info, tasks } = report;
