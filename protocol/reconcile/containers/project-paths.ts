@@ -2,7 +2,7 @@
 
 import type { Work } from '../../auction/claims/work.ts';
 import { runsToEnd } from '../../auction/jobs/former-runs.ts';
-import { mayStartIn } from '../../auction/slots/rollout-rows.ts';
+import { isWantedIn, mayStartIn } from '../../auction/slots/rollout-rows.ts';
 import type { LivePath, PathLook } from '../../base/engine.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -77,12 +77,15 @@ export function remount(state: State): void {
   for (const service of state.services.values()) {
     const origins = usesOf(service.spec).length > 0 && storedOrigins(state.table, service.id);
     if (!origins || runsToEnd(state, service)) continue;
-    const isRolledBack = (live: LivePath): boolean =>
-      !service.next && !origins.some(({ version }) => version === live.version);
+    const isRolledBack = ({ slot, generation }: Work, live: LivePath): boolean =>
+      !service.next &&
+      isWantedIn(state, service, slot, generation) &&
+      !origins.some(({ version }) => version === live.version);
     const due = mountingTasks(state, service).find(
       ({ work, paths }) =>
-        paths.some((live) => live.inode !== null && (isRolledBack(live) || isGone(state, work, live))) &&
-        mayStartIn(state, service, work.slot, work.generation),
+        paths.some(
+          (live) => live.inode !== null && (isRolledBack(work, live) || isGone(state, work, live)),
+        ) && mayStartIn(state, service, work.slot, work.generation),
     );
     if (due && !isStarting(state, service)) replaceContainer(state, service, due.work);
   }
