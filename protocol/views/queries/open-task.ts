@@ -115,8 +115,13 @@ function whyOpen(
 function whyLate(state: State, slot: Slot, forecast: Nomination | undefined): string | null {
   const open = state.openSlots.get(slot);
   const expected = (forecast ?? open)?.expected;
-  if (!open || !expected || state.now - open.since < state.config.tunables.slowHostMs) return null;
+  const { readOnly } = state.commands;
+  // A read-only host follows no auctions, so it cannot tell for how long a slot has been open.
+  const isLate = open ? state.now - open.since >= state.config.tunables.slowHostMs : readOnly !== null;
+  if (!expected || !isLate) return null;
   const host = hostName(state, expected);
+  if (readOnly !== null && expected === state.self)
+    return `${host} could run it, but cannot save its state: ${readOnly}`;
   const needsLook = servicesWith(state, slot).some(({ requirements }) => requirements.length > 0);
   return needsLook
     ? `waiting for ${host} to check that it has the files, devices and runtime that the task needs`
