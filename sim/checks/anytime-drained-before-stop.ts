@@ -38,7 +38,10 @@ export const drainedBeforeStop: Check = {
     // A fixed port or a volume must be freed for the new version at once, unless other tasks serve meanwhile.
     const { ports, volumes = [] } = container.plan;
     const isExclusive = volumes.length > 0 || ports.some((port) => port.published > 0);
-    if (isExclusive && !isServedWithout(state, service, [op.name])) return [];
+    // So must the place of a sidecar that stops first in order to join a new container (rules C40, C58).
+    const isRejoining =
+      Boolean(container.seen.joined) && state.local.work.get(op.claim)?.phase === 'clearing';
+    if ((isExclusive || isRejoining) && !isServedWithout(state, service, [op.name])) return [];
     if (!['healthy', 'none'].includes(container.seen.health) || steadyMs(mesh, memory) < STEADY_MS) return [];
     return namedBy(mesh, host, container.seen.address).map(
       (other) => `${host.name} stops ${op.name}, which ${other} answers`,
