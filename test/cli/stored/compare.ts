@@ -12,7 +12,8 @@ const hasLostContainer = (now: object, before: object): boolean =>
 export const missingIn = (now: unknown, before: unknown, path = ''): string[] => {
   if (typeof before !== 'object' || before === null || now === null) return [];
   if (typeof now !== 'object' || now === undefined) return [path];
-  if (hasLostContainer(now, before)) return [];
+  // A strain tells how busy the machine was at that moment.
+  if (hasLostContainer(now, before) || path.endsWith('.strain')) return [];
   const entries = Object.entries(Array.isArray(before) ? before.slice(0, 1) : before);
   return entries
     .filter(([key]) => key !== TRANSIENT_KEY)
