@@ -341,8 +341,8 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
           const hosts = (await json(ant, 'hosts')).data as HostInfo[];
           return hosts.every(({ name, state }) => !absent.includes(name) || state !== 'alive');
         });
-        const removed = await on(ant, 'host', 'remove', '--force', ...absent);
-        expect(removed, removed.err).toMatchObject({ code: 0 });
+        // The host refuses until it has compared its rows with the member that has just joined.
+        await expect.poll(() => on(ant, 'host', 'remove', '--force', ...absent)).toMatchObject({ code: 0 });
       },
     );
 
