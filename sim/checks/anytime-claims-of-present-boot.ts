@@ -2,7 +2,7 @@ import { claimText } from '../../protocol/auction/claims/texts.ts';
 import { unheardHolders } from '../../protocol/auction/slots/slots.ts';
 import type { ClaimId } from '../../protocol/base/engine.ts';
 import type { Reason } from '../../protocol/base/reasons/reason.ts';
-import { claimId } from '../../protocol/base/slot.ts';
+import { claimId, slotService } from '../../protocol/base/slot.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
 import { sameValue } from '../../protocol/base/wire/same.ts';
@@ -44,6 +44,8 @@ export const claimsOfPresentBoot: Check = {
           claimsOfHost(state, host.id)
             .filter(({ body }) => body.run >= RUN.started)
             .filter(({ body }) => body.boot !== state.facts.boot || body.engineStart !== engineStart)
+            // Nobody waits for a claim whose service no host knows, as after a revoked host's deploy.
+            .filter(({ row }) => begun(mesh).some((one) => one.state.services.has(slotService(row.id))))
             // The host may wait while it has not heard all hosts that may have taken over (rule C3).
             .filter(
               ({ row }) => isStartWindowOver(state) || unheardHolders(state, row.id, row.group).length === 0,
