@@ -67,6 +67,8 @@ export const GROUPS = {
   pin: PIN_GROUP,
   /** milliseconds of `--monitor`, for the version of the same command */
   monitor: 'Monitor',
+  /** written by a command with `--allow-downtime`; only its stamp counts (`downtime.ts`) */
+  downtime: 'AllowDowntime',
   /** keys that this version does not know, kept for versions that do */
   other: 'Other',
 } as const;

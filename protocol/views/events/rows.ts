@@ -38,6 +38,7 @@ const isUntold = (group: string): boolean => UNTOLD.has(group) || isOfThePast(gr
 const UNTOLD = new Set([
   GROUPS.pin,
   GROUPS.monitor,
+  GROUPS.downtime,
   RENEWAL_GROUP,
   SUCCEEDS_GROUP,
   SHARES_GROUP,

@@ -51,7 +51,7 @@ export function stackDetail(state: State, name: string): StackDetail {
   };
 }
 
-const { pin: _pin, monitor: _monitor, ...OF_SPEC } = GROUPS;
+const { pin: _pin, monitor: _monitor, downtime: _downtime, ...OF_SPEC } = GROUPS;
 const SPECIFYING: string[] = [...Object.values(OF_SPEC), NEXT_GROUP];
 
 const isChangedSince = ({ table }: State, { id, back, auto }: Service, stamp: Hlc): boolean =>

@@ -1,0 +1,21 @@
+/** `--allow-downtime` lets one change go ahead without the disruption budget. It is stored in a row, since stewards change. */
+
+import type { State } from '../../base/state.ts';
+import { hlcWall, stampedAt } from '../../base/time.ts';
+import { GROUPS, type Service } from './read.ts';
+import { groupRow } from './rows.ts';
+
+/**
+ * True if the service's latest update or scaling may stop tasks whatever is left serving, and without taking turns with the other
+ * members of a cluster. That includes its automatic rollback, and ends with the next change of the containers or the replicas.
+ * It says nothing about other planned stops, such as rebalancing.
+ */
+export function allowsDowntime({ table }: Pick<State, 'table'>, { id, generation, auto }: Service): boolean {
+  const allowedAt = groupRow(table, id, GROUPS.downtime)?.row.hlc;
+  if (allowedAt === undefined) return false;
+  const updatedAt = stampedAt(generation);
+  // An automatic update has a stamp just after the version that it replaces, however late it comes.
+  if (auto?.stamp === updatedAt && hlcWall(allowedAt) <= auto.at) return false;
+  const scaledAt = groupRow(table, id, GROUPS.mode)?.row.hlc ?? 0;
+  return allowedAt >= Math.max(updatedAt, scaledAt);
+}
