@@ -90,7 +90,7 @@ export const hasRun = (
 
 const isOfStoppedRun = (body: ClaimBody): boolean => ranTerm(body) >= 0 && body.reason?.kind === 'stopped';
 
-const isOfNoRun = (body: ClaimBody): boolean =>
+export const isOfNoRun = (body: ClaimBody): boolean =>
   ranTerm(body) < 0 || ['scaled-down', 'stopped', 'run-over'].includes(body.reason?.kind ?? '');
 
 export const waitFor = ({

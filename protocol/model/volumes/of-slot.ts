@@ -76,6 +76,9 @@ const howToMake = (mount: DataMount): SlotVolume['how'] => {
 /** Names of volumes as a specification has them. */
 export const sourcesOf = (spec: ServiceSpec): string[] => mountsOf(spec).map(({ Source }) => Source);
 
+export const writtenSourcesOf = (spec: ServiceSpec): string[] =>
+  mountsOf(spec).flatMap(({ Source, ReadOnly }) => (ReadOnly ? [] : Source));
+
 /** Returns the writable bind mounts that are no volumes, since each host has its own (rule D6). */
 export const systemPathsOf = ({ TaskTemplate }: ServiceSpec): string[] =>
   allMountsIn(TaskTemplate).flatMap((mount) =>

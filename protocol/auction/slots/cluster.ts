@@ -1,0 +1,56 @@
+/** Finds the services that are members of one cluster, and so take turns in updates (rule C81). */
+
+import { withoutDigest } from '../../base/formats/image-name.ts';
+import type { State } from '../../base/state.ts';
+import { meshLevel, SINCE_0_7 } from '../../membership/verdict/level.ts';
+import { idOfName, isGlobal, isJob, type Service } from '../../model/services/read.ts';
+import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
+import { isOneOff } from './one-off.ts';
+
+/** Two unrelated databases often share an image. */
+const MIN_MEMBERS = 3;
+
+interface Traits {
+  /** also those before and after an update, since the members get a new image one by one */
+  images: string[];
+  /** the volumes that it writes; none for a service that cannot be a member */
+  volumes: string[];
+}
+
+const traitsByService = new WeakMap<Service, Traits>();
+
+function traitsOf(service: Service): Traits {
+  const known = traitsByService.get(service);
+  if (known) return known;
+  const { spec, stack, fallback, next } = service;
+  const tasks = [spec.TaskTemplate, fallback?.task, next?.spec?.TaskTemplate];
+  const images = tasks.flatMap((task) => (task ? withoutDigest(task.ContainerSpec.Image) : []));
+  const canBeMember = stack !== null && !isGlobal(spec) && !isJob(spec) && !isOneOff(service);
+  const traits = { images, volumes: canBeMember ? [...new Set(writtenSourcesOf(spec))] : [] };
+  traitsByService.set(service, traits);
+  return traits;
+}
+
+/** Returns the other members of the service's cluster, or none if it is in no cluster. */
+export function otherMembers(state: State, service: Service): Service[] {
+  const { images, volumes } = traitsOf(service);
+  if (volumes.length === 0 || meshLevel(state) < SINCE_0_7.level) return [];
+  const related = [...state.services.values()].filter(
+    (one) => one.stack === service.stack && traitsOf(one).images.some((image) => images.includes(image)),
+  );
+  const writers = new Map<string, number>();
+  for (const volume of related.flatMap((one) => traitsOf(one).volumes))
+    writers.set(volume, (writers.get(volume) ?? 0) + 1);
+  const members = related.filter((one) => traitsOf(one).volumes.some((volume) => writers.get(volume) === 1));
+  const others = members.filter(({ id }) => id !== service.id);
+  return members.length >= MIN_MEMBERS && others.length < members.length ? others : [];
+}
+
+/** Returns the ids of the services that this one depends on, also through others. Within a cycle there is no order, so it returns none. */
+export function dependenciesOf(state: State, service: Service): Set<string> {
+  const directOf = (id: string): string[] =>
+    (state.services.get(id)?.dependsOn ?? []).flatMap((one) => idOfName(state.table, one.service) ?? []);
+  const found = new Set(directOf(service.id));
+  for (const id of found) for (const next of directOf(id)) found.add(next);
+  return found.has(service.id) ? new Set() : found;
+}

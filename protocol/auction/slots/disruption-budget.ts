@@ -1,0 +1,154 @@
+/**
+ * Answers the question before a planned stop: what is left serving, and may this task stop now (rules C80, C81)?
+ * It only reads rows and membership, so views can ask too.
+ */
+
+import type { Slot } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { isOfOneCommand } from '../../base/time.ts';
+import { isUnattended } from '../../membership/verdict/endpoints.ts';
+import { meshLevel, SINCE_0_7 } from '../../membership/verdict/level.ts';
+import { pastTime } from '../../membership/verdict/past.ts';
+import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
+import { configGroupOf, updatePolicyOf, watchTimesOf } from '../../model/services/update-policy.ts';
+import { handsOver } from '../../model/volumes/anonymous.ts';
+import { replacementOf } from '../../model/volumes/replacement.ts';
+import { hasWon } from '../../rows/records/claim.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+import { ableHosts, itemOf } from '../candidates/candidates.ts';
+import { mustMakeRoom } from '../candidates/filters/room.ts';
+import type { ClaimEntry } from '../claims/order.ts';
+import { claimStatus } from '../claims/status.ts';
+import { dependenciesOf, otherMembers } from './cluster.ts';
+import { isOfNoRun } from './dependencies.ts';
+import { takesNoRequests } from './no-requests.ts';
+import { allowedSlots, isPausedBy, isWantedIn, rolloutAllows, updateFailures } from './rollout-rows.ts';
+import { desiredSlots, publishedClaim, type SlotView } from './slots.ts';
+
+/** A slot that counts against the budget. It belongs to the service itself, or to another member of its cluster. */
+export interface Disruption {
+  slot: Slot;
+  /** `down`: it does not serve, and this change is not the cause. `updating`: it has its turn, or comes first. */
+  cause: 'down' | 'updating';
+  /** its host has failed, or has no working agent */
+  isHostLost: boolean;
+}
+
+export interface Budget {
+  /** the wanted slots of the service that serve, in whatever version */
+  serving: ReadonlySet<Slot>;
+  disruptions: readonly Disruption[];
+  /** Returns what the slot's task waits for before it is replaced; nothing if that may begin. `busy`: further slots that are being replaced. */
+  awaitedBy(slot: Slot, busy?: ReadonlySet<Slot>): Disruption[];
+}
+
+/** Jobs serve nothing, and a steward of 0.6 would not keep the budget. */
+export const hasBudget = (state: State, service: Service): boolean =>
+  !isJob(service.spec) && !service.schedule && meshLevel(state) >= SINCE_0_7.level;
+
+export function disruptionBudget(state: State, service: Service): Budget {
+  const serving = new Set(desiredSlots(state, service).filter((slot) => publishedClaim(state, slot)));
+  const disruptions = hasBudget(state, service) ? disruptionsAround(state, service) : [];
+  const awaitedBy = (slot: Slot, busy: ReadonlySet<Slot> = new Set()): Disruption[] => {
+    if (disruptions.length === 0 || !publishedClaim(state, slot)) return [];
+    const countsLost = waitsForLostHosts(state, service, slot);
+    const counted = disruptions.filter(({ isHostLost }) => countsLost || !isHostLost);
+    const spent = new Set([...busy, ...counted.map((one) => one.slot)]).size;
+    return spent >= updatePolicyOf(service).parallelism && stopsFirst(state, service, slot) ? counted : [];
+  };
+  return { serving, disruptions, awaitedBy };
+}
+
+/** Returns the slots whose old task waits for the steward's permission. One that has a holder needs none, since nobody may bid for it. */
+export function pendingSlots(state: State, service: Service, views: readonly SlotView[]): Slot[] {
+  const allowed = allowedSlots(state, service);
+  return views
+    .filter(({ slot, older, holder }) => older.length > 0 && !allowed.has(slot) && holder === undefined)
+    .map(({ slot }) => slot);
+}
+
+/** Returns what keeps the service's update from replacing any further task; nothing if the budget does not. */
+export function awaitedByUpdate(state: State, service: Service, views: readonly SlotView[]): Disruption[] {
+  const pending = pendingSlots(state, service, views);
+  if (pending.length === 0) return [];
+  const budget = disruptionBudget(state, service);
+  const awaited = pending.map((slot) => budget.awaitedBy(slot));
+  return awaited.find((one) => one.length === 0) ?? awaited[0] ?? [];
+}
+
+function waitsForLostHosts(state: State, service: Service, slot: Slot): boolean {
+  if (isGlobal(service.spec) || configGroupOf(service) === 'RollbackConfig') return false;
+  return !takesNoRequests(state, service, slot);
+}
+
+function stopsFirst(state: State, service: Service, slot: Slot): boolean {
+  const { isStopFirst, makesRoom } = replacementOf(service, handsOver(state, slot));
+  if (isStopFirst || takesNoRequests(state, service, slot)) return true;
+  const item = itemOf(service, slot);
+  if (!makesRoom || item.memoryBytes + item.nanoCpus === 0) return false;
+  return ableHosts(state, service, slot, 'pause').every((host) => mustMakeRoom(host, item));
+}
+
+function disruptionsAround(state: State, service: Service): Disruption[] {
+  const others = otherMembers(state, service);
+  const dependencies = others.length > 0 ? dependenciesOf(state, service) : new Set();
+  return [service, ...others].flatMap((member) => {
+    const isSameChange = isOfOneCommand(member.generation, service.generation);
+    const relation = { isSameChange, isDependency: dependencies.has(member.id) };
+    const slots = desiredSlots(state, member);
+    const failed = updateFailures(state, member).slots;
+    // The update settings may ask to go on after failures.
+    const isTolerant = isSameChange && !isPausedBy(member, failed.size, slots.length);
+    return slots.flatMap((slot): Disruption | [] => {
+      if (isTolerant && failed.has(slot)) return [];
+      const task = publishedClaim(state, slot);
+      const counts = task
+        ? member !== service && hasTurn(state, member, task, relation)
+        : hasRun(state, slot);
+      if (!counts) return [];
+      const isHostLost = isOnLostHost(state, slot);
+      const isUpdating = task || (isSameChange && !isHostLost && isReached(state, member, slot));
+      return { slot, cause: isUpdating ? 'updating' : 'down', isHostLost };
+    });
+  });
+}
+
+/** How another member stands to the service that asks. */
+interface Relation {
+  isSameChange: boolean;
+  isDependency: boolean;
+}
+
+/** True if this serving task of another member is about to stop, or is new and still watched for failures. */
+function hasTurn(state: State, member: Service, { row, body }: ClaimEntry, relation: Relation): boolean {
+  const { isSameChange, isDependency } = relation;
+  const slot = row.id;
+  const isAllowed = rolloutAllows(state, member, slot);
+  if (!isWantedIn(state, member, slot, row.group)) return isAllowed || (isSameChange && isDependency);
+  // The slot has returned to its former version. The same change would interrupt one member after the other.
+  if (row.group !== member.generation) return isAllowed && isSameChange;
+  if (!entriesOf(state.table, 'claim', slot).some((old) => old.row.group < row.group)) return false;
+  if (isSameChange && updateFailures(state, member).slots.has(slot)) return true;
+  const { firstMs } = watchTimesOf(member, state.config.tunables);
+  return state.wall < pastTime(state, body.since) + firstMs;
+}
+
+/** False also for a task that has done its work. */
+function hasRun({ table }: State, slot: Slot): boolean {
+  const runs = entriesOf(table, 'claim', slot).filter(({ body }) => !isOfNoRun(body));
+  return runs.length > 0 && !runs.some(({ body }) => body.isJob || (body.finished && body.exitCode === 0));
+}
+
+function isOnLostHost(state: State, slot: Slot): boolean {
+  const held = entriesOf(state.table, 'claim', slot).filter(({ body }) => !isOfNoRun(body));
+  const isLost = (claim: ClaimEntry): boolean =>
+    isUnattended(state, claim.row.origin) || !claimStatus(state, claim).counts;
+  return held.some(isLost) && held.every((claim) => isLost(claim) || !hasWon(claim.body));
+}
+
+/** True if a host is starting the wanted version in this slot, or may do so. */
+const isReached = (state: State, service: Service, slot: Slot): boolean =>
+  rolloutAllows(state, service, slot) ||
+  entriesOf(state.table, 'claim', slot).some(
+    ({ row, body }) => row.group === service.generation && hasWon(body),
+  );
