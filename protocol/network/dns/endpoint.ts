@@ -12,7 +12,7 @@ export interface Endpoint {
   address: string;
   distance: Distance;
   /** the port to use at that address; 0: it is not published there */
-  portOf: (port: ZonePort) => number;
+  portOf: (port: Pick<ZonePort, 'target' | 'published'>) => number;
 }
 
 /** Docker separates its networks: containers on the overlay network do not reach those on other networks of their host. */

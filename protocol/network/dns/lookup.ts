@@ -5,7 +5,15 @@ import { isServiceBlock } from '../../base/addresses/service-block.ts';
 import { contains, parseIpv4 } from '../../base/addresses/subnet.ts';
 import { type Client, FROM, sharesNetwork } from './client.ts';
 import { lowerCase, relativeTo } from './name.ts';
-import { createOwner, type Owner, type ServiceEntry, type Subject, serviceName, taskName } from './owners.ts';
+import {
+  createOwner,
+  isPortNumber,
+  type Owner,
+  type ServiceEntry,
+  type Subject,
+  serviceName,
+  taskName,
+} from './owners.ts';
 import { isLocalhost, isOfSite, isPrivate, reversedAddress } from './special.ts';
 import { namedTasks, outranksTasks } from './task-names.ts';
 import type { Zone } from './zone.ts';
@@ -84,23 +92,39 @@ function isOwnAddress({ flat, localSubnets }: Zone, text: string): boolean {
 }
 
 function findOurs(zone: Zone, relative: string, client: Client): Extract<Found, { ours: boolean }> {
+  const ofPort = numberedPortOwner(zone, relative, client);
+  if (ofPort) return { kind: 'owner', ours: true, owner: ofPort };
   const ofTasks = taskOwners(zone, relative, client);
   const owners = ofTasks.length > 0 ? ofTasks : zone.nodes.get(relative)?.owners;
   if (owners === undefined)
-    return { kind: mayBePortOfIdle(zone, relative, client) ? 'empty' : 'missing', ours: true };
+    return { kind: isEmptyPortName(zone, relative, client) ? 'empty' : 'missing', ours: true };
   const owner = chooseOwner(owners, client);
   return owner === undefined ? { kind: 'empty', ours: true } : { kind: 'owner', ours: true, owner };
 }
 
+/** Splits a name such as `_80._tcp.web` or `_tcp.web`, and finds the service that its last labels mean to this client. */
+function readPortName(zone: Zone, relative: string, client: Client) {
+  const [, port, protocol, name] = /^(?:_([^.]+)\.)?_(tcp|udp)\.(.+)$/.exec(relative) ?? [];
+  if (protocol === undefined || name === undefined) return undefined;
+  const subject = chooseOwner(zone.nodes.get(name)?.owners ?? [], client)?.subject;
+  if (subject?.kind !== 'service') return undefined;
+  return { entry: subject.entry, scope: subject.scope, port, protocol };
+}
+
+/** A service has a name for every port number, though the zone stores only those of its published ports (rule N31). */
+function numberedPortOwner(zone: Zone, relative: string, client: Client): Owner | undefined {
+  const named = readPortName(zone, relative, client);
+  if (named?.port === undefined || !isPortNumber(named.port)) return undefined;
+  return named.entry.owners.get(relative) ?? createOwner({ ...named, kind: 'port', port: named.port });
+}
+
 /**
- * True for a port's name of a service without tasks. Such a service shows no ports, so any of them may exist, without
- * records.
+ * True for `_tcp.SERVICE`, which has names below it, and for a port's name of a service without tasks. Such a service
+ * shows no ports, so any of them may exist.
  */
-function mayBePortOfIdle(zone: Zone, relative: string, client: Client): boolean {
-  const service = /^(?:_[^.]+\.)?_(?:tcp|udp)\.(.+)$/.exec(relative)?.[1];
-  const node = service === undefined ? undefined : zone.nodes.get(service);
-  const subject = node === undefined ? undefined : chooseOwner(node.owners, client)?.subject;
-  return subject?.kind === 'service' && subject.entry.service.tasks.length === 0;
+function isEmptyPortName(zone: Zone, relative: string, client: Client): boolean {
+  const named = readPortName(zone, relative, client);
+  return named !== undefined && (named.port === undefined || named.entry.service.tasks.length === 0);
 }
 
 /**

@@ -84,6 +84,10 @@ export function taskName(service: ZoneService, slot: string): string | undefined
   return base === undefined || isReservedSlot(label) ? undefined : `${label}.${base[0]}`;
 }
 
+const MAX_PORT = 65_535;
+
+export const isPortNumber = (label: string): boolean => /^[1-9]\d*$/.test(label) && Number(label) <= MAX_PORT;
+
 /** Lists the labels that stand for a port: its name and its number in the container. */
 export const portLabels = (port: ZonePort): string[] =>
   port.name === undefined ? [String(port.target)] : [lowerCase(port.name), String(port.target)];

@@ -2,7 +2,7 @@
 import { METRICS_PORT } from '../../../base/contract/names.ts';
 import { type Endpoint, pickServing } from '../endpoint.ts';
 import { encodeName, lowerCase } from '../name.ts';
-import { agentName, portLabels, type ServiceSubject, taskName, tasksOf } from '../owners.ts';
+import { agentName, isPortNumber, portLabels, type ServiceSubject, taskName, tasksOf } from '../owners.ts';
 import type { Distance, ZoneRecord } from '../record.ts';
 import type { Zone } from '../zone.ts';
 import type { ZoneHost, ZoneTask } from '../zone-view.ts';
@@ -41,8 +41,12 @@ function taskRecords(
 ): ZoneRecord[] {
   const name = taskName(subject.entry.service, task.slot);
   if (name === undefined) return [];
-  return task.ports
-    .filter((port) => port.protocol === subject.protocol && portLabels(port).includes(subject.port))
+  const listed = task.ports.filter(
+    (port) => port.protocol === subject.protocol && portLabels(port).includes(subject.port),
+  );
+  const isUnpublished = listed.length === 0 && isPortNumber(subject.port);
+  const ports = isUnpublished ? [{ target: Number(subject.port), published: 0 }] : listed;
+  return ports
     .map((port) => at.portOf(port))
     .filter((port) => port > 0)
     .flatMap((port) => record(zone, name, port, at.address, at.distance));
