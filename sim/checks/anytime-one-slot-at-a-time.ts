@@ -1,7 +1,7 @@
 import { candidatesOf, placementRequest } from '../../protocol/auction/candidates/candidates.ts';
 import { firstRefusal } from '../../protocol/auction/candidates/filters/index.ts';
 import { claimStatus } from '../../protocol/auction/claims/status.ts';
-import { isDesired, viewSlot } from '../../protocol/auction/slots/slots.ts';
+import { isDesired, publishedClaim, viewSlot } from '../../protocol/auction/slots/slots.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { Slot } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
@@ -33,8 +33,11 @@ export const oneSlotAtATime: Check = {
         // Hosts in the news of this turn may have been drained, away or without an engine when the steward
         // decided.
         const news = new Set(rows.filter(({ kind }) => ['host', 'node'].includes(kind)).map(({ id }) => id));
-        return allowedNow(host, state, service, row)
-          .slice(0, -1)
+        const allowed = allowedNow(host, state, service, row);
+        // A task that does not serve is replaced without waiting (rule C80).
+        const lastServing = allowed.findLastIndex((slot) => publishedClaim(state, slot));
+        return allowed
+          .slice(0, Math.max(0, lastServing))
           .filter((slot) => isDesired(state, service, slot) && isAwaited(state, service, slot, news))
           .map((slot) => `${host.name} lets the next task be replaced before ${slot} is served`);
       }),

@@ -9,6 +9,7 @@ import { isOfOneCommand } from '../../base/time.ts';
 import { isUnattended } from '../../membership/verdict/endpoints.ts';
 import { meshLevel, SINCE_0_7 } from '../../membership/verdict/level.ts';
 import { pastTime } from '../../membership/verdict/past.ts';
+import { allowsDowntime } from '../../model/services/downtime.ts';
 import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
 import { configGroupOf, updatePolicyOf, watchTimesOf } from '../../model/services/update-policy.ts';
 import { handsOver } from '../../model/volumes/anonymous.ts';
@@ -34,7 +35,7 @@ export interface Disruption {
   isHostLost: boolean;
 }
 
-export interface Budget {
+interface Budget {
   /** the wanted slots of the service that serve, in whatever version */
   serving: ReadonlySet<Slot>;
   disruptions: readonly Disruption[];
@@ -52,7 +53,7 @@ export function disruptionBudget(state: State, service: Service): Budget {
   const awaitedBy = (slot: Slot, busy: ReadonlySet<Slot> = new Set()): Disruption[] => {
     if (disruptions.length === 0 || !publishedClaim(state, slot)) return [];
     const countsLost = waitsForLostHosts(state, service, slot);
-    const counted = disruptions.filter(({ isHostLost }) => countsLost || !isHostLost);
+    const counted = disruptions.filter((one) => one.slot !== slot && (countsLost || !one.isHostLost));
     const spent = new Set([...busy, ...counted.map((one) => one.slot)]).size;
     return spent >= updatePolicyOf(service).parallelism && stopsFirst(state, service, slot) ? counted : [];
   };
@@ -70,7 +71,7 @@ export function pendingSlots(state: State, service: Service, views: readonly Slo
 /** Returns what keeps the service's update from replacing any further task; nothing if the budget does not. */
 export function awaitedByUpdate(state: State, service: Service, views: readonly SlotView[]): Disruption[] {
   const pending = pendingSlots(state, service, views);
-  if (pending.length === 0) return [];
+  if (pending.length === 0 || allowsDowntime(state, service)) return [];
   const budget = disruptionBudget(state, service);
   const awaited = pending.map((slot) => budget.awaitedBy(slot));
   return awaited.find((one) => one.length === 0) ?? awaited[0] ?? [];
@@ -102,12 +103,11 @@ function disruptionsAround(state: State, service: Service): Disruption[] {
     return slots.flatMap((slot): Disruption | [] => {
       if (isTolerant && failed.has(slot)) return [];
       const task = publishedClaim(state, slot);
-      const counts = task
-        ? member !== service && hasTurn(state, member, task, relation)
-        : hasRun(state, slot);
-      if (!counts) return [];
+      const isInTurn = task && member !== service && hasTurn(state, member, task, relation);
+      const isDown = task ? hasJustCrashed(state, task) : hasRun(state, slot);
+      if (!isInTurn && !isDown) return [];
       const isHostLost = isOnLostHost(state, slot);
-      const isUpdating = task || (isSameChange && !isHostLost && isReached(state, member, slot));
+      const isUpdating = isInTurn || (isSameChange && !isHostLost && isReached(state, member, slot));
       return { slot, cause: isUpdating ? 'updating' : 'down', isHostLost };
     });
   });
@@ -132,6 +132,10 @@ function hasTurn(state: State, member: Service, { row, body }: ClaimEntry, relat
   const { firstMs } = watchTimesOf(member, state.config.tunables);
   return state.wall < pastTime(state, body.since) + firstMs;
 }
+
+/** A task in a crash loop serves for moments, and the others must not stop in one of them. */
+const hasJustCrashed = (state: State, { body }: ClaimEntry): boolean =>
+  (body.attempts ?? 0) > 0 && state.wall < pastTime(state, body.since) + state.config.tunables.steadyMs;
 
 /** False also for a task that has done its work. */
 function hasRun({ table }: State, slot: Slot): boolean {

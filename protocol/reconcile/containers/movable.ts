@@ -1,5 +1,6 @@
 /** Decides which services may have their tasks moved although no operator asked for it (rule C43). */
 
+import { disruptionBudget } from '../../auction/slots/disruption-budget.ts';
 import { isOneOff } from '../../auction/slots/one-off.ts';
 import { runningClaims, viewSlot } from '../../auction/slots/slots.ts';
 import { REBALANCE_LABEL } from '../../base/formats/labels.ts';
@@ -41,12 +42,15 @@ export const keepsSpread = (state: State, service: Service): boolean =>
 export const isBeingPlaced = ({ openSlots }: State, { slots }: Service): boolean =>
   slots.some((slot) => openSlots.get(slot)?.expected != null);
 
-/** Returns true if no update of the service is under way, and all its tasks that have a host are healthy. */
+/** Returns true if no update of the service is under way, all its tasks that have a host are healthy, and each may be replaced (rule C80). */
 export function isSteady(state: State, service: Service): boolean {
   // After a rollback the claims of older generations stay (rule C23).
   if (service.alike.length === 0 && hasOldRows(state, service)) return false;
-  return service.slots.every((slot) => {
+  const areHealthy = service.slots.every((slot) => {
     const { holder, older, leaving, blocked } = viewSlot(state, service, slot);
     return older.length + leaving.length === 0 && !blocked && (!holder || isHealthy(holder.body));
   });
+  if (!areHealthy) return false;
+  const budget = disruptionBudget(state, service);
+  return service.slots.every((slot) => budget.awaitedBy(slot).length === 0);
 }

@@ -5,6 +5,8 @@
 
 import { ableHosts } from '../../auction/candidates/candidates.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
+import { otherMembers } from '../../auction/slots/cluster.ts';
+import { disruptionBudget, hasBudget, pendingSlots } from '../../auction/slots/disruption-budget.ts';
 import {
   allowedSlots,
   configStamp,
@@ -16,7 +18,7 @@ import {
   type UpdateFailures,
   updateFailures,
 } from '../../auction/slots/rollout-rows.ts';
-import type { SlotView } from '../../auction/slots/slots.ts';
+import { publishedClaim, type SlotView } from '../../auction/slots/slots.ts';
 import { updatedBefore } from '../../auction/start-order/dependency-status.ts';
 import { needsOperator, obstacleToRollback, workingGeneration } from '../../auction/updates/rollback.ts';
 import {
@@ -35,6 +37,7 @@ import { sameValue } from '../../base/wire/same.ts';
 import { claimsOfHost, isUnattended } from '../../membership/verdict/endpoints.ts';
 import { responsibleFor } from '../../membership/verdict/responsible.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
+import { allowsDowntime } from '../../model/services/downtime.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isAtStop } from '../../model/services/read.ts';
 import { type UpdatePolicy, updatePolicyOf } from '../../model/services/update-policy.ts';
@@ -48,11 +51,13 @@ import { writeRow } from '../../rows/records/write.ts';
 
 /**
  * Returns the steward of a service. Hosts that have lost their engine come last: such a host cannot tell what has become of
- * its own task, and would wait for it for ever.
+ * its own task, and would wait for it for ever. The members of a cluster have the same steward (rule C81).
  */
 export function stewardOf(state: State, service: string): string {
   const isPreferred = (host: string): boolean => !state.membership.engineGone.has(host);
-  return responsibleFor(service, [state.self, ...liveHosts(state)], { isPreferred }) ?? state.self;
+  const known = state.services.get(service);
+  const key = known?.stack && otherMembers(state, known).length > 0 ? known.stack : service;
+  return responsibleFor(key, [state.self, ...liveHosts(state)], { isPreferred }) ?? state.self;
 }
 
 /**
@@ -76,17 +81,49 @@ export function driveRollout(state: State, service: Service): void {
   if (failed.isOfRequests || isGivenUp(service, failed.slots.size, views.length))
     return rollsBack(state, service) ? goBack(state, service, failed) : undefined;
   if (isStopped(state, service) || isAnyShaky(state, service, watched.watch)) return;
-  const outdated = views.filter((view) => view.older.length > 0);
-  if (outdated.length === 0) return noteComplete(state, service, watched);
-  const allowed = allowedSlots(state, service);
-  // A slot that has a holder already needs no permission, since nobody may bid for it.
-  const waiting = outdated.filter((view) => !allowed.has(view.slot) && view.holder === undefined);
-  if (waiting.length === 0) return;
-  const busy = views.filter(
+  if (views.every((view) => view.older.length === 0)) return noteComplete(state, service, watched);
+  const next = nextSlots(state, service, watched, failed);
+  if (next.length > 0) allow(state, service, next);
+}
+
+/** Returns the slots that may move now: the broken ones, and as many others as the disruption budget allows (rule C80). */
+function nextSlots(state: State, service: Service, watched: Watched, failed: UpdateFailures): Slot[] {
+  const pending = pendingSlots(state, service, watched.views);
+  if (pending.length === 0) return [];
+  const next = hasBudget(state, service) ? pending.filter((slot) => !publishedClaim(state, slot)) : [];
+  const allowed = new Set([...allowedSlots(state, service), ...next]);
+  const busyViews = watched.views.filter(
     (view) => !failed.slots.has(view.slot) && isBusy(state, service, watched, view, allowed),
   );
-  const next = waiting.slice(0, Math.max(0, watched.policy.parallelism - busy.length));
-  if (next.length > 0) allow(state, service, next);
+  const busy = new Set(busyViews.map(({ slot }) => slot));
+  const isFull = (): boolean => busy.size >= watched.policy.parallelism;
+  if (isFull()) return next;
+  const budget = allowsDowntime(state, service) ? null : disruptionBudget(state, service);
+  let isHeldBack = false;
+  for (const slot of pending) {
+    if (isFull() || allowed.has(slot)) continue;
+    if (budget && budget.awaitedBy(slot, busy).length > 0) {
+      isHeldBack = true;
+      continue;
+    }
+    next.push(slot);
+    busy.add(slot);
+  }
+  if (isHeldBack) askAgainLater(state, service);
+  return next;
+}
+
+const ASK_MS_PER_MEMBER = 100;
+const MIN_ASK_MS = 500;
+
+/**
+ * The budget also depends on time and on other services, whose rows do not wake this one. Each question reads all members,
+ * so those of a large cluster ask less often.
+ */
+function askAgainLater(state: State, service: Service): void {
+  const waitMs = Math.max(MIN_ASK_MS, ASK_MS_PER_MEMBER * otherMembers(state, service).length);
+  state.atRest.delete(service.id);
+  lookAgainAt(state, service.id, state.now + waitMs);
 }
 
 /** One operator host rolls the service back where its steward may not (rule T12). Returns true if this host is that one. */
@@ -222,10 +259,10 @@ function isOnItsWay(state: State, service: Service, { slot, holder, blocked }: S
 }
 
 /** Writes that these slots may move to the wanted generation. */
-function allow(state: State, service: Service, next: readonly SlotView[]): void {
+function allow(state: State, service: Service, next: readonly Slot[]): void {
   const own = ownUpdate(state, service);
   const slots = own?.generation === service.generation ? own.slots : [];
-  writeUpdate(state, service, { slots: [...slots, ...next.map(({ slot }) => slot)] });
+  writeUpdate(state, service, { slots: [...slots, ...next] });
 }
 
 const ownUpdate = ({ table, self }: State, { id }: Service): RolloutBody | undefined =>
