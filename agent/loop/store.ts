@@ -8,7 +8,7 @@ import { Level } from 'level';
 import type { Meta } from '../../protocol/base/effect.ts';
 import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { decode, encode } from '../../protocol/base/wire/codec.ts';
-import { dictionary, integer, object, optional } from '../../protocol/base/wire/shape.ts';
+import { dictionary, integer, object, optional, text } from '../../protocol/base/wire/shape.ts';
 import { decodeRow, encodeRow } from '../../protocol/gossip/validate.ts';
 import { type Row, rowKey } from '../../protocol/rows/records/row.ts';
 import type { Log } from '../base/system/log.ts';
@@ -156,6 +156,7 @@ const metaShape = object({
   seq: integer(),
   hlc: integer(),
   addresses: optional(dictionary(integer())),
+  lastSlots: optional(dictionary(text(256))),
 });
 const FIRST: Meta = { epoch: 1, seq: 0, hlc: 0 };
 

@@ -22,6 +22,8 @@ export interface Meta {
   hlc: Hlc;
   /** the last owner of each address of containers, as a hash; the address that has rested longest comes first (rule L8) */
   addresses?: Readonly<Record<string, number>> | undefined;
+  /** by address, the slot whose latest container had it (rule L14) */
+  lastSlots?: Readonly<Record<string, string>> | undefined;
 }
 
 /** A member and the address where it listens. */

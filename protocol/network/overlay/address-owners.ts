@@ -2,12 +2,13 @@
  * Gives out the addresses of this host's block, and remembers across reboots who had each one. A host with old rules may send to an address
  * long after its container has ended, so it goes to another service as late as possible (rule L8).
  */
+import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { addressIn, type Block, blockWith } from '../../base/addresses/range.ts';
 import { hash32 } from '../../base/random.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { writesVolumes } from '../../model/volumes/of-slot.ts';
-import { isReleased } from '../../rows/records/claim.ts';
+import { type ClaimBody, isReleased } from '../../rows/records/claim.ts';
 import type { GuestBody } from '../../rows/records/lease.ts';
 import { claimsOfOrigin } from '../../rows/records/table.ts';
 import { ownGuests } from './guests.ts';
@@ -28,7 +29,7 @@ export const guestOwner = ({ names }: Pick<GuestBody, 'names'>): number => hash3
 
 /**
  * Takes the wanted address, else a former one of the owner, else one that nobody has had, else the one that has rested longest.
- * Those of stopped containers come last (rule C70). Null: all are in use.
+ * Those of stopped containers, and of tasks between two containers, come last (rules C70, L14). Null: all are in use.
  */
 export function takeAddress(
   state: State,
@@ -39,7 +40,9 @@ export function takeAddress(
   const { owners, used } = noteOwners(state, block);
   const resting = Object.keys(owners).filter((address) => !used.has(address));
   const kept = new Set(claimsOfOrigin(state.table, state.self).map(({ body }) => body.kept?.address));
-  const free = resting.filter((address) => !kept.has(address));
+  const busySlots = new Set([...state.local.work.values()].map(({ slot }) => slot));
+  const isAwaited = (address: string): boolean => busySlots.has(state.meta.lastSlots?.[address] ?? '');
+  const free = resting.filter((address) => !kept.has(address) && !isAwaited(address));
   const address =
     resting.find((one) => one === wanted) ??
     free.find((one) => owners[one] === owner) ??
@@ -48,6 +51,52 @@ export function takeAddress(
     resting[0];
   if (address !== undefined) setOwner(state, address, owner);
   return address ?? null;
+}
+
+/** Returns the address of the slot's latest container, unless it was given up or has gone to another owner. */
+export function lastAddress(state: State, slot: Slot): string | undefined {
+  const { lastSlots = {}, addresses = {} } = state.meta;
+  return Object.keys(lastSlots).find(
+    (one) => lastSlots[one] === slot && addresses[one] === taskOwner(state, slot),
+  );
+}
+
+/** Returns the last address of this claim's slot, once no other container has it or may get it (rule L14). */
+export function formerAddress(state: State, block: Block, { row }: ClaimEntry): string | undefined {
+  const address = lastAddress(state, row.id);
+  if (!address || blockWith(address) !== block) return undefined;
+  const { containers, work } = state.local;
+  const isOther = (slot: Slot, generation: string): boolean => slot !== row.id || generation !== row.group;
+  const starting = [...work.values()].filter(
+    (one) => one.phase === 'starting' && isOther(one.slot, one.generation),
+  );
+  const promised = claimsOfOrigin(state.table, state.self)
+    .filter((one) => isOther(one.row.id, one.row.group) && mayStart(state, one.body) && !hasFailed(one.body))
+    .map(({ body }) => body);
+  const isTaken = [...containers.values(), ...starting, ...promised].some((one) => one.address === address);
+  return isTaken ? undefined : address;
+}
+
+const hasFailed = ({ reason }: ClaimBody): boolean =>
+  reason?.kind === 'put-back' || reason?.kind === 'left-to-others';
+
+/** True if a container may yet start at the claim's address. */
+function mayStart(state: State, body: ClaimBody): boolean {
+  if (body.container !== null) return false;
+  return !isReleased(body) || state.wall - body.since < LATE_START_MS;
+}
+
+/** This needs no write of its own, since the claim of a new container is stored anyway. */
+function noteLastSlots({ meta, local }: State, block: Block): void {
+  const bySlot = new Map<Slot, string>();
+  for (const { claim, address } of local.containers.values()) {
+    if (address && blockWith(address) === block) bySlot.set(splitClaimId(claim).slot, address);
+  }
+  const ended = Object.entries(meta.lastSlots ?? {}).filter(
+    ([address, slot]) => !bySlot.has(slot) && blockWith(address) === block,
+  );
+  const running = [...bySlot].map(([slot, address]) => [address, slot]);
+  meta.lastSlots = Object.fromEntries([...ended, ...running]);
 }
 
 /** Makes the owner take another address next time. Docker keeps that of a container which it has failed to clean up. */
@@ -61,6 +110,7 @@ function setOwner({ meta, out }: State, address: string, owner: number): void {
 
 /** Moves the addresses in use to the end of the order, and learns the owners of those that an older version gave out. */
 export function noteOwners(state: State, block: Block) {
+  noteLastSlots(state, block);
   const known = state.meta.addresses ?? {};
   const used = usedAddresses(state, block, known);
   const resting = Object.entries(known).filter(
@@ -81,8 +131,7 @@ function usedAddresses(state: State, block: Block, known: Record<string, number>
   const claim = (address: string | null | undefined, slot: Slot): void =>
     note(address, known[address ?? ''] ?? taskOwner(state, slot));
   for (const { row, body } of claimsOfOrigin(state.table, state.self)) {
-    const mayStart = body.container === null && state.wall - body.since < LATE_START_MS;
-    if (!isReleased(body) || mayStart) claim(body.address, row.id);
+    if (!isReleased(body) || mayStart(state, body)) claim(body.address, row.id);
   }
   for (const { address, slot } of state.local.work.values()) claim(address, slot);
   for (const seen of state.local.containers.values())

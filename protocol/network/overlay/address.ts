@@ -1,14 +1,14 @@
 /** Chooses the addresses of this host's containers, so that every firewall knows them before they are used. */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { blockWith } from '../../base/addresses/range.ts';
+import { type Block, blockWith } from '../../base/addresses/range.ts';
 import type { Attachment } from '../../base/engine.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { cloneOf } from '../../model/services/options/clone.ts';
 import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
 import type { Service } from '../../model/services/read.ts';
-import { takeAddress, taskOwner } from './address-owners.ts';
+import { formerAddress, lastAddress, takeAddress, taskOwner } from './address-owners.ts';
 
 /** The hardware addresses of a clone's containers begin with these bytes, by which the firewall knows them (rule Q2). */
 export const CLONE_MAC = '02:5c:10:4e:a1';
@@ -22,23 +22,33 @@ const cloneMacOf = (address: string | null): string =>
 export function attachmentOf(
   state: State,
   { spec }: Service,
-  { row, body }: ClaimEntry,
+  claim: ClaimEntry,
   wanted?: string | null,
 ): Attachment | undefined {
   const { up } = state.network;
   if (!up || !isOnMeshNetwork(spec)) return undefined;
-  // This address was announced to all hosts when the claim was won, and is not used yet.
-  const isPromised = body.container === null && body.address !== null && blockWith(body.address) === up.block;
-  const address =
-    isPromised && (wanted ?? body.address) === body.address
-      ? body.address
-      : takeAddress(state, up.block, taskOwner(state, row.id), wanted);
+  const address = addressAtStart(state, up.block, claim, wanted);
   const isClone = cloneOf(spec) !== undefined;
   return {
     network: up.name,
     ...(address !== null && { address }),
     ...(isClone && { mac: cloneMacOf(address) }),
   };
+}
+
+function addressAtStart(
+  state: State,
+  block: Block,
+  claim: ClaimEntry,
+  wanted?: string | null,
+): string | null {
+  const { row, body } = claim;
+  const former = wanted ? undefined : formerAddress(state, block, claim);
+  if (former) return former;
+  // This address was announced to all hosts when the claim was won, and is not used yet.
+  const isPromised = body.container === null && body.address !== null && blockWith(body.address) === block;
+  if (isPromised && (wanted ?? body.address) === body.address) return body.address;
+  return takeAddress(state, block, taskOwner(state, row.id), wanted);
 }
 
 /** Returns an address for a claim that has just been won. Null: none is free, or there is no overlay network. */
@@ -49,7 +59,7 @@ export const promisedAddress = (
   wanted?: string | null,
 ): string | null =>
   state.network.up && isOnMeshNetwork(spec)
-    ? takeAddress(state, state.network.up.block, taskOwner(state, slot), wanted)
+    ? takeAddress(state, state.network.up.block, taskOwner(state, slot), wanted ?? lastAddress(state, slot))
     : null;
 
 /** Lists this host's containers of a service that the engine is starting, each with its slot. */
