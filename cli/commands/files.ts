@@ -14,7 +14,7 @@ import { type Cell, table } from '../base/output/table.ts';
 import { type Context, sayJson, show } from '../connection/context.ts';
 import { resultTable, tellResults } from '../follow/results.ts';
 import { settleAll } from '../follow/wait/changes.ts';
-import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../follow/wait/settle.ts';
+import { type ReleaseOptions, releaseQuery, withReleaseOptions } from '../follow/wait/settle.ts';
 import { withInspect } from './arguments/inspect.ts';
 import type { CommandModule } from './command.ts';
 
@@ -49,7 +49,7 @@ const set = async (
   const name = standalone ? given : await meantName(context, kind, given);
   const body = { kind, name, content: content.toString('base64') };
   const untilTried = kind === 'secret' && !waitOptions.detach ? await watchTrials(context) : () => EXIT.done;
-  const envelope = await context.call('POST /files', { body, query: monitorQuery(waitOptions) });
+  const envelope = await context.call('POST /files', { body, query: releaseQuery(waitOptions) });
   const isRaw = kind === 'secret' && !envelope.data.isBackupPassword;
   const extra = isRaw ? unseenBytes(content, (file ?? '-') === '-') : undefined;
   if (extra !== undefined) context.tell(`note: ${name} ${extra}`);

@@ -7,7 +7,7 @@ import { defaultsOf } from '../actions/defaults.ts';
 import { restartAll } from '../actions/services/restart.ts';
 import { checkoutHere } from '../actions/services/restart-checks.ts';
 import type { Context } from '../connection/context.ts';
-import { type WaitOptions, withWaitOptions } from '../follow/wait/settle.ts';
+import { downtimeOption, type WaitOptions, withWaitOptions } from '../follow/wait/settle.ts';
 import { type CommandModule, NAMES } from './command.ts';
 
 async function restart(context: Context, names: string[], options: WaitOptions): Promise<number> {
@@ -24,6 +24,7 @@ export const examples: CommandModule['examples'] = [
 
 export const define: CommandModule['define'] = (command, act) => {
   withWaitOptions(command)
+    .addOption(downtimeOption())
     .argument('<names...>', NAMES)
     .action((names: string[], waitOptions: WaitOptions) =>
       act((context) => restart(context, names, waitOptions)),

@@ -8,7 +8,7 @@ import { oneLine } from '../base/output/output.ts';
 import { ask } from '../connection/confirm.ts';
 import type { Context } from '../connection/context.ts';
 import { follow, followAll, withEarlierProblems } from '../follow/wait/changes.ts';
-import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../follow/wait/settle.ts';
+import { type ReleaseOptions, releaseQuery, withReleaseOptions } from '../follow/wait/settle.ts';
 import { type CommandModule, STACKS } from './command.ts';
 
 const parseNumber = (text: string): number => {
@@ -48,7 +48,7 @@ async function rollbackStack(context: Context, stack: string, options: Options):
   const answer = await context.call('POST /stacks/:stack/rollback', {
     params,
     body,
-    query: monitorQuery(options),
+    query: releaseQuery(options),
   });
   const { services, ...done } = answer.data;
   const envelope = { ...answer, data: { ...done, services: services.map(({ result }) => result) } };
@@ -85,7 +85,7 @@ export const define: CommandModule['define'] = (command, act) => {
         const answer = context.call('POST /services/:service/rollback', {
           params: { service },
           body,
-          query: monitorQuery(options),
+          query: releaseQuery(options),
         });
         return follow(context, answer, waitOptions);
       }),

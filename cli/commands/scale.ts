@@ -4,7 +4,7 @@ import type { Wanted } from '../../protocol/base/contract/results.ts';
 import { EXIT } from '../base/failure.ts';
 import { type Context, show } from '../connection/context.ts';
 import { tellResults } from '../follow/results.ts';
-import { type ReleaseOptions, settle, withScaleOptions } from '../follow/wait/settle.ts';
+import { downtimeOption, type ReleaseOptions, settle, withScaleOptions } from '../follow/wait/settle.ts';
 import { parseTarget, type Target } from './arguments/scale-target.ts';
 import type { CommandModule } from './command.ts';
 
@@ -19,13 +19,21 @@ const text = (services: readonly ServiceInfo[]): string =>
     .join('\n');
 
 /** Scales one service after the other. After a failure, names the services that were already scaled. */
-const order = async (context: Context, targets: readonly Target[]): Promise<Envelope<Scaled[]>> => {
+const order = async (
+  context: Context,
+  targets: readonly Target[],
+  { allowDowntime }: ReleaseOptions,
+): Promise<Envelope<Scaled[]>> => {
   const data: Scaled[] = [];
   let last: Envelope<Scaled> | undefined;
   try {
     for (const { service, replicas } of targets) {
       const body = { replicas };
-      last = await context.call('POST /services/:service/scale', { params: { service }, body });
+      last = await context.call('POST /services/:service/scale', {
+        params: { service },
+        body,
+        query: { allowDowntime },
+      });
       data.push(last.data);
       if (!context.json) tellResults(context, [last.data]);
     }
@@ -41,7 +49,7 @@ const scale = async (
   targets: readonly Target[],
   waitOptions: ReleaseOptions,
 ): Promise<number> => {
-  const envelope = await order(context, targets);
+  const envelope = await order(context, targets, waitOptions);
   if (!context.json || waitOptions.detach) show(context, envelope, text);
   if (waitOptions.detach) return EXIT.done;
   const wanted = envelope.data.map(async ({ id, name }): Promise<Wanted> => {
@@ -59,6 +67,7 @@ export const examples: CommandModule['examples'] = [
 
 export const define: CommandModule['define'] = (command, act) => {
   withScaleOptions(command)
+    .addOption(downtimeOption())
     .argument('<targets...>', 'SERVICE=NUMBER')
     .action((targets: string[], waitOptions: ReleaseOptions) =>
       act((context) => scale(context, targets.map(parseTarget), waitOptions)),

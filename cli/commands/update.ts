@@ -10,7 +10,7 @@ import { EXIT, UsageError } from '../base/failure.ts';
 import { type Context, show } from '../connection/context.ts';
 import { resultTable } from '../follow/results.ts';
 import { follow, settleAll, withEarlierProblems } from '../follow/wait/changes.ts';
-import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../follow/wait/settle.ts';
+import { type ReleaseOptions, releaseQuery, withReleaseOptions } from '../follow/wait/settle.ts';
 import { pullOption } from './arguments/pull-option.ts';
 import { parseWholeNumber } from './arguments/whole-number.ts';
 import { type CommandModule, collect, sameAs } from './command.ts';
@@ -43,16 +43,21 @@ const severalOf = async (context: Context, names: readonly string[]): Promise<st
 };
 
 /** Updates one service after the other. After a failure, lists the services that were already updated. */
-const replaceAll = async (context: Context, services: readonly string[], waitOptions: ReleaseOptions) => {
+const updateAll = async (
+  context: Context,
+  services: readonly string[],
+  force: boolean | undefined,
+  waitOptions: ReleaseOptions,
+) => {
   const results: DeployResult[] = [];
   let last: Envelope<DeployResult> | undefined;
   try {
     for (const service of services) {
-      const body = { force: true };
+      const body = { force };
       last = await context.call('POST /services/:service/update', {
         params: { service },
         body,
-        query: monitorQuery(waitOptions),
+        query: releaseQuery(waitOptions),
       });
       results.push(last.data);
     }
@@ -75,12 +80,13 @@ const update = async (context: Context, names: readonly string[], options: Optio
       '--pull applies only to the image that you specify with --image: add --image, or omit --pull',
     );
   const given = Object.values(body).filter((value) => value !== undefined);
-  if (given.length === 0)
+  if (given.length === 0 && !options.allowDowntime)
     throw new UsageError(
       'there is nothing to change: specify --image, --env, --env-rm, --replicas or --force',
     );
-  const several = force && given.length === 1 ? await severalOf(context, names) : undefined;
-  if (several) return replaceAll(context, several, await withEarlierProblems(context, options));
+  const keepsSettings = given.length === (force ? 1 : 0);
+  const several = keepsSettings ? await severalOf(context, names) : undefined;
+  if (several) return updateAll(context, several, force, await withEarlierProblems(context, options));
   const [service = ''] = names;
   if (names.length > 1)
     throw new UsageError('several services can only be updated with --force, without any other change');
@@ -88,7 +94,7 @@ const update = async (context: Context, names: readonly string[], options: Optio
   const answer = context.call('POST /services/:service/update', {
     params: { service },
     body,
-    query: monitorQuery(options),
+    query: releaseQuery(options),
   });
   return follow(context, answer, waitOptions);
 };
@@ -103,7 +109,7 @@ export const define: CommandModule['define'] = (command, act) => {
   withReleaseOptions(command)
     .argument(
       '<names...>',
-      'name of the service; with --force alone, it takes the same names as `shoal restart`',
+      'name of the service; with only --force or --allow-downtime, it takes the same names as `shoal restart`',
     )
     .option('--image <image>', 'run this image')
     .addOption(pullOption())

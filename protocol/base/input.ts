@@ -23,6 +23,7 @@ import type { KeptDefaults, NetworkInput } from './contract/backup.ts';
 import type { FileKind } from './contract/files.ts';
 import type { ProjectFolder } from './contract/local-files.ts';
 import type { ProjectFacts } from './contract/partial-deploy.ts';
+import type { Downtime } from './contract/results.ts';
 import type { User } from './contract/rights.ts';
 import type { PullChoice, ServiceChange, ServiceSpec } from './contract/spec.ts';
 import type { HeldCopy } from './contract/standby.ts';
@@ -40,7 +41,7 @@ export type RequestId = number;
 export type ProbeOutcome = 'open' | 'refused' | 'timeout' | 'unreachable';
 
 /** A command of an operator. The answer is a `reply` effect with the same request id. `caller`: the name that events give. `user` limits the command (rule A7). */
-export type Command = Order & { caller?: string | null; user?: User | undefined };
+export type Command = Order & Downtime & { caller?: string | null; user?: User | undefined };
 export type Deploy = Extract<Command, { command: 'deploy' }>;
 
 /**

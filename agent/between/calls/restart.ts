@@ -3,8 +3,8 @@ import { flag, object, optional, text } from '../../../protocol/base/wire/shape.
 import { type Core, commandAt } from '../../loop/core.ts';
 import { order } from './order.ts';
 
-const wanted = object({ slot: text(80), keep: optional(flag) });
+const wanted = object({ slot: text(80), keep: optional(flag), allowDowntime: optional(flag) });
 
-export const restartCall = order('restart', wanted, (member: Core, { slot, keep }) =>
-  commandAt(member, { command: 'restartTask', slot, keep }),
+export const restartCall = order('restart', wanted, (member: Core, { slot, keep, allowDowntime }) =>
+  commandAt(member, { command: 'restartTask', slot, keep, allowDowntime }),
 );

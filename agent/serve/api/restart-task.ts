@@ -12,6 +12,7 @@ import { findTarget } from '../../features/gather/containers.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
 import { memberOf, type Request, read } from '../requests/handler.ts';
+import { downtimeIn } from '../requests/query.ts';
 
 /** Time for an agent that has just started to adopt its containers. The command line gives up after 45 s. */
 const STARTING_MS = 30_000;
@@ -28,7 +29,9 @@ export async function restartTask(request: Request<Asking>): Promise<{ restartin
   refuseWorker(member);
   const place = read(request, (state) => findPlace(state, request.params['task'] ?? ''));
   const keep = request.query.get('keep') === 'true';
-  const restart = () => restartCall.give(member, place.hostId, { slot: place.slot, keep }, place.task);
+  const { allowDowntime } = downtimeIn(request.query);
+  const wanted = { slot: place.slot, keep, allowDowntime };
+  const restart = () => restartCall.give(member, place.hostId, wanted, place.task);
   const isStarting = (error: unknown): boolean => kindOfError(error) === 'still-starting';
   await retry(restart, { everyMs: RETRY_MS, forMs: STARTING_MS, when: isStarting });
   return { restarting: place.task };

@@ -1,3 +1,4 @@
+import type { Downtime, Monitor } from '../../../protocol/base/contract/results.ts';
 import { ApiError } from '../../base/api-error.ts';
 
 /** Reads a whole number from the query. Undefined: it is missing. Throws BAD_REQUEST for anything else. */
@@ -9,7 +10,11 @@ export function wholeNumber(query: URLSearchParams, name: string): number | unde
   throw new ApiError('BAD_REQUEST', `${name}=${text}: use a whole number`);
 }
 
-/** Reads how long a command wants new tasks watched. */
-export const monitorIn = (query: URLSearchParams): { monitorMs?: number } => ({
+export const downtimeIn = (query: URLSearchParams): Downtime =>
+  query.get('allowDowntime') === 'true' ? { allowDowntime: true } : {};
+
+/** Reads how a command wants its release rolled out. */
+export const releaseIn = (query: URLSearchParams): Monitor => ({
+  ...downtimeIn(query),
   monitorMs: wholeNumber(query, 'monitorMs'),
 });

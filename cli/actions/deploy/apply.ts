@@ -5,7 +5,7 @@ import { CommandError, EXIT } from '../../base/failure.ts';
 import { show } from '../../connection/context.ts';
 import { findingsOf, notesOf, type Told, tellFindings } from '../../follow/findings.ts';
 import { resultTable } from '../../follow/results.ts';
-import { monitorQuery } from '../../follow/wait/settle.ts';
+import { releaseQuery } from '../../follow/wait/settle.ts';
 import { watchTrials } from '../backup/trials.ts';
 import { listAnonymous } from './anonymous-notes.ts';
 import { withPathNames } from './copied-paths.ts';
@@ -51,7 +51,7 @@ export async function apply(deploy: Deploy, body: DeployBody) {
   const isTogether = stackFile && JSON.stringify(whole).length <= MAX_CHARACTERS;
   const envelope = await context.call('POST /deploy', {
     body: isTogether ? whole : body,
-    query: monitorQuery(options),
+    query: releaseQuery(options),
   });
   if (!context.json) tellFindings(context, findingsOf(envelope.data), isVerbose);
   tellLeftovers(context, envelope.notInFile ?? [], loaded.inactive, options.pruneFlag, isVerbose);

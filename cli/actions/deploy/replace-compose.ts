@@ -9,7 +9,7 @@ import { type Deployed, untilDeployServed } from '../../follow/domains/wait.ts';
 import { tellFindings } from '../../follow/findings.ts';
 import { showOperation } from '../../follow/operation.ts';
 import { resultTable } from '../../follow/results.ts';
-import { awaitOutcome, endWith, monitorQuery } from '../../follow/wait/settle.ts';
+import { awaitOutcome, endWith, releaseQuery } from '../../follow/wait/settle.ts';
 import { storeFile, watchBackups } from './apply.ts';
 import { planText } from './dry-run.ts';
 import type { Deploy, DeployBody, DeployOptions } from './request.ts';
@@ -61,7 +61,8 @@ export async function replaceCompose(deploy: Deploy, body: DeployBody): Promise<
   const { context, loaded, options } = deploy;
   const { services } = body;
   const untilTried = await watchBackups(deploy);
-  const request = { ...body, timeoutMs: options.timeout, ...monitorQuery(options), dryRun: options.dryRun };
+  const { monitorMs } = releaseQuery(options);
+  const request = { ...body, timeoutMs: options.timeout, monitorMs, dryRun: options.dryRun };
   await showReplacement(context, request, options);
   if (options.dryRun) return EXIT.done;
   if (options.detach) return untilDeployProtected(context, services);

@@ -1,18 +1,17 @@
 /** Restarts running tasks, in the order of `depends_on`. */
 import type { Envelope, ServiceInfo, TaskInfo } from '../../../protocol/base/contract/api.ts';
 import { CommandError, EXIT, UsageError } from '../../base/failure.ts';
-import { isRestartable, RESTART_WATCH } from '../../base/words/restarting.ts';
+import { isRestartable, RESTART_WATCH, unhealthyFirst } from '../../base/words/restarting.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
 import { untilOldEnded } from '../../follow/wait/old-containers.ts';
 import { awaitOutcome, endWith, type WaitOptions } from '../../follow/wait/settle.ts';
-import { beginRestart, restartInTurn } from '../tasks/restart.ts';
+import { beginRestart, restartInTurn, type TaskRestart } from '../tasks/restart.ts';
 import { type Checkout, checkEdited, checkIdle } from './restart-checks.ts';
 import { startAll } from './start.ts';
 
 /** `defaults.ts` explains these options. */
-export interface RestartOptions extends WaitOptions {
+export interface RestartOptions extends WaitOptions, TaskRestart {
   awaitsOld: boolean;
-  keepsContainers: boolean;
   restartsDependants: boolean;
   startsStopped: boolean;
   refusesEdited: boolean;
@@ -73,13 +72,13 @@ async function startStopped(context: Context, names: string[]): Promise<number> 
 async function restartDetached(
   context: Context,
   [task, ...others]: TaskInfo[],
-  keep: boolean,
+  options: TaskRestart,
 ): Promise<number> {
   if (!task || others.length > 0)
     throw new UsageError(
       '--detach works for only one task: several tasks restart one after the other, so omit --detach',
     );
-  const envelope = await beginRestart(context, task, keep);
+  const envelope = await beginRestart(context, task, options);
   show(context, envelope, ({ restarting }) => `restarting ${restarting}`);
   return EXIT.done;
 }
@@ -105,8 +104,7 @@ export async function restartAll(context: Context, target: Target, options: Rest
   const meant = services.map(({ name }) => name);
   await checkEdited(context, target, meant, options.refusesEdited);
   if (options.refusesIdle) checkIdle(context, target, target.named, services, tasks.data);
-  if (options.detach)
-    return restartDetached(context, tasks.data.filter(isRestartable), options.keepsContainers);
+  if (options.detach) return restartDetached(context, tasks.data.filter(isRestartable), options);
 
   const { data: before } = await context.call('GET /services', { query: { outcome: true } });
   const stopped = services.filter((one) => one.stopped && options.startsStopped).map(({ name }) => name);
@@ -120,13 +118,8 @@ export async function restartAll(context: Context, target: Target, options: Rest
   const current = first.length > 0 ? await tasksOf(context, names) : tasks;
   const running = current.data.filter((task) => isRestartable(task) && !stopped.includes(task.service));
   const turnOf = (task: TaskInfo): number => services.findIndex(({ id }) => id === task.serviceId);
-  running.sort((a, b) => turnOf(a) - turnOf(b));
-  const restarted = await restartInTurn(
-    context,
-    { ...current, data: running },
-    options.timeout,
-    options.keepsContainers,
-  );
+  running.sort((a, b) => turnOf(a) - turnOf(b) || unhealthyFirst(a, b));
+  const restarted = await restartInTurn(context, { ...current, data: running }, options);
   const replaced = services.map(({ id, name }) => ({ id, service: name }));
   if (options.awaitsOld) await untilOldEnded(context, replaced);
 

@@ -1,24 +1,49 @@
 /** Restarts tasks, one after the other. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Envelope, TaskInfo } from '../../../protocol/base/contract/api.ts';
-import { CommandError } from '../../base/failure.ts';
+import type { Downtime } from '../../../protocol/base/contract/results.ts';
+import { CommandError, isOfKind } from '../../base/failure.ts';
 import { hasRestarted, notRestartedText, recreatedNote } from '../../base/words/restarting.ts';
 import type { Context } from '../../connection/context.ts';
 import { orSilence } from '../../follow/wait/look.ts';
 
 const POLL_MS = 250;
+const RETRY_MS = 1_000;
 
-export const beginRestart = (context: Context, { name }: TaskInfo, keep: boolean) =>
-  context.call('POST /tasks/:task/restart', { params: { task: name }, query: { keep: keep || undefined } });
+export interface TaskRestart extends Downtime {
+  timeout: number;
+  keepsContainers: boolean;
+}
+
+export const beginRestart = (
+  context: Context,
+  { name }: TaskInfo,
+  { keepsContainers, allowDowntime }: TaskRestart,
+) =>
+  context.call('POST /tasks/:task/restart', {
+    params: { task: name },
+    query: { keep: keepsContainers || undefined, allowDowntime },
+  });
+
+/** Asks again while the disruption budget holds the restart back. */
+async function beginWhenAllowed(context: Context, task: TaskInfo, options: TaskRestart): Promise<unknown> {
+  const end = performance.now() + options.timeout;
+  let told: string | undefined;
+  for (;;) {
+    try {
+      return await beginRestart(context, task, options);
+    } catch (error) {
+      if (!isOfKind(error, 'held-back') || performance.now() >= end) throw error;
+      if (error.message !== told) context.tell(error.message);
+      told = error.message;
+    }
+    await sleep(RETRY_MS);
+  }
+}
 
 /** Restarts one task and waits until it runs again. */
-const restart = async (
-  context: Context,
-  task: TaskInfo,
-  timeoutMs: number,
-  keep: boolean,
-): Promise<TaskInfo> => {
-  await beginRestart(context, task, keep);
+const restart = async (context: Context, task: TaskInfo, options: TaskRestart): Promise<TaskInfo> => {
+  await beginWhenAllowed(context, task, options);
   const start = performance.now();
   const look = async (): Promise<TaskInfo> => {
     const { data } = await context.call('GET /tasks', { query: { service: task.name } });
@@ -27,7 +52,7 @@ const restart = async (
   for (;;) {
     const { answer: seen, silence } = await orSilence(look());
     if (seen && hasRestarted(task, seen)) return seen;
-    if (performance.now() - start >= timeoutMs) {
+    if (performance.now() - start >= options.timeout) {
       const message = silence ? `stopped waiting for ${task.name}: ${silence}` : notRestartedText(task);
       throw new CommandError({ code: 'TIMED_OUT', message });
     }
@@ -38,13 +63,12 @@ const restart = async (
 export async function restartInTurn(
   context: Context,
   tasks: Envelope<TaskInfo[]>,
-  timeoutMs: number,
-  keep = false,
+  options: TaskRestart,
 ): Promise<Envelope<TaskInfo[]>> {
   const restarted: TaskInfo[] = [];
   for (const task of tasks.data) {
-    const seen = await restart(context, task, timeoutMs, keep);
-    if (keep && seen.containerId !== task.containerId) context.tell(recreatedNote(seen));
+    const seen = await restart(context, task, options);
+    if (options.keepsContainers && seen.containerId !== task.containerId) context.tell(recreatedNote(seen));
     restarted.push(seen);
     if (!context.json) context.say(`restarted ${seen.name} on ${seen.host}`);
   }

@@ -4,6 +4,7 @@ import type { TaskInfo } from '../../../protocol/base/contract/services.ts';
 import { problemLine } from '../../../protocol/base/wait/scope.ts';
 import type { Standing } from '../../../protocol/base/wait/standing.ts';
 import { taskText } from '../../../protocol/base/wait/wait-rows.ts';
+import { goAheadText } from '../../../protocol/base/words/held-back.ts';
 
 /** `all 3 tasks are running` */
 export function doneText(standings: readonly Standing[]): string {
@@ -74,8 +75,20 @@ export function shortfallOf(standings: readonly Standing[], stack?: string): Sho
     problems,
     what,
     why: [...new Set(causes.map(causeLine))].join('; '),
-    advice: adviceFor(causes, stack),
+    advice: [adviceFor(causes, stack), ...pendingAdvice(standings, causes)].join('; '),
   };
+}
+
+/** Names the override for updates that the disruption budget holds back, unless another service has made the command fail. */
+function pendingAdvice(standings: readonly Standing[], causes: readonly Standing[]): string[] {
+  const held = standings.filter(({ heldBackBy, isReplaced }) => heldBackBy && !isReplaced);
+  const awaited = held.flatMap(({ heldBackBy = [] }) => heldBackBy);
+  const goAhead = goAheadText(held.map(({ name }) => name));
+  if (awaited.some(({ isDown }) => isDown)) return [`the update stays pending, and ${goAhead}`];
+  const isCause = causes.some(
+    (one) => held.includes(one) || awaited.some(({ serviceId }) => serviceId === one.id),
+  );
+  return isCause ? [`if the members of this cluster must change together, ${goAhead}`] : [];
 }
 
 const standingLine = ({ name, running, desired, update, progress }: Standing): string =>

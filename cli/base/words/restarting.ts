@@ -3,6 +3,10 @@ import type { TaskInfo } from '../../../protocol/base/contract/services.ts';
 
 export const isRestartable = ({ state }: TaskInfo): boolean => state === 'running' || state === 'unhealthy';
 
+/** Sorts the replicas of a service, since the healthy ones would wait for the others. */
+export const unhealthyFirst = (a: TaskInfo, b: TaskInfo): number =>
+  Number(a.state === 'running') - Number(b.state === 'running');
+
 export const hasRestarted = (before: TaskInfo, now: TaskInfo): boolean =>
   now.state === 'running' &&
   (now.containerId !== before.containerId || now.resumed?.turn !== before.resumed?.turn);

@@ -4,6 +4,7 @@ import { DEFAULT_TIMEOUT_MS } from '../../../protocol/base/wait/waiting.ts';
 import { defaultsOf } from '../../actions/defaults.ts';
 import { restartAll } from '../../actions/services/restart.ts';
 import type { Context } from '../../connection/context.ts';
+import { downtimeOption } from '../../follow/wait/settle.ts';
 import { refuseBesideCompose } from './beside-compose.ts';
 import { checkoutOf } from './checkout.ts';
 import type { Project } from './project.ts';
@@ -13,13 +14,14 @@ import { hasContainers } from './tasks.ts';
 interface Options {
   /** false with --no-deps */
   deps?: boolean;
+  allowDowntime?: boolean;
 }
 
 async function restartNamed(
   context: Context,
   project: Project,
   named: string[],
-  { deps }: Options,
+  { deps, allowDowntime }: Options,
 ): Promise<number> {
   await project.announce();
   await refuseBesideCompose(context, project);
@@ -33,7 +35,7 @@ async function restartNamed(
     scope: [...meant, ...others],
     ...checkoutOf(context, project),
   };
-  const options = { ...defaultsOf('compose', 'restart'), timeout: DEFAULT_TIMEOUT_MS };
+  const options = { ...defaultsOf('compose', 'restart'), timeout: DEFAULT_TIMEOUT_MS, allowDowntime };
   if (deps === false) options.restartsDependants = false;
   return restartAll(context, target, options);
 }
@@ -45,6 +47,7 @@ export const restart: Subcommand = {
     command
       .argument('[services...]', SERVICES)
       .option('--no-deps', 'do not restart the services that depend on these with `restart: true`')
+      .addOption(downtimeOption())
       .action((named: string[], options: Options) =>
         act((context, project) => restartNamed(context, project, named, options)),
       );

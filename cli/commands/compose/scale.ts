@@ -1,4 +1,6 @@
 /** `shoal compose scale SERVICE=NUMBER...`: as in Compose, this is `up -d --scale` for the named services. */
+
+import { downtimeOption } from '../../follow/wait/settle.ts';
 import { parseTarget } from '../arguments/scale-target.ts';
 import type { Subcommand } from './subcommand.ts';
 import { bringUp } from './up.ts';
@@ -9,12 +11,14 @@ export const scale: Subcommand = {
     command
       .argument('<targets...>', 'SERVICE=NUMBER')
       .option('--no-deps', 'leave the dependencies of the named services alone')
-      .action((targets: string[], { deps }: { deps?: boolean }) =>
+      .addOption(downtimeOption())
+      .action((targets: string[], { deps, allowDowntime }: { deps?: boolean; allowDowntime?: boolean }) =>
         act((context, project) => {
           const named = new Set(targets.map((target) => parseTarget(target).service));
           return bringUp(context, project, [...named], {
             scale: targets,
             deps,
+            allowDowntime,
             detach: true,
             pull: 'missing',
           });

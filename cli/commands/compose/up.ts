@@ -7,6 +7,7 @@ import { deployFiles } from '../../actions/deploy/steps.ts';
 import { EXIT, UsageError } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
+import { downtimeOption } from '../../follow/wait/settle.ts';
 import { pullOption } from '../arguments/pull-option.ts';
 import { parseTarget } from '../arguments/scale-target.ts';
 import { collect } from '../command.ts';
@@ -33,6 +34,7 @@ interface Options extends AttachOptions, AbortOptions {
   removeOrphans?: boolean;
   scale?: string[];
   yes?: boolean;
+  allowDowntime?: boolean;
 }
 
 /** As in Compose, `--scale` has no effect on a service of the file that is not deployed now. */
@@ -90,6 +92,7 @@ export async function bringUp(
       renewAnonymous: options.renewAnonVolumes,
       detach: abort !== null,
       yes: options.yes,
+      allowDowntime: options.allowDowntime,
       prune: removesOrphans,
       pruneFlag: '--remove-orphans',
       timeout: options.waitTimeout,
@@ -118,6 +121,7 @@ export const up: Subcommand = {
       .option('-d, --detach', 'end once the services run, instead of following their logs')
       .option('--wait', 'the same as --detach')
       .addOption(waitTimeoutOption())
+      .addOption(downtimeOption())
       .option('--build', 'build images, even those that already exist on this machine')
       .option('--no-build', 'build no images')
       .addOption(pullOption())

@@ -1,7 +1,7 @@
 /** Waits until services run as specified and shows the progress. Ctrl-C ends only the wait. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Envelope } from '../../../protocol/base/contract/api.ts';
-import type { Wanted } from '../../../protocol/base/contract/results.ts';
+import type { Downtime, Monitor, Wanted } from '../../../protocol/base/contract/results.ts';
 import type { Scope } from '../../../protocol/base/wait/scope.ts';
 import { type Standing, wantedAsItIs } from '../../../protocol/base/wait/standing.ts';
 import { shownState, taskText } from '../../../protocol/base/wait/wait-rows.ts';
@@ -24,7 +24,7 @@ export interface WaitOptions {
 }
 
 /** Options of commands that make a release, and wait for it. */
-export interface ReleaseOptions {
+export interface ReleaseOptions extends Downtime {
   timeout?: number;
   monitor?: number;
   detach?: boolean;
@@ -70,8 +70,12 @@ const withWaitTimeout = (command: Command): Command =>
 export const withScaleOptions = (command: Command): Command =>
   withWaitTimeout(command).option('-d, --detach', 'do not wait');
 
+export const downtimeOption = (): Option =>
+  new Option('--allow-downtime', 'do not wait for replicas that are down, or for other members of a cluster');
+
 export const withReleaseOptions = (command: Command): Command =>
   withWaitTimeout(command)
+    .addOption(downtimeOption())
     .option(
       '--monitor <duration>',
       'how long to monitor new tasks (default: 10s for the first, 5s for the others)',
@@ -79,8 +83,9 @@ export const withReleaseOptions = (command: Command): Command =>
     )
     .option('-d, --detach', 'do not wait');
 
-/** The agents watch the tasks of an update, so they must hear of `--monitor`. */
-export const monitorQuery = ({ monitor }: ReleaseOptions): { monitorMs?: number } => ({
+/** The agents carry out an update, so they must hear of these options. */
+export const releaseQuery = ({ monitor, allowDowntime }: ReleaseOptions): Monitor => ({
+  allowDowntime,
   monitorMs: monitor === undefined ? undefined : Math.round(monitor),
 });
 

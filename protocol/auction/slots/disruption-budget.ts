@@ -47,7 +47,8 @@ interface Budget {
 export const hasBudget = (state: State, service: Service): boolean =>
   !isJob(service.spec) && !service.schedule && meshLevel(state) >= SINCE_0_7.level;
 
-export function disruptionBudget(state: State, service: Service): Budget {
+/** `isInPlace`: the task restarts in its container, so it stops first whatever the service's update order. */
+export function disruptionBudget(state: State, service: Service, isInPlace = false): Budget {
   const serving = new Set(desiredSlots(state, service).filter((slot) => publishedClaim(state, slot)));
   const disruptions = hasBudget(state, service) ? disruptionsAround(state, service) : [];
   const awaitedBy = (slot: Slot, busy: ReadonlySet<Slot> = new Set()): Disruption[] => {
@@ -55,7 +56,8 @@ export function disruptionBudget(state: State, service: Service): Budget {
     const countsLost = waitsForLostHosts(state, service, slot);
     const counted = disruptions.filter((one) => one.slot !== slot && (countsLost || !one.isHostLost));
     const spent = new Set([...busy, ...counted.map((one) => one.slot)]).size;
-    return spent >= updatePolicyOf(service).parallelism && stopsFirst(state, service, slot) ? counted : [];
+    if (spent < updatePolicyOf(service).parallelism) return [];
+    return isInPlace || stopsFirst(state, service, slot) ? counted : [];
   };
   return { serving, disruptions, awaitedBy };
 }

@@ -26,7 +26,7 @@ import type { OperationRoutes } from './operations.ts';
 import type { PartialDeploy, TagRoutes } from './partial-deploy.ts';
 import type { RecoverRoutes } from './recover.ts';
 import type { RestoreRoutes } from './restore.ts';
-import type { DeployPlan, DeployResult, Monitor, VersionInfo } from './results.ts';
+import type { DeployPlan, DeployResult, Downtime, Monitor, VersionInfo } from './results.ts';
 import type { RunRoutes } from './run.ts';
 import type { ServiceDetail, ServiceInfo, TaskInfo } from './services.ts';
 import type {
@@ -181,6 +181,7 @@ export interface Routes
   'GET /services/:service': { query: { outcome?: boolean }; out: ServiceDetail };
   /** Sets the number of replicas. `notes` are remarks for the operator, as after a deploy. With `version`, the change is refused if the service has changed since the client read that version. */
   'POST /services/:service/scale': {
+    query: Downtime;
     body: { replicas: number; version?: number };
     out: ServiceInfo & { notes?: string[]; findings?: Finding[] };
   };
@@ -256,9 +257,9 @@ export interface Routes
   };
   /**
    * Gives a task (SERVICE.REPLICA) a new container. Answers once the host has begun; the old container serves until the new one is
-   * healthy. With `keep`, the same container stops and starts instead.
+   * healthy. With `keep`, the same container stops and starts instead. Fails with the kind `held-back` while too few other tasks serve.
    */
-  'POST /tasks/:task/restart': { query: { keep?: boolean }; out: { restarting: string } };
+  'POST /tasks/:task/restart': { query: Downtime & { keep?: boolean }; out: { restarting: string } };
   /** Measures the CPU and memory use of hosts and tasks for a second. `silent` names hosts that do not answer within 4 s. */
   'GET /usage': { out: UsageInfo };
   /** Tests every pair of hosts, over their own network and over the overlay network. Takes some seconds. */

@@ -38,6 +38,7 @@ export const FAILURE_KINDS = [
   'service-stopped',
   'still-starting',
   'still-leased',
+  'held-back',
   'no-mirror',
 ] as const;
 export type FailureKind = (typeof FAILURE_KINDS)[number] | GuardKind;

@@ -101,6 +101,7 @@ export type NoteKind =
   | 'replica-volumes'
   | 'restarted-dependant'
   | 'rolls-forward'
+  | 'pending-rollback'
   | 'earlier-secret'
   | 'failed-update'
   | 'rule-not-in-file'

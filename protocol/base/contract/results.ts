@@ -2,7 +2,12 @@
 import type { Finding } from './findings.ts';
 import type { ServiceSpec } from './spec.ts';
 
-export interface Monitor {
+export interface Downtime {
+  /** this change, also if it is already pending, stops tasks without waiting for other replicas or members of a cluster */
+  allowDowntime?: boolean | undefined;
+}
+
+export interface Monitor extends Downtime {
   /** how long the new tasks of this command are watched, in place of `UpdateConfig.Monitor` */
   monitorMs?: number;
 }

@@ -41,6 +41,8 @@ export interface ServiceInfo {
   isAwaited?: boolean;
   /** only while the new version of a job waits for a run of a previous version to end */
   awaitsFormerRun?: true;
+  /** only while its update stops no task because of these; `allowDowntime` ends that wait */
+  heldBackBy?: AwaitedTask[];
   /** names of its networks; absent in answers of 0.1 and 0.2, like the next two */
   networks?: string[];
   dependsOn?: Dependency[];
@@ -78,6 +80,14 @@ export interface ServiceInfo {
   lastResult?: RunOutcome | null;
   /** first task that does not run as wanted, and why; null if all do or nothing is known yet */
   message: string | null;
+}
+
+/** A replica of the same service, or of another member of its cluster. */
+export interface AwaitedTask {
+  name: string;
+  serviceId: string;
+  /** it is down for another reason than this change; false: it has its turn */
+  isDown: boolean;
 }
 
 /** What a problem means for a version. One that `delays` it may still heal, so a command waits until its timeout. */

@@ -28,7 +28,7 @@ export function narrowed(service: ServiceInfo, all: readonly TaskInfo[], names: 
   });
   const counts = { running: tasks.filter(isSettled).length, desired: tasks.length };
   const atRest = { update: null, progress: null, wentBack: false, isWatched: false, isAwaited: false };
-  return { service: { ...service, ...counts, ...atRest }, tasks };
+  return { service: { ...service, ...counts, ...atRest, heldBackBy: undefined }, tasks };
 }
 
 function answersFor({ domains, before = [] }: Scope, { key, kind, subject }: Problem): boolean {

@@ -38,6 +38,7 @@ export interface Standing {
   /** the published ports that other programs have */
   shutPorts?: string[] | undefined;
   isStopped?: boolean;
+  heldBackBy?: ServiceInfo['heldBackBy'];
   /** absent with an agent of 0.5 */
   outcome?: ServiceInfo['outcome'];
   /** the problems of the outcome that the command answers for */
@@ -101,6 +102,7 @@ export const judge = (
     hasOutput: service?.isAwaited === true && hasBegun && !isReplaced,
     name: service?.name ?? result.service,
     ...(service?.shutPorts && { shutPorts: service.shutPorts }),
+    ...(service?.heldBackBy && { heldBackBy: service.heldBackBy }),
     outcome: service?.outcome,
     problems: [],
     ...(service?.stopped && { isStopped: true }),

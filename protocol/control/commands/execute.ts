@@ -253,7 +253,7 @@ function executeOnServices(state: State, command: OnServices | OnVolume): unknow
     case 'start':
       return startServices(state, command.names);
     case 'restartTask':
-      return restartTask(state, command.slot, command.keep);
+      return restartTask(state, command.slot, command);
     case 'runJob':
       return runJob(state, command.service);
     case 'removeServices':

@@ -109,6 +109,7 @@ export const NOTES: Record<NoteKind, [Level] | [Level, Origin[], Moment, Find]> 
   'lost-grant':          [NOTE],
   'kept-settings':       [NOTE],
   'rolls-forward':       [NOTE],
+  'pending-rollback':    [NOTE],
   'earlier-secret':      [NOTE, ['rollback'], 'before', ofStep(earlierSecretNotes)],
   'failed-update':       [NOTE, ['secret'], 'before', ofStep(failedUpdateNotes)],
   'restarted-dependant': [NOTE],

@@ -11,7 +11,7 @@ import type { Row } from '../../rows/records/row.ts';
 import { wantedSpec } from './grants.ts';
 import { whyBarred } from './host-access.ts';
 
-const OF_A_REPEAT: string[] = [GROUPS.task, GROUPS.monitor, NEXT_GROUP];
+const OF_A_REPEAT: string[] = [GROUPS.task, GROUPS.monitor, GROUPS.downtime, NEXT_GROUP];
 
 function definitionOf(state: State, held: Service, service: Service) {
   const spec = forNextRun(state, held, wantedSpec(service));

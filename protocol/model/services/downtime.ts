@@ -1,4 +1,4 @@
-/** `--allow-downtime` lets one change go ahead without the disruption budget. It is stored in a row, since stewards change. */
+/** `--allow-downtime` lets one change go ahead without the disruption budget. It is stored in a row, since stewards change (rule C84). */
 
 import type { State } from '../../base/state.ts';
 import { hlcWall, stampedAt } from '../../base/time.ts';

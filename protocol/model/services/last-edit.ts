@@ -33,7 +33,10 @@ interface LastEdit {
 /** Describes the last change by an operator, with whatever client. */
 export function lastEdit(table: Table, { id, back, alike, generation }: Service): LastEdit {
   const rows = entriesOf(table, 'service', id).filter(
-    ({ row }) => ![GROUPS.pin, KEPT_GROUP, ORIGINS_GROUP, PLATFORMS_GROUP, RUN_NOW_GROUP].includes(row.group),
+    ({ row }) =>
+      ![GROUPS.pin, GROUPS.downtime, KEPT_GROUP, ORIGINS_GROUP, PLATFORMS_GROUP, RUN_NOW_GROUP].includes(
+        row.group,
+      ),
   );
   const stamp = Math.max(...rows.map(({ row }) => row.hlc));
   if (back && back.at >= hlcWall(stamp))

@@ -131,6 +131,7 @@ export function readService(table: Table, id: string): Service | undefined {
   const task = latest(table, 'service', id, GROUPS.task);
   if (!task || hasEntry(table, 'service', id, REMOVED)) return undefined;
   const entries = entriesOf(table, 'service', id);
+  const changes = entries.filter(({ row }) => row.group !== GROUPS.downtime);
   const ownName = nameOf(table, id);
   const stored = joinSpec(table, id, ownName, task);
   // Members may write a specification that this version cannot read. Its rows are kept and passed on, but nothing runs.
@@ -169,9 +170,9 @@ export function readService(table: Table, id: string): Service | undefined {
     monitorMs: auto?.stamp === stampedAt(generation) ? undefined : askedMonitor(table, id, generation),
     // Services of one name have the same block, which the older one keeps together with the name.
     block: named.conflict === null && canHaveAddresses(spec) ? storedBlock(table, id) : null,
-    version: versionOf(entries, timesReturned(table, id)),
+    version: versionOf(changes, timesReturned(table, id)),
     createdAt: hlcWall(Number.parseInt(id.slice(0, 11), 36) || 0),
-    updatedAt: Math.max(auto?.at ?? 0, ...entries.map((entry) => hlcWall(entry.row.hlc))),
+    updatedAt: Math.max(auto?.at ?? 0, ...changes.map((entry) => hlcWall(entry.row.hlc))),
     readAt: table.servicesChangedAt,
   };
 }

@@ -1,6 +1,7 @@
-/** An update has paused, or cannot start a new task. */
+/** An update has paused, waits for a replica that is down, or cannot start a new task. */
 
 import { runsToEnd } from '../../auction/jobs/former-runs.ts';
+import { goAheadText, heldBackText } from '../../base/words/held-back.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, runsText, severityOf, shoal, taskText } from './finding.ts';
 import { isHindered } from './late.ts';
@@ -8,6 +9,15 @@ import { twoReleasesText } from './way-back.ts';
 
 export const updateStopped: Check<ServiceReport> = (state, { service, info, tasks }) => {
   if (info.update === null) return null;
+  if (info.heldBackBy?.some(({ isDown }) => isDown))
+    return {
+      kind: 'update-stopped',
+      severity: severityOf(info),
+      text: `the update of ${info.name} is pending`,
+      cause: heldBackText(info.heldBackBy),
+      done: `shoal continues once enough tasks are running, and ${goAheadText([info.name])}`,
+      command: shoal('ps', info.stack ?? info.name),
+    };
   const hindered = tasks.find(
     (task) => !task.isFormer && task.message !== null && isHindered(state, service, task),
   );

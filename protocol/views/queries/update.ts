@@ -4,6 +4,7 @@ import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimText, reasonText } from '../../auction/claims/texts.ts';
 import { endsFormerRuns, formerRunOf } from '../../auction/jobs/former-runs.ts';
 import { waitFor } from '../../auction/slots/dependencies.ts';
+import { awaitedByUpdate, type Disruption } from '../../auction/slots/disruption-budget.ts';
 import {
   allowedSlots,
   isGivenUp,
@@ -20,8 +21,11 @@ import { unmetOf } from '../../auction/start-order/awaited.ts';
 import { firstLeftRunning } from '../../auction/updates/left-running.ts';
 import { obstacleToRollback, workingGeneration } from '../../auction/updates/rollback.ts';
 import type { ServiceInfo } from '../../base/contract/api.ts';
+import type { AwaitedTask } from '../../base/contract/services.ts';
+import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
+import { heldBackText } from '../../base/words/held-back.ts';
 import { clockOffset } from '../../membership/verdict/clocks.ts';
 import { pastTime } from '../../membership/verdict/past.ts';
 import { hostName } from '../../membership/verdict/view.ts';
@@ -33,7 +37,8 @@ import { isHealthy } from '../../rows/records/claim.ts';
 import { isComplete } from '../../rows/records/rollout.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
 
-type Update = Required<Pick<ServiceInfo, 'update' | 'progress' | 'wentBack' | 'isWatched'>>;
+type Update = Required<Pick<ServiceInfo, 'update' | 'progress' | 'wentBack' | 'isWatched'>> &
+  Pick<ServiceInfo, 'heldBackBy'>;
 
 export function updateInfo(state: State, service: Service, views: readonly SlotView[]): Update {
   const about = { wentBack: service.back !== undefined, isWatched: false };
@@ -76,8 +81,15 @@ export function updateInfo(state: State, service: Service, views: readonly SlotV
     update: isUpdating ? 'updating' : null,
     progress: texts.join('; ') || null,
     isWatched: steps?.isWatched ?? false,
+    ...(steps?.heldBackBy && { heldBackBy: steps.heldBackBy }),
   };
 }
+
+export const awaitedTask = (state: State, { slot, cause }: Disruption): AwaitedTask => ({
+  name: taskName(state, slot),
+  serviceId: slotService(slot),
+  isDown: cause === 'down',
+});
 
 /** Says what a release waits for (rule C27). */
 function nextInfo(state: State, next: NextRelease): Pick<Update, 'update' | 'progress'> {
@@ -146,9 +158,14 @@ function stepOf(
   state: State,
   service: Service,
   views: readonly SlotView[],
-): { text: string; isWatched: boolean } {
+): { text: string; isWatched: boolean; heldBackBy?: AwaitedTask[] } {
   const run = formerRunOf(state, service);
   if (run) return { text: formerRunText(state, service, run), isWatched: false };
+  // Waiting for its own new task is the ordinary course of an update.
+  const heldBackBy = awaitedByUpdate(state, service, views)
+    .map((one) => awaitedTask(state, one))
+    .filter(({ isDown, serviceId }) => isDown || serviceId !== service.id);
+  if (heldBackBy.length > 0) return { text: heldBackText(heldBackBy), isWatched: false, heldBackBy };
   const { delayMs } = updatePolicyOf(service);
   const { firstMs, laterMs } = watchTimesOf(service, state.config.tunables);
   const allowed = allowedSlots(state, service);

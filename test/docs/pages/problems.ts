@@ -65,7 +65,8 @@ const PROBLEMS: Record<ProblemKind, string> = {
   'job-undone': 'An undo or a restore has brought back data from before a job, which has not run since.',
   'job-failed': 'A job, or a service that is never restarted, has ended with an error.',
   'service-fault': 'An older service has the name or the published port of this one.',
-  'update-stopped': 'An update has paused, or its new task fails or finds no host.',
+  'update-stopped':
+    'An update has paused or waits for a replica that is down, or its new task fails or finds no host.',
   'backup-unusable': 'The hosts cannot open or write a repository with its new settings or secrets.',
   'backup-late': 'The last good backup of a stack or volume is too old.',
   'backups-pile-up': 'Three backups in a row could not delete the old ones.',

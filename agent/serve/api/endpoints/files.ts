@@ -15,7 +15,7 @@ import { labelsField, readBody } from '../../../features/inputs/body.ts';
 import { backupFileOf, contentOf, fileBody } from '../../../features/inputs/file-input.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
-import { monitorIn } from '../../requests/query.ts';
+import { releaseIn } from '../../requests/query.ts';
 
 type Parts = { engine: Pick<Engine, 'checkLogin'> };
 
@@ -77,7 +77,7 @@ export const files = {
       command: 'setFile',
       file: contentOf(file),
       stack,
-      ...monitorIn(request.query),
+      ...releaseIn(request.query),
     });
   },
   'POST /files/:kind/:name/labels': (request) => {

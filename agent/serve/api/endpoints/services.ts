@@ -31,7 +31,7 @@ import { namedService } from '../../../features/inputs/named-service.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import type { Answer } from '../../../loop/core.ts';
 import { allowed, command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
-import { monitorIn } from '../../requests/query.ts';
+import { downtimeIn, releaseIn } from '../../requests/query.ts';
 
 type Parts = Checking & Finding & Inspecting & Looking;
 
@@ -102,20 +102,21 @@ export const services = {
       command: 'scale',
       service: request.params['service'] ?? '',
       ...readBody(scaleBody, request.body),
+      ...downtimeIn(request.query),
     }),
   'POST /services/:service/update': (request) =>
     informed(request, {
       command: 'update',
       service: request.params['service'] ?? '',
       change: readBody(updateBody, request.body),
-      ...monitorIn(request.query),
+      ...releaseIn(request.query),
     }),
   'POST /services/:service/rollback': (request) =>
     command(request, {
       command: 'rollback',
       service: request.params['service'] ?? '',
       ...readBody(rollbackBody, request.body ?? {}),
-      ...monitorIn(request.query),
+      ...releaseIn(request.query),
     }),
   'GET /services/:service/history': async (request) => ({
     data: read(request, (state) => {
@@ -181,7 +182,7 @@ async function storeFile(request: Request): Promise<string[]> {
 
 function deployIn({ body, query }: Request): Deploy {
   const { stack = null, files = [], stackFile: _file, ...wanted } = readBody(wholeDeployBody, body);
-  return { command: 'deploy', stack, ...wanted, files: files.map(contentOf), ...monitorIn(query) };
+  return { command: 'deploy', stack, ...wanted, files: files.map(contentOf), ...releaseIn(query) };
 }
 
 /** Lists services of the stack that the deployed file no longer contains. They run until an operator removes them. */

@@ -11,7 +11,7 @@ import { until } from '../../../base/waiting.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { allowed, command, type Handlers, type Request, read } from '../../requests/handler.ts';
-import { monitorIn } from '../../requests/query.ts';
+import { releaseIn } from '../../requests/query.ts';
 
 const namesBody = z.strictObject({ names: z.array(z.string().min(1)).min(1) });
 const stopBody = namesBody.extend({ remove: z.boolean().optional() });
@@ -38,7 +38,7 @@ export const stacks = {
       command: 'rollbackStack',
       stack: stackIn(request),
       ...readBody(rollbackBody, request.body ?? {}),
-      ...monitorIn(request.query),
+      ...releaseIn(request.query),
     }),
   'GET /stacks/:stack/config': (request) =>
     ofStack(request, (state, stack) => {

@@ -229,7 +229,7 @@ async function followRestarts(
     const sofar = `${at} of ${count(tasks.length, 'task')} restarted`;
     show('waiting', [`${sofar}, now ${task.name}`]);
     try {
-      if (at > 0) await restartTask(task);
+      if (at > 0) await restartWhenAllowed(task, (why) => show('waiting', [sofar, why]));
     } catch (error) {
       return void show('failed', [sofar, messageOf(error)]);
     }
@@ -240,6 +240,18 @@ async function followRestarts(
   const showOutcome: Show = (state, lines, notes) => show(state, state === 'done' ? done : lines, notes);
   const limits = { ...RESTART_WATCH, tasks: tasks.map(({ name }) => name), before };
   void follow([{ id, service, result: 'unchanged', changed: [] }], showOutcome, limits, 0);
+}
+
+/** The task's host may not have heard yet that the previous task is back. */
+async function restartWhenAllowed(task: TaskInfo, tell: (why: string) => void): Promise<unknown> {
+  for (const end = performance.now() + DEFAULT_TIMEOUT_MS; ; await pause()) {
+    try {
+      return await restartTask(task);
+    } catch (error) {
+      if (Object(error).kind !== 'held-back' || performance.now() >= end) throw error;
+      tell(messageOf(error));
+    }
+  }
 }
 
 async function getsNewContainer(task: TaskInfo): Promise<boolean> {

@@ -1,5 +1,5 @@
 /** Restarts the tasks of a service, or runs a job again. */
-import { isRestartable } from '../../../base/words/restarting.ts';
+import { isRestartable, unhealthyFirst } from '../../../base/words/restarting.ts';
 import { call } from '../connection/index.ts';
 import { byName, Confirm, Notice } from '../parts/index.ts';
 import { type ActionProps, Effects, hurts, useChange } from './change.tsx';
@@ -12,7 +12,7 @@ export function Restart({ service, task, onClose }: ActionProps & { task?: strin
   const target = task ?? service.name;
   const tasks = change.subject.tasks
     .filter((one) => isRestartable(one) && (!task || one.name === task))
-    .sort(byName);
+    .sort((a, b) => unhealthyFirst(a, b) || byName(a, b));
   const effects =
     change.update && tasks.length > 0
       ? restartEffects(change.subject, change.update, tasks.length)

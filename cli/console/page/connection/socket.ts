@@ -68,7 +68,8 @@ let socket: WebSocket;
 let lastId = 0;
 let silence: number | undefined;
 
-const errorOf = ({ code, message }: Failure): Error & Failure => Object.assign(new Error(message), { code });
+const errorOf = ({ message, ...details }: Failure): Error & Failure =>
+  Object.assign(new Error(message), details);
 
 function send(message: ToServer): void {
   const { status, reason } = link.peek();

@@ -23,6 +23,7 @@ import { renewed } from '../../change/renewal.ts';
 import type { Step } from '../../guards/change.ts';
 import { addNotes } from '../../notes/findings.ts';
 import type { Decision } from '../execute.ts';
+import { storeDowntime } from '../services/downtime.ts';
 import { repeatFor } from './defaults.ts';
 
 /** Warns that a removed service is gone before its successor, or the release that does without it, has begun. */
@@ -129,6 +130,7 @@ function completeResults(state: State, command: Command, answer: unknown): void 
   for (const result of resultsIn(command, answer)) {
     if (monitorMs !== undefined && (result.result === 'created' || result.result === 'updated'))
       writeGroup(state, result.id, GROUPS.monitor, monitorMs);
+    if (command.allowDowntime) storeDowntime(state, result.id);
     const after = readService(state.table, result.id);
     if (!after) continue;
     result.release = releaseOf(after);

@@ -21,6 +21,7 @@ import { isJob, type Service } from '../../../model/services/read.ts';
 import { fileInfo } from '../../../views/queries/files.ts';
 import { applyChange, withRestarted } from '../../change/apply.ts';
 import type { Step } from '../../guards/change.ts';
+import { withPending } from '../services/downtime.ts';
 import { keyOf, type Prepared, prepareFiles } from './new-files.ts';
 
 /**
@@ -57,7 +58,10 @@ function storedVersion(state: State, use: Use, isRestore: boolean): string {
 type CommandOf<C extends Command['command']> = Extract<Command, { command: C }>;
 
 /** Stores one file. All services that use it get the new version, one task after the other. */
-export function setFile(state: State, { file, stack }: CommandOf<'setFile'>): unknown | Failure {
+export function setFile(
+  state: State,
+  { file, stack, allowDowntime }: CommandOf<'setFile'>,
+): unknown | Failure {
   const prepared = prepareFiles(state, [file], stack);
   if ('code' in prepared) return prepared;
   const before = newestOf(state.table, file.kind, file.name);
@@ -73,7 +77,8 @@ export function setFile(state: State, { file, stack }: CommandOf<'setFile'>): un
   if (id !== before?.id) tellFile(state, file, before ? 'updated' : 'created');
   const version = readVersion(state.table, id);
   if (!version) return failure('INTERNAL', 'not stored');
-  return { ...fileInfo(state, version), updated: withRestarted(applied) };
+  const served = allowDowntime ? users.filter(({ spec }) => usesOf(spec).some((use) => use.id === id)) : [];
+  return { ...fileInfo(state, version), updated: withPending(state, withRestarted(applied), served) };
 }
 
 /** Changes the present release if it has such a file and may run again, and otherwise the release that waits (rule C27). */

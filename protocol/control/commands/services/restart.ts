@@ -2,18 +2,22 @@
 
 import type { Work } from '../../../auction/claims/work.ts';
 import { ownClaim } from '../../../auction/claims/write.ts';
+import { disruptionBudget } from '../../../auction/slots/disruption-budget.ts';
 import { isWantedIn } from '../../../auction/slots/rollout-rows.ts';
 import { keptAtStop } from '../../../auction/slots/stopped-container.ts';
 import { taskName } from '../../../auction/slots/task-name.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
+import type { Downtime } from '../../../base/contract/results.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { type Slot, slotService } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
+import { heldBackText } from '../../../base/words/held-back.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { isServedWithout } from '../../../reconcile/containers/gates/make-way.ts';
 import { stopGraceOf } from '../../../reconcile/containers/plan.ts';
 import { startOver } from '../../../reconcile/containers/resume.ts';
 import { replaceContainer } from '../../../reconcile/containers/work.ts';
+import { awaitedTask } from '../../../views/queries/update.ts';
 
 /** The refusal of an agent that has not adopted its containers yet. The asking host waits for its end. */
 const STILL_STARTING = failure(
@@ -22,7 +26,11 @@ const STILL_STARTING = failure(
   'still-starting',
 );
 
-export function restartTask(state: State, slot: Slot, keep = false): { restarting: string } | Failure {
+export function restartTask(
+  state: State,
+  slot: Slot,
+  { keep = false, allowDowntime }: Downtime & { keep?: boolean | undefined } = {},
+): { restarting: string } | Failure {
   const name = taskName(state, slot) ?? slot;
   const service = state.services.get(slotService(slot));
   const running = [...state.local.work.values()].filter(
@@ -42,9 +50,19 @@ export function restartTask(state: State, slot: Slot, keep = false): { restartin
   // Skip containers of an older version: its specification is gone, so no replacement can be started.
   const work = running.find(({ generation }) => isWantedIn(state, service, slot, generation));
   if (!work || work.replaces !== undefined) return failure('BUSY', `${name} is already being replaced`);
+  const refusal = allowDowntime ? null : budgetRefusal(state, service, slot, keep);
+  if (refusal) return refusal;
   if (keep) restartInPlace(state, service, work);
   else replaceContainer(state, service, work);
   return { restarting: name };
+}
+
+/** Nothing stores a restart, so the client asks again until the disruption budget allows it (rule C80). */
+function budgetRefusal(state: State, service: Service, slot: Slot, keep: boolean): Failure | null {
+  const awaited = disruptionBudget(state, service, keep).awaitedBy(slot);
+  if (awaited.length === 0) return null;
+  const why = heldBackText(awaited.map((one) => awaitedTask(state, one)));
+  return failure('BUSY', `not restarted yet, ${why}: --allow-downtime restarts it anyway`, 'held-back');
 }
 
 /** If other tasks serve, clients first get time to forget this one (rules C13, C70). */

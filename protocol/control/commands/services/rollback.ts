@@ -1,5 +1,6 @@
 /** Rolls one service back to an earlier version (rules C23, C51). */
 
+import { viewsOf } from '../../../auction/updates/watch.ts';
 import type { DeployResult } from '../../../base/contract/api.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { User } from '../../../base/contract/rights.ts';
@@ -18,8 +19,10 @@ import {
 import { rollbackTarget } from '../../../model/services/last-working.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { isUndone } from '../../../views/queries/stacks.ts';
+import { updateInfo } from '../../../views/queries/update.ts';
 import { applyChange } from '../../change/apply.ts';
 import { addNotes } from '../../notes/findings.ts';
+import { unchangedResult } from './downtime.ts';
 import { earlierReleases } from './earlier-release.ts';
 import { isGoingBack, runsOnce } from './stack-rollback.ts';
 import { resultOf, staleRefusal, tellRollback } from './update.ts';
@@ -30,7 +33,7 @@ import { resultOf, staleRefusal, tellRollback } from './update.ts';
  */
 export function rollbackService(
   state: State,
-  { service: name, to, version, user }: Extract<Command, { command: 'rollback' }>,
+  { service: name, to, version, user, allowDowntime }: Extract<Command, { command: 'rollback' }>,
 ): DeployResult | Failure {
   const service = findService(state, name);
   if (isFailure(service)) return service;
@@ -41,6 +44,14 @@ export function rollbackService(
       'BAD_REQUEST',
       `${service.name} is being rolled back with its stack: wait for that, or choose a version with --to`,
     );
+  // Repeating a rollback to end its wait must not undo it.
+  if (to === undefined && allowDowntime && isPendingRollback(state, service)) {
+    const result = unchangedResult(service);
+    addNotes(result, 'pending-rollback', [
+      `${service.name} is already returning to an earlier version, which now goes ahead: use --to for another version`,
+    ]);
+    return result;
+  }
   // The last change is the release that still waits.
   if (to === undefined && service.next?.spec) {
     const dropped = applyChange(state, {
@@ -68,6 +79,10 @@ export function rollbackService(
     ]);
   return result;
 }
+
+const isPendingRollback = (state: State, service: Service): boolean =>
+  isRollback(state.table, service) &&
+  updateInfo(state, service, viewsOf(state, service)).heldBackBy !== undefined;
 
 function returnTo(
   state: State,

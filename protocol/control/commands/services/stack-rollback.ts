@@ -18,7 +18,7 @@ import { runsToEnd } from '../../../model/autoupdate/sets.ts';
 import type { StoredDeploy } from '../../../model/objects/types/stack-deploys.ts';
 import { changesOf } from '../../../model/services/changes.ts';
 import { findStack, isFailure } from '../../../model/services/find.ts';
-import { versionNumbered, withMade } from '../../../model/services/history.ts';
+import { isRollback, versionNumbered, withMade } from '../../../model/services/history.ts';
 import { skipFailed } from '../../../model/services/last-working.ts';
 import type { Awaited } from '../../../model/services/next-release.ts';
 import { isAtStop, readService, type Service } from '../../../model/services/read.ts';
@@ -33,6 +33,7 @@ import { hasFailedUpdate } from '../../../views/queries/update-outcome.ts';
 import { applyChange, withRestarted } from '../../change/apply.ts';
 import { DROPPED } from '../../change/release.ts';
 import { refuseLostFiles } from '../../guards/lost-files.ts';
+import { withPending } from './downtime.ts';
 import { type Earlier, earlierReleases } from './earlier-release.ts';
 import { lastTries, numberOf, recordRollback } from './stack-records.ts';
 import { tellRollback } from './update.ts';
@@ -229,7 +230,7 @@ function awaitedBy(state: State, { service }: Step, steps: readonly Step[]): Awa
 
 export function rollbackStack(
   state: State,
-  { stack, deploy, force, user }: Extract<Command, { command: 'rollbackStack' }>,
+  { stack, deploy, force, user, allowDowntime }: Extract<Command, { command: 'rollbackStack' }>,
 ): (StackRollback & { services: Wanted[] }) | Failure {
   const planned = planOf(state, stack, user);
   if (isFailure(planned)) return planned;
@@ -261,7 +262,10 @@ export function rollbackStack(
   if (isFailure(applied)) return applied;
   for (const [at, { spec }] of steps.entries()) if (spec) tellRollback(state, applied.results[at]!);
   if (steps.length > 0) recordRollback(state, stack, Object.fromEntries(left));
-  const services = withRestarted(applied).flatMap((result) => {
+  const isReturning = (one: Service): boolean =>
+    one.next?.spec ? isGoingBack(state, one) : isRollback(state.table, one);
+  const returning = allowDowntime ? membersOf(state, stack).filter(isReturning) : [];
+  const services = withPending(state, withRestarted(applied), returning).flatMap((result) => {
     const after = readService(state.table, result.id);
     return after ? { result, spec: after.next?.spec ?? after.spec } : [];
   });

@@ -28,6 +28,7 @@ import { addNotes, noted } from '../../notes/findings.ts';
 import { platformNotes } from '../../notes/images.ts';
 import { settleTag } from '../deploy/pin.ts';
 import { storePlatforms } from '../deploy/platforms.ts';
+import { storeDowntime } from './downtime.ts';
 
 export function updateService(
   state: State,
@@ -67,7 +68,7 @@ function endFormerRuns(state: State, id: string): void {
 
 export function scaleService(
   state: State,
-  { service: name, replicas, version, volumes }: Extract<Command, { command: 'scale' }>,
+  { service: name, replicas, version, volumes, allowDowntime }: Extract<Command, { command: 'scale' }>,
 ): unknown | Failure {
   const held = findService(state, name);
   if (isFailure(held)) return held;
@@ -80,6 +81,7 @@ export function scaleService(
     facts: { volumes },
   });
   if (isFailure(applied)) return applied;
+  if (allowDowntime) storeDowntime(state, held.id);
   const { findings = [] } = resultOf(applied);
   const after = readService(state.table, held.id);
   return after

@@ -42,7 +42,7 @@ export function ProblemsOf({ services }: { services: readonly ServiceInfo[] }) {
 }
 
 export function Update({ service, title }: { service: ServiceInfo; title: string }) {
-  const { update, progress, desired, wentBack, image } = service;
+  const { update, progress, desired, wentBack, image, heldBackBy } = service;
   if (!update) return null;
   const updated = service.updated ?? 0;
   const [tone, word] =
@@ -58,6 +58,12 @@ export function Update({ service, title }: { service: ServiceInfo; title: string
       {update === 'paused' && (
         <p class="muted">
           Tasks that the update has not reached keep their version. Roll back, or deploy a version that works.
+        </p>
+      )}
+      {heldBackBy && (
+        <p class="muted">
+          The update continues by itself. To go ahead now, run{' '}
+          <code>shoal update --allow-downtime {service.name}</code>.
         </p>
       )}
       <div class="plain-bars">

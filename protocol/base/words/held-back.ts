@@ -1,0 +1,16 @@
+/** Words for a change that waits for the disruption budget. */
+import type { AwaitedTask } from '../contract/services.ts';
+import { fewOf } from '../text/few-of.ts';
+
+const MAX_NAMED = 3;
+
+export function heldBackText(awaited: readonly AwaitedTask[]): string {
+  const down = awaited.filter(({ isDown }) => isDown);
+  const names = (down.length > 0 ? down : awaited).map(({ name }) => name);
+  const tasks = fewOf(names, MAX_NAMED);
+  if (down.length === 0) return `waiting for its turn after ${tasks}`;
+  return `waiting for ${tasks}, which ${down.length === 1 ? 'is' : 'are'} down, before stopping another task`;
+}
+
+export const goAheadText = (services: readonly string[]): string =>
+  `\`shoal update --allow-downtime ${services.join(' ')}\` goes ahead anyway`;

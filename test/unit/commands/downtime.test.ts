@@ -1,0 +1,94 @@
+/** Commands that wait for the disruption budget, and `--allow-downtime`. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import type { ServiceInfo, TaskInfo } from '../../../protocol/base/contract/services.ts';
+import { shoal } from '../../cli/run.ts';
+import { endMesh, startMesh, type VirtualHost } from './mesh.ts';
+
+let host: VirtualHost;
+beforeAll(async () => {
+  host = await startMesh();
+});
+afterAll(endMesh);
+
+const CRASHES = { labels: { exit: '1' } };
+const CHANGED = { environment: ['A=1'] };
+const DONE = { code: 0 };
+const HELD_BACK = {
+  code: 1,
+  err: expect.stringMatching(/waiting for \w+_c\.1, which is down.*--allow-downtime/s),
+};
+
+/** Deploys the members `a`, `b` and `c`. */
+async function cluster(stack: string, ofC: object) {
+  const cwd = join(host.dir, stack);
+  const run = (line: string) => shoal(line.split(' '), { socket: host.socket, cwd });
+  const member = (name: string) => ({ image: 'db:1', restart: 'always', volumes: [`${name}:/data`] });
+  function write(ofA: object = {}, ofB: object = {}): void {
+    const services = {
+      a: { ...member('a'), secrets: [stack], ...ofA },
+      b: { ...member('b'), ...ofB },
+      c: { ...member('c'), ...ofC },
+    };
+    const file = { services, volumes: { a: {}, b: {}, c: {} }, secrets: { [stack]: { external: true } } };
+    writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify(file));
+  }
+  const dataOf = async (line: string) => JSON.parse((await run(`${line} --json`)).out).data;
+  const task = async (): Promise<TaskInfo> => (await dataOf(`ps ${stack}_a`))[0];
+  const service = async (): Promise<ServiceInfo> =>
+    (await dataOf('service ls')).find(({ name }: ServiceInfo) => name === `${stack}_a`);
+  mkdirSync(cwd, { recursive: true });
+  for (const name of ['old', 'new']) writeFileSync(join(cwd, name), name);
+  await run(`secret set ${stack} old`);
+  write();
+  await run('deploy --timeout 10s');
+  return { run, write, task, service };
+}
+
+it('a blocked update stays pending, and the flag releases only that one', async () => {
+  const { run, write, task, service } = await cluster('one', CRASHES);
+  const { containerId } = await task();
+  write(CHANGED);
+  expect(await run('deploy --only a')).toMatchObject(HELD_BACK);
+  expect(await task()).toMatchObject({ containerId, state: 'running' });
+  for (const line of ['status one', 'ps one_a', 'why one_a', 'service ls'])
+    expect((await run(line)).out, line).toContain('waiting for one_c.1, which is down');
+
+  const { version, release } = await service();
+  const repeated = await run('deploy --only a --allow-downtime');
+  expect(repeated).toMatchObject({ code: 0, out: expect.stringMatching(/one_a +unchanged/) });
+  expect(await service()).toMatchObject({ version, release, update: null });
+  expect((await task()).containerId).not.toBe(containerId);
+
+  expect(await run('update one_a --env A=2 --timeout 5s')).toMatchObject(HELD_BACK);
+  expect(await run('update --allow-downtime one_a one_b')).toMatchObject(DONE);
+});
+
+it.concurrent.for([
+  ['env', 'update env_a --env A=2', 3],
+  ['key', 'secret set key new', 3],
+  ['back', 'rollback back_a', 3],
+  ['whole', 'rollback whole', 3],
+  ['again', 'restart again_a', 2],
+] as const)(
+  '%s: `%s` goes ahead when it is repeated with the flag',
+  async ([stack, line, version], { expect }) => {
+    const { run, write, task } = await cluster(stack, CRASHES);
+    write(CHANGED);
+    expect(await run('compose up -d --allow-downtime a')).toMatchObject(DONE);
+    const { containerId } = await task();
+    expect(await run(`${line} --timeout 5s`)).toMatchObject(HELD_BACK);
+    expect(await task()).toMatchObject({ containerId });
+    expect(await run(`${line} --allow-downtime`)).toMatchObject(DONE);
+    expect(await task()).toMatchObject({ version, state: 'running' });
+    expect((await task()).containerId).not.toBe(containerId);
+  },
+);
+
+it('names the flag if the first member fails alone', async () => {
+  const { run, write } = await cluster('alone', {});
+  write(CRASHES, CRASHES);
+  const { code, err } = await run('deploy');
+  expect([code, err]).toEqual([1, expect.stringMatching(/must change together.*--allow-downtime/)]);
+});
