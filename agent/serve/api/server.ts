@@ -171,6 +171,8 @@ const AT_WORK = { everyMs: 2_000, times: 15 };
 
 /** Lets a client tell a slow agent from one that hangs. */
 function sayAtWork(response: ServerResponse): void {
+  // The request may have waited behind a long turn, and no timer runs while its answer is computed.
+  response.writeProcessing();
   let left = AT_WORK.times;
   const timer = setInterval(() => {
     if (response.headersSent || left-- === 0) clearInterval(timer);

@@ -206,7 +206,7 @@ function namesake(table: Table, id: string, name: string): Pick<Service, 'name' 
   return rank > 0 ? { name: `${name}~${rank + 1}`, conflict: rivals[0] ?? null } : { name, conflict: null };
 }
 
-const nameOf = (table: Table, id: string): string => {
+export const nameOf = (table: Table, id: string): string => {
   const value = latest(table, 'service', id, GROUPS.name)?.body.value;
   return typeof value === 'string' ? value : id;
 };

@@ -16,7 +16,7 @@ import { KEPT_GROUP } from '../../model/services/kept-defaults.ts';
 import { callerOfRelease, NEXT_GROUP } from '../../model/services/next-release.ts';
 import { ORIGINS_GROUP } from '../../model/services/origins.ts';
 import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
-import { GROUPS, readService, STOPPED_GROUP } from '../../model/services/read.ts';
+import { GROUPS, nameOf, readService, STOPPED_GROUP } from '../../model/services/read.ts';
 import { groupRowBy, isServiceRow } from '../../model/services/rows.ts';
 import { RUN_NOW_GROUP } from '../../model/services/schedule.ts';
 import { RENEWAL_GROUP } from '../../model/volumes/anonymous.ts';
@@ -128,9 +128,9 @@ const GROUP_WORDS: Partial<Record<string, string>> = {
 
 /** Reports two services of one name (rule R3). Whichever of the two arrives last here, the event names the younger one. */
 function tellConflict(state: State, id: string): void {
-  const name = readService(state.table, id)?.ownName;
+  const name = nameOf(state.table, id);
   const others = [...state.services.values()].filter((other) => other.ownName === name && other.id !== id);
-  if (others.length === 0) return;
+  if (others.length === 0 || !readService(state.table, id)) return;
   for (const each of [id, ...others.map((other) => other.id)]) {
     const service = readService(state.table, each);
     if (!service?.conflict) continue;
