@@ -8,6 +8,7 @@ import type { HostId } from './base/identity.ts';
 import type { Input } from './base/input.ts';
 import { type State, startTimer } from './base/state.ts';
 import { untilRoundMs } from './base/time.ts';
+import { isInBurst } from './gossip/burst.ts';
 import { isFloodTimer } from './gossip/spread.ts';
 import { isUnsettled } from './membership/verdict/doubtful.ts';
 import { isServiceRow } from './model/services/rows.ts';
@@ -17,6 +18,16 @@ import { isServiceRow } from './model/services/rows.ts';
  * their own.
  */
 const QUIET_MS = 3_000;
+const BURST_REVIEW_MS = 5_000;
+
+/** Marks all services for evaluation while a timeout alone may change a claim. In a burst, this happens less often (rule R22). */
+export function reviewWhileUnsettled(state: State): void {
+  const waitMs = isInBurst(state) ? BURST_REVIEW_MS : 0;
+  if (isUnsettled(state)) state.fullReviewAt = Math.min(state.fullReviewAt, state.now + waitMs);
+  if (state.now < state.fullReviewAt) return;
+  state.fullReviewAt = Number.POSITIVE_INFINITY;
+  state.dirty.all = true;
+}
 
 /** Starts the next tick. Called on each tick. */
 export function planTick(state: State): void {
