@@ -3,15 +3,17 @@
 import type { ClaimEntry } from '../../protocol/auction/claims/order.ts';
 import { nominate } from '../../protocol/auction/placement/nominate.ts';
 import { fallsBack, isStopped } from '../../protocol/auction/slots/rollout-rows.ts';
-import { desiredSlots, viewSlot } from '../../protocol/auction/slots/slots.ts';
+import { desiredSlots, publishedClaim, viewSlot } from '../../protocol/auction/slots/slots.ts';
 import { isLeftBehind } from '../../protocol/auction/slots/together.ts';
 import type { Load } from '../../protocol/base/load.ts';
 import type { Slot } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
+import { isUnattended } from '../../protocol/membership/verdict/endpoints.ts';
 import { isDrained, viewOf } from '../../protocol/membership/verdict/view.ts';
-import type { Service } from '../../protocol/model/services/read.ts';
+import { isGlobal, type Service } from '../../protocol/model/services/read.ts';
 import { isAwayFromData } from '../../protocol/model/volumes/home.ts';
 import { RUN } from '../../protocol/rows/records/claim.ts';
+import { entriesOfService } from '../../protocol/rows/records/table.ts';
 import type { Mesh } from '../mesh/mesh.ts';
 import { withStrain } from './room.ts';
 import { isHalfBroken } from './truth.ts';
@@ -30,8 +32,27 @@ export function isUnreported(mesh: Mesh, state: State, service: Service, slot: S
   return holder.body.run < RUN.healthy && !isAdmitted(state, service, slot);
 }
 
+/** Claims that serve in place of the wanted ones. */
+export const standIns = (state: State, service: Service): ClaimEntry[] => [
+  ...unreplaced(state, service),
+  ...surplusStandIns(state, service),
+];
+
+/** Each wanted slot that does not serve excuses one surplus replica, on a host that can act (rule C85). */
+function surplusStandIns(state: State, service: Service): ClaimEntry[] {
+  if (isGlobal(service.spec)) return [];
+  const desired = desiredSlots(state, service);
+  const missing = desired.filter((slot) => !publishedClaim(state, slot));
+  const claims = entriesOfService(state.table, service.id).filter(({ row }) => row.kind === 'claim');
+  return [...new Set(claims.map(({ row }) => row.id))]
+    .filter((slot) => !desired.includes(slot))
+    .flatMap((slot) => publishedClaim(state, slot) ?? [])
+    .filter(({ row }) => !isUnattended(state, row.origin))
+    .slice(0, missing.length);
+}
+
 /** Claims that still serve because no live host can replace them: of older generations, on a copy that does not count, or away from their group (rules P7, D4, C40). */
-export const standIns = (state: State, service: Service): ClaimEntry[] =>
+const unreplaced = (state: State, service: Service): ClaimEntry[] =>
   desiredSlots(state, service).flatMap((slot) => {
     const { holder, older, leaving } = viewSlot(state, service, slot);
     const misplaced = leaving

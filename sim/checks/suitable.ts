@@ -76,12 +76,16 @@ function meets(state: State, host: Host, constraint: string): boolean {
   return (value === wanted) === (operator === '==');
 }
 
-/** True if the host's other containers leave the memory and the ports that the group reserves. */
+const isSurplusOf = ({ id, slots }: Service, slot: Slot): boolean =>
+  slotService(slot) === id && !slots.includes(slot);
+
+/** True if the host's other containers leave the memory and the ports that the group reserves. Its own surplus replicas have to make way (rule C85). */
 export function hasRoom({ engine }: Host, group: Task[]): boolean {
   const others = [...engine.containers.values()]
     .filter(({ seen }) => seen.state === 'running')
     .map(({ plan }) => plan)
-    .filter(({ claim }) => !group.some(({ slot }) => slot === splitClaimId(claim).slot));
+    .filter(({ claim }) => !group.some(({ slot }) => slot === splitClaimId(claim).slot))
+    .filter(({ claim }) => !group.some(({ service }) => isSurplusOf(service, splitClaimId(claim).slot)));
   const taken = others.flatMap(({ ports }) => ports.map(({ published }) => published));
   let freeBytes = engine.info.memoryBytes;
   for (const { options } of others) freeBytes -= Number(options.HostConfig?.['MemoryReservation'] ?? 0);

@@ -34,7 +34,7 @@ import { failureText, reasonText } from '../claims/texts.ts';
 import { servicesWithoutImage } from '../images/reports.ts';
 import { isOneOff } from '../slots/one-off.ts';
 import { isWantedIn } from '../slots/rollout-rows.ts';
-import { viewSlot } from '../slots/slots.ts';
+import { isSpecified, viewSlot } from '../slots/slots.ts';
 import { taskName } from '../slots/task-name.ts';
 import { hostOfOthers, leaderElsewhere } from '../slots/together.ts';
 import { anonymousElsewhere } from './anonymous-home.ts';
@@ -114,6 +114,7 @@ export function bareCandidate(state: State, host: HostId): Candidate {
     dataElsewhere: (slot) => dataElsewhere(state, host, slot),
     handsOver: (slot) => handsOver(state, slot, host),
     hasFormer: (slot) => hasFormer(state, host, slot),
+    isSurplus: (slot) => isSurplus(state, slot),
     filesMissing: (service) => {
       const found = state.services.get(service);
       return found ? whyUnreadable(state, found, host) : null;
@@ -133,6 +134,12 @@ export function bareCandidate(state: State, host: HostId): Candidate {
     quarantine: servicesWithoutImage(state, host),
     pauses: host === state.self ? pausesHere(state) : new Map(),
   };
+}
+
+/** Hosts of 0.6 count surplus replicas, and must expect the same winners. */
+function isSurplus(state: State, slot: Slot): boolean {
+  const service = state.services.get(slotService(slot));
+  return service !== undefined && !isSpecified(state, service, slot) && meshLevel(state) >= SINCE_0_7.level;
 }
 
 export function hasFormer(state: State, host: HostId, slot: Slot): boolean {

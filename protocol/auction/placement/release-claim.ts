@@ -14,12 +14,15 @@ import { isRollback } from '../../model/services/history.ts';
 import { isAtStop, isGlobal, type Service } from '../../model/services/read.ts';
 import { isUndone } from '../../model/volumes/repeat.ts';
 import { isOnGivenUpData } from '../../model/volumes/volume-failover.ts';
-import { hasWon, isBidding, isHealthy } from '../../rows/records/claim.ts';
-import { ableHosts } from '../candidates/candidates.ts';
+import { hasWon, isBidding, isHealthy, isStarting } from '../../rows/records/claim.ts';
+import { ableHosts, itemOf, ownCandidateNow } from '../candidates/candidates.ts';
+import { firstRefusal } from '../candidates/filters/index.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
+import { hasTurnedUnhealthy } from '../claims/unhealthy.ts';
 import type { Work } from '../claims/work.ts';
 import { endsFormerRuns, runsToEnd } from '../jobs/former-runs.ts';
+import { hasBudget } from '../slots/disruption-budget.ts';
 import { isAtWork, isOneOff } from '../slots/one-off.ts';
 import { isWantedIn, mayStartIn } from '../slots/rollout-rows.ts';
 import type { SlotView } from '../slots/slots.ts';
@@ -28,6 +31,7 @@ import { reasonToStop } from '../start-order/stopping.ts';
 import { keepsOldTasks } from '../updates/watch.ts';
 import { successorOf } from './moves.ts';
 import { probeRival } from './rivals.ts';
+import { keptSurplus } from './surplus.ts';
 
 export function reasonToRelease(
   state: State,
@@ -50,7 +54,7 @@ export function reasonToRelease(
   // drained.
   const isOfJob = own.body.finished || isAtWork(service, own.body);
   if (!desired && isOfJob && isGlobal(service.spec) && isDrained(state, state.self)) return null;
-  if (!desired) return reasonOfUnwanted(state, service);
+  if (!desired) return isKeptSurplus(state, service, own) ? null : reasonOfUnwanted(state, service);
   if (!isWantedIn(state, service, view.slot, own.row.group)) return replacedByNew(state, service, view, own);
   // The record stays until the job can run again, since a restore or an undo makes it count again (rule J10).
   if (isUndone(state, service, own.body)) return view.open || view.holder ? { kind: 'taken-over' } : null;
@@ -59,7 +63,25 @@ export function reasonToRelease(
   if (rival && successorOf(state, rival) === own) return null;
   if (rival && rival !== own && rival.row.origin !== state.self) return yieldedTo(state, own, rival);
   if (isLeaving(state, own)) return drainedAway(state, service, view, own);
-  return null;
+  return overReplicaLimit(state, service, own);
+}
+
+const SURPLUS_REVIEW_MS = 500;
+
+/** The answer depends on other slots and services, whose changes do not cause a look at this slot. */
+function isKeptSurplus(state: State, service: Service, own: ClaimEntry): boolean {
+  if (!keptSurplus(state, service).includes(own)) return false;
+  lookAgainAt(state, service.id, state.now + SURPLUS_REVIEW_MS);
+  return true;
+}
+
+/** Releases a task that is starting beside a surplus replica, if that one is wanted again and the host may not run both (rule C85). */
+function overReplicaLimit(state: State, service: Service, own: ClaimEntry): Reason | null {
+  if (!service.spec.TaskTemplate.Placement?.MaxReplicas || !isStarting(own.body)) return null;
+  if (hasTurnedUnhealthy(own.body) || !hasBudget(state, service)) return null;
+  const host = ownCandidateNow(state, ({ body }) => !isHealthy(body));
+  const refusal = firstRefusal(host, itemOf(service, own.row.id));
+  return refusal?.filter === 'replicas' ? { kind: 'refused', text: refusal.reason } : null;
 }
 
 /** Returns why the service does not want this slot, or not on this host. */

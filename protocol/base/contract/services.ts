@@ -172,6 +172,8 @@ export interface TaskInfo {
   outOfMemoryAt?: string;
   /** only if it is unhealthy and is never stopped for that, since it writes to a volume or has `unhealthy: keep` */
   isLeftRunning?: boolean;
+  /** only if its service was scaled down, and it keeps serving until the remaining replicas are ready */
+  isSurplus?: boolean;
   /** the application refuses the request of its `check`, as with status 404, so waiting will not help */
   isCheckRefused?: boolean;
   /** number of its version in the service's history; null if that version is no longer kept */

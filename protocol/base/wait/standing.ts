@@ -93,8 +93,9 @@ export const judge = (
   const hasStopped = update === 'paused' && !isReturning;
   const isLost = isReplaced || hasStopped || (wentBack && update === null) || troubled.some(isOver);
   const hasFormer = own.some(({ state, isFormer }) => state === 'running' && isFormer);
+  const surplus = own.find(({ isSurplus }) => isSurplus);
   const isComplete =
-    update === null && troubled.length + jobs.length === 0 && running >= desired && !hasFormer;
+    update === null && troubled.length + jobs.length === 0 && running >= desired && !hasFormer && !surplus;
   const isNew = result.result === 'created' || makesVersion(result.changed);
   const hasBegun = own.some(({ isFormer, state }) => isFormer === false && (isNew || state !== 'finished'));
   return {
@@ -121,11 +122,12 @@ export const judge = (
     isWatched: service?.isWatched === true,
     progress: isReplaced
       ? 'another command has changed it in the meantime'
-      : (progress ?? restText(jobs, hasFormer)),
+      : (progress ?? restText(jobs, hasFormer, surplus)),
   };
 };
 
-const restText = (jobs: readonly TaskInfo[], hasFormer: boolean): string | null => {
+const restText = (jobs: readonly TaskInfo[], hasFormer: boolean, surplus?: TaskInfo): string | null => {
+  if (surplus) return `${surplus.name} ${surplus.message}, unless you pass --allow-downtime`;
   if (jobs.length > 0) return 'has not finished yet';
   return hasFormer ? 'tasks of a previous version are still running' : null;
 };

@@ -18,13 +18,13 @@ import { entriesOf } from '../../rows/records/table.ts';
 import type { Leases } from '../overlay/state.ts';
 import type { Translation } from '../overlay/translations.ts';
 import { atThisSite, routableTasks, slotTasks } from './leads.ts';
-import type { ZoneAddresses, ZoneService, ZoneSlot } from './zone-view.ts';
+import type { ZoneAddresses, ZoneService, ZoneSlot, ZoneTask } from './zone-view.ts';
 
-/** `hosts`: those with a task that names lead to. A global service wants no task on a host whose agent is down, but keeps the one there. */
+/** `tasks`: those that names lead to. A global service wants no task on a host whose agent is down, but keeps the one there. */
 export function addressesOf(
   state: State,
   service: Service,
-  hosts: readonly HostId[],
+  tasks: readonly ZoneTask[],
 ): ZoneAddresses | undefined {
   const { block, spec } = service;
   if (block === null || !state.config.network) return undefined;
@@ -32,13 +32,16 @@ export function addressesOf(
   const desired = lastingSlots(state, service).map(slotIndex);
   // A service that is scaled to 0 answers as with one replica, so that its clients can start.
   const wanted = isGlobal(spec)
-    ? [...new Set([...desired, ...hosts])].sort()
+    ? [...new Set([...desired, ...tasks.map(({ host }) => host)])].sort()
     : desired.length > 0
       ? desired
       : ['1'];
   const isLarge = wanted.length > MAX_SLOT_ADDRESSES;
   const isSharded = !isLarge && hasVolumePerReplica(state, service);
-  const slots = wanted.slice(0, MAX_SLOT_ADDRESSES).flatMap((index): ZoneSlot[] => {
+  // No other address leads to a replica with its own volume, so a surplus one keeps its address while it serves (rule C85).
+  const serving = isSharded && !isGlobal(spec) ? tasks.map(({ slot }) => slot) : [];
+  const indexes = new Set([...wanted, ...serving.filter((slot) => Number(slot) <= MAX_SLOT_ADDRESSES)]);
+  const slots = [...indexes].slice(0, MAX_SLOT_ADDRESSES).flatMap((index): ZoneSlot[] => {
     const number = isGlobal(spec) ? hostNumbers(leasesOf(state)).get(index) : Number(index);
     const slot = isGlobal(spec) ? hostName(state, index) : index;
     const isAway = isSharded && isOnLostHost(state, slotOf(service.id, index));

@@ -128,11 +128,7 @@ function zoneService(state: State, service: Service): ZoneService {
   const inService = listed.some(({ health }) => health === 'healthy') ? 'healthy' : 'unhealthy';
   const tasks = listed.filter(({ health }) => health === inService).map(({ task }) => task);
   const starting = listed.filter(({ health }) => health !== inService).map(({ task }) => task);
-  const addresses = addressesOf(
-    state,
-    service,
-    tasks.map(({ host }) => host),
-  );
+  const addresses = addressesOf(state, service, tasks);
   const { id, name: fullName, stack } = service;
   const aliases = aliasesOf(service);
   const { Nameservers = [], Search = [] } = dnsOf(service.spec);

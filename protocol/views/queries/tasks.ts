@@ -4,6 +4,7 @@ import { type ClaimEntry, compareClaims } from '../../auction/claims/order.ts';
 import { claimStatus, isLastResort, isLost } from '../../auction/claims/status.ts';
 import { claimText } from '../../auction/claims/texts.ts';
 import { failedCheckIn } from '../../auction/claims/unhealthy.ts';
+import { keptSurplus } from '../../auction/placement/surplus.ts';
 import { formerInSlot, isWantedIn } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots, lastResortIn, viewSlot } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
@@ -35,6 +36,8 @@ import { differingImages } from './image-ids.ts';
 import { forecastAll, forecastAlone, openTask } from './open-task.ts';
 import { updateInfo } from './update.ts';
 
+const SURPLUS = { isSurplus: true, message: 'keeps serving until the remaining replicas are ready' };
+
 /** Lists the tasks of a service. `all` adds released and masked claims, with the reason why they ended. */
 export function tasksOf(state: State, service: Service, all = false): TaskInfo[] {
   const desired = desiredSlots(state, service);
@@ -42,12 +45,14 @@ export function tasksOf(state: State, service: Service, all = false): TaskInfo[]
   const forecast = forecastAll(state, service);
   const images = differingImages(state, service);
   const numbers = versionNumbers(state, service.id);
+  const surplus = keptSurplus(state, service);
   const tasks = slotsWithTasks(state, service)
     .flatMap((slot) => claimedTasks(state, service, slot, wanted.has(slot), all, forecast))
     .map(({ info, claim }) => ({
       ...info,
       version: numbers.get(claim?.row.group ?? service.generation) ?? null,
       message: info.message ?? (info.hostId && images.get(info.hostId)) ?? null,
+      ...(claim && surplus.includes(claim) && SURPLUS),
     }));
   const { progress } = updateInfo(
     state,

@@ -174,8 +174,10 @@ export function scaleEffects(
         }
       : { subject: 'Downtime', text: `${count(replicas, 'task')} will remain.` };
   const kept = hasData ? 'Volumes are kept, and tasks use them again when the service is scaled up. ' : '';
+  const mayWait = replicas > 0 && service.running < desired && !isJob(service);
+  const wait = mayWait ? ' A task that is serving may stay until the remaining ones are ready.' : '';
   return [
-    { subject: 'Order', text: `${ending} will get no more requests, and then stop.` },
+    { subject: 'Order', text: `${ending} will get no more requests, and then stop.${wait}` },
     ...(isJob(service) ? [] : [down]),
     { subject: 'Data', text: `${kept}Files outside of volumes are lost with the containers.` },
   ];

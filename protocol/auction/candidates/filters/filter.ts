@@ -39,6 +39,8 @@ export interface Candidate extends Described {
   roomOf: Map<Slot, { memoryBytes: number; nanoCpus: number }>;
   /** true if the host runs an older version in this slot */
   hasFormer?(slot: Slot): boolean;
+  /** true if the slot's service was scaled down, and no longer has it */
+  isSurplus?(slot: Slot): boolean;
   /** slots of the host's tasks */
   slots: Set<Slot>;
   /** tasks that run or are about to start */

@@ -1,14 +1,14 @@
 import { slotService } from '../../../base/slot.ts';
 import type { Filter } from './filter.ts';
 
-/** Refuses a host that has reached the service's `max_replicas_per_node`. */
+/** Refuses a host that has reached the service's `max_replicas_per_node`. Surplus replicas do not count (rule C85). */
 export const replicas: Filter = {
   name: 'replicas',
   refuse: (candidate, item) => {
     if (item.maxReplicas === 0) return null;
     // The limit also counts containers that are being replaced on other hosts.
     const others = [...candidate.slots].filter(
-      (slot) => slot !== item.slot && slotService(slot) === item.service,
+      (slot) => slot !== item.slot && slotService(slot) === item.service && !candidate.isSurplus?.(slot),
     ).length;
     return others < item.maxReplicas
       ? null
