@@ -119,3 +119,17 @@ it('a release that crashes reaches one member, and its fix reaches all', () => {
   expect(fewestDuring(mesh, 60_000)).toBe(2);
   expect(imagesOf(mesh, 'db')).toEqual(['db:2', 'db:2', 'db:2']);
 });
+
+it.each([
+  { size: 3, allowDowntime: true },
+  { size: 2, allowDowntime: false },
+])('$size services stop together with allowDowntime: $allowDowntime', ({ size, allowDowntime }) => {
+  const mesh = meshWith(members('1', size));
+  commandOk(mesh, operator(mesh), {
+    command: 'deploy',
+    stack: 'shop',
+    services: members('2', size),
+    allowDowntime,
+  });
+  expect(fewestDuring(mesh, 10_000)).toBe(0);
+});

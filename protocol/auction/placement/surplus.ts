@@ -16,9 +16,9 @@ import type { Candidate } from '../candidates/filters/filter.ts';
 import { firstRefusal } from '../candidates/filters/index.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { awaitedInSlot } from '../slots/dependencies.ts';
-import { disruptionBudget, hasBudget } from '../slots/disruption-budget.ts';
 import { takesNoRequests } from '../slots/no-requests.ts';
 import { isSpecified, publishedClaim, viewSlot } from '../slots/slots.ts';
+import { disruptionBudget, hasBudget } from '../updates/disruption-budget.ts';
 
 /** Returns at most one serving surplus replica for each remaining one that is not ready. */
 export function keptSurplus(state: State, service: Service): ClaimEntry[] {

@@ -1,8 +1,8 @@
 /** Decides which services may have their tasks moved although no operator asked for it (rule C43). */
 
-import { disruptionBudget } from '../../auction/slots/disruption-budget.ts';
 import { isOneOff } from '../../auction/slots/one-off.ts';
 import { runningClaims, viewSlot } from '../../auction/slots/slots.ts';
+import { disruptionBudget } from '../../auction/updates/disruption-budget.ts';
 import { REBALANCE_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { hasAnonymousVolumes } from '../../model/services/options/mounts.ts';

@@ -5,8 +5,6 @@
 
 import { ableHosts } from '../../auction/candidates/candidates.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
-import { otherMembers } from '../../auction/slots/cluster.ts';
-import { disruptionBudget, hasBudget, pendingSlots } from '../../auction/slots/disruption-budget.ts';
 import {
   allowedSlots,
   configStamp,
@@ -20,6 +18,8 @@ import {
 } from '../../auction/slots/rollout-rows.ts';
 import { publishedClaim, type SlotView } from '../../auction/slots/slots.ts';
 import { updatedBefore } from '../../auction/start-order/dependency-status.ts';
+import { otherMembers } from '../../auction/updates/cluster.ts';
+import { disruptionBudget, hasBudget, pendingSlots } from '../../auction/updates/disruption-budget.ts';
 import { needsOperator, obstacleToRollback, workingGeneration } from '../../auction/updates/rollback.ts';
 import {
   failureOf,

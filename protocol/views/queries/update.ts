@@ -4,7 +4,6 @@ import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimText, reasonText } from '../../auction/claims/texts.ts';
 import { endsFormerRuns, formerRunOf } from '../../auction/jobs/former-runs.ts';
 import { waitFor } from '../../auction/slots/dependencies.ts';
-import { awaitedByUpdate, type Disruption } from '../../auction/slots/disruption-budget.ts';
 import {
   allowedSlots,
   isGivenUp,
@@ -18,6 +17,7 @@ import {
 import type { SlotView } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import { unmetOf } from '../../auction/start-order/awaited.ts';
+import { awaitedByUpdate, type Disruption } from '../../auction/updates/disruption-budget.ts';
 import { firstLeftRunning } from '../../auction/updates/left-running.ts';
 import { obstacleToRollback, workingGeneration } from '../../auction/updates/rollback.ts';
 import type { ServiceInfo } from '../../base/contract/api.ts';

@@ -1,6 +1,6 @@
 /** Stores `--allow-downtime` for the changes of a command, and for those that it finds pending. */
 
-import { hasBudget } from '../../../auction/slots/disruption-budget.ts';
+import { hasBudget } from '../../../auction/updates/disruption-budget.ts';
 import { viewsOf } from '../../../auction/updates/watch.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { State } from '../../../base/state.ts';

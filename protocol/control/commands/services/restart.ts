@@ -2,10 +2,10 @@
 
 import type { Work } from '../../../auction/claims/work.ts';
 import { ownClaim } from '../../../auction/claims/write.ts';
-import { disruptionBudget } from '../../../auction/slots/disruption-budget.ts';
 import { isWantedIn } from '../../../auction/slots/rollout-rows.ts';
 import { keptAtStop } from '../../../auction/slots/stopped-container.ts';
 import { taskName } from '../../../auction/slots/task-name.ts';
+import { disruptionBudget } from '../../../auction/updates/disruption-budget.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Downtime } from '../../../base/contract/results.ts';
 import { failure } from '../../../base/failures/errors.ts';

@@ -20,11 +20,17 @@ import { ableHosts, itemOf } from '../candidates/candidates.ts';
 import { mustMakeRoom } from '../candidates/filters/room.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
+import { isOfNoRun } from '../slots/dependencies.ts';
+import { takesNoRequests } from '../slots/no-requests.ts';
+import {
+  allowedSlots,
+  isPausedBy,
+  isWantedIn,
+  rolloutAllows,
+  updateFailures,
+} from '../slots/rollout-rows.ts';
+import { desiredSlots, publishedClaim, type SlotView } from '../slots/slots.ts';
 import { dependenciesOf, otherMembers } from './cluster.ts';
-import { isOfNoRun } from './dependencies.ts';
-import { takesNoRequests } from './no-requests.ts';
-import { allowedSlots, isPausedBy, isWantedIn, rolloutAllows, updateFailures } from './rollout-rows.ts';
-import { desiredSlots, publishedClaim, type SlotView } from './slots.ts';
 
 /** A slot that counts against the budget. It belongs to the service itself, or to another member of its cluster. */
 export interface Disruption {

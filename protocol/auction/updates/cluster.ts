@@ -5,7 +5,7 @@ import type { State } from '../../base/state.ts';
 import { meshLevel, SINCE_0_7 } from '../../membership/verdict/level.ts';
 import { idOfName, isGlobal, isJob, type Service } from '../../model/services/read.ts';
 import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
-import { isOneOff } from './one-off.ts';
+import { isOneOff } from '../slots/one-off.ts';
 
 /** Two unrelated databases often share an image. */
 const MIN_MEMBERS = 3;
