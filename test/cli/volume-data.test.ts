@@ -120,6 +120,7 @@ it('a volume moves with its task, and back again, but never over other data', as
 it('a drained host names the tasks that stay for their data, or gives it away', async () => {
   const drained = await on(first, 'host', 'drain', 'first', '-d');
   expect(drained.err).toContain('shop_db stops, since its data is in shop_db on first: ');
+  expect(drained.err).toContain('warning: the service shop_db would have no task');
   expect(await on(first, 'host', 'drain', 'first', '--with-data')).toMatchObject({
     code: 0,
     err: expect.stringContaining('moved shop_db to second, with shop_db'),

@@ -26,6 +26,7 @@ import { isAtWork, isOneOff } from '../slots/one-off.ts';
 import { isWantedIn, mayStartIn } from '../slots/rollout-rows.ts';
 import type { SlotView } from '../slots/slots.ts';
 import { isWithLeader } from '../slots/together.ts';
+import { staysInDrain } from '../start-order/leaving-host.ts';
 import { reasonToStop } from '../start-order/stopping.ts';
 import { hasBudget } from '../updates/disruption-budget.ts';
 import { keepsOldTasks } from '../updates/watch.ts';
@@ -54,6 +55,7 @@ export function reasonToRelease(
   // drained.
   const isOfJob = own.body.finished || isAtWork(service, own.body);
   if (!desired && isOfJob && isGlobal(service.spec) && isDrained(state, state.self)) return null;
+  if (!desired && staysInDrain(state, service, own)) return null;
   if (!desired) return isKeptSurplus(state, service, own) ? null : reasonOfUnwanted(state, service);
   if (!isWantedIn(state, service, view.slot, own.row.group)) return replacedByNew(state, service, view, own);
   // The record stays until the job can run again, since a restore or an undo makes it count again (rule J10).

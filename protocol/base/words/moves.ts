@@ -3,6 +3,7 @@
 import type { HostInfo } from '../contract/hosts.ts';
 import type { Copied, Left } from '../contract/moves.ts';
 import type { VolumeInfo } from '../contract/volume-info.ts';
+import type { WhatIfCase } from '../contract/whatif.ts';
 import { isFolder } from '../formats/folder.ts';
 import { bytes } from '../text/bytes.ts';
 
@@ -96,4 +97,15 @@ export function stayingLines(volumes: readonly VolumeInfo[], { id, name: host }:
   if (staying.some(({ name }) => !isFolder(name)))
     lines.push(`\`shoal host drain ${host} --with-data\` moves all of them`);
   return [...leftBehind(used), ...lines];
+}
+
+/** Lists what `whatif` holds against a drain. `stayingLines` names the tasks that wait for their data. */
+export function drainWarnings({ tasks, dark, notes }: WhatIfCase): string[] {
+  const unplaced = tasks.filter(({ outcome }) => outcome === 'no-host');
+  const unserved = dark.filter(({ isBrief }) => !isBrief);
+  return [
+    ...unplaced.map(({ task, why }) => `${task} would find no host: ${why}`),
+    ...unserved.map(({ type, name }) => `the ${type} ${name} would have no task`),
+    ...notes,
+  ];
 }

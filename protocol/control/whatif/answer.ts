@@ -151,12 +151,13 @@ function caseOf(mesh: Mesh, question: Question, now: Today, then: Tried): WhatIf
   const tasks = shown(then.fates.filter(({ slot, outcome }) => outcomes.get(slot) !== outcome));
   const darkNow = new Set(now.dark.map(darkKey));
   const dark = darkIn(then.trial, mesh.domains, then.fates).filter((one) => !darkNow.has(darkKey(one)));
+  const stranded = then.fates.filter(({ serves }) => !serves).map(({ slot }) => slot);
   const notes = [
     ...hostNotes(mesh, question, then.trial),
     ...dependantNotes(then.trial, dark),
     ...jobNotes(now.trial, then.trial),
     ...standbyNotes(then.trial, question.lose),
-    ...quorumNotes(mesh.snapshot, question.lose),
+    ...quorumNotes(mesh.snapshot, question.lose, stranded),
   ];
   return { lose, drain, fits: allFit(tasks), isTight: false, tasks, dark, notes };
 }

@@ -1,20 +1,31 @@
-/** Tells when the lost hosts have most members of what may be a quorum (rule C46). */
+/** Tells when a loss or a drain would stop most members of what may be a quorum (rule C46). */
 
 import { alikeServices } from '../../auction/candidates/anti-affinity.ts';
+import { runsToEnd } from '../../auction/jobs/former-runs.ts';
 import { publishedClaim } from '../../auction/slots/slots.ts';
 import type { HostId } from '../../base/identity.ts';
+import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { isAtStop } from '../../model/services/read.ts';
 
-export const quorumNotes = (today: State, lose: readonly HostId[]): string[] =>
+/** `stranded`: the slots that no other host would take over, so that a drain stops them too. */
+export const quorumNotes = (
+  today: State,
+  lose: readonly HostId[],
+  stranded: readonly Slot[] = [],
+): string[] =>
   [...today.services.values()].flatMap((service) => {
     const alike = alikeServices(today, service);
     if (alike.length === 0 || alike.some(({ name }) => name < service.name)) return [];
     const members = [service, ...alike];
-    const hosts = members.flatMap(({ slots }) =>
-      slots.flatMap((slot) => publishedClaim(today, slot)?.row.origin ?? []),
-    );
-    const lost = hosts.filter((host) => lose.includes(host)).length;
-    if (hosts.length < 3 || 2 * lost <= hosts.length) return [];
+    const slots = members.flatMap((one) => (isAtStop(one) || runsToEnd(today, one) ? [] : one.slots));
+    const serving = slots.flatMap((slot) => publishedClaim(today, slot)?.row ?? []);
+    const lost = serving.filter(({ id, origin }) => lose.includes(origin) || stranded.includes(id)).length;
+    const down = slots.length - serving.length;
+    if (slots.length < 3 || lost === 0 || 2 * (lost + down) <= slots.length) return [];
     const names = members.map(({ name }) => name).sort();
-    return `${lost} of the ${hosts.length} tasks of ${names.join(', ')} would stop at the same time: if they need a majority, keep them apart with constraints`;
+    const tasks = `${lost} of the ${slots.length} tasks of ${names.join(', ')}`;
+    if (down > 0)
+      return `${tasks} would stop, with ${down} already down: if they need a majority, bring the others back first`;
+    return `${tasks} would stop at the same time: if they need a majority, keep them apart with constraints`;
   });

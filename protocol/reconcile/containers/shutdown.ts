@@ -4,12 +4,18 @@ import { ableHosts } from '../../auction/candidates/candidates.ts';
 import type { Work } from '../../auction/claims/work.ts';
 import { ownClaim } from '../../auction/claims/write.ts';
 import { release } from '../../auction/placement/auction.ts';
-import { isAtWork, isOneOff } from '../../auction/slots/one-off.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
 import { mayStartIn } from '../../auction/slots/rollout-rows.ts';
 import { viewSlot } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import { isMounted, missingFinals, volumesIn } from '../../auction/standby/final.ts';
-import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
+import {
+  dependantsOf,
+  type Running,
+  runningHere,
+  stopsLater,
+} from '../../auction/start-order/leaving-host.ts';
+import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import {
@@ -28,35 +34,14 @@ import { startOver } from './resume.ts';
 
 /** These times count from the beginning. Tasks and visitors have this long to leave. */
 export const MAX_LEAVING_MS = 75_000;
-/** From now on no task waits for its dependants, and no sync for a job, so that a minute is left for the data. */
+/** From now on no task waits for another, and no sync for a job, so that a minute is left for the data. */
 const MAX_ORDERED_MS = 100_000;
 /** The machine has not gone down after all. */
 const CALLED_OFF_MS = 300_000;
 
-interface Running {
-  service: Service;
-  slot: Slot;
-  /** absent: the task is given up, and its container is about to end */
-  work: Work | undefined;
-  /** it is stopped only for a final sync, since it would not go on where it was */
-  isJob: boolean;
-}
-
 export function writeShutdown(state: State, shutdown: Shutdown | undefined): void {
   const body = hostBody(state, state.self);
   if (body) writeRow(state, 'host', state.self, 'self', { ...body, shutdown });
-}
-
-function runningHere(state: State): Running[] {
-  if (state.local.engine === null) return [];
-  return [...state.local.containers.values()].flatMap((container) => {
-    const id = splitClaimId(container.claim);
-    const service = state.services.get(slotService(id.slot));
-    if (!service || container.state !== 'running') return [];
-    const claim = ownClaim(state, id);
-    const isJob = Boolean(service.schedule || isOneOff(service) || (claim && isAtWork(service, claim.body)));
-    return { service, slot: id.slot, work: state.local.work.get(container.claim), isJob };
-  });
 }
 
 function canMove(state: State, { service, slot }: Running): boolean {
@@ -110,25 +95,16 @@ export function reviewShutdown(state: State): void {
     writeShutdown(state, { ...shutdown, isStopping: true });
 }
 
-/** Returns the services that depend on this one, also through others. */
-function dependantsOf({ order, services }: State, service: Service): Set<Service> {
-  const found = new Set([service]);
-  for (const { ownName } of found) {
-    for (const id of order.dependants.get(ownName) ?? []) found.add(services.get(id) ?? service);
-  }
-  found.delete(service);
-  return found;
-}
-
 function stopTasks(state: State, isInOrder: boolean): void {
   const unsynced = isInOrder ? [] : missingFinals(state, state.self).map(({ volume }) => volume);
   const isInTheWay = (slot: Slot): boolean =>
     volumesIn(state, slot).some((volume) => unsynced.includes(volume));
   const running = runningHere(state).filter(({ isJob, slot }) => !isJob || isInTheWay(slot));
-  for (const { service, work } of running) {
+  for (const { service, slot, work } of running) {
     const dependants = dependantsOf(state, service);
-    const isNeeded = isInOrder && running.some((other) => dependants.has(other.service));
-    if (work && !isNeeded) stopInPlace(state, service, work);
+    const isNeeded = running.some((other) => dependants.has(other.service));
+    const waits = isInOrder && (isNeeded || stopsLater(state, service, slot));
+    if (work && !waits) stopInPlace(state, service, work);
   }
 }
 

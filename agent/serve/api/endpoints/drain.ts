@@ -10,6 +10,7 @@ import type { State } from '../../../../protocol/base/state.ts';
 import { DEFAULT_TIMEOUT_MS } from '../../../../protocol/base/wait/waiting.ts';
 import {
   containersOn,
+  drainWarnings,
   isEmpty,
   leftLines,
   leftText,
@@ -23,10 +24,11 @@ import { ApiError } from '../../../base/api-error.ts';
 import { delay } from '../../../base/waiting.ts';
 import type { Report } from '../../../between/operations/operation.ts';
 import type { Planned } from '../../../between/operations/registry.ts';
+import { askWhatIf, type Supposing } from '../../../data/standby/whatif.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import type { Answer } from '../../../loop/core.ts';
-import { type Answering, command, envelopeOf, type Request, read } from '../../requests/handler.ts';
+import { type Answering, command, envelopeOf, memberOf, type Request, read } from '../../requests/handler.ts';
 import { bandwidthLimit, carryVolume, type MoveParts } from './move-volume.ts';
 import { listTasks } from './tasks.ts';
 
@@ -38,7 +40,9 @@ const drainBody = z.strictObject({
   bytesPerSecond: bandwidthLimit,
 });
 
-export function planDrain(request: Request<MoveParts & Answering>): Planned<Answer<Drain>, Copied | Drained> {
+export function planDrain(
+  request: Request<MoveParts & Answering & Supposing>,
+): Planned<Answer<Drain>, Copied | Drained> {
   const {
     withData = false,
     timeoutMs = DEFAULT_TIMEOUT_MS,
@@ -64,6 +68,8 @@ export function planDrain(request: Request<MoveParts & Answering>): Planned<Answ
           `${name} was not drained`,
           moveData(request, { host: id, bytesPerSecond }, report, cancelled),
         );
+      if (host.availability !== 'drain')
+        await prefixed(`${name} was not drained`, warn(request, id, report, cancelled));
       const answer = await command<HostInfo>(request, {
         command: 'setAvailability',
         host: id,
@@ -81,6 +87,17 @@ export function planDrain(request: Request<MoveParts & Answering>): Planned<Answ
       return { ...answer, data: { host: answer.data, ...end } };
     },
   };
+}
+
+async function warn(
+  request: Request<Supposing>,
+  host: HostId,
+  report: Report,
+  cancelled: AbortSignal,
+): Promise<void> {
+  const { cases } = await askWhatIf(memberOf(request), [{ lose: [], drain: [host] }], { isForAlert: true });
+  for (const warning of cases.flatMap(drainWarnings)) report({ message: `warning: ${warning}` });
+  cancelled.throwIfAborted();
 }
 
 /** Lets an error say how far the drain has come. */
