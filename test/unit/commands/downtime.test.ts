@@ -92,3 +92,16 @@ it('names the flag if the first member fails alone', async () => {
   const { code, err } = await run('deploy');
   expect([code, err]).toEqual([1, expect.stringMatching(/must change together.*--allow-downtime/)]);
 });
+
+it('scaling down keeps the working replica until it is repeated with the flag', async () => {
+  const run = (line: string) => shoal(line.split(' '), { socket: host.socket, cwd: host.dir });
+  const web = { image: 'web:1', labels: { exit: '1', 'exit-replica': '1' }, deploy: { replicas: 2 } };
+  writeFileSync(join(host.dir, 'less.yaml'), JSON.stringify({ services: { web } }));
+  await run('deploy -f less.yaml less --timeout 5s');
+  const { code, err } = await run('scale less_web=1 --timeout 5s');
+  expect([code, err]).toEqual([1, expect.stringMatching(/less_web\.2 keeps serving.*--allow-downtime/s)]);
+  await run('scale -d less_web=1 --allow-downtime');
+  await expect
+    .poll(async () => (await run('ps less_web')).out, { timeout: 30_000 })
+    .not.toContain('less_web.2');
+});

@@ -1,6 +1,6 @@
 /**
  * Serves the real API of simulated hosts on sockets, for tests of the command line that need no process. Tasks run no
- * program, so they have no logs and end only with the label `exit`, at once and with that code.
+ * program, so they have no logs and end only with the label `exit`, at once and with that code. `exit-replica` limits that to one replica.
  * Their addresses are made up, so give them no domain.
  */
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
@@ -12,6 +12,7 @@ import { BUILD, VERSION } from '../../../agent/base/system/version.ts';
 import { openAccount } from '../../../agent/features/users/account.ts';
 import { startApi } from '../../../agent/serve/api/server.ts';
 import type { Ping } from '../../../protocol/base/contract/api.ts';
+import { slotIndex, splitClaimId } from '../../../protocol/base/slot.ts';
 import { meshLevel } from '../../../protocol/membership/verdict/level.ts';
 import { TRUE_WALL_MS } from '../../../sim/machine/clocks.ts';
 import { usersFlags } from '../../cli/user-socket.ts';
@@ -66,6 +67,8 @@ export async function startMesh(hosts = 1): Promise<VirtualHost> {
   const bed = createBed(root, { hosts });
   bed.onStart = (_, container) => {
     if (container.labels['exit'] === undefined) return;
+    const only = container.labels['exit-replica'];
+    if (only && slotIndex(splitClaimId(container.seen.claim).slot) !== only) return;
     endContainer(container);
     container.seen.exitCode = Number(container.labels['exit']);
   };
