@@ -172,3 +172,20 @@ it('a version stays failed when its service is stopped', () => {
   rollBack(mesh);
   expect(infoOf(mesh, 'app')?.image).toBe('app:good');
 });
+
+it.each(SEEDS)('the version that worked is placed by its own constraints, with seed %i', (seed) => {
+  const mesh = releaseMesh(3, { image, seed });
+  const { name: odd } = mesh.hosts[seed % 3]!;
+  const ship = (name: string, constraint: string): void => {
+    const spec = service(name);
+    spec.TaskTemplate.Placement = { Constraints: [constraint] };
+    deploy(mesh, spec);
+  };
+  const serving = () => alive(mesh).filter((host) => count({ ...mesh, hosts: [host] }, 'app:good') > 0);
+  ship('app:good', `node.hostname!=${odd}`);
+  ship('app:exits', `node.hostname==${odd}`);
+  cutPower(serving()[0]!);
+  runFor(mesh, 120_000);
+  const suitable = alive(mesh).filter(({ name }) => name !== odd);
+  expect(serving().map(({ name }) => name)).toEqual(suitable.map(({ name }) => name));
+});

@@ -33,7 +33,7 @@ import { claimStatus, isLost } from '../claims/status.ts';
 import { failureText, reasonText } from '../claims/texts.ts';
 import { servicesWithoutImage } from '../images/reports.ts';
 import { isOneOff } from '../slots/one-off.ts';
-import { isWantedIn } from '../slots/rollout-rows.ts';
+import { isWantedIn, serviceInSlot } from '../slots/rollout-rows.ts';
 import { isSpecified, viewSlot } from '../slots/slots.ts';
 import { taskName } from '../slots/task-name.ts';
 import { hostOfOthers, leaderElsewhere } from '../slots/together.ts';
@@ -255,12 +255,13 @@ export function itemOf(service: Service, slot: Slot): Item {
 /** Describes a task with the co-located tasks that follow it to its host. */
 export function groupRequest(state: State, service: Service, slot: Slot): Item {
   const [leader, ...others] = slotsWith(state, slot);
-  if (others.length === 0 || leader !== slot) return itemOf(service, slot);
+  const alone = itemOf(serviceInSlot(state, service, slot), slot);
+  if (others.length === 0 || leader !== slot) return alone;
   const followers = others.flatMap((one) => {
     const follower = state.services.get(slotService(one));
     return follower ? { ...itemOf(follower, one), ...needsOf(follower, servicesWith(state, slot)) } : [];
   });
-  const item = { ...itemOf(service, slot), followers, near: hostOfOthers(state, slot) };
+  const item = { ...alone, followers, near: hostOfOthers(state, slot) };
   const homes = [slot, ...others].flatMap((one) => anonymousFor(state, one));
   const hasData = homes.some(({ host }) => liveHosts(state).includes(host) && !isDrained(state, host));
   // Hosts of 0.6 must expect the same winner.

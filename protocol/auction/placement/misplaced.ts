@@ -9,6 +9,7 @@ import { hasVolumes } from '../../model/volumes/of-slot.ts';
 import { ableHosts, bareCandidate } from '../candidates/candidates.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { isOneOff } from '../slots/one-off.ts';
+import { serviceInSlot } from '../slots/rollout-rows.ts';
 import { viewSlot } from '../slots/slots.ts';
 
 interface MisplacedTask {
@@ -24,12 +25,12 @@ export const constraintsOf = ({ spec }: Service): readonly string[] =>
 
 /** Lists the misplaced tasks of a service, in the order in which they move. */
 export function misplacedTasks(state: State, service: Service): MisplacedTask[] {
-  const constraints = constraintsOf(service);
-  if (constraints.length === 0) return [];
+  if (constraintsOf(service).length === 0) return [];
   return service.slots.flatMap((slot) => {
     const { holder, leaving } = viewSlot(state, service, slot);
     const claim = leaving.find(({ body }) => body.placed === 'leaves') ?? holder;
     if (!claim || claim.body.finished) return [];
+    const constraints = constraintsOf(serviceInSlot(state, service, slot));
     const unmet = unmetConstraint(bareCandidate(state, claim.row.origin), constraints);
     const isUnderWay = holder !== undefined && holder !== claim;
     return unmet === null ? [] : { claim, unmet, stays: isUnderWay ? null : whyStays(state, service, claim) };

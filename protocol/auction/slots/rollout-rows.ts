@@ -5,7 +5,7 @@ import type { State } from '../../base/state.ts';
 import { meshLevel, SINCE_0_7 } from '../../membership/verdict/level.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { formerVersions, specOf } from '../../model/services/history.ts';
-import { type Service, stampOf } from '../../model/services/read.ts';
+import { demandsOf, type Service, stampOf } from '../../model/services/read.ts';
 import { groupRow } from '../../model/services/rows.ts';
 import { configGroupOf, isOrderedByPorts, updatePolicyOf } from '../../model/services/update-policy.ts';
 import { handsOver } from '../../model/volumes/anonymous.ts';
@@ -118,7 +118,8 @@ export function serviceInSlot(state: State, service: Service, slot: Slot): Servi
 
 export function serviceAt(state: State, service: Service, generation: Generation | null): Service {
   const spec = generation === null ? null : specOf(state.table, service, generation);
-  return generation !== null && spec ? { ...service, spec, generation } : service;
+  if (generation === null || !spec) return service;
+  return { ...service, ...demandsOf(state.table, service.id, spec), spec, generation };
 }
 
 export const isOfFallback = ({ fallback }: Service, generation: Generation): boolean =>

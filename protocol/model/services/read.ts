@@ -126,6 +126,17 @@ const serviceIds = (table: Table): string[] =>
     .filter((id) => !hasEntry(table, 'service', id, REMOVED) && hasEntry(table, 'service', id, GROUPS.task))
     .sort();
 
+/** What one version of a service asks of a host. */
+export const demandsOf = (
+  table: Table,
+  id: string,
+  spec: ServiceSpec,
+  task = withNeeds(spec.TaskTemplate, spec),
+): Pick<Service, 'constraints' | 'requirements'> => ({
+  constraints: [...(task.Placement?.Constraints ?? []), ...platformConstraints(table, id, spec)],
+  requirements: requirementsOf(spec),
+});
+
 /** Undefined if the service was removed or its task template has not arrived yet. */
 export function readService(table: Table, id: string): Service | undefined {
   const task = latest(table, 'service', id, GROUPS.task);
@@ -148,11 +159,7 @@ export function readService(table: Table, id: string): Service | undefined {
     ownName,
     stack: spec.Labels?.[STACK_LABEL] ?? null,
     spec,
-    constraints: [
-      ...((back ? withNeeds(spec.TaskTemplate, spec) : stored.TaskTemplate).Placement?.Constraints ?? []),
-      ...platformConstraints(table, id, spec),
-    ],
-    requirements: requirementsOf(spec),
+    ...demandsOf(table, id, spec, back ? undefined : stored.TaskTemplate),
     generation: back ? returnedGeneration(generation) : generation,
     back,
     alike: alikeGenerations(table, id),
