@@ -13,7 +13,5 @@ scrape_configs:
 
   - job_name: shop
     dns_sd_configs:
-      - names: [tasks.shop_app]
-        type: A
-        port: 8000
+      - names: [_8000._tcp.shop_app]
         refresh_interval: 5s

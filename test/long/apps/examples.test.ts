@@ -64,7 +64,7 @@ const samples = z.object({
   data: z.object({ result: z.array(z.object({ metric: z.object({ instance: z.string() }) })) }),
 });
 
-/** Returns the names or addresses of the targets that match a query of Prometheus. */
+/** Returns the names of the targets that match a query of Prometheus. */
 async function targets({ address }: Host, query: string): Promise<string[]> {
   const { text } = await visit(
     address,
@@ -78,12 +78,11 @@ async function targets({ address }: Host, query: string): Promise<string[]> {
 
 async function untilAllAreScraped(): Promise<void> {
   const [entry] = live(bed);
-  const replicas = (await untilRunning(bed, 'shop_app', 3)).map(async ({ host, id }) => {
-    const format = '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}';
-    return (await bed.docker(host, 'inspect', '--format', format, id)).stdout.trim();
-  });
-  const addresses = (await Promise.all(replicas)).toSorted();
-  await expect.poll(() => targets(entry!, 'shop_orders_total'), TIMEOUTS).toEqual(addresses);
+  await untilRunning(bed, 'shop_app', 3);
+  // A replacement has the name of the lost replica, so only new samples count.
+  const fresh = `timestamp(shop_orders_total) > ${Date.now() / 1000}`;
+  const replicas = [1, 2, 3].map((slot) => `${slot}.app.shop.shoal.internal`);
+  await expect.poll(() => targets(entry!, fresh), TIMEOUTS).toEqual(replicas);
   const agents = () => targets(entry!, `shoal_hosts{state="alive"} == ${live(bed).length}`);
   await expect.poll(agents, TIMEOUTS).toEqual(live(bed).map(({ name }) => name));
 }
