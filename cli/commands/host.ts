@@ -36,8 +36,34 @@ const setAvailability = async (
   show(context, answer, ({ name }) => `${name} ${said}`);
 };
 
-const remove = async (context: Context, [host = '', ...others]: string[], force: boolean): Promise<void> => {
-  const query = { ...(others.length > 0 && { others: others.join(',') }), ...(force && { force }) };
+interface RemoveOptions {
+  force?: boolean;
+  keepInvite?: boolean;
+}
+
+const LEVEL_OF_0_7 = 12;
+
+/** An older agent would ignore the flag, and revoke the invite for good. */
+async function checkKeepsInvites(context: Context): Promise<void> {
+  const { data } = await context.call('GET /hosts');
+  const older = data.find(({ self, level = 0 }) => self && level < LEVEL_OF_0_7);
+  if (older)
+    throw new UsageError(
+      `--keep-invite needs shoal 0.7 on ${older.name}: run \`shoal host upgrade ${older.name}\` first`,
+    );
+}
+
+const remove = async (
+  context: Context,
+  [host = '', ...others]: string[],
+  { force, keepInvite }: RemoveOptions,
+): Promise<void> => {
+  if (keepInvite) await checkKeepsInvites(context);
+  const query = {
+    ...(others.length > 0 && { others: others.join(',') }),
+    ...(force && { force }),
+    ...(keepInvite && { keepInvite }),
+  };
   const answer = await context.call('DELETE /hosts/:host', { params: { host }, query });
   const { removed, hosts: all = [removed], secrets = [] } = answer.data;
   show(context, answer, () => all.map((name) => `removed host ${name}`).join('\n'));
@@ -214,7 +240,9 @@ export const define: CommandModule['define'] = (command, act) => {
     .description('remove hosts from the mesh permanently, and revoke their keys')
     .argument('<hosts...>', 'names or ids of the hosts')
     .option('--force', 'remove the host even if it is still running')
-    .action((names: string[], { force = false }: { force?: boolean }) =>
-      act((context) => remove(context, names, force)),
-    );
+    .option(
+      '--keep-invite',
+      'do not revoke the invite with which a worker joined, so that others can still use it',
+    )
+    .action((names: string[], options: RemoveOptions) => act((context) => remove(context, names, options)));
 };

@@ -152,7 +152,7 @@ type Order =
   | { command: 'unexpose'; routes: Route[] }
   | { command: 'setAvailability'; host: string; availability: Availability }
   | { command: 'setHostLabels'; host: string; set: Record<string, string>; remove: string[] }
-  | { command: 'removeHost'; host: string; others?: string[]; force?: boolean }
+  | { command: 'removeHost'; host: string; others?: string[]; force?: boolean; keepInvite?: boolean }
   /** `isThere`: the host has just answered that it has the volume */
   | { command: 'useVolume'; volume: string; host: string; isThere: boolean; isShared?: boolean }
   /** the standby on `host` becomes the data; `isAuto`: that host has decided so itself; `isForced`: even if the primary may still write */

@@ -29,3 +29,18 @@ it('a removed host stops its tasks and leaves when its agent returns, and can jo
   const found = JSON.parse((await on(first, 'hosts', '--json')).out).data;
   expect(found.map(({ name }: { name: string }) => name).toSorted()).toEqual(['away', 'first']);
 });
+
+it('an invite that is kept admits the next worker', async () => {
+  const [boss, dead, next] = [await createHost('boss'), await createHost('dead'), await createHost('next')];
+  const [, agent] = await Promise.all([startAgent(boss), startAgent(dead), startAgent(next)]);
+  await on(boss, 'init');
+  const { invite } = JSON.parse(
+    (await on(boss, 'invite', '--role', 'worker', '--uses', '2', '--json')).out,
+  ).data;
+  expect(await on(dead, 'join', invite)).toMatchObject({ code: 0 });
+  await endAgent(agent, 'SIGKILL');
+  await until('it is removed', async () =>
+    (await on(boss, 'host', 'rm', 'dead', '--keep-invite')).err.includes('still admits anyone'),
+  );
+  expect(await on(next, 'join', invite)).toMatchObject({ code: 0 });
+});

@@ -130,10 +130,11 @@ export interface Routes
   };
   /**
    * Removes a host for good and revokes its key. `others`: more hosts, separated by commas. `force`: also a live host.
+   * `keepInvite`: the invites with which these workers joined stay valid; agents before 0.7 ignore it.
    * `secrets` names the secrets that the hosts could read.
    */
   'DELETE /hosts/:host': {
-    query: { others?: string; force?: boolean };
+    query: { others?: string; force?: boolean; keepInvite?: boolean };
     out: { removed: string; hosts?: string[]; secrets?: string[]; notes?: string[] };
   };
   /**

@@ -15,7 +15,6 @@ import {
 } from '../../model/objects/types/invite.ts';
 import { beginCommand } from '../../model/services/write.ts';
 import { rotationOf } from '../../views/swarm/rotation.ts';
-import { usesOfMember } from './uses.ts';
 
 /** A removal outlasts its invite by this time, for members whose clocks are slow. */
 const KEPT_MS = 24 * 3_600_000;
@@ -38,14 +37,6 @@ export function recordInvite(state: State, invite: InviteNote): Failure | null {
 
 export function endInvite(state: State, { id, expiresAt }: InviteNote): void {
   put(state, removedInvite, id, { expiresAt });
-}
-
-/** Ends the invite that admitted a host, which that host could use again. Returns its id, or null if it had ended already. */
-export function endInviteOf(state: State, host: HostId): string | null {
-  const invite = usesOfMember(state, host)[0]?.invite;
-  if (!invite || !isCurrent(state, invite)) return null;
-  endInvite(state, invite);
-  return invite.id;
 }
 
 /** Removes the objects of invites that expired long ago. A member removes its own list, since it may be adding to it. */

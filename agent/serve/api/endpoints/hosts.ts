@@ -42,5 +42,6 @@ export const hosts = {
       host: request.params['host'] ?? '',
       others: request.query.get('others')?.split(',') ?? [],
       force: request.query.get('force') === 'true',
+      keepInvite: request.query.get('keepInvite') === 'true',
     }),
 } satisfies Partial<Handlers>;

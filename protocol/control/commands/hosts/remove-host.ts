@@ -17,12 +17,17 @@ import { writeHome } from '../../../model/volumes/home.ts';
 import { removalOf } from '../../../rows/records/node.ts';
 import { writeAt } from '../../../rows/records/write.ts';
 import { endedFailoverNotes } from '../../../views/risks/failover.ts';
-import { endInviteOf } from '../../invites/records.ts';
+import { endInvitesOf, refuseKeptInvite } from '../../invites/removal.ts';
 import { remoteVolumesAt } from '../volumes/volumes.ts';
 
 export function removeHosts(
   state: State,
-  { host: first, others = [], force = false }: Extract<Command, { command: 'removeHost' }>,
+  {
+    host: first,
+    others = [],
+    force = false,
+    keepInvite = false,
+  }: Extract<Command, { command: 'removeHost' }>,
 ): { removed: string; hosts: string[]; secrets: string[]; notes?: string[] } | Failure {
   const hosts: HostId[] = [];
   for (const name of [first, ...others]) {
@@ -30,7 +35,10 @@ export function removeHosts(
     if (isFailure(host)) return host;
     if (!hosts.includes(host)) hosts.push(host);
   }
-  const refusal = refuseAlways(state, hosts) ?? (force ? null : refuseLive(state, hosts));
+  const refusal =
+    refuseAlways(state, hosts) ??
+    (keepInvite ? refuseKeptInvite(state, hosts) : null) ??
+    (force ? null : refuseLive(state, hosts));
   if (refusal) return refusal;
   const names = hosts.map((host) => hostName(state, host));
   const secrets = [...new Set(hosts.flatMap((host) => secretsOf(state, host)))].sort();
@@ -40,13 +48,14 @@ export function removeHosts(
     ...tooOldNotes(state, tooOld),
     ...endedFailoverNotes(state, hosts),
   ];
+  notes.push(...endInvitesOf(state, hosts, keepInvite));
   for (const host of hosts) notes.push(...removeOne(state, host));
   // Advice is about the mesh without these hosts, so it comes after all removals.
   for (const host of hosts) notes.push(...lostHomeNotes(state, host));
   return { removed: names.join(', '), hosts: names, secrets, ...(notes.length > 0 && { notes }) };
 }
 
-/** Returns the notes about the volumes that the host may still write, and about its invite. */
+/** Returns the notes about the volumes that the host may still write. */
 function removeOne(state: State, host: HostId): string[] {
   const name = hostName(state, host);
   takeOverFinished(state, host);
@@ -63,8 +72,6 @@ function removeOne(state: State, host: HostId): string[] {
       );
     else writeHome(state, volume, null, false);
   }
-  const invite = endInviteOf(state, host);
-  if (invite !== null) notes.push(`the invite ${invite}, with which ${name} joined, can no longer be used`);
   revoke(state, host);
   // The host's own record goes, so this row keeps its name for messages about its volumes.
   writeAt(state, 'node', host, 'removed', { ...removalOf(state.table, host), value: name });

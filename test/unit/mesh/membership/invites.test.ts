@@ -4,6 +4,7 @@ import { signAdmission } from '../../../../protocol/control/invites/admission.ts
 import { refuseStranger } from '../../../../protocol/control/invites/judge.ts';
 import { listInvites, overuseTexts, surplusText } from '../../../../protocol/control/invites/list.ts';
 import { noteOf, usesIn } from '../../../../protocol/control/invites/uses.ts';
+import { restsOnRevoked } from '../../../../protocol/membership/verdict/revoked.ts';
 import { hostState } from '../../../../protocol/membership/verdict/view.ts';
 import { list } from '../../../../protocol/model/objects/store.ts';
 import { madeInvites, removedInvite } from '../../../../protocol/model/objects/types/invite.ts';
@@ -26,6 +27,8 @@ import {
   split,
   stateOf,
 } from '../../../../sim/mesh/mesh.ts';
+import { pick } from '../../../../sim/run/event.ts';
+import { streamOf } from '../../../../sim/world/world.ts';
 import { hostOf, readyMesh } from '../scenario.ts';
 
 const DAY_MS = 86_400_000;
@@ -220,4 +223,38 @@ it('an invite names a host that is too old to judge it', () => {
   expect(result).toMatchObject({
     data: { notes: [expect.stringMatching(/^h2 runs .* limits of invites\): .* upgrade h2`$/)] },
   });
+});
+
+it.each([1, 2, 3, 4, 5, 6])('a removal names exactly the invites that it ends, seed %i', (seed) => {
+  const mesh = readyMesh(2, { seed, workers: ['h3', 'h4'] });
+  const [one, two] = [hostOf(mesh, 1), hostOf(mesh, 2)];
+  const random = streamOf(mesh.world, 'invites');
+  const invites = ['a', 'b', 'c', 'd'].map((name, place) => {
+    const maker = place % 2 === 0 ? one : two;
+    const chain = inviteBy(maker, name, { role: 'worker', notAfter: wallOf(maker) + DAY_MS });
+    return { maker, chain, id: record(mesh, maker, chain), isEnded: false };
+  });
+  const workers = [3, 4].map(() => {
+    const used = pick(random, invites)!;
+    return { host: joinBy(mesh, used.chain), used };
+  });
+  runFor(mesh, 5_000);
+  for (const host of mesh.hosts.slice(1)) cutPower(host);
+  runFor(mesh, 30_000);
+  const refused = command(mesh, one, { command: 'removeHost', host: 'h3', others: ['h2'], keepInvite: true });
+  runFor(mesh, 500);
+  expect(refused.result).toMatchObject({ ok: false, failure: { code: 'BAD_REQUEST' } });
+
+  const removals = [...workers, { host: two, used: null }];
+  for (const { host, used } of pick(random, [removals, removals.toReversed()])) {
+    const keepInvite = used !== null && pick(random, [true, false]);
+    const { result } = commandOk(mesh, one, { command: 'removeHost', host: host.name, keepInvite });
+    for (const invite of invites) {
+      const ends = !invite.isEnded && (invite.maker === host || (invite === used && !keepInvite));
+      invite.isEnded ||= ends;
+      expect(new RegExp(`${invite.id}[^"]*can no longer be used`).test(JSON.stringify(result))).toBe(ends);
+      const next = hostBy(invite.chain, 'x');
+      expect(refusal(one, next) !== null || restsOnRevoked(stateOf(one), next)).toBe(invite.isEnded);
+    }
+  }
 });
