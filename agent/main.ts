@@ -60,7 +60,7 @@ async function run(settings: Settings): Promise<void> {
   const stopServing = serveServices(host, log);
   const mesh = host.member?.identity.mesh ?? null;
   const next =
-    mesh === null
+    mesh === null && settings.inviteFile === null
       ? ', but is not in a mesh yet: create one with `shoal init`, or join one with `shoal join INVITE`'
       : '';
   log('info', `agent is up${next}`, { socket: settings.socket, mesh });

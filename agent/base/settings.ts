@@ -18,6 +18,8 @@ export interface Settings {
   isAddressAwaited: boolean;
   /** names or addresses of members, to find the mesh again after all hosts have changed their addresses */
   seeds: Address[];
+  /** file with an invite that this host joins with by itself */
+  inviteFile: string | null;
   engine: string;
   socket: string;
   http: Address | null;

@@ -8,6 +8,7 @@ import { noteOf } from '../../protocol/control/invites/uses.ts';
 import { isBehindNat } from '../../protocol/membership/verdict/behind-nat.ts';
 import { meshLevel } from '../../protocol/membership/verdict/level.ts';
 import { hostState, knownHosts } from '../../protocol/membership/verdict/view.ts';
+import { decodeInvite } from '../../protocol/rows/trust/invite.ts';
 import { rotationOf } from '../../protocol/views/swarm/rotation.ts';
 import { ApiError } from '../base/api-error.ts';
 import { hasIdentity, type Identity, identityPath, loadIdentity, readKeyFiles } from '../base/keys/keys.ts';
@@ -25,9 +26,12 @@ import { forgetHistory } from '../features/history/open.ts';
 import { resetAddress } from '../features/joining/advertised.ts';
 import { beginEncrypted, tunnelNotes } from '../features/joining/encryption.ts';
 import { getIn, withdraw } from '../features/joining/get-in.ts';
+import { pendingIdentity } from '../features/joining/invite-file.ts';
 import { memberAddresses } from '../features/joining/invited.ts';
 import { forgetAdmissions } from '../features/joining/let-in.ts';
+import { InviteRefused } from '../features/joining/meet.ts';
 import { resetSite } from '../features/joining/site.ts';
+import { UnattendedJoin } from '../features/joining/unattended.ts';
 import { forgetEvents } from '../loop/events.ts';
 import { stopOwnContainers } from '../loop/retire.ts';
 import type { EntryOptions, Host } from '../serve/requests/host.ts';
@@ -50,8 +54,12 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
   let changing = true;
   /** why this host is no longer a member, for the API */
   let notice: string | null = null;
+  const unattended = settings.inviteFile
+    ? new UnattendedJoin(settings.inviteFile, settings.dataDir, log)
+    : null;
   const quit = (why: string, keepsContainers: boolean): void => {
     notice = why;
+    unattended?.stayOut(member?.identity);
     // Wait until the core's last record has been sent.
     setTimeout(() => void stepAside(keepsContainers), FAREWELL_MS);
   };
@@ -129,7 +137,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
         quit,
       );
       notice = null;
-      if (addresses.length > 0) notes = await getIn(started, addresses, settings.dataDir, force);
+      if (addresses.length > 0) notes = await getIn(started, addresses, settings, force);
       else await beginEncrypted(started, encrypt);
       started.work();
     } catch (error) {
@@ -140,7 +148,8 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
       forget(settings.dataDir);
       const why = error instanceof Error ? error.message : String(error);
       if (addresses.length === 0) throw new ApiError('INTERNAL', `no mesh was created: ${why}`);
-      throw new ApiError('UNREACHABLE', `not joined: ${why}`);
+      const kind = error instanceof InviteRefused ? 'invite-refused' : undefined;
+      throw new ApiError('UNREACHABLE', `not joined: ${why}`, kind);
     }
     member = started;
     await firstLook(started, addresses.length > 0);
@@ -164,6 +173,17 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
     forget(settings.dataDir);
   }
 
+  const stopJoining = unattended?.start({
+    isFree: () => !member && !changing,
+    join: (invite) => {
+      notice = null;
+      return become(() => {
+        const { identity, addresses } = joinMesh(settings.dataDir, invite, Date.now());
+        return { identity: pendingIdentity(settings.dataDir, identity), addresses };
+      }, {});
+    },
+  });
+
   return {
     name: settings.name,
     settled: member ? firstLook(member, member.loop.read(knownHosts).length > 1) : Promise.resolve(),
@@ -171,7 +191,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
       return member;
     },
     get notice() {
-      return notice;
+      return notice ?? (member ? null : (unattended?.notice ?? null));
     },
     ping: () => ({
       version: VERSION,
@@ -182,13 +202,21 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
       meshLevel: member?.loop.read(meshLevel),
       ready: member?.loop.read((state) => state.local.isReady) ?? false,
     }),
-    init: (range, options) =>
-      become(() => ({ identity: refusing(() => initMesh(settings.dataDir, Date.now())), addresses: [] }), {
-        ...options,
-        range,
-      }),
-    join: (invite, options = {}) =>
-      become(() => refusing(() => joinMesh(settings.dataDir, invite, Date.now())), options),
+    init: async (range, options) => {
+      await unattended?.betweenAttempts();
+      return become(
+        () => ({ identity: refusing(() => initMesh(settings.dataDir, Date.now())), addresses: [] }),
+        {
+          ...options,
+          range,
+        },
+      );
+    },
+    join: async (invite, options = {}) => {
+      await unattended?.betweenAttempts();
+      if (member && !changing && notice === null) refuseSameMesh(member.identity, invite);
+      return become(() => refusing(() => joinMesh(settings.dataDir, invite, Date.now())), options);
+    },
     invite: ({ role = 'operator', expiresMs = INVITE_MS, uses }) => {
       if (!member) throw new ApiError('NOT_A_MEMBER', 'this host is not a member of a mesh');
       const { identity, address } = member;
@@ -211,12 +239,14 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
       return readKeyFiles(settings.dataDir, member.identity.mesh);
     },
     leave: async (keep, farewell) => {
+      await unattended?.betweenAttempts();
       if (changing) throw new ApiError('BAD_REQUEST', BUSY);
       changing = true;
       try {
         const leaving = member;
         const isOut = !leaving && notice === null;
         const answer = isOut ? null : await farewell();
+        unattended?.stayOut(leaving?.identity);
         if (leaving) await end(leaving, keep);
         else await takeLeftoversAway(settings, log);
         await takeNamesAway(settings);
@@ -226,6 +256,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
       }
     },
     close: async () => {
+      stopJoining?.();
       if (member) await sayGoodbye(member);
       await member?.close();
     },
@@ -241,6 +272,19 @@ const sayGoodbye = ({ loop }: Member): Promise<void> =>
     setTimeout(resolve, GOODBYE_MS);
     loop.command({ command: 'goodbye' }, () => resolve());
   });
+
+/** Tells a repeated join from other refusals of a member. The invite admits nobody here, so it may have expired. */
+function refuseSameMesh({ mesh, chain }: Identity, invite: string): void {
+  const decoded = decodeInvite(invite, sha256);
+  if (!decoded.ok || decoded.invite.mesh !== mesh) return;
+  const { role } = decoded.certificate;
+  const message = 'this host is already a member of this mesh';
+  if (role === chain[0]?.role) throw new ApiError('ALREADY_A_MEMBER', message, 'already-joined');
+  throw new ApiError(
+    'ALREADY_A_MEMBER',
+    `${message}: to change its role to ${role}, run \`shoal leave\` first`,
+  );
+}
 
 function refusing<T>(run: () => T): T {
   try {

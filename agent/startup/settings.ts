@@ -44,6 +44,11 @@ export const FLAGS = {
     help: 'DNS name of other hosts, used to find them if all their addresses change, repeatable',
     value: 'NAME[:PORT]',
   },
+  'invite-file': {
+    type: 'string',
+    help: 'file with an invite: the agent joins that mesh by itself, and keeps trying while it is unreachable',
+    value: 'FILE',
+  },
   engine: {
     type: 'string',
     help: 'container engine: unix:///path, tcp://host:port, `process:` or `none`',
@@ -218,6 +223,7 @@ function check(raw: Raw): Settings {
     isAddressGiven: one('advertise') !== '',
     isAddressAwaited: one('advertise') === '' && outwardDevice() === undefined,
     seeds: many('seed').map((text) => seed(text, listen.port)),
+    inviteFile: inviteFile(one('invite-file')),
     engine: checkEngine(one('engine')),
     socket: one('socket'),
     http: one('http') === 'none' ? null : address('--http', one('http')),
@@ -232,6 +238,12 @@ function check(raw: Raw): Settings {
     challengeDelayMs: seconds('--challenge-delay', one('challenge-delay')),
     logLevel: oneOf('--log-level', one('log-level'), ['debug', 'info', 'warn', 'error', 'silent']),
   };
+}
+
+/** The path appears in logs, so it must not be the invite itself. */
+function inviteFile(path: string): string | null {
+  if (!/^\s*shoal\d+:/.test(path)) return path || null;
+  throw new SettingsError('--invite-file takes a path, not the invite itself: save the invite in a file');
 }
 
 function checkMtu(text: string): number {

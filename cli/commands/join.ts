@@ -1,7 +1,7 @@
 /** `shoal join INVITE`: makes this host a member of a mesh. */
 
 import { text } from 'node:stream/consumers';
-import { UsageError } from '../base/failure.ts';
+import { isOfKind, UsageError } from '../base/failure.ts';
 import { oneLine } from '../base/output/output.ts';
 import { awaitAgent } from '../connection/client/await-agent.ts';
 import { type Context, show } from '../connection/context.ts';
@@ -33,6 +33,18 @@ const readInvite = async ({ io: { stdin } }: Context, given: string): Promise<st
   return invite;
 };
 
+const showRepeated = async (context: Context, { publicAddress, site }: Options): Promise<void> => {
+  const ping = await context.call('GET /ping', {});
+  const { mesh, host, id } = ping.data;
+  show(
+    context,
+    { ...ping, data: { mesh, host, id, notes: [] } },
+    () => `${host} is already a member of the mesh ${mesh}`,
+  );
+  if (site) context.tell('warning: --site changes nothing on a member');
+  if (publicAddress) context.tell('warning: --public-address changes nothing on a member');
+};
+
 const join = async (
   context: Context,
   given: string,
@@ -47,7 +59,12 @@ const join = async (
   );
   const envelope = await context
     .call('POST /join', { body, deadlineMs: DEADLINE_MS })
+    .catch((error: unknown) => {
+      if (isOfKind(error, 'already-joined')) return null;
+      throw error;
+    })
     .finally(() => clearTimeout(late));
+  if (envelope === null) return showRepeated(context, { publicAddress, site });
   show(
     context,
     envelope,

@@ -6,11 +6,12 @@
 # Each package gets its own folder. The old one is deleted only after the new agent has answered; otherwise it runs again.
 set -eu
 
-USAGE='usage: install.sh PACKAGE.tgz [--init | --join INVITE] [--site NAME] [--start] [-- FLAGS OF THE AGENT]
+USAGE='usage: install.sh PACKAGE.tgz [--init | --join INVITE | --invite-file FILE] [--site NAME] [--start] [-- FLAGS OF THE AGENT]
        install.sh --installed [--start] [-- FLAGS OF THE AGENT]
        install.sh --uninstall [--keep]
   --init       make this host the first of a new mesh
   --join       join the mesh of this invite
+  --invite-file  let the agent join by itself with the invite in this file, and do not wait (or set SHOAL_INVITE_FILE)
   --site       with --init or --join: where this host is, such as home
   --start      on a host without systemd: start the agent in the background
   --installed  keep the installed program: only start its agent, or give it other flags
@@ -207,6 +208,30 @@ write_settings() {
   put_in_place "$SETTINGS"
 }
 
+# Makes the path absolute. The file may come later, since the agent waits for it.
+check_invite_file() {
+  [ -z "$init$invite" ] || fail 'give only one of --init, --join and --invite-file (or SHOAL_INVITE_FILE)'
+  case $invite_file in
+    shoal[0-9]:*) fail '--invite-file takes a path, not the invite itself: save the invite in a file' ;;
+    /*) ;;
+    *) invite_file=$PWD/$invite_file ;;
+  esac
+  case $invite_file in *[[:cntrl:]\"\$\`\\]*) fail 'the path of --invite-file has a quote, $, backslash or line break: choose another path' ;; esac
+  [ ! -e "$invite_file" ] || [ -f "$invite_file" ] || fail "--invite-file $invite_file is not a regular file: save the invite in one"
+}
+
+# A variable outlasts new flags, and an older agent ignores it. Sets `new_invite_file` if the agent must restart.
+write_invite_setting() {
+  line="SHOAL_INVITE_FILE=\"$invite_file\""
+  if [ -z "$invite_file" ] || grep -qxF "$line" "$SETTINGS"; then return; fi
+  {
+    grep -v '^SHOAL_INVITE_FILE=' "$SETTINGS" || true
+    echo "$line"
+  } >"$SETTINGS.new"
+  put_in_place "$SETTINGS"
+  new_invite_file=1
+}
+
 write_unit() {
   has_systemd || return 0
   cp "$OPT/current/cli/install/shoal.service" "$UNIT.new"
@@ -316,9 +341,12 @@ keep_only() {
 }
 
 enter_mesh() {
-  if [ -z "$init$invite" ]; then return; fi
+  if [ -z "$init$invite$invite_file" ]; then return; fi
   if is_member; then
     say "this host is already a member of a mesh${site:+, so --site changes nothing}"
+  elif [ -n "$invite_file" ]; then
+    [ -f "$invite_file" ] || say "warning: there is no file $invite_file yet"
+    say "the agent joins by itself with the invite in $invite_file: \`shoal status\` shows the result"
   elif [ -n "$init" ]; then
     "$LINK" init ${site:+--site "$site"}
   else
@@ -353,6 +381,7 @@ install() {
   old_flags=$(load_settings && echo "$SHOAL_FLAGS") old_socket=${SHOAL_SOCKET:-}
   (load_settings && note_previous)
   write_settings
+  write_invite_setting
   load_settings
   point_to "$folder"
   mkdir -p "${LINK%/*}"
@@ -370,7 +399,7 @@ install() {
 run_agent() {
   log_hint="see $LOG"
   if has_systemd; then log_hint='see journalctl -u shoal'; fi
-  if [ "$before" = "$folder" ] && [ -z "$flags_given" ] && is_running "$folder"; then
+  if [ "$before" = "$folder" ] && [ -z "$flags_given$new_invite_file" ] && is_running "$folder"; then
     keep_only "$folder"
   elif has_systemd || [ -n "$start" ]; then
     start_agent && await_agent "$folder" || roll_back
@@ -469,12 +498,18 @@ uninstall() {
 
 main() {
   package= init= invite= site= start= flags= flags_given= remove= keep= installed=
+  invite_file=${SHOAL_INVITE_FILE:-} new_invite_file=
   while [ $# -gt 0 ]; do
     case $1 in
       --init) init=1 ;;
       --join)
         [ $# -gt 1 ] || fail '--join needs the line that `shoal invite` printed on a member'
         invite=$2
+        shift
+        ;;
+      --invite-file)
+        case ${2:-} in '' | -*) fail '--invite-file needs the path of a file that contains an invite' ;; esac
+        invite_file=$2
         shift
         ;;
       --site)
@@ -512,6 +547,7 @@ main() {
     shift
   done
   [ -z "$init" ] || [ -z "$invite" ] || fail 'give --init or --join, not both'
+  [ -z "$invite_file" ] || check_invite_file
   [ -z "$site" ] || [ -n "$init$invite" ] || fail '--site needs --init or --join'
   [ "$(id -u)" = 0 ] || fail 'run this as root'
   if [ -n "$remove" ]; then

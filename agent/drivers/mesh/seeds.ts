@@ -2,6 +2,18 @@
 import { lookup } from 'node:dns/promises';
 import type { Address } from '../../../protocol/base/identity.ts';
 import { textOf } from '../../base/system/error-text.ts';
+import { within } from '../../base/waiting.ts';
+
+const LOOKUP_MS = 5_000;
+
+/** Returns the present addresses of the seeds. A name that fails is left out, since `createSeeds` logs it. */
+export async function resolveSeeds(seeds: Address[]): Promise<Address[]> {
+  const lookups = seeds.map(async ({ address: name, port }) => {
+    const found = await within(lookup(name, { all: true }), LOOKUP_MS).catch(() => []);
+    return found.map(({ address }) => ({ address, port }));
+  });
+  return (await Promise.all(lookups)).flat();
+}
 
 export interface Seeds {
   /** dials all addresses of all names, except the addresses in `linked`; a name that is still being tried is skipped */

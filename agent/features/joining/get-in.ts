@@ -1,15 +1,19 @@
 /** Takes a host with a new identity into its mesh, and out again if that fails. */
 
 import { ownLimit, surplusText } from '../../../protocol/control/invites/list.ts';
+import { isEnded } from '../../../protocol/control/invites/records.ts';
+import { usesOfMember } from '../../../protocol/control/invites/uses.ts';
 import { callBackAdvice, secondSiteText } from '../../../protocol/membership/verdict/behind-nat.ts';
 import { siteOf } from '../../../protocol/membership/verdict/sites.ts';
 import { type Identity, saveIdentity } from '../../base/keys/keys.ts';
+import type { Settings } from '../../base/settings.ts';
 import { delay, settledWithin, until } from '../../base/waiting.ts';
+import { resolveSeeds } from '../../drivers/mesh/seeds.ts';
 import { type Core, commandAt } from '../../loop/core.ts';
 import { type CalledBack, isCalledBack } from './call-back.ts';
 import { checkMembers } from './check.ts';
 import { cutOffText, type Encrypting, encryptForSite } from './encryption.ts';
-import { type Joining, meetAgain, meetMembers } from './meet.ts';
+import { InviteRefused, type Joining, meetAgain, meetMembers } from './meet.ts';
 import { JOIN_MS } from './timeouts.ts';
 
 /** Timeout for members to confirm that this host has left. */
@@ -28,14 +32,15 @@ const CALL_BACK_PAUSE_MS = 300;
 export async function getIn(
   member: Joining & Encrypting & CalledBack & { identity: Identity },
   addresses: string[],
-  dataDir: string,
+  { dataDir, seeds }: Pick<Settings, 'dataDir' | 'seeds'>,
   force: boolean,
 ): Promise<string[]> {
   const deadline = performance.now() + JOIN_MS;
-  await meetMembers(member, addresses, deadline);
+  await meetMembers(member, addresses, await resolveSeeds(seeds), deadline);
   // The members know this host now. If its agent ends during the check, it must come back as the same host.
   saveIdentity(dataDir, member.identity);
   await until(() => member.loop.read(({ gossip }) => gossip.synced), { everyMs: LOOK_MS, forMs: ROWS_MS });
+  checkRevoked(member);
   checkSite(member, force);
   const natNotes = await findNat(member);
   const { fault: unreached, notes } = await checkMembers(member, deadline);
@@ -43,11 +48,19 @@ export async function getIn(
   checkSite(member, force, natNotes);
   const fault = [unreached, await cutOffText(member)].filter(Boolean).join('; ') || null;
   if (member.loop.read(ownLimit) !== undefined) await delay(RIVALS_MS);
+  checkRevoked(member);
   const surplus = member.loop.read(surplusText);
-  if (surplus !== null) throw new Error(surplus);
+  if (surplus !== null) throw new InviteRefused(surplus);
   if (fault !== null && !force) throw new Error(`${fault}; \`shoal join --force\` joins anyway`);
   await encryptForSite(member);
   return [...(fault === null ? [] : [fault]), ...notes, ...natNotes];
+}
+
+/** Members that know this host's key from an earlier attempt do not check its invite again (rule T10). */
+function checkRevoked({ loop }: Core): void {
+  const [use] = loop.read((state) => usesOfMember(state, state.self));
+  if (use && loop.read((state) => isEnded(state, use.invite)))
+    throw new InviteRefused('the invite was revoked: ask for a new one (shoal invite)');
 }
 
 /** Throws one line if the mesh cannot have a host at this site (rules T13, T14). */

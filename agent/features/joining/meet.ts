@@ -1,7 +1,7 @@
-/** The first step of a join: dials the addresses of an invite until a member has sent its list of members. */
+/** The first step of a join: dials the addresses of an invite and the seeds until a member has sent its list of members. */
 
 import type { Address, HostId } from '../../../protocol/base/identity.ts';
-import { INVITE_REFUSED } from '../../../protocol/control/invites/judge.ts';
+import { canJudge, INVITE_REFUSED } from '../../../protocol/control/invites/judge.ts';
 import { isStarting } from '../../../protocol/membership/verdict/unproven.ts';
 import { knownHosts } from '../../../protocol/membership/verdict/view.ts';
 import { outerAddressOf } from '../../../protocol/membership/verdict/way.ts';
@@ -19,6 +19,9 @@ export interface Joining extends Core {
   address: Advertised;
 }
 
+/** The mesh does not accept the invite, so another attempt is of no use. */
+export class InviteRefused extends Error {}
+
 const LOOK_MS = 50;
 const RETRY_MS = 1_000;
 /** Longest pause before a busy member is dialled again. Pauses are random, so that many joining hosts take turns. */
@@ -33,11 +36,12 @@ const CLOSED = {
   unreachable: 'no answer: no route to host',
 };
 
-/** One address of the invite, and the result of its last try. */
+/** One address of the invite or of a seed, and the result of its last try. */
 interface Door extends Address {
   /** one line that begins with the address */
   fault: string;
   isBusy: boolean;
+  isSeed?: boolean;
   /** the member that has answered there */
   host?: HostId;
 }
@@ -55,15 +59,24 @@ function doorOf(text: string): Door {
 const isLinked = ({ loop }: Joining, doors: Door[]): boolean =>
   loop.read(({ gossip }) => doors.some(({ host }) => host !== undefined && gossip.peers.has(host)));
 
-/** Other joining hosts do not count: two of them may find each other by a seed, and reach no member. */
+/** Other joining hosts do not count: two of them may find each other by a seed or at a dead member's address, and reach no member. */
 const knowsMember = ({ loop }: Joining, doors: Door[]): boolean =>
   loop.read((state) =>
-    knownHosts(state).some((host) => !isStarting(state, host) || doors.some((door) => door.host === host)),
+    knownHosts(state).some(
+      (host) => !isStarting(state, host) || (canJudge(state) && doors.some((door) => door.host === host)),
+    ),
   );
 
 /** Throws one line with the fault of each address. One connection is not enough: that member may die before it has sent its list. */
-export async function meetMembers(member: Joining, addresses: string[], deadline: number): Promise<void> {
+export async function meetMembers(
+  member: Joining,
+  addresses: string[],
+  seeds: Address[],
+  deadline: number,
+): Promise<void> {
   const doors = addresses.map(doorOf);
+  for (const text of new Set(seeds.map(({ address, port }) => `${address}:${port}`)))
+    if (!addresses.includes(text)) doors.push({ ...doorOf(text), isSeed: true });
   const timeout = createFaultTimeout();
   const hasMet = (): boolean => knowsMember(member, doors);
   let dialledAt = 0;
@@ -128,13 +141,19 @@ async function dial(member: Joining, door: Door): Promise<boolean> {
   await member.address.turnTo(door.address);
   const startedAt = performance.now();
   try {
-    door.host = await member.mesh.dial(door.address, door.port);
+    const host = await member.mesh.dial(door.address, door.port);
+    if (door.isSeed) {
+      // A seed's name may also lead to hosts that are joining, which must not keep this host from the other addresses.
+      note(door, 'its agent has named no member of the mesh', false);
+      return await until(() => knowsMember(member, []), { everyMs: LOOK_MS, forMs: CONNECT_MS });
+    }
+    door.host = host;
     note(door, BUSY, false);
     return true;
   } catch (error) {
     const [, reason] = textOf(error).split(`refused this host: ${INVITE_REFUSED}`);
     if (reason !== undefined)
-      throw new Error(`${door.address}:${door.port} refused this host: ${INVITE_REFUSED}${reason}`);
+      throw new InviteRefused(`${door.address}:${door.port} refused this host: ${INVITE_REFUSED}${reason}`);
     if (isSlow(startedAt)) note(door, BUSY, true);
     else Object.assign(door, { fault: textOf(error), isBusy: false });
     return knowsMember(member, []);

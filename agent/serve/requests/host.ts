@@ -21,7 +21,7 @@ export interface EntryOptions {
 export interface Host<Parts = unknown> {
   readonly name: string;
   readonly member: (Core & Parts) | null;
-  /** one line for operators: why this host is no longer a member; null: it did not lose its membership */
+  /** one line for operators: why this host has lost its membership, or has not joined by itself; otherwise null */
   readonly notice: string | null;
   /** resolves when the agent has heard the other hosts after its start, or has waited long enough for them */
   readonly settled: Promise<void>;

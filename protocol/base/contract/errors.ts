@@ -40,5 +40,7 @@ export const FAILURE_KINDS = [
   'still-leased',
   'held-back',
   'no-mirror',
+  'invite-refused',
+  'already-joined',
 ] as const;
 export type FailureKind = (typeof FAILURE_KINDS)[number] | GuardKind;

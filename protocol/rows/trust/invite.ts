@@ -43,13 +43,9 @@ export function formatInvite(invite: Invite, hash: Crypto['hash']): string {
 
 /**
  * Reads an invite, and ignores spaces and line breaks from a terminal. `why` is one line for the person who
- * pasted the text.
+ * pasted the text. Neither its signatures nor its expiry are checked.
  */
-export function parseInvite(
-  pasted: string,
-  crypto: Pick<Crypto, 'verify' | 'hash'>,
-  wall: Millis,
-): ParsedInvite {
+export function decodeInvite(pasted: string, hash: Crypto['hash']): ParsedInvite {
   const line = pasted.replace(/\s+/g, '');
   const version = /^shoal(\d+):/.exec(line);
   if (!version) return refuse('not an invite: an invite starts with shoal1: (make one with shoal invite)');
@@ -58,17 +54,29 @@ export function parseInvite(
       `the invite has version ${version[1]}, and this shoal reads version 1: use the same version of shoal on both hosts`,
     );
   }
-  const invite = readInvite(line.slice(PREFIX.length), crypto.hash);
+  const invite = readInvite(line.slice(PREFIX.length), hash);
   if (!invite) return refuse('invite is cut short or mistyped: copy the whole line again');
   const certificate = invite.chain[0];
   if (certificate?.kind !== 'invite') return refuse('not an invite: it contains no invite certificate');
+  return { ok: true, invite, certificate };
+}
+
+/** Like `decodeInvite`, but the invite must be valid at the time `wall`. */
+export function parseInvite(
+  pasted: string,
+  crypto: Pick<Crypto, 'verify' | 'hash'>,
+  wall: Millis,
+): ParsedInvite {
+  const decoded = decodeInvite(pasted, crypto.hash);
+  if (!decoded.ok) return decoded;
+  const { invite, certificate } = decoded;
   if (wall > certificate.notAfter) {
     return refuse(
       `invite expired ${spanText(wall - certificate.notAfter)} ago: ask for a new one (shoal invite)`,
     );
   }
   const verdict = verifyChain(invite.chain, invite.mesh, crypto, wall);
-  return verdict.ok ? { ok: true, invite, certificate } : refuse(`the invite is not valid: ${verdict.why}`);
+  return verdict.ok ? decoded : refuse(`the invite is not valid: ${verdict.why}`);
 }
 
 const refuse = (why: string): ParsedInvite => ({ ok: false, why: escapeBreaks(why) });
