@@ -7,14 +7,11 @@ import { UsageError } from '../base/failure.ts';
 import { oneLine, span } from '../base/output/output.ts';
 import { table } from '../base/output/table.ts';
 import { type Context, sayJson, show, tellFreshness } from '../connection/context.ts';
+import type { InviteOptions } from '../setup/provision/cloud-init.ts';
 import { parseExpiry } from './arguments/expiry.ts';
-import type { CommandModule } from './command.ts';
+import { type CommandModule, collect } from './command.ts';
 
-interface Options {
-  role?: 'operator' | 'worker';
-  expires?: number;
-  uses?: number;
-}
+type Options = InviteOptions & { cloudInit?: boolean };
 
 const parseUses = (text: string): number => {
   if (!/^[1-9]\d{0,8}$/.test(text)) throw new InvalidArgumentError('Expected a whole number, 1 or more.');
@@ -30,11 +27,40 @@ const addOptions = (command: Command): Command =>
       ).choices(['operator', 'worker']),
     )
     .option('--expires <duration>', 'how long the invite is valid, such as 24h', parseExpiry)
-    .option('--uses <number>', 'how many hosts may join with it; by default any number', parseUses);
+    .option('--uses <number>', 'how many hosts may join with it; by default any number', parseUses)
+    .option(
+      '--cloud-init',
+      'print user data that installs Docker and shoal on a new server, and joins it; needs --role',
+    )
+    .option(
+      '--package <url>',
+      'with --cloud-init: where the server downloads shoal; repeat it for a second CPU architecture (default: this release)',
+      collect,
+    )
+    .option(
+      '--seed <name>',
+      'with --cloud-init: a DNS name of your hosts, in case those in the invite are gone; repeatable',
+      collect,
+    );
 
 const tellNotes = (context: Context, notes: string[] = []): void => {
   for (const note of notes) context.tell(`warning: ${oneLine(note)}`);
 };
+
+async function create(context: Context, options: Options): Promise<void> {
+  if (options.cloudInit) {
+    const { printUserData } = await import('../setup/provision/cloud-init.ts');
+    return printUserData(context, options);
+  }
+  if (options.package || options.seed) throw new UsageError('--package and --seed need --cloud-init');
+  const { role, expires, uses } = options;
+  const envelope = await context.call('POST /invite', { body: { role, expiresMs: expires, uses } });
+  tellNotes(context, envelope.data.notes);
+  if (context.json) return sayJson(context, envelope);
+  context.say(envelope.data.invite);
+  context.tell('start the agent on the new host, then run there: shoal join INVITE');
+  tellFreshness(context, envelope.freshness);
+}
 
 const HEAD = ['id', 'role', 'made on', 'expires', 'used', 'hosts'];
 
@@ -71,21 +97,13 @@ export const examples: CommandModule['examples'] = [
   ['shoal invite', 'invite one more host; valid for a day'],
   ['shoal invite --role worker --expires 7d', 'invite a host that cannot change anything in the mesh'],
   ['shoal invite --uses 1 --expires 10m', 'invite exactly one host'],
+  ['shoal invite --cloud-init --role worker', 'print user data that turns a new server into a host'],
   ['shoal invite ls', 'list the invites, and the hosts that joined with them'],
   ['shoal invite rm 3kq8x0v2m7ha', 'revoke an invite that has leaked'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
-  addOptions(command).action(({ role, expires, uses }: Options) =>
-    act(async (context) => {
-      const envelope = await context.call('POST /invite', { body: { role, expiresMs: expires, uses } });
-      tellNotes(context, envelope.data.notes);
-      if (context.json) return sayJson(context, envelope);
-      context.say(envelope.data.invite);
-      context.tell('start the agent on the new host, then run there: shoal join INVITE');
-      tellFreshness(context, envelope.freshness);
-    }),
-  );
+  addOptions(command).action((options: Options) => act((context) => create(context, options)));
   command
     .command('ls')
     .description('list the invites that are still valid')

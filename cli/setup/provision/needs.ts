@@ -32,7 +32,7 @@ const INSTALL: Readonly<Record<string, string>> = {
   pacman: 'pacman -S --needed --noconfirm',
 };
 /** Red Hat's systems have no Docker of their own. */
-const DOCKER_REPOSITORY =
+export const DOCKER_REPOSITORY =
   'curl -fsSL https://download.docker.com/linux/rhel/docker-ce.repo -o /etc/yum.repos.d/docker-ce.repo';
 
 /** Returns the host's processor. Throws CommandError if no package can be installed there. */
@@ -86,10 +86,19 @@ const isOfRedHat = ([system = '', ...relatives]: string[]): boolean =>
 /** Ubuntu's Docker only suggests buildx, without which it cannot use BuildKit. Debian 12 has no such package. */
 const BUILDX_IF_OFFERED = '$(apt-cache pkgnames docker-buildx | grep -x docker-buildx)';
 
-function dockerPackage(manager: string, systems: string[]): string {
+export function dockerPackage(manager: string, systems: string[]): string {
   if (manager === 'apt-get') return `docker.io ${BUILDX_IF_OFFERED}`;
   if (systems[0] === 'fedora') return 'moby-engine';
   return isOfRedHat(systems) ? 'docker-ce' : 'docker';
+}
+
+export const ipPackage = (manager: string): string =>
+  manager === 'dnf' || manager === 'yum' ? 'iproute' : 'iproute2';
+
+/** Returns the command that installs the packages whose names follow it. */
+export function installCommand(manager: string, { withRecommended = true } = {}): string {
+  const flag = withRecommended ? ' --install-recommends' : ' --no-install-recommends';
+  return `${INSTALL[manager]}${manager === 'apt-get' ? flag : ''}`;
 }
 
 /**
@@ -101,9 +110,7 @@ const installing = (manager: string, names: readonly string[]): string[] =>
     ? [names.filter((name) => !isOfWireGuard(name)), names.filter(isOfWireGuard)]
     : [names]
   ).flatMap((some, at) =>
-    some.length === 0
-      ? []
-      : `${INSTALL[manager]} ${manager === 'apt-get' ? `--${at > 0 ? 'no-' : ''}install-recommends ` : ''}${some.join(' ')}`,
+    some.length === 0 ? [] : `${installCommand(manager, { withRecommended: at === 0 })} ${some.join(' ')}`,
   );
 
 const isOfWireGuard = (name: string): boolean => name.startsWith('wireguard-');
@@ -134,7 +141,7 @@ export function lackOf(
     ...(isDockerOff && { dockerd: dockerPackage(manager, facts.systems) }),
     ...(isDockerOff &&
       has('dockerd') && { docker: isOfRedHat(facts.systems) ? 'docker-ce-cli' : 'docker-cli' }),
-    ip: manager === 'dnf' || manager === 'yum' ? 'iproute' : 'iproute2',
+    ip: ipPackage(manager),
     nft: 'nftables',
     iptables: 'iptables',
     tar: 'tar',

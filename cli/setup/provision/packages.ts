@@ -51,6 +51,18 @@ async function readGiven({ context, work, doing }: Job, source: string, index: n
   }
 }
 
+/** Reads the packages of `--package`, in their order. */
+export async function readAllGiven(job: Job, sources: readonly string[]): Promise<Package[]> {
+  const known: Package[] = [];
+  for (const [index, source] of sources.entries()) known.push(await readGiven(job, source, index));
+  const versions = new Set(known.map(versionText));
+  if (versions.size > 1)
+    throw badRequest(
+      `the packages given with --package have different versions (${[...versions].join(' and ')}): use only one version`,
+    );
+  return known;
+}
+
 async function copyFrom(member: Shell, processor: Processor, { context, work }: Job): Promise<Package> {
   context.tell(`copying shoal from ${member.name}`);
   member.doing('sending its copy of shoal');
@@ -85,13 +97,7 @@ export async function openPackages(
   sources: readonly string[],
   members: Members,
 ): Promise<Packages> {
-  const known: Package[] = [];
-  for (const [index, source] of sources.entries()) known.push(await readGiven(job, source, index));
-  const versions = new Set(known.map(versionText));
-  if (versions.size > 1)
-    throw badRequest(
-      `the packages given with --package have different versions (${[...versions].join(' and ')}): use only one version`,
-    );
+  const known = await readAllGiven(job, sources);
   return {
     version: (known[0] ?? OWN).version,
     async get(processor, name) {

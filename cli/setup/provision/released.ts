@@ -1,6 +1,6 @@
 /** Downloads the package of this program's own release for a host. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { badRequest } from '../../base/failure.ts';
 import { OWN, OWN_RELEASES, versionText } from '../../base/process/own-version.ts';
 import { checksumOf, type Package, type Processor, packageName, readPackage } from '../../install/archive.ts';
@@ -9,17 +9,30 @@ import type { Job } from './job.ts';
 
 /** curl uses the machine's proxy and certificates, as it did for `get.sh`. Node's `fetch` would use neither. */
 const CURL_FLAGS =
-  '--fail --silent --show-error --location --globoff --proto =https --retry 2 --connect-timeout 15 --speed-time 30 --netrc-optional';
+  '--fail --silent --show-error --location --globoff --proto =https --retry 2 --connect-timeout 15 --speed-time 30';
+
+export function releasedUrl(releases: string, processor: Processor): string {
+  if (!releases.startsWith('https://'))
+    throw badRequest('set SHOAL_RELEASES to the address of the releases, beginning with https://');
+  const name = packageName(OWN.version, `linux-${processor}`);
+  return `${releases.replace(/\/$/, '')}/download/v${OWN.version}/${name}`;
+}
+
+/** Uses no login, since a server that downloads the package itself has none. Throws an Error with the reason. */
+export async function readReleasedChecksum(cwd: string, url: string): Promise<string> {
+  const content = await run(cwd, 'curl', ...CURL_FLAGS.split(' '), `${url}.sha256`);
+  const checksum = /^[0-9a-f]{64}\b/.exec(String(content))?.[0];
+  if (!checksum) throw new Error('it contains no checksum');
+  return checksum;
+}
 
 /** Returns null if this build is no release, or the release has no such package to give. Throws if the download is damaged. */
 export async function downloadReleased(job: Job, processor: Processor): Promise<Package | null> {
   const { context, work } = job;
   const releases = context.io.env['SHOAL_RELEASES'] || OWN_RELEASES;
   if (OWN_RELEASES === undefined || !releases) return null;
-  if (!releases.startsWith('https://'))
-    throw badRequest('set SHOAL_RELEASES to the address of the releases, beginning with https://');
-  const name = packageName(OWN.version, `linux-${processor}`);
-  const url = `${releases.replace(/\/$/, '')}/download/v${OWN.version}/${name}`;
+  const url = releasedUrl(releases, processor);
+  const name = basename(url);
   // Leave a mirror's login out of messages.
   const shown = url.replace(/\/\/[^/]*@/, '//');
   const file = join(work, name);
@@ -28,7 +41,10 @@ export async function downloadReleased(job: Job, processor: Processor): Promise<
   try {
     // curl from snap has a /tmp of its own, so it cannot write the file itself.
     for (const suffix of ['.sha256', ''])
-      writeFileSync(file + suffix, await run(context.io.cwd, 'curl', ...CURL_FLAGS.split(' '), url + suffix));
+      writeFileSync(
+        file + suffix,
+        await run(context.io.cwd, 'curl', ...CURL_FLAGS.split(' '), '--netrc-optional', url + suffix),
+      );
   } catch (error) {
     context.tell(`note: cannot download ${shown}: ${Object(error).message}`);
     return null;
