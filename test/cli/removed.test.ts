@@ -34,9 +34,7 @@ it('an invite that is kept admits the next worker', async () => {
   const [boss, dead, next] = [await createHost('boss'), await createHost('dead'), await createHost('next')];
   const [, agent] = await Promise.all([startAgent(boss), startAgent(dead), startAgent(next)]);
   await on(boss, 'init');
-  const { invite } = JSON.parse(
-    (await on(boss, 'invite', '--role', 'worker', '--uses', '2', '--json')).out,
-  ).data;
+  const invite = (await on(boss, 'invite', '--role', 'worker', '--uses', '2')).out.trim();
   expect(await on(dead, 'join', invite)).toMatchObject({ code: 0 });
   await endAgent(agent, 'SIGKILL');
   await until('it is removed', async () =>

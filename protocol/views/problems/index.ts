@@ -34,6 +34,7 @@ import type { Check } from './finding.ts';
 import { frozen } from './frozen.ts';
 import { hostFailed } from './host-failed.ts';
 import { hostFault } from './host-fault.ts';
+import { hostReplaced } from './host-replaced.ts';
 import { hostSilent } from './host-silent.ts';
 import { hostTooOld } from './host-too-old.ts';
 import { imageCheck } from './image-check.ts';
@@ -187,7 +188,7 @@ export function listProblems(
     });
   const ofHosts = {
     ...OF_HOSTS,
-    host: [hostRebooting, hostFailed, noHeartbeats(state), hostSilent],
+    host: [hostRebooting, hostReplaced, hostFailed, noHeartbeats(state), hostSilent],
     overlay: [overlayFault(state)],
     link: [noLink(state)],
     packets: [largePackets(state)],

@@ -5,13 +5,18 @@ import { askedVolumes, setsOf, type VolumeSet } from '../../auction/standby/sets
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
-import { presentHosts } from '../../membership/verdict/view.ts';
+import { expectedShutdown } from '../../membership/verdict/shutdown.ts';
+import { hostState, presentHosts, sortedNames } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import type { Service } from '../../model/services/read.ts';
+import { seesMajority } from '../../model/volumes/fenced.ts';
+import { homeOf } from '../../model/volumes/home.ts';
 import { planOf } from '../../model/volumes/standbys.ts';
+import { removalAdvice } from '../problems/host-replaced.ts';
 
 /** With fewer hosts, those that survive the primary are no majority. */
 const MIN_HOSTS = 3;
+const ADD_HOST = 'shoal host add USER@HOST';
 
 function automaticSets(state: State, services: readonly Service[]): VolumeSet[] {
   const asked = services.flatMap((service) => askedVolumes(state, service));
@@ -25,10 +30,45 @@ function canFailOver(state: State, volume: string): boolean {
   return standbyHosts.length === 0 || standbyHosts.some((host) => isOperator(state, host));
 }
 
-export const volumesWithoutFailover = (state: State, services: readonly Service[]): string[] =>
-  automaticSets(state, services)
-    .flatMap(({ volumes }) => volumes)
-    .filter((volume) => !canFailOver(state, volume));
+/** These hosts count as members, but not towards a majority. One that reboots is back soon. */
+const downHosts = (state: State): HostId[] =>
+  presentHosts(state)
+    .filter((host) => ['failed', 'stalled', 'agent-down'].includes(hostState(state, host)))
+    .filter((host) => !expectedShutdown(state, host));
+
+/** True if the hosts that would survive the primary are no majority. A primary that is down already is a problem instead. */
+function lacksMajority(state: State, volume: string): boolean {
+  const down = downHosts(state);
+  if (down.includes(homeOf(state, volume) ?? state.self)) return false;
+  const members = presentHosts(state).length;
+  const survivors = members - down.length - 1;
+  return 2 * survivors <= members;
+}
+
+function majorityAdvice(state: State): string {
+  const down = downHosts(state);
+  const repair = `bring ${fewOf(sortedNames(state, down), 5)} back`;
+  // A minority that removes the other hosts could become a second majority.
+  if (!seesMajority(state)) return repair;
+  const isTooSmall = presentHosts(state).length - down.length < MIN_HOSTS;
+  const addition = isTooSmall ? `add a host with \`${ADD_HOST}\`, then ` : '';
+  return `${repair}; if ${down.length > 1 ? 'they are' : 'it is'} gone for good, ${addition}${removalAdvice(state, down)}`;
+}
+
+export const noFailover = {
+  subjects: (state: State, services: readonly Service[]): string[] =>
+    automaticSets(state, services)
+      .flatMap(({ volumes }) => volumes)
+      .filter((volume) => !canFailOver(state, volume) || lacksMajority(state, volume)),
+  text(listed: string, state: State, volumes: string[]): string {
+    if (!volumes.some((volume) => canFailOver(state, volume)))
+      return `automatic failover and fencing are off for ${listed}, since they need three hosts and a standby on an operator host`;
+    const down = fewOf(sortedNames(state, downHosts(state)), 5);
+    return `${listed} cannot fail over automatically: with ${down} down, losing one more host leaves no majority`;
+  },
+  fix: (volumes: string[], state: State): string =>
+    volumes.some((volume) => canFailOver(state, volume)) ? majorityAdvice(state) : ADD_HOST,
+};
 
 export const unfencedVolumes = (state: State, services: readonly Service[]): string[] =>
   automaticSets(state, services)
@@ -56,6 +96,6 @@ export function endedFailoverNotes(state: State, leaving: readonly HostId[]): st
   const isFenced = sets.some(({ settings }) => settings?.isFenced);
   const ended = isFenced ? 'automatic failover and fencing are' : 'automatic failover is';
   return [
-    `${ended} now off for ${fewOf(volumes, 5)}, since fewer than three hosts are left: add one with \`shoal host add USER@HOST\``,
+    `${ended} now off for ${fewOf(volumes, 5)}, since fewer than three hosts are left: add one with \`${ADD_HOST}\``,
   ];
 }

@@ -22,7 +22,7 @@ import { backupPlans } from '../backups/plans.ts';
 import { outdatedPaths } from '../problems/outdated-files.ts';
 import { checkAdvice } from '../queries/check-advice.ts';
 import { listVolumes } from '../queries/volumes.ts';
-import { unfencedVolumes, volumesInFirstSync, volumesWithoutFailover } from './failover.ts';
+import { noFailover, unfencedVolumes, volumesInFirstSync } from './failover.ts';
 import { keyExpires } from './key-expires.ts';
 import { openPaths } from './open-paths.ts';
 import { scatteredData } from './scattered-data.ts';
@@ -115,12 +115,7 @@ export const RISKS: Record<string, Kind> = {
   },
   'scattered-data': scatteredData,
   'split-stack': splitStack,
-  'no-failover': {
-    subjects: volumesWithoutFailover,
-    text: (volumes) =>
-      `automatic failover and fencing are off for ${volumes}, since they need three hosts and a standby on an operator host`,
-    fix: 'shoal host add USER@HOST',
-  },
+  'no-failover': noFailover,
   'first-sync': {
     subjects: volumesInFirstSync,
     text: (volumes) => `there is no complete standby copy of ${volumes} yet, so you cannot fail over`,
