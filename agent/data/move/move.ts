@@ -2,7 +2,8 @@
 import { PassThrough } from 'node:stream';
 import { dataElsewhere } from '../../../protocol/auction/candidates/candidates.ts';
 import { pullOf } from '../../../protocol/auction/images/pull.ts';
-import { usersWith } from '../../../protocol/auction/placement/volume-users.ts';
+import { movingWith } from '../../../protocol/auction/placement/volume-users.ts';
+import { isFolder } from '../../../protocol/base/formats/folder.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { bytes } from '../../../protocol/base/text/bytes.ts';
@@ -15,10 +16,10 @@ import type { VolumeFreeze } from '../../drivers/engine/engine.ts';
 import { markSpare } from '../../drivers/engine/replace-folder.ts';
 import { prepareAt } from '../../features/images/prepare.ts';
 import { NoMirror } from '../mirror/open.ts';
-import { expectVolume } from '../tar/pack.ts';
 import { decide } from '../volumes/decide.ts';
 import { byBlocks } from './by-blocks.ts';
 import { byTar } from './by-tar.ts';
+import { prepareSource, readerNotes } from './source.ts';
 import type { MoveNews, Mover, Moving, Way } from './way.ts';
 
 export interface MoveRequest {
@@ -53,7 +54,7 @@ const HELD_MS = 15_000;
  * fails, they go on or start again on this host.
  */
 export async function moveVolume(member: Mover, request: MoveRequest, asker: Asker): Promise<MoveSession> {
-  const { engine, loop } = member;
+  const { loop } = member;
   const { volume, bytesPerSecond } = request;
   // A move that was given up holds its volumes until their tasks have stopped.
   await until(() => !movesOf(member, volume).some(({ aborted }) => aborted), {
@@ -62,10 +63,7 @@ export async function moveVolume(member: Mover, request: MoveRequest, asker: Ask
   });
   const host = loop.read((state) => targetOf(member, state, request));
   const plan = planOf(member, volume, host);
-  for (const each of plan.filled) {
-    await expectVolume(engine, each);
-    await engine.volumeFolder(each);
-  }
+  for (const each of plan.filled) await prepareSource(member, each);
   const over = new AbortController();
   const told = new PassThrough({ objectMode: true });
   const moving: Moving = {
@@ -104,7 +102,7 @@ function planOf({ loop }: Mover, volume: string, host: HostId): Move {
 
 /** The specifications of the services whose tasks move, by name. */
 const servicesOf = ({ loop }: Mover, volume: string) =>
-  new Map(loop.read((state) => usersWith(state, volume)).map(({ service }) => [service.name, service.spec]));
+  new Map(loop.read((state) => movingWith(state, volume)).map(({ service }) => [service.name, service.spec]));
 
 async function carry(moving: Moving, volume: string, plan: Move, asker: Asker): Promise<void> {
   const { member, host, over } = moving;
@@ -114,6 +112,7 @@ async function carry(moving: Moving, volume: string, plan: Move, asker: Asker): 
   let way: Way | undefined;
   let fault: unknown;
   try {
+    for (const note of readerNotes(moving, [...servicesOf(member, volume).values()])) moving.tell({ note });
     await bringImages(moving, volume);
     way = await openWay(moving);
     await way.whileRunning();
@@ -176,8 +175,11 @@ async function handOver(moving: Moving, way: Way, { volumes, filled }: Move, ask
       services && `; the last ${bytes(way.sent() - before)} took ${seconds} s after the tasks had stopped`;
     tell({ copied: { stage: 'stopped', bytes: way.sent() } });
     tell({ message: `sent ${bytes(way.sent())}${last}` });
+    const from = loop.read((state) => hostName(state, state.self));
+    for (const folder of filled.filter(isFolder))
+      tell({ note: `the old folder ${folder} stays on ${from}, where changes no longer reach the tasks` });
     // Errors are ignored: without the spare mark, only a move back to this host would be refused.
-    for (const each of filled)
+    for (const each of filled.filter((name) => !isFolder(name)))
       await engine
         .volumeFolder(each)
         .then(markSpare)

@@ -2,6 +2,7 @@ import { chmodSync, chownSync, existsSync, mkdirSync, readdirSync, readFileSync,
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
+import { isFolder } from '../../../protocol/base/formats/folder.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Carrier } from '../../between/bulk/session.ts';
 import { resultOf } from '../../drivers/engine/copy.ts';
@@ -16,6 +17,7 @@ import {
 } from '../../drivers/engine/replace-folder.ts';
 import { roomIn } from '../../drivers/engine/writing.ts';
 import type { Arrival, Arrivals } from '../volumes/arrivals.ts';
+import { expectReplaceable, markOwnCopy } from '../volumes/bind-mounts.ts';
 import { stopUsers } from '../volumes/stop-users.ts';
 import type { VolumeCarrier } from './carrier.ts';
 import { type Keeper, prepareToKeepFiles } from './former.ts';
@@ -82,6 +84,7 @@ export async function beginArrival(engine: Arrivals, volume: string, mayReplace:
   const arrival = await engine.arrive(volume);
   const { folder, real } = arrival;
   try {
+    if (!mayReplace && isFolder(volume)) await expectReplaceable(volume, arrival);
     refuseMounts(real);
     if (!mayReplace && readdirSync(folder).length > 0 && !isSpare(folder))
       throw new Error(`this host has another volume ${volume} with files: delete it first`);
@@ -113,14 +116,19 @@ interface Swap {
 export async function swap(
   engine: Engine,
   volume: string,
-  { folder, real }: Arrival,
+  arrival: Arrival,
   { isRestore, keeper, whileStopped, beforeStart }: Swap,
 ): Promise<string | undefined> {
+  const { folder, real } = arrival;
   const freeze = await stopUsers(engine, volume);
   try {
     whileStopped?.();
     await freeze.commit();
-    if (!isRestore) markSpare(folder);
+    if (!isRestore && isFolder(volume)) {
+      // Somebody may have put files there during the copy.
+      await expectReplaceable(volume, arrival);
+      markOwnCopy(arrival);
+    } else if (!isRestore) markSpare(folder);
     const keep =
       isRestore && keeper && !emptiness(real).isEmpty ? await prepareToKeepFiles(keeper, volume, real) : null;
     await replaceFolder(real);

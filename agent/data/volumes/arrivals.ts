@@ -156,8 +156,8 @@ async function cleanUp(engine: Engine, volume: string, { stage, real }: Entry): 
   if (stage !== 'new') return stage === 'whole' || (real !== undefined && isSpare(real));
   if ((await engine.volumes([volume], false)).length === 0) return false;
   const folder = await engine.volumeFolder(volume);
-  // Files with the spare mark come from a move whose source has not heard that they arrived.
-  if (readdirSync(folder).length > 0 && !isSpare(folder)) return true;
+  // Files with the spare mark come from a move whose source has not heard that they arrived. Those of a bind mount stay.
+  if (readdirSync(folder).length > 0 && (isFolder(volume) || !isSpare(folder))) return true;
   try {
     if (isFolder(volume)) rmdirSync(folder);
     else await engine.removeVolume(volume);

@@ -50,7 +50,7 @@ export async function moveFolder(folder: string, to: string): Promise<void> {
   mendFolder(folder);
 }
 
-const spareMark = (folder: string): string => beside(folder, 'spare');
+export const spareMark = (folder: string): string => beside(folder, 'spare');
 
 /**
  * Marks the folder as a spare copy of data that lives on another host. A later copy may replace a spare until a

@@ -100,7 +100,7 @@ const noteFolders = (uses: readonly Use[], isWritten: (path: string) => boolean,
   add(
     written,
     (services) =>
-      `writable bind mounts of ${services} stay on the first host that uses them, whereas a named volume can be moved${relative && `. Files in ${relative} must be on that host; if you add :ro, small files are copied with the service`}${sharing}`,
+      `writable bind mounts of ${services} stay on the first host that uses them, until you move them${relative && `. Files in ${relative} must be on that host; if you add :ro, small files are copied with the service`}${sharing}`,
     relative === '' && sharing === '' ? 'same-host' : 'bind-mount',
   );
   add(

@@ -1,5 +1,6 @@
 /** Finds the tasks that go to another host with a volume, and asks whether that host could run them. */
 
+import { isBelow, isFolder } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -39,8 +40,39 @@ export function usersWith(state: State, volume: string): VolumeUser[] {
   return [...found.values()];
 }
 
-/** Asks the placement filters whether the host could run all these tasks at once, if it had the volumes (rule D21). */
-export function whyNoRoom(state: State, host: HostId, users: readonly VolumeUser[]): string | null {
+/** Also returns the tasks that read one of the folders, with all that is tied to them, since readers follow the writer (rule D6). */
+export function movingWith(state: State, volume: string): VolumeUser[] {
+  const found = new Map<Slot, VolumeUser>();
+  const names = new Set([volume]);
+  for (const name of names)
+    for (const user of [...usersWith(state, name), ...readersOf(state, name)]) {
+      found.set(user.slot, user);
+      for (const other of user.names) names.add(other);
+    }
+  return [...found.values()];
+}
+
+function readersOf(state: State, name: string): VolumeUser[] {
+  if (!isFolder(name)) return [];
+  return [...state.services.values()]
+    .filter((service) => !isGlobal(service.spec) && foldersReadBy(state, service).includes(name))
+    .flatMap((service) => specifiedSlots(state, service))
+    .flatMap((slot) => slotsWith(state, slot))
+    .flatMap((slot) => {
+      const service = state.services.get(slotService(slot));
+      if (!service) return [];
+      const own = volumesOf(state, service, slot).map((each) => each.name);
+      return { service, slot, names: [...own, ...foldersReadBy(state, service)] };
+    });
+}
+
+/** Asks the placement filters whether the host could run all these tasks at once, if it had the volumes (rule D21). `arriving`: the folders that a move brings. */
+export function whyNoRoom(
+  state: State,
+  host: HostId,
+  users: readonly VolumeUser[],
+  arriving: readonly string[] = [],
+): string | null {
   const isMoved = (slot: Slot): boolean => users.some((user) => user.slot === slot);
   const [found] = candidatesOf(state, ({ row }) => isMoved(row.id)).filter((one) => one.host === host);
   const candidate: Candidate = {
@@ -49,6 +81,9 @@ export function whyNoRoom(state: State, host: HostId, users: readonly VolumeUser
     dataElsewhere: () => null,
     leaderElsewhere: () => null,
   };
+  candidate.lacks = candidate.lacks.filter(
+    (one) => !arriving.some((folder) => isBelow(one, `path:${folder}`)),
+  );
   // The tasks of an earlier move may not have claimed their place yet.
   for (const service of state.services.values())
     for (const slot of isGlobal(service.spec) ? [] : service.slots) {

@@ -4,8 +4,8 @@ import type { HostInfo } from '../contract/hosts.ts';
 import type { Copied, Left } from '../contract/moves.ts';
 import type { VolumeInfo } from '../contract/volume-info.ts';
 import type { WhatIfCase } from '../contract/whatif.ts';
-import { isFolder } from '../formats/folder.ts';
 import { bytes } from '../text/bytes.ts';
+import { shellWord } from '../text/shell-word.ts';
 
 export const MIN_BYTES_PER_SECOND = 65_536;
 /** The target of a broken move keeps what has arrived for this long. */
@@ -24,7 +24,7 @@ export function copiedText(copied: Copied['copied']): string {
 /** Says what a move that broke off after this progress has left on its target; null if nothing. */
 export const keptText = (copied: Copied['copied'] | undefined): string | null =>
   copied?.isKept
-    ? `${copied.to} keeps the data copied so far for ${PARTIAL_HOURS} hours, so the same command resumes from there; \`shoal volume rm ${copied.volume} --host ${copied.to}\` deletes it`
+    ? `${copied.to} keeps the data copied so far for ${PARTIAL_HOURS} hours, so the same command resumes from there; \`shoal volume rm ${shellWord(copied.volume)} --host ${copied.to}\` deletes it`
     : null;
 
 /** True if a move has failed because it filled the target's disk. The target then keeps nothing. */
@@ -89,13 +89,10 @@ export function stayingLines(volumes: readonly VolumeInfo[], { id, name: host }:
   const used = usedOn(volumes, id);
   const staying = used.filter(({ unnamed }) => !unnamed);
   const lines = staying.map(({ name, usedBy }) => {
-    const advice = isFolder(name)
-      ? 'a bind mount cannot be moved to another host, unlike a named volume'
-      : `\`shoal volume move ${name} --to HOST\` moves it`;
+    const advice = `\`shoal volume move ${shellWord(name)} --to HOST\` moves it`;
     return `${usedBy.join(', ')} stops, since its data is in ${name} on ${host}: ${advice}`;
   });
-  if (staying.some(({ name }) => !isFolder(name)))
-    lines.push(`\`shoal host drain ${host} --with-data\` moves all of them`);
+  if (staying.length > 0) lines.push(`\`shoal host drain ${host} --with-data\` moves all of them`);
   return [...leftBehind(used), ...lines];
 }
 

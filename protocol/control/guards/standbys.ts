@@ -26,7 +26,7 @@ function faultOf(spec: ServiceSpec): string | null {
     return `${driven} has a driver or driver options, so its task could not fail over to a standby: make it a plain volume, or remove \`copies\``;
   const folder = sourcesOf(spec).find(isFolder);
   if (folder !== undefined)
-    return `bind mount ${folder} is tied to its host, so its task could not fail over to a standby: make it a volume or read-only, or remove \`copies\``;
+    return `bind mount ${folder} cannot have a standby, so its task could not fail over: make it a volume or read-only, or remove \`copies\``;
   const unknown = [...asked.keys()].find((name) => !sourcesOf(spec).includes(name));
   return unknown === undefined
     ? null

@@ -193,7 +193,10 @@ const homesOf = (state: State, service: Service, slot: Slot, except: readonly st
  * valid copy is alive. The task then serves until that host has taken over.
  */
 export const isAwayFromData = (state: State, service: Service, slot: Slot, host: HostId): boolean =>
-  (hasVolumes(service) || state.groups.has(slot) || followedFoldersOf(service.spec).length > 0) &&
+  (hasVolumes(service) ||
+    state.groups.has(slot) ||
+    followedFoldersOf(service.spec).length > 0 ||
+    foldersReadBy(state, service).some((folder) => homeRow(state, folder)?.movedFrom === host)) &&
   homesElsewhere(state, service, slot, host).some((home) => hostState(state, home) === 'alive');
 
 /**

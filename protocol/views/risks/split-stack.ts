@@ -8,7 +8,7 @@ import {
   stackVolumesOf,
 } from '../../auction/placement/stack-site.ts';
 import { straysOf, takersAt } from '../../auction/placement/strays.ts';
-import { usersWith, whyNoRoom } from '../../auction/placement/volume-users.ts';
+import { movingWith, whyNoRoom } from '../../auction/placement/volume-users.ts';
 import { isOneOff } from '../../auction/slots/one-off.ts';
 import { isFolder } from '../../base/formats/folder.ts';
 import { STACK_SITE_LABEL } from '../../base/formats/labels.ts';
@@ -18,6 +18,7 @@ import { hasSites } from '../../membership/verdict/sites.ts';
 import { hostWord, liveHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { isJob, type Service } from '../../model/services/read.ts';
+import { refuseFolders } from '../../model/volumes/movable.ts';
 
 /** Returns the commands that bring these volumes to a site, as far as they would work now. */
 export function movesTo(state: State, volumes: readonly StackVolume[], site: string): string[] {
@@ -26,12 +27,18 @@ export function movesTo(state: State, volumes: readonly StackVolume[], site: str
   const commands: string[] = [];
   for (const { volume, host } of volumes) {
     if (moved.has(volume) || !live.includes(host) || !isOperator(state, host)) continue;
-    const users = usersWith(state, volume);
+    const users = movingWith(state, volume);
     const together = users.flatMap(({ names }) => names);
     for (const name of together) moved.add(name);
-    if (!together.includes(volume) || together.some(isFolder)) continue;
-    const to = hostsAt(state, site).find((one) => live.includes(one) && !whyNoRoom(state, one, users));
-    if (to) commands.push(`shoal volume move ${volume} --to ${hostWord(state, to)}`);
+    if (!together.includes(volume)) continue;
+    const folders = together.filter(isFolder);
+    const to = hostsAt(state, site).find(
+      (one) =>
+        live.includes(one) &&
+        !refuseFolders(state, folders, [host, one]) &&
+        !whyNoRoom(state, one, users, folders),
+    );
+    if (to) commands.push(`shoal volume move ${shellWord(volume)} --to ${hostWord(state, to)}`);
   }
   return commands;
 }

@@ -38,7 +38,7 @@ describe('a folder or file of the host', () => {
   db: {image: b, volumes: ['/srv/db:/a:Z', './y.conf:/b:ro', '/var/run/docker.sock:/d']}
 `;
     expect(load(text).notes.map(({ message }) => message)).toEqual([
-      'writable bind mounts of web, db stay on the first host that uses them, whereas a named volume can be moved. Files in ./data must be on that host; if you add :ro, small files are copied with the service',
+      'writable bind mounts of web, db stay on the first host that uses them, until you move them. Files in ./data must be on that host; if you add :ro, small files are copied with the service',
       'only hosts that have ./x.conf, ./y.conf can run web, db',
     ]);
   });

@@ -31,7 +31,12 @@ export function service(
 ): ServiceSpec {
   const Mounts = volumes.map((word) => {
     const [Source, mode] = word.split(':');
-    return { Type: 'volume', Source, Target: `/${Source}`, ReadOnly: mode === 'ro' };
+    return {
+      Type: word.startsWith('/') ? 'bind' : 'volume',
+      Source,
+      Target: join('/', Source!),
+      ReadOnly: mode === 'ro',
+    };
   });
   const ContainerSpec = { Image: 'app:1', Mounts, Labels: { run: `${Name} ${release}` } };
   return { Name, Labels, TaskTemplate: { ContainerSpec, ...task }, Mode: { Replicated: { Replicas: 1 } } };

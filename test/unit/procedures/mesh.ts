@@ -101,9 +101,14 @@ function partsOf(bed: Bed, host: Host, life: Life, docker: Docker, dataDir: stri
 function shellOf(bed: Bed, root: string, host: Host): Shell {
   const { world, name } = host;
   const dataDir = join(root, name, 'agent');
-  const life: Life = { world, isDead: false, onStep: (step) => bed.onStep(machine, step) };
+  const life: Life = {
+    world,
+    root: join(root, name, 'volumes'),
+    isDead: false,
+    onStep: (step) => bed.onStep(machine, step),
+  };
   const docker: Docker = bed.machines.get(name)?.docker ?? {
-    ...{ world, root: join(root, name, 'volumes'), repository: bed.repository },
+    ...{ world, root: life.root, repository: bed.repository },
     ...{ containers: new Map(), policies: new Map(), restics: new Map() },
     onStart: (container) => bed.onStart(bed.machines.get(name)!, container),
   };

@@ -16,7 +16,7 @@ import { stateOf } from '../../../sim/mesh/mesh.ts';
 import { carryOut, type Order } from './ask.ts';
 import { addContainer, hasVolume } from './fakes/engine.ts';
 import { asOfAnotherMesh, type Bed, type Machine, play, pullPlug } from './mesh.ts';
-import { DB, ordersIn, ordersOn, type Shop, shopSpec, UPLOADS } from './shop.ts';
+import { DB, FOLDER, ordersIn, ordersOn, type Shop, shopSpec, UPLOADS } from './shop.ts';
 
 /** `halfway`: some of the data is new, and no task runs */
 export type Result = 'old' | 'new' | 'halfway';
@@ -53,14 +53,20 @@ function homeOf(shop: Shop, volume = DB): Machine {
   return writers[0]!.machine;
 }
 
-function expectAllOrders(shop: Shop): Machine {
+function expectAllOrders(shop: Shop, volumes = [DB, UPLOADS]): Machine {
   const home = homeOf(shop);
-  for (const volume of [DB, UPLOADS]) assert.equal(ordersOn(home, volume), shop.orders);
+  for (const volume of volumes) assert.equal(ordersOn(home, volume), shop.orders);
   return home;
 }
 
-async function deploy(bed: Bed, shop: Shop, labels: Record<string, string> = {}, files: object[] = []) {
-  const body = { stack: 'shop', services: [shopSpec(labels)], files };
+async function deploy(
+  bed: Bed,
+  shop: Shop,
+  labels: Record<string, string> = {},
+  files: object[] = [],
+  volumes?: string[],
+) {
+  const body = { stack: 'shop', services: [shopSpec(labels, volumes)], files };
   await carryOut(bed, on(bed, 'h1'), { route: 'POST /deploy', body });
   await play(bed, 10_000, () => shop.orders);
   await play(bed, 500);
@@ -87,6 +93,22 @@ const move: Procedure = {
     const [asker = '', to] = others;
     const order: Order = { route: 'POST /volumes/:volume/move', params: { volume: DB }, body: { to } };
     return { asker, home, order, result: () => (expectAllOrders(shop).host.name === home ? 'old' : 'new') };
+  },
+};
+
+const moveFolder: Procedure = {
+  ...move,
+  continues: true,
+  async begin(bed, shop) {
+    const { home, others } = await deploy(bed, shop, {}, [], [DB, FOLDER]);
+    const [asker = '', to] = others;
+    const before = shop.orders;
+    function result(): Result {
+      assert(ordersOn(on(bed, home), FOLDER).startsWith(before), 'the source keeps its folder');
+      return expectAllOrders(shop, [DB, FOLDER]).host.name === home ? 'old' : 'new';
+    }
+    const order: Order = { route: 'POST /volumes/:volume/move', params: { volume: FOLDER }, body: { to } };
+    return { asker, home, order, result };
   },
 };
 
@@ -310,6 +332,7 @@ const replaceCompose: Procedure = {
 
 export const PROCEDURES = {
   move,
+  'move-folder': moveFolder,
   takeover: failover,
   backup,
   restore,

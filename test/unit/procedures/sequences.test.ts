@@ -6,12 +6,13 @@ import { beginShutdown } from '../mesh/shutdown.ts';
 import { newMesh } from './crm.ts';
 import { fakeMachine } from './fakes/machine.ts';
 import { play } from './mesh.ts';
+import { folderSteps } from './sequences/folders.ts';
 import { checkStatus } from './sequences/laws.ts';
 import { openOracle, wallOf } from './sequences/oracle.ts';
 import { adviceIn } from './sequences/reading.ts';
 import { deploy, drawStep, STEPS, type StepName } from './sequences/steps.ts';
 import { PROTECTIONS, type Protection, primaryOf, problemsIn, type Week } from './sequences/week.ts';
-import { DB } from './shop.ts';
+import { DB, FOLDER, UPLOADS } from './shop.ts';
 
 fakeMachine();
 
@@ -22,12 +23,18 @@ const SEEDS = (process.env['SHOAL_SEQUENCES'] ?? '55,56,70,78').split(',').flatM
   return Array.from({ length: last - first + 1 }, (_, at) => first + at);
 });
 
-async function beginWeek(seed: number, protection: Protection, hasBadRepository = false): Promise<Week> {
+async function beginWeek(
+  seed: number,
+  protection: Protection,
+  hasBadRepository = false,
+  volumes = [DB, UPLOADS],
+): Promise<Week> {
   const { bed } = await newMesh(3);
   const draws = fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 10 * LENGTH });
   const week: Week = {
     bed,
     protection,
+    volumes,
     hasBadRepository,
     oracle: openOracle(bed),
     pick: (choices) => choices[draws.pop()! % choices.length]!,
@@ -114,6 +121,18 @@ it('names no restore while the primary reboots', async () => {
   await take(week, 'cut');
   expect(problemsIn(week)).toContain('waits-for-data');
   expect(week.advice).toEqual([]);
+});
+
+it.each(SEEDS)('moves a folder, and replaces no files of users, with seed %i', async (seed) => {
+  const week = await beginWeek(seed, 'none', false, [DB, FOLDER]);
+  const step = folderSteps(week);
+  for (let count = 0; count < LENGTH; count++) {
+    await step();
+    await checkStatus(week);
+    expect(week.faults, week.diary.join('\n')).toEqual([]);
+    if (count % 6 === 5)
+      for (const name of [week.pick(['cut', 'cutOther'] as const), 'repair'] as const) await take(week, name);
+  }
 });
 
 it.each(SEEDS)('keeps the laws with seed %i', async (seed) => {

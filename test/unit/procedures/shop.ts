@@ -8,14 +8,19 @@ import { outside } from './fakes/life.ts';
 import type { Bed, Machine } from './mesh.ts';
 
 export const [DB, UPLOADS] = ['shop_db', 'shop_uploads'];
+export const FOLDER = '/project/data';
 
-export const shopSpec = (labels: Record<string, string> = {}): ServiceSpec => ({
+export const shopSpec = (labels: Record<string, string> = {}, volumes = [DB, UPLOADS]): ServiceSpec => ({
   Name: 'shop_app',
   Labels: labels,
   TaskTemplate: {
     ContainerSpec: {
       Image: 'app:1',
-      Mounts: [DB, UPLOADS].map((Source) => ({ Type: 'volume', Source, Target: `/${Source}` })),
+      Mounts: volumes.map((Source) => ({
+        Type: Source.startsWith('/') ? 'bind' : 'volume',
+        Source,
+        Target: join('/', Source),
+      })),
     },
   },
   Mode: { Replicated: { Replicas: 1 } },

@@ -46,7 +46,7 @@ interface Story {
 }
 
 function shellOf({ kernels, stops }: Story, host: Host) {
-  const life: Life = { world: host.world, isDead: false, onStep: () => undefined };
+  const life: Life = { world: host.world, root: '', isDead: false, onStep: () => undefined };
   const kernel = openKernel(life);
   kernels.set(host.id, kernel);
   const askedAt = new Map<EngineOp, number>();

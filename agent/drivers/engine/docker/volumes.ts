@@ -37,6 +37,7 @@ export async function ensureVolumes(
   for (const { name, mayCreate, labels: given, made } of volumes) {
     if (isFolder(name)) {
       ensureFolder(name, mayCreate);
+      useFolder(name);
       continue;
     }
     const device = deviceOf(made);

@@ -2,7 +2,7 @@
 
 import { bareCandidate, candidatesOf, itemOf } from '../../../auction/candidates/candidates.ts';
 import { bestOf } from '../../../auction/placement/rank.ts';
-import { usersWith, whyNoRoom } from '../../../auction/placement/volume-users.ts';
+import { movingWith, usersWith, whyNoRoom } from '../../../auction/placement/volume-users.ts';
 import { whyNoLease } from '../../../auction/standby/fence.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
@@ -17,6 +17,7 @@ import { isFailure } from '../../../model/services/find.ts';
 import { keptInDrain } from '../../../model/volumes/anonymous.ts';
 import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 import { homeOf, isCreated, isSuperseded, writeHome } from '../../../model/volumes/home.ts';
+import { refuseFolders } from '../../../model/volumes/movable.ts';
 import { mustInstall } from '../../../model/volumes/volume-failover.ts';
 import { refuseAnonymous } from './volumes.ts';
 
@@ -43,14 +44,14 @@ export function planMove(state: State, volume: string, to: HostId): Move | Failu
   if (hostState(state, to) !== 'alive') return failure('UNREACHABLE', `${target} is ${hostState(state, to)}`);
   const anonymous = refuseAnonymous(state, volume);
   if (anonymous) return anonymous;
-  const users = usersWith(state, volume);
+  const users = movingWith(state, volume);
   const volumes = [...new Set([volume, ...users.flatMap(({ names }) => names)])];
   const [database] = users.flatMap(({ slot }) => keptInDrain(state, slot));
   const unmovable = database && refuseAnonymous(state, database.volume);
   if (unmovable) return unmovable;
-  const folder = volumes.find(isFolder);
-  if (folder !== undefined)
-    return failure('BAD_REQUEST', `${volume} cannot move: bind mount ${folder} is tied to its host`);
+  const folders = volumes.filter(isFolder);
+  const tied = refuseFolders(state, folders, [self, to]);
+  if (tied) return tied;
   const stray = volumes.find((name) => homeOf(state, name) !== self);
   if (stray !== undefined)
     return failure('BAD_REQUEST', `the data of ${stray} is not on ${hostName(state, self)}`);
@@ -65,7 +66,7 @@ export function planMove(state: State, volume: string, to: HostId): Move | Failu
   const candidate = bareCandidate(state, to);
   if (candidate.drained) return failure('BAD_REQUEST', `${target} is drained`);
   if (candidate.paused) return failure('BAD_REQUEST', `${target} is paused`);
-  const why = whyNoRoom(state, to, users);
+  const why = whyNoRoom(state, to, users, folders);
   if (why !== null) return failure('BAD_REQUEST', why);
   return { volumes, filled: volumes.filter((name) => isCreated(state, name)) };
 }

@@ -16,6 +16,7 @@ import type {
   EngineInfo,
   ObservedContainer,
 } from '../../../../protocol/base/engine.ts';
+import { isFolder } from '../../../../protocol/base/formats/folder.ts';
 import { ask, type Life } from './life.ts';
 
 export interface Container {
@@ -34,7 +35,9 @@ export interface Dockerd {
   onStart(container: Container): void;
 }
 
-export const folderOf = ({ root }: Dockerd, volume: string): string => join(root, volume, '_data');
+/** Each host has its bind mounts below its own root. */
+export const folderOf = ({ root }: Dockerd, volume: string): string =>
+  isFolder(volume) ? join(root, volume) : join(root, volume, '_data');
 export const hasVolume = ({ root }: Dockerd, volume: string): boolean => existsSync(join(root, volume));
 export const runningOn = ({ containers }: Dockerd): Container[] =>
   [...containers.values()].filter(({ seen }) => seen.state === 'running');
@@ -166,8 +169,8 @@ export function fakeEngine(life: Life, dockerd: Dockerd, info: EngineInfo): Engi
     volumeFolder(name) {
       const [folder, isNew] = [folderOf(dockerd, name), !hasVolume(dockerd, name)];
       const find = (): string => {
-        if (hasVolume(dockerd, name)) mendFolder(folder);
-        else mkdirSync(folder, { recursive: true });
+        mendFolder(folder);
+        if (!hasVolume(dockerd, name)) mkdirSync(folder, { recursive: true });
         if (!existsSync(folder)) throw new Error(`the agent cannot see ${folder}`);
         return folder;
       };
@@ -176,7 +179,7 @@ export function fakeEngine(life: Life, dockerd: Dockerd, info: EngineInfo): Engi
     removeVolume(name) {
       const remove = (): void => {
         if (usersOf(dockerd, name).length > 0) throw new VolumeInUse(`volume ${name} is in use`);
-        rmSync(join(dockerd.root, name), { recursive: true, force: true });
+        if (!isFolder(name)) rmSync(join(dockerd.root, name), { recursive: true, force: true });
       };
       return ask(life, remove, `remove ${name}`);
     },

@@ -4,6 +4,8 @@ import { after, type World } from '../../../../sim/world/world.ts';
 
 export interface Life {
   world: World;
+  /** the folder that stands for `/` in the paths of bind mounts */
+  root: string;
   isDead: boolean;
   /** is called after each change that another host, the next agent or a user could see */
   onStep(name: string): void;

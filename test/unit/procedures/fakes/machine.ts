@@ -106,6 +106,15 @@ function fakeFiles(): void {
   replace(fs, 'fsyncSync', () => undefined);
 }
 
+/** Each path below `/project` is like a link into the host's own root. */
+function fakeBindMounts(): void {
+  const { existsSync, realpathSync } = fs;
+  const isBound = (path: string): boolean => String(path).startsWith('/project/');
+  replace(fs, 'existsSync', (_, path: string) => isBound(path) || existsSync(path));
+  replace(fs, 'realpathSync', ({ root }, path: string) => (isBound(path) ? root + path : realpathSync(path)));
+  fs.realpathSync.native = realpathSync.native;
+}
+
 function runTool(life: Life, program: string, args: string[]): Promise<unknown> {
   const [from = '', to = ''] = args.slice(-2);
   if (program === 'sync') return ask(life, () => undefined);
@@ -134,6 +143,7 @@ function fakeTools(): void {
 export function fakeMachine(): void {
   fakeTime();
   fakeFiles();
+  fakeBindMounts();
   fakeTools();
   syncBuiltinESMExports();
 }

@@ -117,7 +117,7 @@ export async function checkPromise(week: Week, text: string): Promise<void> {
 
 /** Reads `shoal status` after a step. */
 export async function checkStatus(week: Week): Promise<void> {
-  const canRun = primaryOf(week) && primaryOf(week, UPLOADS) && machinesOf(week).every(isWell);
+  const canRun = week.volumes.every((volume) => primaryOf(week, volume)) && machinesOf(week).every(isWell);
   if (canRun && !(await play(week.bed, FAILOVER_MS, () => isServed(week))))
     week.faults.push('4: all hosts are well, and no task runs');
   const text = problemsIn(week);

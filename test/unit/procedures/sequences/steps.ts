@@ -48,7 +48,10 @@ const command = (weight: Step['weight'], line: (week: Week) => string): Step => 
 
 export async function deploy(week: Week, protection: Protection): Promise<void> {
   const image = week.pick(RELEASES);
-  const { isDone, text } = await attempt(week, { route: 'POST /deploy', body: stackOf(image, protection) });
+  const { isDone, text } = await attempt(week, {
+    route: 'POST /deploy',
+    body: stackOf(image, protection, week.volumes),
+  });
   week.diary.push(`  ${image}, ${protection}: ${isDone ? 'done' : text}`);
   if (isDone) week.protection = protection;
   await play(week.bed, NOTICE_MS);

@@ -20,6 +20,7 @@ export interface Week {
   oracle: Oracle;
   pick<T>(choices: readonly T[]): T;
   protection: Protection;
+  volumes: string[];
   /** only the operator's own backups succeed, so none follows a restore */
   hasBadRepository: boolean;
   removed: Set<string>;
@@ -43,7 +44,7 @@ export const problemsIn = (week: Week): string => JSON.stringify(statusOf(stateI
 export const primaryOf = (week: Week, volume = DB): Machine | undefined =>
   machinesOf(week).find(({ host }) => host.id === homeOf(stateIn(week), volume));
 
-export function stackOf(image: string, protection: Protection) {
+export function stackOf(image: string, protection: Protection, volumes?: string[]) {
   const isFenced = protection === 'fenced';
   const settings = {
     copies: 1,
@@ -52,12 +53,15 @@ export function stackOf(image: string, protection: Protection) {
     isAuto: isFenced || protection === 'auto',
     isFenced,
   };
-  const spec = shopSpec({
-    [BACKUP_LABEL]: JSON.stringify([
-      { to: 's3:s3.test/b', schedule: '0 0 29 2 *', password: 'key', credentials: 'login' },
-    ]),
-    ...(protection !== 'none' && standbyLabels({ [DB]: settings, [UPLOADS]: settings })),
-  });
+  const spec = shopSpec(
+    {
+      [BACKUP_LABEL]: JSON.stringify([
+        { to: 's3:s3.test/b', schedule: '0 0 29 2 *', password: 'key', credentials: 'login' },
+      ]),
+      ...(protection !== 'none' && standbyLabels({ [DB]: settings, [UPLOADS]: settings })),
+    },
+    volumes,
+  );
   spec.TaskTemplate.ContainerSpec.Image = image;
   const secrets = { key: 'secret', login: 'AWS_ACCESS_KEY_ID=a\nAWS_SECRET_ACCESS_KEY=b' };
   const files = Object.entries(secrets).map(([name, text]) => ({

@@ -6,7 +6,6 @@ import type {
   VolumeCopy,
   VolumeInfo,
 } from '../../../../../protocol/base/contract/volume-info.ts';
-import { isFolder } from '../../../../../protocol/base/formats/folder.ts';
 import { bytes } from '../../../../../protocol/base/text/bytes.ts';
 import { copyText, pauseWarning } from '../../../../../protocol/base/words/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
@@ -81,7 +80,7 @@ function CopyState({ volume, copy, standby }: Row) {
 }
 
 const canMove = ({ volume, copy }: Row): boolean =>
-  copy?.state === 'alive' && copy.hostId === volume.hostId && !volume.unnamed && !isFolder(volume.name);
+  copy?.state === 'alive' && copy.hostId === volume.hostId && !volume.unnamed;
 
 /** Docker names an anonymous volume by 64 digits. */
 const shownName = ({ name, unnamed }: VolumeInfo): string => (unnamed ? name.slice(0, 12) : name);
