@@ -4,6 +4,7 @@ import { type Command, Option } from 'commander';
 import { UsageError } from '../base/failure.ts';
 import { tree } from '../base/output/output.ts';
 import { type Context, show } from '../connection/context.ts';
+import { adviseLeave } from '../connection/contexts/advice.ts';
 import { bandwidthOption } from '../follow/moving.ts';
 import { tellResults } from '../follow/results.ts';
 import { type DrainOptions, drain } from '../follow/wait/drain.ts';
@@ -45,7 +46,7 @@ const LEVEL_OF_0_7 = 12;
 
 /** An older agent would ignore the flag, and revoke the invite for good. */
 async function checkKeepsInvites(context: Context): Promise<void> {
-  const { data } = await context.call('GET /hosts');
+  const { data } = await context.call('GET /hosts', {});
   const older = data.find(({ self, level = 0 }) => self && level < LEVEL_OF_0_7);
   if (older)
     throw new UsageError(
@@ -64,7 +65,9 @@ const remove = async (
     ...(force && { force }),
     ...(keepInvite && { keepInvite }),
   };
-  const answer = await context.call('DELETE /hosts/:host', { params: { host }, query });
+  const answer = await context
+    .call('DELETE /hosts/:host', { params: { host }, query })
+    .catch((error) => adviseLeave(context, [host, ...others], error));
   const { removed, hosts: all = [removed], secrets = [] } = answer.data;
   show(context, answer, () => all.map((name) => `removed host ${name}`).join('\n'));
   if (!context.json) tellResults(context, [answer.data]);

@@ -61,6 +61,12 @@ describe.skipIf(withoutSshd)('a remembered mesh', () => {
     expect((await shoal(['hosts'], { env: { ...env(), SHOAL_HOST: dead } })).code).toBe(1);
   });
 
+  it('advises a command for leaving that reaches the host from here', async () => {
+    const [, advised = ''] = /`shoal (.*)`/.exec((await laptop('host', 'rm', 'h1')).err) ?? [];
+    expect(advised).toBe(`-H ${sshd.address} leave`);
+    expect((await laptop(...advised.split(' '))).err).toContain('h1 is the last host');
+  });
+
   it('sends nothing to a host that belongs to another mesh now', async () => {
     expect(rememberHost(env(), 'another', sshd.address, 'shop')).toBe('shop-2');
     expect(await laptop('hosts')).toMatchObject({

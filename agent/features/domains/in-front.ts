@@ -22,6 +22,9 @@ const TLS_STATUSES = [525, 526];
 /** This host has no route to such an address, as with IPv6 on a host without it. */
 export const NO_ROUTE = ['ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT'];
 
+export const reachesMesh = ({ http, https }: Answers, mesh: string): boolean =>
+  [http, https].some((one) => typeof one === 'object' && one.text === mesh);
+
 const fault = (text: string): Findings => ({ faults: [text], notes: [] });
 
 /** Returns why visitors get no HTTPS at an address that does answer, or null. */

@@ -1,7 +1,8 @@
 /** Resolves a domain in public DNS, and finds addresses that do not lead to this mesh. */
 import { Resolver } from 'node:dns/promises';
 import { isIPv4 } from 'node:net';
-import { type Findings, judgeAnswers, type Visited } from './in-front.ts';
+import { type FormerAddress, formerFault } from '../../../protocol/network/domains/retired.ts';
+import { type Findings, judgeAnswers, reachesMesh, type Visited } from './in-front.ts';
 import { MESH_PATH } from './proxy/config.ts';
 import { askHttp } from './request.ts';
 
@@ -16,12 +17,13 @@ export interface Surroundings {
   trusted: string[];
   /** by host address: why clients get no answer from that host, or null */
   hosts: ReadonlyMap<string, string | null>;
+  former: FormerAddress[];
 }
 
 export async function lookUpName(
   domain: Visited,
   around: Surroundings,
-): Promise<Findings & { addresses: string[]; pointsHere?: boolean }> {
+): Promise<Findings & { addresses: string[]; pointsHere?: boolean; isAbandoned?: boolean }> {
   const name = domain.name.replace('*', 'any-name');
   const startedAt = performance.now();
   const addresses = await addressesOf(name);
@@ -39,9 +41,12 @@ export async function lookUpName(
     return { addresses, faults: [`the name does not resolve in DNS: add ${record}`], notes: [] };
   }
   const leftMs = TOTAL_MS - Math.min(DNS_MS, Math.round(performance.now() - startedAt));
-  const found = await Promise.all(
-    addresses.slice(0, MAX_ADDRESSES).map((one) => findingsAt(one, { ...domain, name }, around, leftMs)),
-  );
+  const tried = addresses.slice(0, MAX_ADDRESSES);
+  const [ofFormer, ...found] = await Promise.all([
+    abandonedFault(tried, name, around, leftMs),
+    ...tried.map((one) => findingsAt(one, { ...domain, name }, around, leftMs)),
+  ]);
+  if (ofFormer) return { addresses, faults: [ofFormer], notes: [], isAbandoned: true };
   const all = (kind: 'faults' | 'notes'): string[] => [...new Set(found.flatMap((one) => one[kind]))];
   const failsHttps = found.some((one) => one.failsHttps);
   const pointsHere =
@@ -53,6 +58,14 @@ export async function lookUpName(
     notes: all('notes'),
     ...(failsHttps && { failsHttps }),
   };
+}
+
+/** The address of a former host may still lead to the mesh, as a floating address does, so it is asked first. */
+async function abandonedFault(addresses: string[], name: string, around: Surroundings, ms: number) {
+  const fault = formerFault(addresses, around.former);
+  if (fault === null) return null;
+  const answers = await Promise.all(addresses.map((address) => askForMesh(address, name, ms)));
+  return answers.some((one) => reachesMesh(one, around.mesh)) ? null : fault;
 }
 
 /** Null: DNS does not answer. */

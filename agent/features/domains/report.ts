@@ -11,6 +11,7 @@ import { hostName, hostState, knownHosts, listedAddress } from '../../../protoco
 import { waitFaults } from '../../../protocol/network/domains/challenges.ts';
 import { isImageSet, settingsOf } from '../../../protocol/network/domains/documents.ts';
 import { entranceFault } from '../../../protocol/network/domains/entrances.ts';
+import { formerAddresses } from '../../../protocol/network/domains/retired.ts';
 import { domainsOf } from '../../../protocol/network/domains/routes.ts';
 import { rangesOf } from '../../../protocol/network/domains/trusted.ts';
 import {
@@ -66,7 +67,7 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
     const hasFailed =
       isStuck || isCutOff || (lacksRecords && published.length === 0) || (!isAwaited && serving.length === 0);
     const isServed = !hasFailed && !isAwaited && !lacksRecords;
-    const state = hasFailed ? 'failed' : isServed ? standings[at]! : 'waiting';
+    const state = hasFailed || found[at]?.isAbandoned ? 'failed' : isServed ? standings[at]! : 'waiting';
     const { addresses = [], faults = [], notes = [], failsHttps } = found[at] ?? {};
     const ofOrder = loop.read((now) => waitFaults(now, domain.name, asked));
     const hasOwnRecords = domain.records && !['foreign', 'unchecked'].includes(domain.records.state);
@@ -122,7 +123,8 @@ function surroundingsOf(state: State): Surroundings {
     // A new host may have the address of a host that is gone.
     if (hosts.get(address) !== null) hosts.set(address, whyNotServing(state, host));
   }
-  return { mesh: state.identity.mesh, trusted: rangesOf(settingsOf(state).trustedProxies), hosts };
+  const trusted = rangesOf(settingsOf(state).trustedProxies);
+  return { mesh: state.identity.mesh, trusted, hosts, former: formerAddresses(state) };
 }
 
 function whyNotServing(state: State, host: HostId): string | null {

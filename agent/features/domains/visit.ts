@@ -4,12 +4,13 @@ import { isIP } from 'node:net';
 import { isPublic } from '../../../protocol/base/formats/public-address.ts';
 import { fewOf } from '../../../protocol/base/text/few-of.ts';
 import type { VisitAction, VisitResult } from '../../../protocol/control/duties/types/visit.ts';
+import { formerFault } from '../../../protocol/network/domains/retired.ts';
 import { CLOUDFLARE } from '../../../protocol/network/domains/trusted.ts';
 import { askedHost, askText } from '../../../protocol/network/domains/visits.ts';
 import { errorText, type FrontPage, rejectionText } from '../../../protocol/views/queries/front-pages.ts';
 import type { NameTarget, SignInTarget, Timeout, Vantage } from '../../../protocol/views/queries/visits.ts';
 import { judgePage, PORT_ANSWER_MS } from './front-page.ts';
-import { type Answers, httpsFault, NO_ROUTE } from './in-front.ts';
+import { type Answers, httpsFault, NO_ROUTE, reachesMesh } from './in-front.ts';
 import { MADE_UP_NAME, MADE_UP_VISITOR, probe } from './probe.ts';
 import { addressesOf, askForMesh } from './public-dns.ts';
 import { isIn } from './ranges.ts';
@@ -131,9 +132,10 @@ async function tryName(target: NameTarget, vantage: Vantage): Promise<Finding> {
       .slice(0, MAX_ADDRESSES)
       .map(async (address) => ({ address, ...(await askForMesh(address, name, VISIT_MS)) })),
   );
-  for (const { address, http, https } of tried)
-    if ([http, https].some((one) => typeof one === 'object' && one.text === vantage.mesh))
-      everReached.add(address);
+  const reaching = tried.filter((one) => reachesMesh(one, vantage.mesh));
+  for (const { address } of reaching) everReached.add(address);
+  const ofFormer = reaching.length === 0 && formerFault(addresses, vantage.former);
+  if (ofFormer) return { fault: ofFormer, isLasting: true };
   const fault = judgeVisit(target, tried, vantage, everReached);
   return { fault, timeouts: timeoutsIn(target, tried, everReached) };
 }

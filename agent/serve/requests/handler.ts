@@ -44,7 +44,7 @@ export function envelopeOf<T>(
   { warnings: own = [], ...answer }: Answer<T>,
 ): Envelope<T> {
   const { name, member } = host;
-  if (!member) return { ...answer, freshness: { host: name, hosts: [], silent: [], warnings: [] } };
+  if (!member) return { ...answer, freshness: { host: name, hosts: [], silent: [], warnings: own } };
   const { warnings, ...fresh } = member.loop.read(freshness);
   return { ...answer, freshness: { ...fresh, warnings: [...warnings, ...member.firewall.known(), ...own] } };
 }

@@ -8,7 +8,7 @@ import { bySsh, MAX_SSH_CALLS } from '../ssh/way.ts';
 import { changeContexts, type Remembered } from './store.ts';
 
 /** Other hosts are at hand, so a silent one gets less time than with -H. */
-const CONNECT_SECONDS = 5;
+export const CONNECT_SECONDS = 5;
 
 export function byContext(context: Remembered, env: NodeJS.ProcessEnv, tell: (line: string) => void): Way {
   const hosts = [...context.hosts];

@@ -39,6 +39,7 @@ export const FAILURE_KINDS = [
   'still-starting',
   'still-leased',
   'held-back',
+  'live-host',
   'no-mirror',
   'invite-refused',
   'already-joined',

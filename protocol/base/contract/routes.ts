@@ -37,6 +37,7 @@ export const ROUTE_TABLE = {
   'POST /invite': { needs: 'admin', kind: 'json' },
   'GET /invites': { needs: 'read', kind: 'json', inConsole: true },
   'POST /invites/remove': { needs: 'admin', kind: 'json', inConsole: true },
+  'GET /leave': { needs: 'read', kind: 'json' },
   'POST /leave': { needs: 'admin', kind: 'json' },
   'POST /shutdown': { needs: 'admin', kind: 'json' },
   // Even without keys, a backup has the contents of configs and the values of variables.

@@ -16,14 +16,16 @@ export const MAX_LABEL_LENGTH = 1_024;
 export type Availability = 'active' | 'pause' | 'drain';
 
 const MAX_UPHELD = 500;
+const MAX_ADDRESSES = 8;
 
 /**
  * `value` is absent if the label was removed. `upheld`, in a removal: the hosts that the removed host had removed, and
- * that stay removed; absent: all.
+ * that stay removed; absent: all. `addresses`, in a removal: those that DNS records may still have for the host.
  */
 const parse = object({
   value: optional(text(MAX_LABEL_LENGTH)),
   upheld: optional(list(text(40), MAX_UPHELD)),
+  addresses: optional(list(text(50), MAX_ADDRESSES)),
 });
 export type NodeBody = Partial<ReturnType<typeof parse>>;
 

@@ -11,6 +11,7 @@ import { type Guard, guardsOf } from '../../network/domains/access/guards.ts';
 import { ruledRoutes } from '../../network/domains/access/ruled-routes.ts';
 import { certificateOf } from '../../network/domains/documents.ts';
 import { takesVisitors } from '../../network/domains/entrances.ts';
+import { type FormerAddress, formerAddresses } from '../../network/domains/retired.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
 import { type Ask, MAX_LATE_HOSTS } from '../../network/domains/visits.ts';
 import { publicAddressesOf } from '../../network/domains/zones/hosts.ts';
@@ -42,6 +43,7 @@ export interface Vantage {
   own: string[];
   /** the addresses of the other hosts */
   others: string[];
+  former: FormerAddress[];
 }
 
 /** The path is empty if the rule has no `only`. */
@@ -111,5 +113,6 @@ export function vantageOf(state: State): Vantage {
     mesh: state.identity.mesh,
     own: publicAddressesOf(state, state.self),
     others: others.flatMap((host) => addressesOf(state, host)),
+    former: formerAddresses(state),
   };
 }

@@ -46,7 +46,7 @@ it.each<[string, Parameters<typeof judgeVisit>[1], string[], string[], RegExp]>(
   ['a failed handshake', [{ address: OTHER, http: MESH, https: 'EPROTO' }], [OWN], [], /^the TLS handshake/],
   ['a closed port', [{ ...silent(OTHER), http: MESH }], [OWN], [], /allow TCP 443/],
 ])('a host judges %s', (_, tried, own, reached, verdict) => {
-  const vantage = { mesh: 'mesh', own, others: [] };
+  const vantage = { mesh: 'mesh', own, others: [], former: [] };
   expect(`${judgeVisit({ name: 'a.test', hasCertificate: true }, tried, vantage, new Set(reached))}`).toMatch(
     verdict,
   );

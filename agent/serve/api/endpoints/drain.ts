@@ -25,6 +25,7 @@ import { delay } from '../../../base/waiting.ts';
 import type { Report } from '../../../between/operations/operation.ts';
 import type { Planned } from '../../../between/operations/registry.ts';
 import { askWhatIf, type Supposing } from '../../../data/standby/whatif.ts';
+import { domainsWithout } from '../../../features/domains/retiring.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import type { Answer } from '../../../loop/core.ts';
@@ -77,6 +78,8 @@ export function planDrain(
       });
       report({ drained: envelopeOf(request, answer) });
       for (const message of stayingLines(read(request, listVolumes), host)) report({ message });
+      const { warnings } = await domainsWithout(memberOf(request), [id]);
+      for (const warning of warnings) report({ message: `warning: ${warning}` });
       const look = (waitedMs: number): Left => read(request, (state) => leftOn(state, id, waitedMs));
       const end = await prefixed(
         `${name} remains drained`,

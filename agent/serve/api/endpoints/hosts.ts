@@ -1,12 +1,15 @@
 /** Endpoints for hosts: state, availability, labels, removal. */
+
 import { z } from 'zod';
+import type { Routes } from '../../../../protocol/base/contract/api.ts';
 import { demotionTexts } from '../../../../protocol/membership/verdict/demoted.ts';
 import { tooOldNotes } from '../../../../protocol/membership/verdict/level.ts';
-import { findHost } from '../../../../protocol/model/services/find.ts';
+import { findHost, isFailure } from '../../../../protocol/model/services/find.ts';
 import { hostInfo, listHosts } from '../../../../protocol/views/queries/hosts.ts';
+import { domainsWithout } from '../../../features/domains/retiring.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { command, type Handlers, read } from '../../requests/handler.ts';
+import { command, type Handlers, memberOf, read } from '../../requests/handler.ts';
 
 const availabilityBody = z.strictObject({ availability: z.enum(['active', 'pause', 'drain']) });
 const shutdownBody = z.strictObject({ isPowerOff: z.boolean().default(false) });
@@ -36,12 +39,20 @@ export const hosts = {
     const { set = {}, remove = [] } = readBody(labelsBody, request.body);
     return command(request, { command: 'setHostLabels', host: request.params['host'] ?? '', set, remove });
   },
-  'DELETE /hosts/:host': (request) =>
-    command(request, {
+  'DELETE /hosts/:host': async (request) => {
+    const host = request.params['host'] ?? '';
+    const others = request.query.get('others')?.split(',') ?? [];
+    const found = read(request, (state) => [host, ...others].map((name) => findHost(state, name)));
+    const going = [...new Set(found.flatMap((one) => (isFailure(one) ? [] : one)))];
+    // The look-up comes first, since the removal deletes the hosts' records.
+    const { warnings } = await domainsWithout(memberOf(request), going);
+    const answer = await command<Routes['DELETE /hosts/:host']['out']>(request, {
       command: 'removeHost',
-      host: request.params['host'] ?? '',
-      others: request.query.get('others')?.split(',') ?? [],
+      host,
+      others,
       force: request.query.get('force') === 'true',
       keepInvite: request.query.get('keepInvite') === 'true',
-    }),
+    });
+    return { ...answer, warnings: [...(answer.warnings ?? []), ...warnings] };
+  },
 } satisfies Partial<Handlers>;

@@ -5,6 +5,7 @@ import { failure } from '../../../base/failures/errors.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { hostBody, hostName, liveHosts, presentHosts } from '../../../membership/verdict/view.ts';
+import { isWorker } from '../../../rows/records/member.ts';
 import { writeRow } from '../../../rows/records/write.ts';
 import { endedFailoverNotes } from '../../../views/risks/failover.ts';
 
@@ -26,6 +27,16 @@ export function leave(
   const notes = endedFailoverNotes(state, [state.self]);
   writeRow(state, 'host', state.self, 'self', { ...body, left: true, withdrawn });
   return notes.length > 0 ? { left: true, notes } : { left: true };
+}
+
+export function onlyWorkersWarnings(state: State): string[] {
+  const others = liveHosts(state).filter((host) => host !== state.self);
+  const isOperator = (host: string): boolean => !isWorker(state.table, host);
+  if (!isOperator(state.self) || others.length === 0 || others.some(isOperator)) return [];
+  const name = hostName(state, state.self);
+  return [
+    `only workers are alive without ${name}, and they cannot deploy, add hosts or renew certificates: add an operator with \`shoal host add USER@HOST\` before the last one leaves`,
+  ];
 }
 
 /** Describes what would be lost if this host left; null while another host is alive. */

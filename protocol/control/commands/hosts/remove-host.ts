@@ -14,6 +14,7 @@ import { findHost, isFailure } from '../../../model/services/find.ts';
 import { lostHomeNotes, volumesAt } from '../../../model/volumes/advice.ts';
 import { hasUnattendedWriter } from '../../../model/volumes/handover.ts';
 import { writeHome } from '../../../model/volumes/home.ts';
+import { entryAddresses } from '../../../network/domains/retired.ts';
 import { removalOf } from '../../../rows/records/node.ts';
 import { writeAt } from '../../../rows/records/write.ts';
 import { endedFailoverNotes } from '../../../views/risks/failover.ts';
@@ -58,6 +59,7 @@ export function removeHosts(
 /** Returns the notes about the volumes that the host may still write. */
 function removeOne(state: State, host: HostId): string[] {
   const name = hostName(state, host);
+  const addresses = entryAddresses(state, host);
   takeOverFinished(state, host);
   const notes = volumesAt(state, host)
     .filter((volume) => hasUnattendedWriter(state, volume))
@@ -73,8 +75,8 @@ function removeOne(state: State, host: HostId): string[] {
     else writeHome(state, volume, null, false);
   }
   revoke(state, host);
-  // The host's own record goes, so this row keeps its name for messages about its volumes.
-  writeAt(state, 'node', host, 'removed', { ...removalOf(state.table, host), value: name });
+  // The host's own record goes, so this row keeps its name for messages about its volumes, and its addresses (rule E27).
+  writeAt(state, 'node', host, 'removed', { ...removalOf(state.table, host), value: name, addresses });
   return notes;
 }
 
@@ -83,7 +85,7 @@ const isLive = (state: State, host: HostId): boolean => liveHosts(state).include
 function refuseAlways(state: State, hosts: HostId[]): Failure | null {
   const self = hostName(state, state.self);
   if (hosts.includes(state.self))
-    return failure('BAD_REQUEST', `${self} is this host: use \`shoal leave\` here`);
+    return failure('BAD_REQUEST', `${self} is this host: use \`shoal leave\` here`, 'live-host');
   const isAlone = liveHosts(state).every((host) => host === state.self || hosts.includes(host));
   if (state.gossip.synced || isAlone) return null;
   return failure(
@@ -98,6 +100,7 @@ function refuseLive(state: State, hosts: HostId[]): Failure | null {
   return failure(
     'BAD_REQUEST',
     `host ${hostName(state, live)} is alive: run \`shoal leave\` on it, or add --force to remove it anyway`,
+    'live-host',
   );
 }
 

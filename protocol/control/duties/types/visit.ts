@@ -1,6 +1,7 @@
 /** Tries the domains and the sign-in services as a visitor would, and remembers their faults (rule E24). */
 
 import type { Millis } from '../../../base/time.ts';
+import { presentHosts } from '../../../membership/verdict/view.ts';
 import { list } from '../../../model/objects/store.ts';
 import { access } from '../../../model/objects/types/access.ts';
 import { consoleOf, givenRoutes } from '../../../network/domains/routes.ts';
@@ -32,6 +33,8 @@ export type VisitResult = {
   name: string;
   fault: string | null | undefined;
   isForAnyName?: boolean;
+  /** the fault will not pass by itself, so one try is enough */
+  isLasting?: boolean;
   /** only if nothing but timeouts went wrong */
   timeouts?: Timeout[] | undefined;
 }[];
@@ -40,6 +43,8 @@ interface Notes {
   dueAt: Millis | null;
   /** the sign-in services as they were last tried */
   tried: string;
+  /** the number of members at the last look */
+  hosts: number;
   failures: Map<string, number>;
 }
 
@@ -54,10 +59,13 @@ export const visit: Duty<Subject, VisitMemory, VisitAction, VisitResult, Notes> 
       subjects.push({ name: 'domains', id: '' });
     return subjects;
   },
-  newNotes: () => ({ dueAt: null, tried: '', failures: new Map() }),
+  newNotes: () => ({ dueAt: null, tried: '', hosts: 0, failures: new Map() }),
 
   look(state, { subject, notes }) {
     notes.dueAt ??= state.now + AGAIN_MS;
+    const hosts = presentHosts(state).length;
+    if (hosts < notes.hosts) notes.dueAt = Math.min(notes.dueAt, state.now + AGAIN_MS);
+    notes.hosts = hosts;
     const isDue = state.now >= notes.dueAt;
     if (subject.name === 'domains')
       return isDue ? { action: { names: nameTargets(state), vantage: vantageOf(state) } } : null;
@@ -72,9 +80,9 @@ export const visit: Duty<Subject, VisitMemory, VisitAction, VisitResult, Notes> 
     notes.dueAt = state.now + (isSignIn || failed.length > 0 ? AGAIN_MS : REST_MS);
     if (isSignIn && result.some(({ fault }) => fault === undefined)) notes.dueAt = state.now + UNANSWERED_MS;
     if (isSignIn) notes.tried = JSON.stringify(action);
-    const faults = result.flatMap(({ name, fault, isForAnyName, timeouts }) => {
+    const faults = result.flatMap(({ name, fault, isForAnyName, isLasting, timeouts }) => {
       if (fault === null) return [];
-      if (fault && (isSignIn || (notes.failures.get(name) ?? 0) >= MIN_FAILURES))
+      if (fault && (isSignIn || isLasting || (notes.failures.get(name) ?? 0) >= MIN_FAILURES))
         return { name, fault, isForAnyName, lateHosts: timeouts && hostsBehind(state, timeouts) };
       return memory?.faults.find((one) => one.name === name) ?? [];
     });

@@ -1,0 +1,73 @@
+/** Writes the commands with which this machine retires a host over ssh, and reaches the mesh afterwards. */
+
+import type { HostInfo, Ping } from '../../../protocol/base/contract/api.ts';
+import { PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { addressesIn } from '../../../protocol/base/formats/public-address.ts';
+import { shellWord } from '../../../protocol/base/text/shell-word.ts';
+import { CommandError, isOfKind } from '../../base/failure.ts';
+import { createClient } from '../client/client.ts';
+import type { Context } from '../context.ts';
+import { readSshAddress } from '../ssh/address.ts';
+import { bySsh } from '../ssh/way.ts';
+import { readContexts } from './store.ts';
+import { CONNECT_SECONDS } from './way.ts';
+
+async function savedLogins(context: Context): Promise<{ own: Ping; logins: string[] }> {
+  const own = (await context.call('GET /ping', {})).data;
+  const saved = readContexts(context.io.env).contexts.find(({ mesh }) => mesh === own.mesh);
+  return { own, logins: saved?.hosts ?? [] };
+}
+
+/** Returns the first login at which one of these hosts answers. */
+async function loginOf({ io }: Context, logins: string[], hosts: HostInfo[]): Promise<string | undefined> {
+  for (const login of new Set(logins)) {
+    const way = bySsh(readSshAddress(login, 'the address'), io.env, CONNECT_SECONDS);
+    const asked = createClient(way).call('GET /ping', {});
+    const answer = await asked.catch(() => null);
+    way.close();
+    if (hosts.some(({ id }) => id === answer?.data.id)) return login;
+  }
+  return undefined;
+}
+
+/** A host that joined by itself has no saved login. It probably has the same user as the host in use. */
+function likelyLogin(remote: string, host: HostInfo): string {
+  const { user } = readSshAddress(remote, 'the address');
+  const labelled = addressesIn(host.labels[PUBLIC_ADDRESS_LABEL] ?? '')?.find((one) => !one.includes(':'));
+  return `ssh://${user === null ? '' : `${user}@`}${labelled ?? host.address}`;
+}
+
+/** Throws an error of `host rm` again. The agent advises a bare `shoal leave`, which only works on that host. */
+export async function adviseLeave(context: Context, names: string[], error: unknown): Promise<never> {
+  const { remote } = context;
+  if (remote === null || !isOfKind(error, 'live-host')) throw error;
+  const answers = await Promise.all(
+    names.map((host) => context.call('GET /hosts/:host', { params: { host } })),
+  );
+  const live = answers
+    .map(({ data }) => data)
+    .filter(({ state }) => state === 'alive' || state === 'suspect');
+  const host = live.find(({ self }) => self) ?? live[0];
+  if (!host) throw error;
+  const { logins } = await savedLogins(context);
+  const login = (await loginOf(context, [remote, ...logins], [host])) ?? likelyLogin(remote, host);
+  const advice = `run \`shoal -H ${shellWord(login)} leave\``;
+  const message = host.self
+    ? `${host.name} takes your commands, and cannot remove itself: ${advice}`
+    : `host ${host.name} is alive: ${advice}, or add --force to remove it anyway`;
+  throw new CommandError({ code: error.code, kind: error.kind, message });
+}
+
+/** Returns a note if the saved context reaches no operator host but the one in use. */
+export async function successorNote(context: Context): Promise<string | null> {
+  if (context.remote === null) return null;
+  const { own, logins } = await savedLogins(context);
+  if (logins.length === 0) return null;
+  const { data } = await context.call('GET /hosts', {});
+  // Only workers have `confirmed`.
+  const others = data.filter(({ id, state, confirmed }) => id !== own.id && state === 'alive' && !confirmed);
+  const [next] = others;
+  if (!next || (await loginOf(context, logins, others))) return null;
+  const login = shellWord(likelyLogin(context.remote, next));
+  return `this machine has no login for another operator host: run \`shoal context add ${login}\` to use ${next.name}`;
+}
