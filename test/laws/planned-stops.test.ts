@@ -9,7 +9,7 @@ import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { running, sicken } from '../../sim/engine/engine.ts';
 import { boot, cutPower } from '../../sim/machine/host.ts';
 import { alive, commandOk, type Mesh, runFor, runUntilTrue } from '../../sim/mesh/mesh.ts';
-import { imagesOf, release, releaseMesh, service } from '../unit/mesh/releases.ts';
+import { AFTER_MIGRATION, imagesOf, release, releaseMesh, service } from '../unit/mesh/releases.ts';
 import { draw, SEEDS } from './projects.ts';
 
 const image = (name: string) => ({
@@ -133,3 +133,48 @@ it.each([
   });
   expect(fewestDuring(mesh, 10_000)).toBe(0);
 });
+
+/** Each member depends on the one before it. */
+const chain = (tag: string, condition: string, ofFirst?: string): ServiceSpec[] =>
+  [0, 1, 2].map((at) => database(`db${at}`, tag, 1, at > 0 ? `db${at - 1}:${condition}` : ofFirst));
+
+function chainWithSick(victim: number, condition: string): Mesh {
+  const mesh = meshWith(chain('1', condition));
+  const { host, name } = serving(mesh)[victim]!;
+  sicken(host.engine, name);
+  runFor(mesh, 10_000);
+  return mesh;
+}
+
+it.each([
+  { victim: 1, condition: 'service_healthy' },
+  { victim: 2, condition: 'service_started' },
+  { victim: 1, condition: 'service_started:restart' },
+  { victim: 2, condition: 'service_healthy:restart' },
+])('the broken member $victim goes before its dependencies with $condition', ({ victim, condition }) => {
+  const mesh = chainWithSick(victim, condition);
+  deploy(mesh, chain('2', condition));
+  expect(fewestDuring(mesh, 70_000)).toBe(2);
+  expect(imagesOf(mesh, 'db')).toEqual(['db:2', 'db:2', 'db:2']);
+});
+
+it('a broken member still waits for the migration that its dependencies wait for', () => {
+  const mesh = chainWithSick(2, 'service_healthy');
+  deploy(mesh, [service('migrate:endless'), ...chain('2', 'service_healthy', AFTER_MIGRATION)]);
+  runFor(mesh, 30_000);
+  expect(imagesOf(mesh, 'db')).toEqual(['db:1', 'db:1', 'db:1']);
+});
+
+it.each([
+  { size: 2, volume: 'dump', fewest: 0 },
+  { size: 3, volume: 'db0', fewest: 2 },
+])(
+  'a job that writes to $volume does not decide whether $size databases take turns',
+  ({ size, volume, fewest }) => {
+    const job = { ...database(volume, '1', 0), Name: 'migrate' };
+    job.TaskTemplate.RestartPolicy = { Condition: 'none' };
+    const mesh = meshWith([...members('1', size), job, service('app:1', 1, AFTER_MIGRATION)]);
+    deploy(mesh, members('2', size));
+    expect(fewestDuring(mesh, 10_000)).toBe(fewest);
+  },
+);

@@ -13,14 +13,15 @@ import { isStopped, wantedClaims } from '../slots/rollout-rows.ts';
 import { specifiedSlots } from '../slots/slots.ts';
 import { isProvenHealthy } from './unchecked.ts';
 
-interface Unmet extends Awaited {
+export interface Unmet extends Awaited {
   /** the awaited release has failed for good, so only an operator can end the wait */
   hasFailed: boolean;
 }
 
 /** Returns the first dependency whose new release does not meet its condition yet, or null. */
-export function unmetOf(state: State, next: NextRelease): Unmet | null {
+export function unmetOf(state: State, next: NextRelease, skipped?: ReadonlySet<string>): Unmet | null {
   for (const awaited of next.awaits) {
+    if (skipped?.has(awaited.service)) continue;
     const other = state.services.get(idOfName(state.table, awaited.service) ?? '');
     // A removed service keeps nobody waiting (rule C25).
     const outcome = other ? outcomeOf(state, other, awaited, next) : 'met';

@@ -153,9 +153,14 @@ const isUpdating = (state: State, service: Service): boolean =>
  * Returns the dependency whose update must finish first: it has `restart: true`, and one command has updated
  * both services (rule C26). Null: there is none, or its update is complete.
  */
-export function updatedBefore(state: State, { dependsOn, generation, spec, auto }: Service): string | null {
+export function updatedBefore(
+  state: State,
+  { dependsOn, generation, spec, auto }: Service,
+  skipped?: ReadonlySet<string>,
+): string | null {
   const own = auto?.stamp === stampedAt(generation) ? auto : undefined;
   for (const { service, restart } of dependsOn) {
+    if (skipped?.has(service)) continue;
     // Requests go to the other service's new container at once, and nothing would listen in its network (rule C40).
     if (joinsOf(spec).some((join) => join.part === 'network' && join.service === service)) continue;
     const other = restart && state.services.get(idOfName(state.table, service) ?? '');

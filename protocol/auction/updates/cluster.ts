@@ -5,6 +5,7 @@ import type { State } from '../../base/state.ts';
 import { meshLevel, SINCE_0_7 } from '../../membership/verdict/level.ts';
 import { idOfName, isGlobal, isJob, type Service } from '../../model/services/read.ts';
 import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
+import { runsToEnd } from '../jobs/former-runs.ts';
 import { isOneOff } from '../slots/one-off.ts';
 
 /** Two unrelated databases often share an image. */
@@ -35,9 +36,11 @@ function traitsOf(service: Service): Traits {
 export function otherMembers(state: State, service: Service): Service[] {
   const { images, volumes } = traitsOf(service);
   if (volumes.length === 0 || meshLevel(state) < SINCE_0_7.level) return [];
-  const related = [...state.services.values()].filter(
-    (one) => one.stack === service.stack && traitsOf(one).images.some((image) => images.includes(image)),
-  );
+  const related = [...state.services.values()]
+    .filter(
+      (one) => one.stack === service.stack && traitsOf(one).images.some((image) => images.includes(image)),
+    )
+    .filter((one) => !runsToEnd(state, one));
   const writers = new Map<string, number>();
   for (const volume of related.flatMap((one) => traitsOf(one).volumes))
     writers.set(volume, (writers.get(volume) ?? 0) + 1);

@@ -4,8 +4,8 @@
  */
 
 import { hasRun, waitFor } from '../../auction/slots/dependencies.ts';
-import { unmetOf } from '../../auction/start-order/awaited.ts';
 import { watchUnchecked } from '../../auction/start-order/unchecked.ts';
+import { awaitedRelease } from '../../auction/updates/broken-first.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { STOPPED_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -151,7 +151,7 @@ export function advanceReleases(state: State): void {
     }
     for (const awaited of next.awaits)
       if (awaited.condition === 'service_healthy') watchUnchecked(state, awaited.service);
-    const unmet = unmetOf(state, next);
+    const unmet = awaitedRelease(state, service, next);
     if (!next.spec) noteAwaited(state, id, before, unmet && waitFor(unmet));
     // Rows of a newer command may be on their way to a host that has just started.
     else if (!unmet && state.local.isReady && releaserOf(state, id, next) === state.self) {

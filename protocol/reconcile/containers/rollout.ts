@@ -17,7 +17,7 @@ import {
   updateFailures,
 } from '../../auction/slots/rollout-rows.ts';
 import { publishedClaim, type SlotView } from '../../auction/slots/slots.ts';
-import { updatedBefore } from '../../auction/start-order/dependency-status.ts';
+import { awaitedUpdate } from '../../auction/updates/broken-first.ts';
 import { otherMembers } from '../../auction/updates/cluster.ts';
 import { disruptionBudget, hasBudget, pendingSlots } from '../../auction/updates/disruption-budget.ts';
 import { needsOperator, obstacleToRollback, workingGeneration } from '../../auction/updates/rollback.ts';
@@ -73,7 +73,7 @@ export function driveRollout(state: State, service: Service): void {
   const steward = stewardOf(state, service.id);
   const isSteward = steward === state.self;
   if (isWorker(state.table, steward) && goesBackForWorker(state, service)) return;
-  if (!(isSteward || runsOldTask(state, service)) || updatedBefore(state, service) !== null) return;
+  if (!(isSteward || runsOldTask(state, service)) || awaitedUpdate(state, service) !== null) return;
   const views = viewsOf(state, service);
   const watched = { views, policy: updatePolicyOf(service), watch: watchUpdate(state, service, views) };
   if (!isSteward) return;

@@ -5,8 +5,8 @@ import { formerRunOf, isAwaitedJob } from '../../auction/jobs/former-runs.ts';
 import { formerInSlot } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots, lastResortIn, type SlotView, viewSlot } from '../../auction/slots/slots.ts';
 import { hasEndedBadly } from '../../auction/start-order/awaited.ts';
-import { updatedBefore } from '../../auction/start-order/dependency-status.ts';
 import { isStopping, silentAtWork } from '../../auction/start-order/stopping.ts';
+import { awaitedUpdate } from '../../auction/updates/broken-first.ts';
 import type { ServiceDetail, ServiceInfo, TaskInfo } from '../../base/contract/api.ts';
 import { digestOf, withoutDigest } from '../../base/formats/image-name.ts';
 import { hasNoContainers } from '../../base/formats/stop.ts';
@@ -151,7 +151,7 @@ const MAX_LOOKED_AT = 3;
 function problemOf(state: State, service: Service, views: SlotView[]): string | null {
   const lost = lostPortText(state, service);
   if (lost) return lost;
-  const first = updatedBefore(state, service);
+  const first = awaitedUpdate(state, service);
   if (first !== null) return reasonText(state, { kind: 'follows', service: first });
   const troubled = views
     .filter(
