@@ -25,15 +25,24 @@ export const beginRestart = (
     query: { keep: keepsContainers || undefined, allowDowntime },
   });
 
-/** Asks again while the disruption budget holds the restart back. */
-async function beginWhenAllowed(context: Context, task: TaskInfo, options: TaskRestart): Promise<unknown> {
+/** Asks again while the disruption budget holds the restart back. Returns the task whose restart has begun. */
+async function beginNext(
+  context: Context,
+  queue: readonly TaskInfo[],
+  options: TaskRestart,
+): Promise<TaskInfo> {
+  const task = queue[0]!;
   const end = performance.now() + options.timeout;
   let told: string | undefined;
   for (;;) {
     try {
-      return await beginRestart(context, task, options);
+      await beginRestart(context, task, options);
+      return task;
     } catch (error) {
       if (!isOfKind(error, 'held-back') || performance.now() >= end) throw error;
+      // The member of its cluster that it waits for may be later in the queue.
+      const broken = queue.slice(1).find(({ state, image }) => state === 'unhealthy' && image === task.image);
+      if (broken) return beginNext(context, [broken], options);
       if (error.message !== told) context.tell(error.message);
       told = error.message;
     }
@@ -41,9 +50,7 @@ async function beginWhenAllowed(context: Context, task: TaskInfo, options: TaskR
   }
 }
 
-/** Restarts one task and waits until it runs again. */
-const restart = async (context: Context, task: TaskInfo, options: TaskRestart): Promise<TaskInfo> => {
-  await beginWhenAllowed(context, task, options);
+const untilRestarted = async (context: Context, task: TaskInfo, options: TaskRestart): Promise<TaskInfo> => {
   const start = performance.now();
   const look = async (): Promise<TaskInfo> => {
     const { data } = await context.call('GET /tasks', { query: { service: task.name } });
@@ -66,8 +73,11 @@ export async function restartInTurn(
   options: TaskRestart,
 ): Promise<Envelope<TaskInfo[]>> {
   const restarted: TaskInfo[] = [];
-  for (const task of tasks.data) {
-    const seen = await restart(context, task, options);
+  let queue = tasks.data;
+  while (queue.length > 0) {
+    const task = await beginNext(context, queue, options);
+    queue = queue.filter((one) => one !== task);
+    const seen = await untilRestarted(context, task, options);
     if (options.keepsContainers && seen.containerId !== task.containerId) context.tell(recreatedNote(seen));
     restarted.push(seen);
     if (!context.json) context.say(`restarted ${seen.name} on ${seen.host}`);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { ServiceInfo, TaskInfo } from '../../../protocol/base/contract/services.ts';
 import { shoal } from '../../cli/run.ts';
-import { endMesh, startMesh, type VirtualHost } from './mesh.ts';
+import { endMesh, failHealthCheck, startMesh, type VirtualHost } from './mesh.ts';
 
 let host: VirtualHost;
 beforeAll(async () => {
@@ -93,12 +93,21 @@ it('names the flag if the first member fails alone', async () => {
   expect([code, err]).toEqual([1, expect.stringMatching(/must change together.*--allow-downtime/)]);
 });
 
+it('a restart takes the unhealthy member first', async () => {
+  const { run } = await cluster('sick', {});
+  const last = async (): Promise<TaskInfo> => JSON.parse((await run('ps sick_c --json')).out).data[0];
+  failHealthCheck((await last()).containerId!);
+  await expect.poll(last, { timeout: 30_000, interval: 500 }).toMatchObject({ state: 'unhealthy' });
+  const { code, out } = await run('restart sick');
+  expect([code, out]).toEqual([0, expect.stringMatching(/sick_c\.1.*sick_a\.1.*sick_b\.1/s)]);
+});
+
 it('scaling down keeps the working replica until it is repeated with the flag', async () => {
   const run = (line: string) => shoal(line.split(' '), { socket: host.socket, cwd: host.dir });
   const web = { image: 'web:1', labels: { exit: '1', 'exit-replica': '1' }, deploy: { replicas: 2 } };
   writeFileSync(join(host.dir, 'less.yaml'), JSON.stringify({ services: { web } }));
   await run('deploy -f less.yaml less --timeout 5s');
-  const { code, err } = await run('scale less_web=1 --timeout 5s');
+  const { code, err } = await run('scale less_web=1');
   expect([code, err]).toEqual([1, expect.stringMatching(/less_web\.2 keeps serving.*--allow-downtime/s)]);
   await run('scale -d less_web=1 --allow-downtime');
   await expect

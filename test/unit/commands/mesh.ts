@@ -16,7 +16,7 @@ import { slotIndex, splitClaimId } from '../../../protocol/base/slot.ts';
 import { meshLevel } from '../../../protocol/membership/verdict/level.ts';
 import { TRUE_WALL_MS } from '../../../sim/machine/clocks.ts';
 import { usersFlags } from '../../cli/user-socket.ts';
-import { endContainer } from '../procedures/fakes/engine.ts';
+import { type Container, endContainer } from '../procedures/fakes/engine.ts';
 import { createBed, type Machine, play } from '../procedures/mesh.ts';
 
 export interface VirtualHost {
@@ -30,6 +30,13 @@ const TICK = { realMs: 5, virtualMs: 100 };
 const MEETING_MS = 5_000;
 
 const closers: (() => unknown)[] = [];
+const started: { machine: Machine; container: Container }[] = [];
+
+export function failHealthCheck(containerId: string): void {
+  const { machine, container } = started.find((one) => one.container.seen.id === containerId)!;
+  container.seen = { ...container.seen, health: 'unhealthy' };
+  machine.docker.report?.(container.seen.name);
+}
 
 async function serve({ host: simulated, member: parts }: Machine, root: string): Promise<VirtualHost> {
   const { name, agent } = simulated;
@@ -65,7 +72,8 @@ async function serve({ host: simulated, member: parts }: Machine, root: string):
 export async function startMesh(hosts = 1): Promise<VirtualHost> {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'shoal-virtual-')));
   const bed = createBed(root, { hosts });
-  bed.onStart = (_, container) => {
+  bed.onStart = (machine, container) => {
+    started.push({ machine, container });
     if (container.labels['exit'] === undefined) return;
     const only = container.labels['exit-replica'];
     if (only && slotIndex(splitClaimId(container.seen.claim).slot) !== only) return;

@@ -33,6 +33,8 @@ export interface Dockerd {
   containers: Map<string, Container>;
   /** is called when a container begins to run */
   onStart(container: Container): void;
+  /** tells the agent that this container has changed */
+  report?(name: string): void;
 }
 
 /** Each host has its bind mounts below its own root. */
@@ -121,6 +123,7 @@ export function fakeEngine(life: Life, dockerd: Dockerd, info: EngineInfo): Engi
     TIMING,
     new AbortController().signal,
   );
+  dockerd.report = observe;
 
   async function freezeVolume(volume: string, means: FreezeMeans = 'pause') {
     const hold = (): Container[] => {
