@@ -74,6 +74,8 @@ export interface Problem {
   done: string | null;
   /** the command that tells more, quoted for a shell */
   command: string;
+  /** the `key` of the problem that has brought this one about, which has no `causedBy` itself; absent before 0.7 */
+  causedBy?: string;
   /** what `POST /failovers/:stack` can do about it */
   failover?: { stack: string; actions: FailoverAction[] };
   /** Unix ms until which no target is told; absent: it is not muted */
