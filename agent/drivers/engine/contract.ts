@@ -4,6 +4,7 @@ import type {
   EngineEvent,
   EngineOp,
   FolderFindings,
+  FolderPlan,
   Requirement,
   Writer,
 } from '../../../protocol/base/engine.ts';
@@ -174,7 +175,12 @@ export interface Engine {
   writers?(volumes: readonly string[]): Promise<Writer[]>;
   /** The bind mounts of this host. `find` describes these paths, and the running containers of these services. Absent: the engine mounts nothing. */
   folders?: {
-    book: { knows(path: string): boolean; isBare(path: string): boolean; accept(path: string): void };
+    book: {
+      knows(path: string): boolean;
+      isBare(path: string): boolean;
+      accept(path: string): void;
+      expectMeant(folders: readonly FolderPlan[], host: string): Promise<void>;
+    };
     find(paths: readonly string[], services: readonly string[]): Promise<FolderFindings>;
   };
   /** Tells for each path at which a container would get an anonymous volume whether that outlives updates. Empty if the image is not here. */
