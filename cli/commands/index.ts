@@ -210,6 +210,11 @@ export const COMMANDS = {
     whenUnheard: 141,
     load: () => import('./cp.ts'),
   },
+  forward: {
+    summary: 'open a port of a private service on this machine',
+    shown: 'name',
+    load: () => import('./forward.ts'),
+  },
   events: {
     summary: 'show what happened in the mesh, and why',
     shown: 'everyday',

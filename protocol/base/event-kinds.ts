@@ -175,6 +175,10 @@ export const EVENT_KINDS = {
     when: 'A user has asked to run a command in a task. The command is not recorded.',
     words: (it) => `a command was run in ${it.task}`,
   },
+  'task.forwarded': {
+    when: 'Someone has connected through `shoal forward`. `detail` is the port. Their further connections within ten minutes are not recorded.',
+    words: (it) => `a connection was forwarded to port ${it.detail} of ${it.task}`,
+  },
   'task.copied': {
     when: 'A user has asked to copy files. `detail` is `from` or `to`.',
     words: (it) => `files were copied ${it.detail} ${it.task}`,

@@ -59,6 +59,8 @@ const LINES: Record<keyof typeof COMMANDS, string> = {
   exec: 'test_web.1 true',
   run: 'test_web echo done',
   cp: 'test_web.1:/etc/passwd DIR/copied',
+  // The task lacks this port, which ends the command.
+  forward: 'test_web 80',
   events: '',
   why: 'test_web',
   whatif: '--lose endings',

@@ -74,6 +74,7 @@ async function ask(name: Name, route: keyof Routes, stack: string): Promise<stri
     ...{
       'POST /image-data': { image },
       'POST /exec': { target: service, command: ['true'] },
+      'POST /forward': { target: service, port: 80 },
       'POST /copy': { target: service, action: 'read', path: '/' },
     },
     ...{

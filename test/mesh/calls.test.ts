@@ -45,6 +45,7 @@ const context = (exec: Engine['exec'] = never, isOperator = true): CallContext =
   },
   engine: {
     exec,
+    endpoint: () => Promise.reject(new Error('no container has an address')),
     attach: () => Promise.reject(new Error('no command waits')),
     checkLogin: async () => ({}),
     copy: async () => {

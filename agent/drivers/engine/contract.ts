@@ -116,6 +116,8 @@ export interface Engine {
   perform(op: EngineOp): void;
   /** Output of one of our containers, oldest line first. Throws one line if there is no such container. */
   logs(containerName: string, options: LogOptions): AsyncIterable<LogLine>;
+  /** Where this host reaches a TCP port of one of our running containers now. Rejects with one line if it can't. */
+  endpoint(containerName: string, port: number): Promise<{ host: string; port: number }>;
   /** Runs a command in one of our running containers. Rejects with one line if it cannot start. */
   exec(containerName: string, options: ExecOptions): Promise<ExecSession>;
   /**

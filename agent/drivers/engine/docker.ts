@@ -13,10 +13,11 @@ import { type Connection, connectDocker, type DockerTarget } from './docker/conn
 import { containerFor, dockerCopy } from './docker/copy.ts';
 import { dockerCounters } from './docker/counters.ts';
 import { dialDocker } from './docker/dial.ts';
+import { dockerEndpoint } from './docker/endpoint.ts';
 import type { DockerEvent } from './docker/events.ts';
 import { dockerExec } from './docker/exec.ts';
 import { findFolders } from './docker/folders.ts';
-import { volumeFreezes } from './docker/freezes.ts';
+import { type Freezes, volumeFreezes } from './docker/freezes.ts';
 import { hostNames } from './docker/host-names.ts';
 import { makePresent } from './docker/image.ts';
 import { imageData } from './docker/image-data.ts';
@@ -26,7 +27,7 @@ import { dockerListening } from './docker/listening.ts';
 import { logLimiter } from './docker/log-limit.ts';
 import { dockerLogs } from './docker/logs.ts';
 import { meshSocket } from './docker/mesh-socket/mount.ts';
-import { dockerObserver } from './docker/observe.ts';
+import { dockerObserver, type Observer } from './docker/observe.ts';
 import { puller } from './docker/pull.ts';
 import { startContainer } from './docker/start.ts';
 import { stopContainer } from './docker/stop.ts';
@@ -88,10 +89,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     stop: (op) => stopContainer(connection, observer, op, timing),
     list,
     fence: freezes.fence,
-    async look(name) {
-      const holder = await observer.find(name);
-      return holder.kind === 'ours' ? freezes.mark(holder.container) : null;
-    },
+    look: (name) => lookAt(observer, freezes, name),
     traits: () => readTraits(connection, timing.callMs),
   };
   const { perform, observe, lacks } = operations(driver, events, log, timing, closing.signal);
@@ -133,6 +131,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     perform,
     lacks,
     logs: (name, options) => dockerLogs(connection, observer, name, options, timing.callMs),
+    endpoint: dockerEndpoint(target, connection, observer, timing.callMs),
     exec: (name, options) => dockerExec(starter, name, options),
     attach: starter.callers.attach,
     checkLogin: (login) => checkLogin(connection, login, timing.callMs),
@@ -165,6 +164,11 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
       connection.close();
     },
   };
+}
+
+async function lookAt(observer: Observer, freezes: Freezes, name: string): Promise<ObservedContainer | null> {
+  const holder = await observer.find(name);
+  return holder.kind === 'ours' ? freezes.mark(holder.container) : null;
 }
 
 function imagePuller(connection: Connection, { timing, logins, watchArrival }: EngineSetup): Driver['pull'] {

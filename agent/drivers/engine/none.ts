@@ -22,6 +22,9 @@ export function openNone(): Engine {
     logs(name) {
       throw new Error(`there is no container ${name}: ${REASON}`);
     },
+    async endpoint(name) {
+      throw new Error(`there is no container ${name}: ${REASON}`);
+    },
     async exec(name) {
       throw new Error(`there is no container ${name}: ${REASON}`);
     },

@@ -8,6 +8,7 @@ import type { Engine, EngineSetup, LogLine, LogOptions } from './contract.ts';
 import { usageReader } from './host-usage.ts';
 import { type Driver, operations } from './operations.ts';
 import { processCopy } from './process/copy.ts';
+import { processEndpoint } from './process/endpoint.ts';
 import { processExec } from './process/exec.ts';
 import { processFreezes, resumeProcess, signalAll } from './process/freezes.ts';
 import { adoptAll, findOurs, listOurs, type ProcessHost, startProcess, stopProcess } from './process/host.ts';
@@ -109,6 +110,7 @@ export function openProcess(dir: string, { owner, log, timing }: EngineSetup): E
     logs,
     readTag: async () => null,
     checkLogin: async () => ({ unchecked: 'this host pulls no images' }),
+    endpoint: async (name, port) => processEndpoint(oursOf(name).stored, port),
     exec: async (name, options) => processExec(oursOf(name), options),
     attach: host.callers.attach,
     copy: async (name, options) => processCopy(oursOf(name), options),

@@ -50,6 +50,7 @@ import { serveEntry, serveProxy } from '../../features/domains/calls.ts';
 import type { Domains } from '../../features/domains/open.ts';
 import { requestsCall } from '../../features/domains/requests.ts';
 import { reachCall } from '../../features/domains/zones/reach.ts';
+import { serveForward } from '../../features/forward/call.ts';
 import { lacksCall } from '../../features/gather/lacks.ts';
 import { serveHistory } from '../../features/history/call.ts';
 import type { History } from '../../features/history/open.ts';
@@ -152,6 +153,9 @@ export const CALLS: Record<string, Call> = {
   ),
   attach: forAdmins('run commands on other hosts', ({ engine }, request, stream) =>
     serveAttach(engine, request, stream),
+  ),
+  forward: forAdmins('forward ports of other hosts', ({ engine }, request, stream) =>
+    serveForward(engine, request, stream),
   ),
   copy: forAdmins('copy files on other hosts', ({ engine }, request, stream) =>
     serveCopy(engine, request, stream),

@@ -62,6 +62,10 @@ const USES: Partial<Record<Scope, (state: State, request: Scoped) => Use>> = {
       event: slot === null ? undefined : { kind: 'task.restarted', task: `${service.name}.${slot}` },
     };
   },
+  port(state, { body }) {
+    const { serviceId } = orFail(findRunning(state, String(Object(body).target)));
+    return { services: [orFail(findService(state, serviceId))], verb: 'forward a port of' };
+  },
   container(state, { body }) {
     const { target, action } = Object(body);
     const { task, hostId: host, serviceId } = orFail(findRunning(state, String(target)));
@@ -80,6 +84,19 @@ const USES: Partial<Record<Scope, (state: State, request: Scoped) => Use>> = {
 /** A host that cannot write refuses the event, and must serve the request all the same. */
 const record = (request: Pick<Request, 'host' | 'caller'>, event: Happening): void =>
   void (request.host.member && command(request, { command: 'recordRequest', event }).catch(() => undefined));
+
+const REPEAT_MS = 600_000;
+const recentlyRecorded = new Set<string>();
+
+/** Leaves out a caller's repeats of an event for a while, since they would push all other events out. */
+export function recordOnce(request: Pick<Request, 'host' | 'caller'>, event: Happening): void {
+  const { user, name } = request.caller;
+  const key = JSON.stringify([user ? { user: user.name } : name, event]);
+  if (recentlyRecorded.has(key)) return;
+  recentlyRecorded.add(key);
+  setTimeout(() => recentlyRecorded.delete(key), REPEAT_MS).unref();
+  record(request, event);
+}
 
 function refuseOperation(request: Scoped, user: User): Failure | null {
   const { operation } = request.params;

@@ -37,6 +37,7 @@ export const OTHER_WORDS: Readonly<Record<string, string>> = {
   kill: 'shoal stop',
   pause: 'shoal stop',
   port: 'shoal compose port SERVICE PORT',
+  'port-forward': 'shoal forward SERVICE PORT',
   pull: 'shoal compose pull',
   remove: 'shoal service rm',
   shell: 'shoal exec -it TASK sh',

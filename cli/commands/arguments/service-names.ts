@@ -39,6 +39,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   start: { changes: [true], stacks: 'first' },
   rm: CHANGES_SERVICE,
   exec: CHANGES_SERVICE,
+  forward: CHANGES_SERVICE,
   run: CHANGES_SERVICE,
   expose: CHANGES_SERVICE,
   scale: { changes: [true], pattern: /^[^=]+(?==)/ },

@@ -18,6 +18,7 @@ import {
   type Routes,
   type VolumeDataRequest,
 } from '../../../protocol/base/contract/api.ts';
+import type { ForwardRequest } from '../../../protocol/base/contract/sessions.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { EXEC_PROTOCOL } from '../../../protocol/base/formats/exec-frames.ts';
 import { badRequest, CommandError, ConnectionFault, unreachable } from '../../base/failure.ts';
@@ -82,6 +83,8 @@ export interface Client {
   exec(body: ExecRequest): Promise<Duplex>;
   /** Lets a one-off command start, and returns its connection. */
   attach(input: CallInput<'POST /run/:service/attach'>): Promise<Duplex>;
+  /** Opens one TCP connection to a task. */
+  forward(body: ForwardRequest): Promise<Duplex>;
   /** Copies files to or from a task: a tar takes the place of the command's input or output. */
   copy(body: CopyRequest): Promise<Duplex>;
   /** Reads or writes a volume: a tar takes the place of the command's output or input. */
@@ -378,6 +381,7 @@ export const createClient = (agent: string | Way, onChange?: () => void): Client
     },
     exec: (body) => startExec(way, 'POST /exec', { body }),
     attach: (input) => startExec(way, 'POST /run/:service/attach', input),
+    forward: (body) => startExec(way, 'POST /forward', { body }),
     copy: (body) => startFiles('POST /copy', body),
     volumeData: (body) => startFiles('POST /volume-data', body),
     imageData: (body) => startExec(way, 'POST /image-data', { body }),

@@ -32,6 +32,7 @@ import type { ServiceDetail, ServiceInfo, TaskInfo } from './services.ts';
 import type {
   CopyRequest,
   ExecRequest,
+  ForwardRequest,
   ImageDataRequest,
   VolumeDataRequest,
   VolumeMoveRequest,
@@ -317,6 +318,8 @@ export interface Routes
   };
   /** Runs a command in a task, on whatever host it runs. */
   'POST /exec': { body: ExecRequest; out: never };
+  /** Carries one TCP connection to a task as input and stdout. An empty frame of stdout means that the task has stopped sending. */
+  'POST /forward': { body: ForwardRequest; out: never };
   /** Copies files from or to a task, as a tar. If the exit code is not 0, stderr has the reason. */
   'POST /copy': { body: CopyRequest; out: never };
   /** Reads or replaces the files of a volume, as a tar. Only a tar from this route, with its trailer, can be written back. */

@@ -17,7 +17,8 @@ type KindFor<Out> = [Out] extends [never]
  * How a user is kept to its stacks (rule A6). `command`: the core judges the route's command. `logs`: the handler judges each service that it
  * finds, and with `image` the name of the image. `agent/serve/api/scope.ts` has the others.
  */
-export type Scope = 'command' | 'logs' | 'file' | 'service' | 'task' | 'container' | 'image' | 'operation';
+export type Scope =
+  'command' | 'logs' | 'file' | 'service' | 'task' | 'container' | 'port' | 'image' | 'operation';
 
 /** The method does not decide (rule A5): some GET routes give secrets, and a POST may only read. */
 type Needs = { needs: 'deploy'; scope: Scope } | { needs: Exclude<Right, 'deploy'>; scope?: 'logs' };
@@ -106,6 +107,7 @@ export const ROUTE_TABLE = {
   'POST /run/:service/resume': { needs: 'deploy', scope: 'service', kind: 'operation' },
   'POST /run/:service/attach': { needs: 'deploy', scope: 'service', kind: 'upgrade' },
   'POST /exec': { needs: 'deploy', scope: 'container', kind: 'upgrade' },
+  'POST /forward': { needs: 'deploy', scope: 'port', kind: 'upgrade' },
   'POST /copy': { needs: 'deploy', scope: 'container', kind: 'upgrade' },
 
   // # Volumes

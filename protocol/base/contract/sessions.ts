@@ -13,6 +13,22 @@ export interface ExecRequest {
   size?: { columns: number; rows: number };
 }
 
+/** Forwarded connections of one agent. They share the streams of its socket and its links with failovers. */
+export const MAX_FORWARDED = 64;
+
+export interface ForwardRequest {
+  /** a task or container, as in ExecRequest */
+  target: string;
+  /** the TCP port in the container */
+  port: number;
+  /** checks the request without connecting, and returns JSON with the `target` to use: one replica if the service has volumes */
+  dryRun?: boolean;
+}
+
+export interface ForwardPlan {
+  target: string;
+}
+
 export interface CopyRequest {
   /** a task or container, as in ExecRequest */
   target: string;

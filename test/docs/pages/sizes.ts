@@ -7,6 +7,7 @@ import { MAX_GIB } from '../../../agent/features/images/uploads/spool.ts';
 import { MAX_FILES } from '../../../cli/compose/read/folder.ts';
 import { MAX_FILE_BYTES } from '../../../cli/compose/read/limits.ts';
 import { MAX_PAUSE_MS } from '../../../protocol/base/contract/notify.ts';
+import { MAX_FORWARDED } from '../../../protocol/base/contract/sessions.ts';
 import { MAX_BYTES, MAX_STACK_BYTES } from '../../../protocol/base/formats/files.ts';
 import { MAX_PORTS } from '../../../protocol/base/formats/ports.ts';
 import { MAX_ROUTES_LENGTH } from '../../../protocol/base/formats/route.ts';
@@ -52,6 +53,7 @@ const ROWS = [
   ['Files and folders in a read-only project mount that a deploy copies', count(MAX_FILES)],
   ['Size of an image that a deployer sends', size(MAX_GIB * 1024 ** 3)],
   ['Characters in all domains of a service', count(MAX_ROUTES_LENGTH)],
+  ['Connections of `shoal forward` through one host', count(MAX_FORWARDED)],
   ['Access rules', count(access.most)],
   ['Domains with an attached access rule', count(domainRule.most)],
   ['Address ranges of trusted proxies', count(MAX_TRUSTED)],

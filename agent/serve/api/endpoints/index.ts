@@ -28,6 +28,7 @@ import { entry } from './entry.ts';
 import { streamEvents } from './events.ts';
 import { beginExec } from './exec.ts';
 import { files } from './files.ts';
+import { beginForward } from './forward.ts';
 import { history } from './history.ts';
 import { hosts } from './hosts.ts';
 import { beginImageData, images } from './images.ts';
@@ -138,6 +139,7 @@ export const UPGRADED = {
     begin: beginAttach,
     lost: (why) => `the connection to the command was lost (${why})`,
   },
+  'POST /forward': { begin: beginForward, lost: (why) => `a connection to the task was lost (${why})` },
   'POST /copy': { begin: beginCopy, lost: (why) => `copying stopped: ${why}` },
   'POST /volume-move': { begin: beginVolumeMove, lost: lostMove },
   'POST /image-data': { begin: beginImageData, lost: (why) => `the image was not sent: ${why}` },
