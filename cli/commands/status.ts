@@ -2,11 +2,12 @@
 
 import { Option } from 'commander';
 import type { Risk, StatusInfo } from '../../protocol/base/contract/status.ts';
+import { groupProblems } from '../../protocol/base/formats/problem-groups.ts';
 import { fewOf } from '../../protocol/base/text/few-of.ts';
 import { EXIT } from '../base/failure.ts';
 import { count, oneLine, type Style } from '../base/output/output.ts';
 import { type Context, show } from '../connection/context.ts';
-import { describeProblem } from '../follow/problem-text.ts';
+import { describeGroup } from '../follow/problem-text.ts';
 import { statusAfterTrial } from '../follow/wait/trial.ts';
 import type { CommandModule } from './command.ts';
 
@@ -21,15 +22,13 @@ interface Options {
 }
 
 function verdictOf(
-  { troubles, risks, hosts, tasks, services, stopped = [] }: StatusInfo,
+  { risks, hosts, tasks, services, stopped = [] }: StatusInfo,
+  causes: number,
   style: Style,
 ): string {
   const runs = `${tasks.running} of ${count(tasks.desired, 'task')} of ${count(services, 'service')} running`;
   const facts = `${runs}; ${hosts.alive} of ${count(hosts.all, 'host')} alive${stopped.length > 0 ? `; stopped: ${fewOf(stopped, 5)}` : ''}`;
-  if (troubles.length > 0)
-    return style.bad(
-      `${troubles.length === 1 ? '1 thing is' : `${troubles.length} things are`} wrong: ${facts}`,
-    );
+  if (causes > 0) return style.bad(`${causes === 1 ? '1 thing is' : `${causes} things are`} wrong: ${facts}`);
   if (services > 0 && stopped.length === services)
     return `nothing is wrong, and nothing is running: ${facts}`;
   if (tasks.running < tasks.desired) return `nothing is wrong yet, and tasks are starting: ${facts}`;
@@ -41,17 +40,18 @@ function verdictOf(
 const riskLines = ({ kind, text, fix, isDismissed }: Risk): string =>
   `${isDismissed ? 'dismissed ' : ''}risk ${kind}: ${oneLine(text)}\n  fix:   ${fix}`;
 
-function draw(status: StatusInfo, isAll: boolean, style: Style): string {
-  const problems = isAll ? status.troubles : status.troubles.slice(0, MAX_PROBLEMS);
+export function drawStatus(status: StatusInfo, isAll: boolean, style: Style): string {
+  const groups = groupProblems(status.troubles);
+  const problems = isAll ? groups : groups.slice(0, MAX_PROBLEMS);
   const risks = status.risks.filter(({ isDismissed }) => isAll || !isDismissed);
-  const [more, dismissed] = [status.troubles.length - problems.length, status.risks.length - risks.length];
+  const [more, dismissed] = [groups.length - problems.length, status.risks.length - risks.length];
   const rest = [
     more > 0 && count(more, 'more problem'),
     dismissed > 0 && count(dismissed, 'dismissed risk'),
   ].filter(Boolean);
   const parts = [
-    [verdictOf(status, style)],
-    problems.map((one) => describeProblem(one, style)),
+    [verdictOf(status, groups.length, style)],
+    problems.map((one) => describeGroup(one, isAll, style)),
     (status.differences ?? []).map(({ text }) => `warning: ${oneLine(text)}`),
     risks.map(riskLines),
     rest.length > 0 ? [style.dim(`--all also shows ${rest.join(' and ')}`)] : [],
@@ -78,7 +78,7 @@ async function status(
   const answer = wait
     ? await statusAfterTrial(context, stack)
     : await context.call('GET /status', { query: { stack } });
-  show(context, answer, (data) => draw(data, all, context.style));
+  show(context, answer, (data) => drawStatus(data, all, context.style));
   return answer.data.isWell ? EXIT.done : EXIT.failed;
 }
 

@@ -43,7 +43,9 @@ async function expectAgreement(
   expect(end.standings).toMatchObject([{ isDone: false }]);
   expect(named).not.toEqual([]);
   expect(named.toSorted((a, b) => a.key.localeCompare(b.key))).toMatchObject(
-    status.troubles.toSorted((a, b) => a.key.localeCompare(b.key)),
+    status.troubles
+      .map(({ causedBy: _, ...problem }) => problem)
+      .toSorted((a, b) => a.key.localeCompare(b.key)),
   );
   expect(warningsOf(end.standings)).toEqual([]);
   expect(createTrialWait()(0, status)).toBe(end.standings[0]?.outcome?.state === 'bad');

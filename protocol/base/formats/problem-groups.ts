@@ -1,5 +1,6 @@
 /** Groups a list of problems by `causedBy`, so that each cause is shown once. */
 import type { Problem } from '../contract/problems.ts';
+import { roleOf, subjectId } from './problem-kinds.ts';
 
 export interface ProblemGroup {
   cause: Problem;
@@ -21,3 +22,9 @@ export function groupProblems(problems: readonly Problem[]): ProblemGroup[] {
   }
   return [...groups.values()];
 }
+
+/** Returns the problem whose command helps most: data that waits needs a decision, and failing tasks have logs. */
+export const nextStepOf = ({ cause, effects }: ProblemGroup): Problem =>
+  [cause, ...effects].find(({ failover }) => failover) ??
+  [cause, ...effects].find((one) => roleOf(one) === 'failure' && subjectId(one) === subjectId(cause)) ??
+  cause;

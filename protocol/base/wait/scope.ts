@@ -1,7 +1,8 @@
 /** Decides which problems of an outcome a command answers for. It prints the others as warnings (rule C59). */
-import type { Problem, ProblemKind } from '../contract/problems.ts';
+import type { Problem } from '../contract/problems.ts';
 import type { Wanted } from '../contract/results.ts';
 import type { ServiceInfo, TaskInfo, WeighedProblem } from '../contract/services.ts';
+import { roleOf } from '../formats/problem-kinds.ts';
 import { hasChange } from '../words/older.ts';
 import { isSettled, makesVersion, type Standing } from './standing.ts';
 
@@ -15,8 +16,6 @@ export interface Scope {
 }
 
 export const isCrash = ({ kind }: Problem): boolean => kind === 'crashing' || kind === 'slow-crashes';
-
-const OF_ANSWERS: readonly ProblemKind[] = ['not-listening', 'path-fails'];
 
 /** Hides the other tasks of a service, and its update. A task that exits with code 0 has survived its restart. */
 export function narrowed(service: ServiceInfo, all: readonly TaskInfo[], names: readonly string[]) {
@@ -63,7 +62,7 @@ export function withOutcomes(
       if (problem.kind === 'rolled-back') return wentBack;
       if (problem.subject.type === 'domain') return isJudged && answersFor(scope, problem);
       if (!isDone) return true;
-      if (scope.tasks) return OF_ANSWERS.includes(problem.kind);
+      if (scope.tasks) return roleOf(problem) === 'answers';
       return isJudged && (problem.weight === 'fails' || isNew || isRepeat);
     };
     const problems = outcome.problems.filter(counts);

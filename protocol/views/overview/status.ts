@@ -2,6 +2,7 @@
 
 import type { Problem } from '../../base/contract/problems.ts';
 import type { StatusInfo, TrialStatus } from '../../base/contract/status.ts';
+import { PROBLEM_KINDS } from '../../base/formats/problem-kinds.ts';
 import type { State } from '../../base/state.ts';
 import { hostState, presentHosts } from '../../membership/verdict/view.ts';
 import { usersOf } from '../../model/volumes/of-slot.ts';
@@ -17,16 +18,20 @@ export function statusOf(state: State, stack?: string): StatusInfo {
   const reports = [...state.services.values()]
     .filter((service) => stack === undefined || service.stack === stack)
     .map((service) => serviceReport(state, service));
-  const problems = listProblems(state, reports)
-    .filter((problem) => stack === undefined || concerns(state, problem, stack, reports))
-    .sort((a, b) => rankOf(a) - rankOf(b));
+  const isWanted = stack === undefined ? undefined : concerning(state, stack, reports);
+  const problems = listProblems(state, reports, isWanted).sort((a, b) => rankOf(a) - rankOf(b));
   const hosts = presentHosts(state);
   const stopped = reports.flatMap(({ info }) => (info.stopped ? info.name : [])).sort();
   const differences = reports.flatMap(({ service, info }) =>
     info.trialEndsAt ? differencesOf(state, service) : [],
   );
   const sum = (key: 'running' | 'desired'): number => reports.reduce((all, { info }) => all + info[key], 0);
-  const hasBadRelease = problems.length > 0 && reports.some((one) => outcomeOf(state, one).state === 'bad');
+  // An outcome reads all services, so only those that may be bad get one.
+  const fatal = problems.filter(({ kind }) => PROBLEM_KINDS[kind].weight === 'fails');
+  const suspects = new Set(fatal.map(({ subject }) => subject.name));
+  const hasBadRelease = reports
+    .filter((one) => [one.info.name, ...domainNames(one)].some((name) => suspects.has(name)))
+    .some((one) => outcomeOf(state, one).state === 'bad');
   return {
     isWell: problems.length === 0,
     ...(hasBadRelease && { hasBadRelease }),
@@ -41,6 +46,8 @@ export function statusOf(state: State, stack?: string): StatusInfo {
   };
 }
 
+const domainNames = ({ service }: ServiceReport): string[] => routesOf(service.spec).map(({ name }) => name);
+
 /** A reboot comes first, since it explains the others. */
 function rankOf({ kind, severity }: Problem): number {
   if (kind === 'host-rebooting') return 0;
@@ -52,28 +59,25 @@ function trialOf({ info: { name, update, trialEndsAt } }: ServiceReport): TrialS
   return trialEndsAt ? [{ service: name, endsAt: trialEndsAt }] : [];
 }
 
-function concerns(
-  state: State,
-  { kind, subject: { type, name } }: Problem,
-  stack: string,
-  reports: ServiceReport[],
-): boolean {
-  const domains = reports.flatMap(({ service }) => routesOf(service.spec).map((route) => route.name));
-  const isOnHost = ({ service, tasks }: ServiceReport): boolean =>
-    [...tasks, ...shutPortsIn(state, service)].some(({ host }) => host === name);
-  switch (type) {
-    case 'host':
-      return kind === 'proxy-fault' ? domains.length > 0 : reports.some(isOnHost);
-    case 'domain':
-      return domains.includes(name);
-    case 'backup':
-      return backupPlans(state).some((plan) => plan.name === name && plan.stack === stack);
-    case 'volume':
-      return usersOf(state, name).some((service) => service.stack === stack);
-    case 'stack':
-    case 'drill':
-      return name === stack;
-    default:
-      return type === 'service';
-  }
+function concerning(state: State, stack: string, reports: ServiceReport[]): (problem: Problem) => boolean {
+  const domains = new Set(reports.flatMap(domainNames));
+  const places = reports.flatMap(({ service, tasks }) => [...tasks, ...shutPortsIn(state, service)]);
+  const hosts = new Set(places.map(({ host }) => host));
+  return ({ kind, subject: { type, name } }) => {
+    switch (type) {
+      case 'host':
+        return kind === 'proxy-fault' ? domains.size > 0 : hosts.has(name);
+      case 'domain':
+        return domains.has(name);
+      case 'backup':
+        return backupPlans(state).some((plan) => plan.name === name && plan.stack === stack);
+      case 'volume':
+        return usersOf(state, name).some((service) => service.stack === stack);
+      case 'stack':
+      case 'drill':
+        return name === stack;
+      default:
+        return type === 'service';
+    }
+  };
 }

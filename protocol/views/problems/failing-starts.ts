@@ -17,7 +17,7 @@ import { ageOf } from '../queries/update.ts';
 import { type Check, endsBy, severityOf, shoal } from './finding.ts';
 import { withWayBack } from './way-back.ts';
 
-const isOfStart = ({ reason }: Failed): boolean =>
+export const isOfStart = ({ reason }: Failed): boolean =>
   ['image-failed', 'start-failed', 'port-held'].includes(reason.kind);
 
 export const failingStarts: Check<ServiceReport> = (state, { service, info, slots }) => {

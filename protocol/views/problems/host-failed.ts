@@ -56,5 +56,7 @@ function failedOver(state: State, host: HostId): string | null {
       ? 'its task is running on another host'
       : 'its task is not running anywhere else yet';
   if (waiting.length === 0) return `other hosts are running all of its ${slots.length} tasks`;
+  if (waiting.length === slots.length)
+    return `none of its tasks is running anywhere else yet: ${fewOf(waiting.sort(), 5)}`;
   return `other hosts are running ${slots.length - waiting.length} of its ${slots.length} tasks, but not yet ${fewOf(waiting.sort(), 5)}`;
 }

@@ -1,8 +1,7 @@
-/** Lists what is wrong in the mesh now. To add a kind, write its file, and name it here and in `ProblemKind`. */
+/** Lists what is wrong in the mesh now. To add a kind, write its file, and name it here, in `ProblemKind` and in `PROBLEM_KINDS`. */
 
 import { isOneOff } from '../../auction/slots/one-off.ts';
-import type { Problem, ProblemKind } from '../../base/contract/problems.ts';
-import type { Weight } from '../../base/contract/services.ts';
+import type { Problem } from '../../base/contract/problems.ts';
 import { byKey } from '../../base/formats/state.ts';
 import type { State } from '../../base/state.ts';
 import { isDrillStack } from '../../base/words/clones.ts';
@@ -22,6 +21,7 @@ import { beganEmpty, unsavedData } from './anonymous-data.ts';
 import { backupProblem } from './backups.ts';
 import { largePackets, noHeartbeats, noLink } from './bad-paths.ts';
 import { noCallBack, secondSite } from './behind-nat.ts';
+import { withCauses } from './causes.ts';
 import { certificate } from './certificate.ts';
 import { crashing, slowCrashes } from './crashing.ts';
 import { dataDiskFull, diskFull } from './disk-full.ts';
@@ -132,27 +132,6 @@ const OF_FAILOVERS = { takeover: [failedOver] };
 const OF_DRILLS = { drill: [drillFailed] };
 const OF_TARGETS = { target: [targetFails] };
 
-/** The most that each kind can mean for the version of a service. Other kinds say nothing about it. */
-export const WEIGHTS: Partial<Record<ProblemKind, Weight>> = {
-  'job-failed': 'fails',
-  'update-stopped': 'fails',
-  'rolled-back': 'fails',
-  crashing: 'fails',
-  'slow-crashes': 'fails',
-  'not-listening': 'fails',
-  'path-fails': 'fails',
-  'requests-fail': 'fails',
-  'domain-fault': 'fails',
-  'tasks-missing': 'delays',
-  'waits-for-data': 'delays',
-  unhealthy: 'delays',
-  // Scripts run their migrations after the deploy, and exit code 1 would skip that cure.
-  'server-error': 'warns',
-  'out-of-memory': 'warns',
-  // People deploy first, and switch their DNS records afterwards.
-  certificate: 'warns',
-};
-
 function findIn<T>(
   state: State,
   topics: Topics<T>,
@@ -178,6 +157,7 @@ export const domainProblems = (state: State, domain: Domain): Problem[] =>
 export function listProblems(
   state: State,
   reports: readonly ServiceReport[] = [...state.services.values()].map((one) => serviceReport(state, one)),
+  isWanted: (problem: Problem) => boolean = () => true,
 ): Problem[] {
   const mutes = mutesOf(state);
   const excusedUntil = rebootExcuses(state);
@@ -194,7 +174,7 @@ export function listProblems(
     packets: [largePackets(state)],
   };
   const ofServices = { ...OF_SERVICES, room: [noRoom(state)] };
-  return [
+  const problems = [
     ...presentHosts(state).flatMap((host) =>
       find(ofHosts, host, host, { type: 'host', name: hostName(state, host) }),
     ),
@@ -221,5 +201,6 @@ export function listProblems(
     ...list(state, target).flatMap((one) =>
       find(OF_TARGETS, one, one.id, { type: 'target', name: one.name }),
     ),
-  ].sort(byKey);
+  ];
+  return withCauses(state, problems.filter(isWanted).sort(byKey), reports);
 }

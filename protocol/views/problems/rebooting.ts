@@ -4,6 +4,7 @@ import { awaitedDatabase } from '../../auction/candidates/anonymous-home.ts';
 import { publishedClaim } from '../../auction/slots/slots.ts';
 import { askedVolumes } from '../../auction/standby/sets.ts';
 import type { ProblemKind } from '../../base/contract/problems.ts';
+import { PROBLEM_KINDS } from '../../base/formats/problem-kinds.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import { slotService } from '../../base/slot.ts';
@@ -31,25 +32,6 @@ import { type Check, shoal } from './finding.ts';
 
 /** The record of a host that returns may arrive this long before its heartbeats. */
 const UNHEARD_MS = 15_000;
-
-const OF_HOST: readonly ProblemKind[] = [
-  'host-rebooting',
-  'host-failed',
-  'host-silent',
-  'engine-down',
-  'proxy-fault',
-  'overlay-fault',
-];
-const OF_TASKS: readonly ProblemKind[] = [
-  'tasks-missing',
-  'waits-for-data',
-  'unhealthy',
-  'not-listening',
-  'crashing',
-  'slow-crashes',
-  'job-failed',
-];
-const OF_DOMAINS: readonly ProblemKind[] = ['domain-fault', 'requests-fail'];
 
 /** Lists the slots that the host holds, or whose data it has. */
 function slotsAt(state: State, host: HostId): Slot[] {
@@ -131,7 +113,7 @@ function endOfExcuse(state: State, host: HostId): Millis | undefined {
   return secondIn(state, REBOOT_MS - inStateMs(state, host));
 }
 
-/** Lists the problems that the absence of the host explains, each as its kind and the id of its subject. */
+/** Lists the problems that the absence of the host explains, each as the `reboot` of its kind and the id of its subject. */
 function explainedBy(state: State, host: HostId): string[] {
   const own = servicesIn(state, slotsAt(state, host));
   // The rest of a stack suffers with its database, but not with one task of a global service.
@@ -143,12 +125,8 @@ function explainedBy(state: State, host: HostId): string[] {
   const domains = domainsOf(state).filter(({ routes }) =>
     routes.some(({ service }) => ids.includes(service.id)),
   );
-  return [
-    ...OF_HOST.map((kind) => `${kind}:${host}`),
-    ...ids.flatMap((id) => OF_TASKS.map((kind) => `${kind}:${id}`)),
-    ...domains.flatMap(({ name }) => OF_DOMAINS.map((kind) => `${kind}:${name}`)),
-    ...[...state.services.keys()].map((id) => `no-room:${id}`),
-  ];
+  const subjects = [host, ...ids, ...domains.map(({ name }) => name)];
+  return [...subjects.map((id) => `subject:${id}`), ...[...state.services.keys()].map((id) => `mesh:${id}`)];
 }
 
 function lateStandbysOf(state: State, host: HostId): string[] {
@@ -157,7 +135,7 @@ function lateStandbysOf(state: State, host: HostId): string[] {
     planOf(state, volume)?.keepers.includes(host) === true ||
     standbysOf(state, volume).some((one) => one.host === host);
   const services = [...state.services.values()].filter((one) => askedVolumes(state, one).some(takesPart));
-  return services.map(({ id }) => `standby-late:${id}`);
+  return services.map(({ id }) => `copies:${id}`);
 }
 
 /** Reads the reboots once, and returns a function that says until when a problem is muted for them. */
@@ -173,5 +151,5 @@ export function rebootExcuses(state: State): (kind: ProblemKind, id: string) => 
     // A standby host is replaced only when its time is up, and the next one needs a while for its copy.
     if (state.wall < until + RECOVERY_MS) mute(lateStandbysOf(state, host), until + RECOVERY_MS);
   }
-  return (kind, id) => ends.get(`${kind}:${id}`);
+  return (kind, id) => ends.get(`${PROBLEM_KINDS[kind].reboot}:${id}`);
 }

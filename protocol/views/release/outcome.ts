@@ -4,10 +4,11 @@ import { isOneOff } from '../../auction/slots/one-off.ts';
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { Problem } from '../../base/contract/problems.ts';
 import type { Outcome, ServiceInfo, Weight } from '../../base/contract/services.ts';
+import { PROBLEM_KINDS } from '../../base/formats/problem-kinds.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
-import { domainProblems, serviceProblems, WEIGHTS } from '../problems/index.ts';
+import { domainProblems, serviceProblems } from '../problems/index.ts';
 import { alarmsOf } from '../problems/requests-fail.ts';
 import { closedPorts } from '../queries/closed-ports.ts';
 import { routeFaults } from '../queries/domains.ts';
@@ -34,7 +35,7 @@ function weightForService(state: State, { service, info, tasks }: ServiceReport,
     case 'not-listening':
       if (problem.severity === 'warning') return 'warns';
   }
-  return WEIGHTS[problem.kind];
+  return PROBLEM_KINDS[problem.kind].weight;
 }
 
 /** A proxy cannot tell which route of a domain fails, so all must be of this stack, and none may fail on purpose. */
@@ -47,10 +48,10 @@ function answersForRequests(state: State, service: Service, domain: Domain): boo
 /** DNS, firewalls and the routes of other stacks say nothing about this version. */
 function weightForDomain(state: State, service: Service, domain: Domain, { key, kind }: Problem) {
   if (kind === 'requests-fail' && !answersForRequests(state, service, domain)) return 'warns';
-  if (kind !== 'domain-fault') return WEIGHTS[kind];
+  if (kind !== 'domain-fault') return PROBLEM_KINDS[kind].weight;
   const routes = domain.routes.filter((one) => one.service.id === service.id);
   if (key === `outside:${domain.name}`)
-    return rejectionOf(state, { ...domain, routes }) ? WEIGHTS[kind] : 'warns';
+    return rejectionOf(state, { ...domain, routes }) ? PROBLEM_KINDS[kind].weight : 'warns';
   return routes.some((one) => routeFaults(state, one).length > 0) ? 'delays' : 'warns';
 }
 
@@ -62,7 +63,7 @@ function withPorts(state: State, service: Service, problem: Problem): Problem & 
 
 function weighedProblems(state: State, report: ServiceReport, domains: Domain[]): Outcome['problems'] {
   const { service } = report;
-  const weigh = (problem: Problem, weight: Weight | undefined) => (weight ? [{ ...problem, weight }] : []);
+  const weigh = (problem: Problem, weight: Weight | null) => (weight ? [{ ...problem, weight }] : []);
   const own = serviceProblems(state, report).flatMap((one) =>
     weigh(withPorts(state, service, one), weightForService(state, report, one)),
   );

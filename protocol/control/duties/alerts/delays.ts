@@ -1,5 +1,6 @@
 /** Says how long a problem must last before it is told, and when it counts as over (rules U5, U6). */
-import type { Problem, ProblemKind } from '../../../base/contract/problems.ts';
+import type { Problem } from '../../../base/contract/problems.ts';
+import { PROBLEM_KINDS, subjectId } from '../../../base/formats/problem-kinds.ts';
 import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
 import {
@@ -12,7 +13,6 @@ import {
 import { isJob } from '../../../model/services/read.ts';
 import { missingTasks } from '../../../views/problems/late.ts';
 import { serviceReport } from '../../../views/queries/services.ts';
-import { subjectId } from './causes.ts';
 import type { Incident, Member } from './journal.ts';
 
 /** Time for the effects of a problem to show. Looks come once a second, so this means two looks later. */
@@ -22,29 +22,6 @@ export const CALM_MS = 20_000;
 /** A problem that returns within this time flaps, and is over only after as long a calm. */
 export const FLAPPING_MS = 15 * 60_000;
 
-const USUAL_MS = 10_000;
-/** Kinds that are not named here wait for the usual time. */
-const WAITS: Partial<Record<ProblemKind, Millis>> = {
-  'host-failed': 0,
-  'job-failed': 0,
-  'rolled-back': 0,
-  'taken-over': 0,
-  'set-aside': 0,
-  'began-empty': 0,
-  'no-room': 0,
-  'target-fails': 0,
-  // A single crash is healed by then.
-  'tasks-missing': 30_000,
-  unhealthy: 30_000,
-  'domain-fault': 30_000,
-  'requests-fail': 30_000,
-  'host-silent': 30_000,
-  // A script may still run its migrations.
-  'server-error': 60_000,
-  // Some programs take minutes to start.
-  'not-listening': 180_000,
-  'outdated-files': 600_000,
-};
 const KILLED_AGENT_MS = 4_000;
 /** An agent that has said goodbye is being restarted or upgraded. */
 const STOPPED_AGENT_MS = 60_000;
@@ -53,7 +30,7 @@ export function waitOf(state: State, problem: Problem): Millis {
   const host = subjectId(problem);
   if (problem.kind === 'host-silent' && hostState(state, host) === 'agent-down')
     return hostBody(state, host)?.away ? STOPPED_AGENT_MS : KILLED_AGENT_MS;
-  return WAITS[problem.kind] ?? USUAL_MS;
+  return PROBLEM_KINDS[problem.kind].delayS * 1_000;
 }
 
 /** Each return of this problem is the failure of another version, so it is told each time and never counts as flapping. */

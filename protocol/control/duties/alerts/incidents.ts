@@ -1,13 +1,14 @@
 /** Opens and ends incidents as problems come and go, and writes their messages into the journal (rules U5, U6). */
 
 import type { Problem } from '../../../base/contract/problems.ts';
+import { roleOf, subjectId } from '../../../base/formats/problem-kinds.ts';
 import { hashText } from '../../../base/random.ts';
 import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
 import { hostName, liveHosts, presentHosts } from '../../../membership/verdict/view.ts';
 import { areTasksMoving } from '../../../views/problems/host-failed.ts';
-import { follows, type Group, grouped, isEffect, isOfStoppedUpdate, subjectId } from './causes.ts';
 import { CALM_MS, FLAPPING_MS, isHidden, isNewEachTime, isRemoved } from './delays.ts';
+import { type Group, grouped, isEffect, isOfStoppedUpdate, rootOf } from './groups.ts';
 import {
   bytesOf,
   fitted,
@@ -61,7 +62,7 @@ export function nextJournal(state: State, sightings: Sightings, before: Journal)
       !known.has(problem.key) && problem.mutedUntil === undefined && !joinsIncident(look, open, problem),
   );
   for (const incident of open) followUp(look, incident);
-  const groups = grouped(state, fresh);
+  const groups = grouped(fresh);
   const dueWithin = (ms: number): Group[] =>
     groups.filter(({ causes, effects }) =>
       [...causes, ...effects].some((problem) => isRipe(state, sightings, problem, ms)),
@@ -117,11 +118,16 @@ function add(look: Look, incident: Incident, problem: Problem, isCause: boolean)
 /** Adds a late effect to the incident of its cause, without a message. */
 function joinsIncident(look: Look, open: Incident[], problem: Problem): boolean {
   const { state, sightings } = look;
-  const isCause = (member: Member): boolean =>
-    member.isCause &&
-    problemOf(look, member) !== undefined &&
-    (steadyMs(state, sightings, member.key) < EFFECTS_MS || isOfStoppedUpdate(problem, member)) &&
-    follows(state, problem, member);
+  // Failing tasks may have a fault of their own, so they never join another service's incident in silence.
+  const onlyWaits = isEffect(problem) || roleOf(problem) === 'update';
+  function isCause(member: Member): boolean {
+    const cause = member.isCause && problemOf(look, member);
+    if (!cause) return false;
+    if (isOfStoppedUpdate(problem, cause)) return true;
+    return (
+      onlyWaits && problem.causedBy === rootOf(cause) && steadyMs(state, sightings, cause.key) < EFFECTS_MS
+    );
+  }
   const incident = open.find(({ members }) => members.some(isCause));
   return incident !== undefined && add(look, incident, problem, false);
 }

@@ -1,0 +1,150 @@
+/** Finds the problem that has brought another one about (rule U5). Each problem looks only at what its subject needs. */
+
+import { awaitedDatabase } from '../../auction/candidates/anonymous-home.ts';
+import { awaitedInSlot } from '../../auction/slots/dependencies.ts';
+import { publishedClaim } from '../../auction/slots/slots.ts';
+import { unmetOf } from '../../auction/start-order/awaited.ts';
+import type { Problem } from '../../base/contract/problems.ts';
+import { roleOf, subjectId } from '../../base/formats/problem-kinds.ts';
+import type { Slot } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { idOfName } from '../../model/services/read.ts';
+import { homesElsewhere } from '../../model/volumes/home.ts';
+import { type Domain, domainsOf } from '../../network/domains/routes.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+import { routeFaults } from '../queries/domains.ts';
+import type { ServiceReport } from '../queries/services.ts';
+import { failingPathOf } from '../trial/failing-path.ts';
+import { isOfStart } from './failing-starts.ts';
+
+interface Look {
+  state: State;
+  /** the problems that can have a cause or be one, by key */
+  problems: ReadonlyMap<string, Problem>;
+  reports: ReadonlyMap<string, ServiceReport>;
+  domains: ReadonlyMap<string, Domain>;
+  /** by the name of their domain */
+  failingPaths: ReadonlyMap<string | undefined, Problem>;
+}
+
+/** Possible causes, the likeliest first. */
+type Causes = (Problem | undefined)[];
+
+const ofTopics = ({ problems }: Look, id: string | undefined, ...topics: string[]): Problem[] =>
+  topics.flatMap((topic) => problems.get(`${topic}:${id}`) ?? []);
+
+const ofAwaited = (look: Look, awaited: { service: string } | null): Causes =>
+  awaited ? ofTopics(look, idOfName(look.state.table, awaited.service), 'tasks', 'update', 'listening') : [];
+
+const slotsDown = ({ state }: Look, { slots }: ServiceReport): Slot[] =>
+  [...slots].filter((slot) => !publishedClaim(state, slot));
+
+function lostHosts(look: Look, report: ServiceReport): Causes {
+  const { state } = look;
+  const lossesOf = (host: string): Problem[] => ofTopics(look, host, 'host', 'engine');
+  return slotsDown(look, report).flatMap((slot) => {
+    const claims = entriesOf(state.table, 'claim', slot);
+    // The claims of a dead host stay, but they do not explain why the task fails elsewhere.
+    const failsElsewhere = claims.some(({ row, body }) => body.lastFailure && !lossesOf(row.origin)[0]);
+    const holders = failsElsewhere ? [] : claims.map(({ row }) => row.origin);
+    const homes = homesElsewhere(state, report.service, slot, '');
+    return homes.concat(awaitedDatabase(state, slot)?.host ?? [], holders).flatMap(lossesOf);
+  });
+}
+
+/** A dependency that still serves explains nothing, and none explains a container that cannot be started. */
+function dependenciesDown(look: Look, report: ServiceReport): Causes {
+  const { table } = look.state;
+  const claims = slotsDown(look, report).flatMap((slot) => entriesOf(table, 'claim', slot));
+  if (claims.some(({ body }) => body.lastFailure && isOfStart(body.lastFailure))) return [];
+  return report.service.dependsOn
+    .filter(({ required, condition }) => required && condition !== 'service_completed_successfully')
+    .flatMap(({ service }) => ofTopics(look, idOfName(table, service), 'tasks'))
+    .filter((problem) => {
+      const tasks = look.reports.get(subjectId(problem))?.tasks ?? [];
+      // A crash loop is critical only between two starts.
+      const isLooping = problem.kind === 'crashing' && tasks.every(({ restarts }) => restarts);
+      return isLooping || problem.severity === 'critical' || tasks.every(({ state }) => state !== 'running');
+    });
+}
+
+/** Lists what an update waits for. If there is nothing, the update has failed by itself. */
+function obstacles(look: Look, report: ServiceReport): Causes {
+  const { service, info } = report;
+  if (service.next?.spec) return ofAwaited(look, unmetOf(look.state, service.next));
+  const down = (info.heldBackBy ?? []).filter(({ isDown }) => isDown);
+  if (down.length > 0) return down.flatMap(({ serviceId }) => ofTopics(look, serviceId, 'tasks'));
+  return info.update === 'paused' ? [] : lostHosts(look, report);
+}
+
+function causesForService(look: Look, problem: Problem, report: ServiceReport): Causes {
+  const { service } = report;
+  if (roleOf(problem) === 'update') return obstacles(look, report);
+  const update = ofTopics(look, service.id, 'update').filter(() => obstacles(look, report).length === 0);
+  if (roleOf(problem) !== 'effect')
+    return [...update, ...dependenciesDown(look, report), ...ofTopics(look, service.id, 'tasks')];
+  if (problem.kind === 'waits-for-data') return lostHosts(look, report);
+  const awaited = slotsDown(look, report).map((slot) => awaitedInSlot(look.state, service, slot));
+  const hasStarted = report.tasks.some(({ containerId, restarts }) => containerId || restarts);
+  return [
+    ...awaited.flatMap((one) => ofAwaited(look, one)),
+    ...lostHosts(look, report),
+    ...update,
+    ...(hasStarted ? dependenciesDown(look, report) : []),
+    ...ofTopics(look, service.id, 'crashes'),
+  ];
+}
+
+function causesForDomain(look: Look, { kind }: Problem, { name, routes }: Domain): Causes {
+  const isOfRequests = kind === 'requests-fail';
+  const failing = routes.filter((route) => isOfRequests || routeFaults(look.state, route).length > 0);
+  const causes = failing
+    .flatMap(({ service }) => look.reports.get(service.id) ?? [])
+    .flatMap((report) => [
+      ...ofTopics(look, report.service.id, 'tasks', 'listening', 'paths'),
+      ...lostHosts(look, report),
+      ...(isOfRequests ? dependenciesDown(look, report) : []),
+    ]);
+  return isOfRequests ? [look.failingPaths.get(name), ...causes] : causes;
+}
+
+function directCause(look: Look, problem: Problem): Problem | undefined {
+  const id = subjectId(problem);
+  const report = look.reports.get(id);
+  // The other problems of a domain are about DNS, firewalls and certificates.
+  const domain = problem.key === `routes:${id}` && look.domains.get(id);
+  const causes = domain
+    ? causesForDomain(look, problem, domain)
+    : report && causesForService(look, problem, report);
+  return causes?.find((cause) => cause && cause !== problem);
+}
+
+/** Sets `causedBy` to the first problem of each chain of causes. */
+export function withCauses(state: State, problems: Problem[], reports: readonly ServiceReport[]): Problem[] {
+  const related = problems.filter((problem) => roleOf(problem) !== 'alone');
+  if (related.length < 2) return problems;
+  const domainOf = (problem: Problem) =>
+    failingPathOf(state, state.services.get(subjectId(problem))!)?.domain;
+  const paths = related.filter(({ kind }) => kind === 'path-fails');
+  const look: Look = {
+    state,
+    problems: new Map(related.map((problem) => [problem.key, problem])),
+    reports: new Map(reports.map((report) => [report.service.id, report])),
+    domains: new Map(domainsOf(state).map((domain) => [domain.name, domain])),
+    failingPaths: new Map(paths.map((problem) => [domainOf(problem), problem])),
+  };
+  const roots = new Map<Problem, Problem>();
+  for (const problem of related) {
+    const chain = new Set<Problem>();
+    let last = problem;
+    while (!roots.has(last) && !chain.has(last)) {
+      chain.add(last);
+      last = directCause(look, last) ?? last;
+    }
+    for (const link of chain) roots.set(link, roots.get(last) ?? last);
+  }
+  return problems.map((problem) => {
+    const root = roots.get(problem) ?? problem;
+    return root === problem ? problem : { ...problem, causedBy: root.key };
+  });
+}
