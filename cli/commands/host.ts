@@ -1,6 +1,7 @@
-/** `shoal host ls|ps|add|upgrade|volumes|inspect|drain|pause|activate|label|remove`: commands for single hosts. */
+/** `shoal host ls|ps|add|upgrade|volumes|inspect|logs|drain|pause|activate|label|remove`: commands for single hosts. */
 
 import { type Command, Option } from 'commander';
+import { type LogOptions, printLogs } from '../actions/tasks/logs.ts';
 import { UsageError } from '../base/failure.ts';
 import { tree } from '../base/output/output.ts';
 import { type Context, show } from '../connection/context.ts';
@@ -12,6 +13,7 @@ import { parseTimeout, withWaitOptions } from '../follow/wait/settle.ts';
 import type { AddOptions } from '../setup/provision/addition.ts';
 import type { UpgradeOptions } from '../setup/provision/upgrade.ts';
 import type { VolumesOptions } from '../setup/provision/volumes.ts';
+import { withLogOptions } from './arguments/log-options.ts';
 import { siteOption } from './arguments/site.ts';
 import { type Act, type CommandModule, collect, spelling, subcommand } from './command.ts';
 import * as hosts from './hosts.ts';
@@ -119,6 +121,22 @@ const defineLabel = (command: Command, act: Act): void => {
     );
 };
 
+const defineLogs = (command: Command, act: Act): void => {
+  const logs = command
+    .command('logs')
+    .description("show the log of a host's agent: the last 1 MiB since it started")
+    .argument('[host]', 'name or id of the host (default: the host that answers)')
+    .option('--proxy', "show the log of the host's proxy for domains instead")
+    .option('-f, --follow', 'keep printing new lines, until the agent or proxy stops');
+  withLogOptions(logs, 'the log').action(
+    (host: string | undefined, options: LogOptions & { proxy?: boolean }) => {
+      const { proxy, follow, tail, since } = options;
+      const query = { host, proxy, follow, tail, sinceMs: since };
+      return act((context) => printLogs(context, context.hostLogs({ query }), options));
+    },
+  );
+};
+
 const SUDO = ['--sudo-password-stdin', 'read the password for sudo from standard input'] as const;
 const USER = ['--user <name>', 'ssh user for hosts whose login is not saved on this machine'] as const;
 
@@ -208,6 +226,7 @@ export const examples: CommandModule['examples'] = [
   ['shoal host upgrade --all', 'upgrade all hosts to the version of this program'],
   ['shoal host volumes h2 50G', 'store its volumes on XFS, so that large ones can have a standby copy'],
   ['shoal host inspect h2', 'show all details of a host'],
+  ['shoal host logs -t --since 10m h2', 'show what its agent has logged in the last 10 minutes'],
   ['shoal host drain h2', 'move its tasks to other hosts, before maintenance'],
   ['shoal host label h2 disk=ssd', 'set a label for constraints such as node.labels.disk == ssd'],
   ['shoal host rm h4', 'remove a dead host permanently'],
@@ -226,6 +245,7 @@ export const define: CommandModule['define'] = (command, act) => {
     'inspect',
     'show all details of a host, including whether the other hosts can reach it',
   ).action((name: string) => act((context) => inspect(context, name)));
+  defineLogs(command, act);
   withWaitOptions(onHost(command, 'drain', 'move all tasks off a host, and stop placing new ones on it'))
     .option('--with-data', 'first move the volumes of its tasks to other hosts')
     .addOption(bandwidthOption())

@@ -1,18 +1,13 @@
-/** `shoal why SERVICE[.SLOT]`: explains where each task runs, with the bids, refusals and loads that decided it. */
+/** `shoal why SERVICE[.SLOT]`: explains where each task runs, and which hosts were compared or ruled out. */
 
 import type { WhyInfo } from '../../protocol/base/contract/why.ts';
 import { strainText } from '../../protocol/base/words/strain.ts';
+import { comparedHosts, whySentences } from '../../protocol/base/words/why.ts';
 import { mille, oneLine, type Style, span } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
 import { tellIfScheduled } from '../follow/schedule-hint.ts';
 import type { CommandModule } from './command.ts';
-
-const headline = ({ task, holder, state, message }: WhyInfo, context: Context): string => {
-  const place = holder === null ? '' : ` on ${holder}`;
-  const reason = message === null ? '' : `: ${oneLine(message)}`;
-  return context.style.bold(`${task} is ${state}${place}${reason}`);
-};
 
 const INDENT = '  ';
 const indent = (text: string): string => text.replace(/^/gm, INDENT);
@@ -21,43 +16,34 @@ const narrower = (style: Style): Style => ({
   columns: style.columns && style.columns - INDENT.length,
 });
 
-/** Formats a score as a fraction of 1, which is the best score. */
-const share = (score: number): string => (score / 1e6).toFixed(3);
-
 const section = (context: Context, head: readonly string[], rows: readonly (readonly Cell[])[]): string[] =>
   rows.length === 0 ? [] : [indent(table(head, rows, narrower(context.style)))];
 
-const bidRows = (info: WhyInfo, context: Context): Cell[][] =>
-  info.bids.map(({ host, score, term, won, parts = [] }) => [
+const hostRows = (info: WhyInfo, context: Context): Cell[][] =>
+  comparedHosts(info).map(({ host, isChosen, load, ageMs, tasks, strain }) => [
     host,
-    share(score),
-    String(term),
-    won ? { text: 'won', paint: context.style.good } : 'lost',
-    parts.map((part) => `${part.name} ${share(part.score)}`).join(' + '),
-  ]);
-
-const loadRows = (info: WhyInfo): string[][] =>
-  info.loads.map(({ host, load, ageMs, tasks, strain }) => [
-    host,
+    isChosen ? { text: 'chosen', paint: context.style.good } : 'not chosen',
+    String(tasks ?? ''),
     load ? mille(load.cpuMille) : '',
     load ? mille(load.memoryMille) : '',
-    String(tasks),
-    ageMs === null ? 'unknown' : `${span(ageMs)} before the bids`,
+    typeof ageMs === 'number' ? `${span(ageMs)} before the choice` : '',
     strainText(strain),
   ]);
 
-const explain = (info: WhyInfo, context: Context): string =>
-  [
-    headline(info, context),
-    ...(info.decidedBy ? [indent(oneLine(info.decidedBy.text))] : []),
-    ...section(context, ['bid of', 'score', 'term', 'result', 'made of'], bidRows(info, context)),
+function explain(info: WhyInfo, context: Context): string {
+  const [lead = '', ...more] = whySentences(info).map((sentence) => oneLine(sentence));
+  const refusals = info.refused.map(({ host, reason }) => [host, reason]);
+  return [
+    context.style.bold(lead),
+    ...more.map(indent),
     ...section(
       context,
-      ['refused by', 'filter', 'reason'],
-      info.refused.map(({ host, filter, reason }) => [host, filter, reason]),
+      ['host', 'result', 'tasks', 'cpu', 'memory', 'measured', 'condition'],
+      hostRows(info, context),
     ),
-    ...section(context, ['load of', 'cpu', 'memory', 'tasks', 'reported', 'strain'], loadRows(info)),
+    ...section(context, ['ruled out', 'reason'], refusals),
   ].join('\n');
+}
 
 export const examples: CommandModule['examples'] = [
   ['shoal why shop_web', 'explain where the tasks of a service run'],

@@ -129,6 +129,6 @@ export function explained(error: CommandError, id: string | null): CommandError 
   if (id === null && isUnknownRoute(error)) return agentTooOld();
   if (id === null || !(error instanceof ConnectionFault)) return error;
   return unreachable(
-    `the connection was lost: unless the agent has stopped, operation ${id} continues, and the agent's log shows the result`,
+    `the connection was lost: unless the agent has stopped, operation ${id} continues, and \`shoal host logs\` shows the result`,
   );
 }

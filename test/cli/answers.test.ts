@@ -198,7 +198,7 @@ describe('shoal version', () => {
 });
 
 describe('detailed answers', () => {
-  it('of `why` list bids, refusals and loads', async () => {
+  it('of `why` lead with the reason, and list the hosts', async () => {
     const parts = [
       { name: 'rank', score: 900_000 },
       { name: 'cpu', score: 12_000 },
@@ -209,6 +209,7 @@ describe('detailed answers', () => {
         holder: 'beta',
         state: 'running',
         message: null,
+        choice: 'which came before alpha because it had fewer tasks',
         decidedBy: { entry: 'score', text: 'beta came before alpha because it had a better score' },
         bids: [
           { host: 'beta', score: 912_000, term: 0, won: true, parts },
@@ -221,16 +222,13 @@ describe('detailed answers', () => {
       },
     ];
     const { out } = await ask('why', 'shop_web.1');
-    expect(out.split('\n').slice(0, 9)).toEqual([
-      'shop_web.1 is running on beta',
-      '  beta came before alpha because it had a better score',
-      '  BID OF  SCORE  TERM  RESULT  MADE OF',
-      '  beta    0.912  0     won     rank 0.900 + cpu 0.012',
-      '  alpha   0.400  0     lost    -',
-      '  REFUSED BY  FILTER  REASON',
-      '  gamma       memory  needs 512 MiB, 100 MiB are free',
-      '  LOAD OF  CPU   MEMORY  TASKS  REPORTED',
-      '  beta     11 %  30 %    1      0.7 s before the bids',
+    expect(out.split('\n').slice(0, 6)).toEqual([
+      'shop_web.1 is running on beta, which came before alpha because it had fewer tasks',
+      '  HOST   RESULT      TASKS  CPU   MEMORY  MEASURED',
+      '  beta   chosen      1      11 %  30 %    0.7 s before the choice',
+      '  alpha  not chosen  -      -     -       -',
+      '  RULED OUT  REASON',
+      '  gamma      needs 512 MiB, 100 MiB are free',
     ]);
   });
 

@@ -78,7 +78,7 @@ describe('a stack', () => {
     ['network inspect shop_default', /shop_app/],
     ['history shop', /shop_worker/],
     ['events shop', /shop_db was stopped/],
-    ['why shop', /shop_db.1 is running on h1/],
+    ['why shop', /shop_db.1 is running on h1, the only host that could take it/],
   ])('`shoal %s` works at the first guess', async (line, shown) => {
     const { code, out, err } = await shoal(line);
     expect([code, out], err).toEqual([0, expect.stringMatching(shown)]);

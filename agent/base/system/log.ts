@@ -1,17 +1,30 @@
 /** The agent's log: JSON lines by pino, or plain lines on a terminal. */
+import { inspect } from 'node:util';
 import { pino } from 'pino';
+import { LogRing } from './log-ring.ts';
 
 type Level = 'debug' | 'info' | 'warn' | 'error';
 
 export type Log = (level: Level, text: string, data?: Record<string, unknown>) => void;
 
+/** The last lines that this process has logged, for `shoal host logs`. */
+export const recentLog = new LogRing();
+
 export function createLog(level: string, name: string, out: NodeJS.WriteStream = process.stdout): Log {
   // Ignore write errors: a closed terminal or a full disk must only lose lines. Errors of pino's own stream would
   // keep the process from exiting.
   out.on('error', () => undefined);
-  if (out.isTTY) return forPeople(level, out);
-  const logger = pino({ level, base: { host: name }, timestamp: pino.stdTimeFunctions.isoTime }, out);
-  return (at, text, data = {}) => logger[at](data, text);
+  const logger = out.isTTY
+    ? null
+    : pino({ level, base: { host: name }, timestamp: pino.stdTimeFunctions.isoTime }, out);
+  return (severity, text, data = {}) => {
+    if (ORDER.indexOf(severity) < ORDER.indexOf(level)) return;
+    const time = new Date().toISOString();
+    const line = plainLine(severity, text, data);
+    recentLog.add(time, line);
+    if (logger) logger[severity](data, text);
+    else out.write(`${time.slice(11, 19)} ${line}\n`);
+  };
 }
 
 /**
@@ -23,18 +36,21 @@ const harmless = (text: string): string => text.replace(/[\x00-\x09\x0b-\x1f\x7f
 
 const ORDER = ['debug', 'info', 'warn', 'error', 'silent'];
 
-/** `12:00:05 warn: the disk is full (path /var/lib/shoal)` */
-function forPeople(least: string, out: NodeJS.WriteStream): Log {
-  return (level, text, data = {}) => {
-    if (ORDER.indexOf(level) < ORDER.indexOf(least)) return;
-    const details = Object.entries(data).filter(
-      ([key, value]) => key !== 'kind' && value !== null && value !== undefined,
-    );
-    const words = details.map(
-      ([key, value]) => `${key} ${typeof value === 'string' ? value : JSON.stringify(value)}`,
-    );
-    const time = new Date().toISOString().slice(11, 19);
-    const more = words.length > 0 ? ` (${words.join(', ')})` : '';
-    out.write(`${time} ${level === 'info' ? '' : `${level}: `}${harmless(`${text}${more}`)}\n`);
-  };
+/** `warn: the disk is full (path /var/lib/shoal)` */
+function plainLine(level: Level, text: string, data: Record<string, unknown>): string {
+  const details = Object.entries(data).filter(
+    ([key, value]) => key !== 'kind' && value !== null && value !== undefined,
+  );
+  const words = details.map(([key, value]) => `${key} ${detailText(value)}`);
+  const more = words.length > 0 ? ` (${words.join(', ')})` : '';
+  return `${level === 'info' ? '' : `${level}: `}${harmless(`${text}${more}`)}`;
+}
+
+/** Logging must not throw, as JSON does for a cycle or a bigint. */
+function detailText(value: unknown): string {
+  try {
+    return typeof value === 'string' ? value : JSON.stringify(value);
+  } catch {
+    return inspect(value);
+  }
 }

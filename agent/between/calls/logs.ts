@@ -27,10 +27,12 @@ export class LogFailed extends Error {}
 
 export async function serveLogs(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
   const query = logsRequest(request, 'request');
+  await sendLines(() => engine.logs(query.container, { ...query, signal: stream.closed }), stream);
+}
+
+export async function sendLines(open: () => AsyncIterable<LogLine>, stream: CallStream): Promise<void> {
   try {
-    for await (const line of engine.logs(query.container, { ...query, signal: stream.closed })) {
-      await stream.write(encode(line));
-    }
+    for await (const line of open()) await stream.write(encode(line));
   } catch (error) {
     if (stream.closed.aborted) return;
     await stream.write(encode({ failed: textOf(error) }));
@@ -41,6 +43,10 @@ export async function serveLogs(engine: Engine, request: unknown, stream: CallSt
 /** Throws one line when the stream breaks. */
 export async function* remoteLogs(stream: CallStream, request: LogsRequest): AsyncIterable<LogLine> {
   await stream.write(encode({ call: 'logs', ...request }));
+  yield* receiveLines(stream);
+}
+
+export async function* receiveLines(stream: CallStream): AsyncIterable<LogLine> {
   for (;;) {
     const bytes = await stream.read();
     if (!bytes) return;

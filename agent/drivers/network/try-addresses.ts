@@ -45,7 +45,7 @@ async function tryFrom(docker: Connection, container: string, targets: AddressTa
       )
       .map(
         ({ service, address, client }) =>
-          `${client} can reach the tasks of ${service}, but not through its virtual IP ${address}: see the agent's log there, and \`shoal dns ${address}\``,
+          `${client} can reach the tasks of ${service}, but not through its virtual IP ${address}: see \`shoal host logs HOST\` and \`shoal dns ${address}\``,
       );
   } catch (error) {
     // An agent in a container cannot enter the namespaces of other containers.

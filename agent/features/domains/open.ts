@@ -9,6 +9,7 @@ import { entryTargets } from '../../../protocol/views/queries/entry.ts';
 import type { Settings } from '../../base/settings.ts';
 import type { Log } from '../../base/system/log.ts';
 import { type Asked, type Asking, askHosts } from '../../between/calls/ask-hosts.ts';
+import type { LogLine, LogOptions } from '../../drivers/engine/contract.ts';
 import type { Connection } from '../../drivers/engine/docker/connection.ts';
 import { loginsFrom } from '../../drivers/files/from-core.ts';
 import { tryAddresses } from '../../drivers/network/try-addresses.ts';
@@ -19,6 +20,7 @@ import { obtainInThread } from './acme/thread.ts';
 import { remoteProxy } from './calls.ts';
 import { tryEntry } from './checkup.ts';
 import { REQUESTS_FILE } from './proxy/admin.ts';
+import { caddyLog } from './proxy/container.ts';
 import { type HostProxy, openProxy, type ProxyStatus } from './proxy/proxy.ts';
 import { countRequests, type Requests } from './requests.ts';
 
@@ -26,6 +28,8 @@ const ASK_MS = 1_500;
 
 export interface Domains extends HostProxy {
   requests: Requests;
+  /** null: this host has no proxy */
+  proxyLog(options: LogOptions): Promise<AsyncIterable<LogLine> | null>;
   /** asks all live hosts that are to run a proxy */
   proxies(): Promise<Asked<ProxyStatus>[]>;
   /** tests published ports and domains from this host, and returns one line for each fault */
@@ -63,6 +67,7 @@ export function openDomains(
     ...proxy,
     proxies,
     requests,
+    proxyLog: async (options) => place && caddyLog(place, options),
     async check() {
       const ofAddresses = docker ? tryAddresses(docker, loop.read(addressTargets)) : [];
       return (await Promise.all([tryEntry(loop.read(entryTargets)), ofAddresses])).flat();

@@ -53,7 +53,7 @@ export function openAccount({ loop }: Core, home: string | null): Account {
     }
     return existsSync(usersSocket(home))
       ? null
-      : 'its agent is not listening on the socket for user logins: see the log of that agent';
+      : 'its agent is not listening on the socket for user logins: see `shoal host logs HOST`';
   };
   const update = () => write(loop.read(admittedUsers).flatMap(({ keys }) => keys));
   return {

@@ -51,6 +51,7 @@ import type { Domains } from '../../features/domains/open.ts';
 import { requestsCall } from '../../features/domains/requests.ts';
 import { reachCall } from '../../features/domains/zones/reach.ts';
 import { serveForward } from '../../features/forward/call.ts';
+import { serveHostLogs, type WithProxyLog } from '../../features/gather/host-logs.ts';
 import { lacksCall } from '../../features/gather/lacks.ts';
 import { serveHistory } from '../../features/history/call.ts';
 import type { History } from '../../features/history/open.ts';
@@ -71,6 +72,7 @@ type Parts = BackingUp &
   Keeping &
   Mover &
   Replacing &
+  WithProxyLog &
   Admitting & { history: History; events: EventRing };
 
 /** The context that call handlers work with. */
@@ -168,6 +170,7 @@ export const CALLS: Record<string, Call> = {
     serveEntry(domains().check, stream),
   ),
   reach: forAdmins('check other hosts', onceStarted(reachCall.serve)),
+  hostLogs: forAdmins('read the logs of other agents and proxies', onceStarted(serveHostLogs)),
   users: forAdmins('ask other hosts for their users', onceStarted(usersCall.serve)),
   keepEvents: forAdmins('report what users have done', onceStarted(keepEventsCall.serve)),
   restart: forAdmins('restart tasks on other hosts', onceStarted(restartCall.serve)),

@@ -45,14 +45,23 @@ export const showLogs = async (
   if (names.length === 0 && host === undefined)
     throw new UsageError('specify a service, a task, a stack or a host to read logs from');
   if (follow && previous) throw new UsageError(NOTHING_TO_FOLLOW);
-  if (follow && options.until !== undefined)
-    throw new UsageError('--until and --follow cannot be combined: use only one');
-  if (follow) endOnInterrupt();
   const query = { follow, previous, tail, sinceMs: since, host };
   const service = names.length === 0 ? `host:${host}` : names.join();
+  return printLogs(context, context.logs({ params: { service }, query }), options);
+};
+
+/** Returns the exit code. */
+export const printLogs = async (
+  context: Context,
+  lines: AsyncIterable<LogLine>,
+  options: LogOptions,
+): Promise<number> => {
+  if (options.follow && options.until !== undefined)
+    throw new UsageError('--until and --follow cannot be combined: use only one');
+  if (options.follow) endOnInterrupt();
   const print = logPrinter(context, (line) => headOf(context, options, line));
   let hasFailed = false;
-  for await (const line of context.logs({ params: { service }, query })) {
+  for await (const line of lines) {
     const isMoved = options.isMerged && !context.json && line.stream === 'stderr';
     if (isWanted(line, options)) await print(isMoved ? { ...line, stream: 'stdout' } : line);
     if (line.isFailure) hasFailed = true;

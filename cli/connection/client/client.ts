@@ -75,6 +75,7 @@ export interface Client {
   call<R extends Route>(route: R, input: CallInput<R>): Promise<Envelope<Routes[R]['out']>>;
   /** Lines of a service's log as they arrive. Throws when the agent sends nothing for too long, except while following. */
   logs(input: CallInput<'GET /services/:service/logs'>): AsyncIterable<LogLine>;
+  hostLogs(input: CallInput<'GET /host-logs'>): AsyncIterable<LogLine>;
   /** Events of the mesh as they arrive, with the same deadlines as `logs`. */
   events(input: CallInput<'GET /events'>): AsyncIterable<EventInfo | EventGap>;
   /** Starts an operation of the agent, and yields its lines. The operation goes on when the reader leaves. */
@@ -374,6 +375,7 @@ export const createClient = (agent: string | Way, onChange?: () => void): Client
   return {
     call: (route, input) => inTurn(() => call(route, input)),
     logs: (input) => streamLines(way, 'GET /services/:service/logs', input, isLogLine),
+    hostLogs: (input) => streamLines(way, 'GET /host-logs', input, isLogLine),
     events: (input) => streamLines(way, 'GET /events', input, isEvent),
     operation: (route, input) => {
       if (isChange(route)) onChange?.();

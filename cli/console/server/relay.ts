@@ -16,8 +16,11 @@ const DEADLINE_MS = 300_000;
 type ToAgent = Exclude<Request, { type: 'power' }>;
 
 const routeOf = (request: ToAgent): keyof Routes => (request.type === 'shell' ? 'POST /exec' : request.route);
-const isChange = (request: Request): boolean =>
+const isPrivileged = (request: Request): boolean =>
   request.type === 'power' || ROUTE_TABLE[routeOf(request)].needs !== 'read';
+/** A plain stream only reads, whatever right it needs. */
+const isChange = (request: ToAgent): boolean =>
+  isPrivileged(request) && ROUTE_TABLE[routeOf(request)].kind !== 'stream';
 
 /** Returns the value for the request's `end`. Throws CommandError. */
 export async function relay(
@@ -27,7 +30,7 @@ export async function relay(
   { isReadOnly, plugs }: Settings,
 ): Promise<unknown> {
   // The agent would refuse this too, but it knows neither the console's flag nor its plugs.
-  if (isReadOnly && isChange(request))
+  if (isReadOnly && isPrivileged(request))
     throw new CommandError({
       code: 'NOT_ALLOWED',
       message: 'This console is read-only: for changes, run `shoal console` yourself, without --read-only.',

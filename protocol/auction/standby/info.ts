@@ -63,7 +63,8 @@ export function standbyOf(state: State, volume: string): StandbyInfo | null {
     ? standbyHosts.find((host) => typeof standbyRow(state, volume, host)?.accepts !== 'number')
     : undefined;
   const ofStandbyHost =
-    unready && `${hostName(state, unready)} does not accept copies: the log of its agent says why`;
+    unready &&
+    `${hostName(state, unready)} does not accept copies: \`shoal host logs ${hostName(state, unready)}\` says why`;
   return { ...about, isLate, why: why ?? ofStandbyHost ?? null };
 }
 

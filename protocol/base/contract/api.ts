@@ -41,7 +41,7 @@ import type { PullChoice, ServiceChange, ServiceSpec } from './spec.ts';
 import type { Removal, StackDetail, StackRoutes } from './stacks.ts';
 import type { StateRoutes } from './state.ts';
 import type { StatusRoutes } from './status.ts';
-import type { EventGap, EventInfo, LogLine } from './streams.ts';
+import type { EventGap, EventInfo, HostLogRoutes, LogLine } from './streams.ts';
 import type { VolumeInfo } from './volume-info.ts';
 import type { WhatIfRoutes } from './whatif.ts';
 import type { WhyInfo } from './why.ts';
@@ -91,6 +91,7 @@ export interface Routes
     CloneRoutes,
     FailoverRoutes,
     HistoryRoutes,
+    HostLogRoutes,
     LocalFileRoutes,
     TagRoutes,
     ImageRoutes,

@@ -48,6 +48,7 @@ export const ROUTE_TABLE = {
   'POST /restore': { needs: 'admin', kind: 'operation' },
   'GET /hosts': { needs: 'read', kind: 'json' },
   'GET /hosts/:host': { needs: 'read', kind: 'json' },
+  'GET /host-logs': { needs: 'admin', kind: 'stream', inConsole: true },
   'POST /hosts/:host/availability': { needs: 'admin', kind: 'json', inConsole: true },
   'POST /hosts/:host/drain': { needs: 'admin', kind: 'operation', inConsole: true },
   'POST /hosts/:host/labels': { needs: 'admin', kind: 'json' },

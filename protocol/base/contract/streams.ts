@@ -40,6 +40,17 @@ export interface EventGap {
   text: string;
 }
 
+export interface HostLogRoutes {
+  /**
+   * Streams the last 1 MiB that an agent has logged since its start, or with `proxy` the log of its proxy. The default of `host` is the host that answers.
+   * `task` is `agent` or `proxy`. `sinceMs` is Unix time. An interrupted log ends with a line that has an `error`.
+   */
+  'GET /host-logs': {
+    query: { host?: string; proxy?: boolean; follow?: boolean; tail?: number; sinceMs?: number };
+    out: LogLine;
+  };
+}
+
 export interface LogLine {
   task: string;
   host: string;

@@ -54,15 +54,19 @@ function whySlot(
   // While a new task is to replace this one, explain the new one.
   const reasons = view.open ? undefined : winner?.body.why;
   const now = forecast(reasons);
+  const chosen = winner ? hostName(state, winner.row.origin) : null;
+  const holder = task?.host ?? chosen;
+  const decidedBy = winner && reasons && decisionOf(state, winner, reasons);
   return {
     task: taskName(state, slot),
-    holder: task?.host ?? (winner ? hostName(state, winner.row.origin) : null),
+    holder,
     state: task?.state ?? 'pending',
     message:
       (tried ? triedText(tried) : task?.message) ??
       strayText(state, service, slot) ??
       movedText(state, reasons),
-    decidedBy: winner && reasons && decisionOf(state, winner, reasons),
+    choice: reasons && holder === chosen ? choiceText(state, service, reasons, decidedBy?.entry) : undefined,
+    decidedBy,
     bids: bidsOf(state, winner, reasons, view.current),
     refused: refusalsOf(reasons, now).map((r) => ({
       ...r,
@@ -119,6 +123,42 @@ function decisionOf(state: State, winner: ClaimEntry, kept: ClaimReasons): WhyIn
     return { entry: 'tie', text: `${best} and ${next} suited the task equally well` };
   const advantage = ORDER.find(({ name }) => name === entry)?.advantage ?? 'a better score';
   return { entry, text: `${best} came before ${next} because it had ${advantage}` };
+}
+
+/** Continues "TASK is running on HOST, …". */
+function choiceText(state: State, service: Service, kept: ClaimReasons, entry?: string): string | undefined {
+  if (isGlobal(service.spec)) return 'since a global service has a task on every suitable host';
+  if (kept.movedFrom !== undefined) return undefined;
+  if (kept.bids.length === 1) return 'the only host that could take it';
+  if (entry === undefined) return undefined;
+  const [best, next] = kept.bids.map(({ host }) => hostName(state, host));
+  if (entry === 'late') return `since the first choice, ${best}, did not take it in time`;
+  if (entry === 'tie') return `which suited it just as well as ${next}`;
+  const advantage = ORDER.find(({ name }) => name === entry)?.advantage ?? scoreAdvantage(kept);
+  return `which came before ${next} because it had ${advantage}`;
+}
+
+/** What a host has if it leads in a term of the score. */
+const PART_ADVANTAGES: Record<string, string> = {
+  spread: 'fewer related tasks',
+  tasks: 'fewer tasks',
+  memory: 'more memory to spare',
+  cpu: 'more CPU to spare',
+  fit: "a closer fit for the task's reservations",
+  room: 'more unreserved capacity',
+  load: 'less load',
+};
+
+/** Names the term with the largest lead. If the terms add up to no lead, a factor has decided, which claims do not record. */
+function scoreAdvantage({ bids: [first, second] }: ClaimReasons): string {
+  const leads = Object.entries(first?.parts ?? {}).map(([name, part]) => ({
+    name,
+    lead: part - (second?.parts?.[name] ?? part),
+  }));
+  const total = leads.reduce((sum, { lead }) => sum + lead, 0);
+  const [largest] = leads.toSorted((a, b) => b.lead - a.lead);
+  const advantage = largest && total > 0 ? PART_ADVANTAGES[largest.name] : undefined;
+  return advantage ?? 'a better overall fit';
 }
 
 const BEFORE_RUNNING = new Set<TaskState>([

@@ -34,7 +34,7 @@ function screens(bed: () => Bed): void {
     expect(await seriousFindings(page)).toEqual([]);
     await page.getByRole('link', { name: 'store_web.1', exact: true }).click();
     await page.getByText(/^h[12] was chosen$/).waitFor();
-    await page.getByText('h3 refused').waitFor();
+    await page.getByText('h3 ruled out').waitFor();
     expect(await seriousFindings(page)).toEqual([]);
   });
 

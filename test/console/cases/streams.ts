@@ -26,6 +26,14 @@ export function cases(bed: () => Bed): void {
 }
 
 function logs(bed: () => Bed): void {
+  test("a host's page has the log of its agent", async () => {
+    const page = await bed().open('#/hosts/h2');
+    await expect.poll(() => page.locator('.log-source').allTextContents()).toContain('agent h2');
+    expect(await seriousFindings(page)).toEqual([]);
+    await page.getByLabel('Log of').selectOption('proxy');
+    await page.getByText(/has no proxy/).waitFor();
+  });
+
   test('logs are merged, searched and paused, and markup stays text', async () => {
     const page = await bed().open('#/logs');
     await page.getByRole('link', { name: 'talk_web', exact: true }).click();

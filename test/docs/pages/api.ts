@@ -25,7 +25,7 @@ const ERRORS: Record<ErrorCode, string> = {
   STALE_VERSION: 'The object has changed since the client read it. Read it again.',
   NOT_RUNNING: 'The request needs a task that runs.',
   CANCELLED: 'A client has cancelled the operation.',
-  INTERNAL: 'An unexpected error. The log of the agent may say more.',
+  INTERNAL: 'An unexpected error. `shoal host logs` may say more.',
   UNREACHABLE: 'Another host that is needed does not answer.',
   REGISTRY_FAILED: 'The registry of a running release gave no digest for a tag. Nothing was stored.',
   NOT_A_MEMBER: 'This host is in no mesh.',

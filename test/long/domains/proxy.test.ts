@@ -197,6 +197,15 @@ describe.skipIf(!ready.ok)('a domain', () => {
     await doctor().toMatchObject({ code: 1, entry: { faults: expect.arrayContaining(faults) } });
   });
 
+  it("shows the log of any host's proxy", async () => {
+    for (const index of [1, 2]) {
+      const { stderr } = await world.bed.docker(index, 'logs', (await proxyOf(index)).trim());
+      const [line] = stderr.split('\n');
+      expect(line).toContain('"level"');
+      expect(await shoal('host', 'logs', '--proxy', `h${index}`)).toContain(`proxy@h${index} | ${line}`);
+    }
+  });
+
   it('answers IPv6 clients, also on a host without the task', async () => {
     const { bed } = world;
     for (const index of [1, 3])

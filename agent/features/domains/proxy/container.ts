@@ -3,9 +3,11 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { INGRESS_LABEL, PROXY_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import type { LogLine, LogOptions } from '../../../drivers/engine/contract.ts';
 import { explainSnap } from '../../../drivers/engine/docker/confinement.ts';
 import { type Connection, nullIfMissing } from '../../../drivers/engine/docker/connection.ts';
 import { createOwn } from '../../../drivers/engine/docker/log-limit.ts';
+import { logsOf } from '../../../drivers/engine/docker/logs.ts';
 import { containerWith } from '../../../drivers/engine/docker/port-taken.ts';
 import type { WatchArrival } from '../../../drivers/engine/docker/pull.ts';
 import type { StoredLogins } from '../../../drivers/engine/docker/registry-login.ts';
@@ -40,11 +42,22 @@ const START_MS = 60_000;
 /** Time for Caddy to finish its requests. */
 const STOP_SECONDS = 3;
 
-/** Returns the image of the container if it runs, else null. */
-export async function runningImage({ docker, name }: Place): Promise<string | null> {
+function inspect({ docker, name }: Place): Promise<Inspected | null> {
   const path = `/containers/${name}/json`;
-  const found = await docker.call<Inspected>(`inspect ${name}`, TIMING.callMs, { path }).catch(nullIfMissing);
+  return docker.call<Inspected>(`inspect ${name}`, TIMING.callMs, { path }).catch(nullIfMissing);
+}
+
+/** Returns the image of the container if it runs, else null. */
+export async function runningImage(place: Place): Promise<string | null> {
+  const found = await inspect(place);
   return found?.State.Running ? found.Config.Image : null;
+}
+
+/** Returns the output of the container, also if it has exited. Null: there is no container. */
+export async function caddyLog(place: Place, options: LogOptions): Promise<AsyncIterable<LogLine> | null> {
+  const { docker, name } = place;
+  const found = await inspect(place);
+  return found && logsOf(docker, { id: name, name }, options, TIMING.callMs);
 }
 
 /** Replaces the Caddy container, and waits for the new container's admin API. Throws one line. */
@@ -61,7 +74,9 @@ export async function startCaddy(place: Place, image: string): Promise<void> {
   }
   for (const end = performance.now() + START_MS; (await loadedId(folder)) === null; await sleep(100))
     if (performance.now() > end || (await runningImage(place)) === null)
-      throw new Error(`Caddy of image ${image} does not answer: \`docker logs ${name}\` shows its output`);
+      throw new Error(
+        `Caddy of image ${image} does not answer: \`shoal host logs --proxy HOST\` shows its output`,
+      );
 }
 
 export async function removeCaddy({ docker, name, folder }: Place): Promise<void> {

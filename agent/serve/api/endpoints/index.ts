@@ -30,6 +30,7 @@ import { beginExec } from './exec.ts';
 import { files } from './files.ts';
 import { beginForward } from './forward.ts';
 import { history } from './history.ts';
+import { streamHostLogs } from './host-logs.ts';
 import { hosts } from './hosts.ts';
 import { beginImageData, images } from './images.ts';
 import { invites } from './invites.ts';
@@ -94,6 +95,7 @@ type OwnParts = PartsOf<ValueOf<typeof HANDLERS>>;
 /** Endpoints that write their answer line by line. */
 export const STREAMED = {
   'GET /services/:service/logs': streamLogs,
+  'GET /host-logs': streamHostLogs,
   'GET /events': streamEvents,
   'GET /state': streamState,
   'GET /operations/:operation': streamOperation,

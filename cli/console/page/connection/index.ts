@@ -12,7 +12,8 @@ export interface InputOf<R extends keyof Routes> extends Input {
   body?: Routes[R] extends { body: infer Body } ? Body : never;
 }
 
-const isChange = (route: keyof Routes): boolean => ROUTE_TABLE[route].needs === 'admin';
+const isChange = (route: keyof Routes): boolean =>
+  ROUTE_TABLE[route].needs === 'admin' && ROUTE_TABLE[route].kind !== 'stream';
 
 const ask = <T>(request: Request, changes: boolean): Promise<T> =>
   new Promise((resolve, fail) => void begin(request, { end: (value) => resolve(value as T), fail }, changes));

@@ -149,4 +149,8 @@ it.each([
     h1: { entry: 'score', text: 'h1 came before h2 because it had a better score' },
     h2: { entry, text: `h2 came before h1 because it had ${advantage}` },
   });
+  expect(Object.fromEntries(infos.map(({ holder, choice }) => [holder, choice]))).toEqual({
+    h1: 'which came before h2 because it had more CPU to spare',
+    h2: `which came before h1 because it had ${advantage}`,
+  });
 });

@@ -28,11 +28,12 @@ import {
 import { HostActions } from './actions.tsx';
 import { DrainProgress } from './drain.tsx';
 import { cores, LastHeard, LoadBars } from './load.tsx';
+import { HostLog } from './log.tsx';
 
 const CRUMBS = [{ label: 'Hosts', href: links.host('') }];
 
 export function Screen({ name }: ScreenProps) {
-  const { hosts, troubles } = mesh.value!;
+  const { hosts } = mesh.value!;
   if (name === '') return <Hosts hosts={hosts} />;
   // A host that has left may have had the same name.
   const named = hosts.filter((one) => one.name === name || one.id === name);
@@ -45,6 +46,11 @@ export function Screen({ name }: ScreenProps) {
         </Empty>
       </Page>
     );
+  return <HostPage host={host} />;
+}
+
+function HostPage({ host }: { host: HostInfo }) {
+  const { troubles } = mesh.value!;
   const isSilent = host.state !== 'alive';
   const actions = (
     <>
@@ -98,6 +104,7 @@ export function Screen({ name }: ScreenProps) {
         </Section>
         <Observers host={host} />
       </div>
+      <HostLog host={host} />
     </Page>
   );
 }

@@ -8,12 +8,11 @@ import { PERIODS, periodMs } from '../streams/time.ts';
 import { type Kept, type Line, MAX_LINES } from './buffer.ts';
 import { Lines } from './lines.tsx';
 import { patternOf } from './plain.ts';
-import { FIRST_LINES, type LogFilter, useLogs } from './read.ts';
+import { FIRST_LINES, type LogFilter, type LogSource, useLogs } from './read.ts';
 import './logs.css';
 
 interface ViewProps {
-  /** names as `shoal logs` takes them, separated by commas */
-  of: string;
+  of: LogSource;
   filter: LogFilter;
   onFilter(filter: LogFilter): void;
 }
@@ -30,6 +29,7 @@ export function LogView({ of, filter, onFilter }: ViewProps) {
   const source = JSON.stringify([of, since, isEnded, isDeep && search]);
   const [held, setHeld] = useState<(Kept & { source: string }) | null>(null);
   if (held && held.source !== source) setHeld(null);
+  const hasTasks = typeof of === 'string';
   const isPaused = held !== null;
   const kept = held ?? latest;
   const pattern = useMemo(() => patternOf(search), [search]);
@@ -41,14 +41,16 @@ export function LogView({ of, filter, onFilter }: ViewProps) {
   const waiting = totalOf(latest) - totalOf(kept);
   return (
     <div class="logs">
-      <Filters filter={filter} onFilter={onFilter} />
-      <Missing reading={reading} hasLines={kept.lines.length > 0} />
+      <Filters of={of} filter={filter} onFilter={onFilter} />
+      {(hasTasks || reading.is === 'broken') && (
+        <Missing reading={reading} hasLines={kept.lines.length > 0} />
+      )}
       <div class="log-box">
         {lines.length > 0 ? (
           <Lines lines={lines} pattern={pattern} isPaused={isPaused} onPause={pause} />
         ) : (
           <div class="log-nothing">
-            <Nothing reading={reading} filter={filter} />
+            <Nothing hasTasks={hasTasks} reading={reading} filter={filter} />
           </div>
         )}
         <div class="log-foot">
@@ -82,10 +84,10 @@ function summaryOf(kept: Kept, shown: readonly Line[], { search, since, isDeep }
   if (kept.dropped > 0) return `${found} · ${count(kept.dropped, 'older line')} dropped`;
   if (isDeep) return `${found} so far`;
   const tail = periodMs(since) === null ? FIRST_LINES : MAX_LINES;
-  return kept.lines.length < tail ? found : `${found} · initially loaded the last ${tail} lines of each task`;
+  return kept.lines.length < tail ? found : `${found} · initially loaded the last ${tail} lines of each log`;
 }
 
-const Filters = ({ filter, onFilter }: Omit<ViewProps, 'of'>) => (
+const Filters = ({ of, filter, onFilter }: ViewProps) => (
   <div class="filters">
     <SearchField
       label="Search the lines"
@@ -98,15 +100,17 @@ const Filters = ({ filter, onFilter }: Omit<ViewProps, 'of'>) => (
       options={[['', 'Latest lines'], ...PERIODS]}
       onChange={(since) => onFilter({ ...filter, since })}
     />
-    <Choice
-      label="Tasks"
-      value={filter.isEnded ? 'ended' : ''}
-      options={[
-        ['', 'All tasks'],
-        ['ended', 'Exited tasks'],
-      ]}
-      onChange={(tasks) => onFilter({ ...filter, isEnded: tasks === 'ended' })}
-    />
+    {typeof of === 'string' && (
+      <Choice
+        label="Tasks"
+        value={filter.isEnded ? 'ended' : ''}
+        options={[
+          ['', 'All tasks'],
+          ['ended', 'Exited tasks'],
+        ]}
+        onChange={(tasks) => onFilter({ ...filter, isEnded: tasks === 'ended' })}
+      />
+    )}
   </div>
 );
 
@@ -126,7 +130,7 @@ function Missing({ reading, hasLines }: { reading: Reading; hasLines: boolean })
   );
 }
 
-function Nothing({ reading, filter }: { reading: Reading; filter: LogFilter }) {
+function Nothing({ reading, filter, hasTasks }: { reading: Reading; filter: LogFilter; hasTasks: boolean }) {
   if (reading.is === 'opening') return <Loading />;
   if (reading.is === 'broken') return <Failed error={reading.error} />;
   if (filter.search !== '')
@@ -139,7 +143,8 @@ function Nothing({ reading, filter }: { reading: Reading; filter: LogFilter }) {
     return <Empty title="No output from exited tasks">Choose all tasks to see those that are running.</Empty>;
   return (
     <Empty title="No output yet">
-      Lines appear here as soon as a task writes to its standard output or error.
+      Lines appear here as soon as{' '}
+      {hasTasks ? 'a task writes to its standard output or error' : 'they are logged'}.
     </Empty>
   );
 }

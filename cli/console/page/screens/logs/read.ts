@@ -7,6 +7,9 @@ import { periodMs } from '../streams/time.ts';
 import { type Kept, logBuffer, MAX_LINES } from './buffer.ts';
 import { patternOf } from './plain.ts';
 
+/** Names as `shoal logs` takes them, separated by commas, or the agent or proxy of a host. */
+export type LogSource = string | { host: string; proxy: boolean };
+
 export interface LogFilter {
   search: string;
   /** a period such as `1h`; empty: the last lines of each task */
@@ -22,7 +25,7 @@ export const FIRST_LINES = 200;
 /** Lines of each task that are read again after an interruption, to find the line at which it began. */
 const AGAIN_LINES = 2_000;
 
-export function useLogs(of: string, { search, since, isEnded, isDeep }: LogFilter) {
+export function useLogs(of: LogSource, { search, since, isEnded, isDeep }: LogFilter) {
   const [read, setRead] = useState<Kept & { reading: Reading }>({
     lines: [],
     dropped: 0,
@@ -42,6 +45,12 @@ export function useLogs(of: string, { search, since, isEnded, isDeep }: LogFilte
     return keepOpen<LogLine>({
       open(handlers) {
         buffer.reopen();
+        if (typeof of !== 'string')
+          return stream(
+            'GET /host-logs',
+            { query: { ...of, follow: true, tail: tail(), sinceMs } },
+            handlers,
+          );
         const query = { follow: !isEnded, previous: isEnded, tail: tail(), sinceMs };
         return stream('GET /services/:service/logs', { params: { service: of }, query }, handlers);
       },
@@ -51,6 +60,6 @@ export function useLogs(of: string, { search, since, isEnded, isDeep }: LogFilte
       },
       draw: (reading) => setRead({ ...buffer.take(), reading }),
     });
-  }, [of, only, since, isEnded]);
+  }, [JSON.stringify(of), only, since, isEnded]);
   return read;
 }

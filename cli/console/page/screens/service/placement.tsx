@@ -1,11 +1,11 @@
-/** The bids and refusals behind the place of each task, as `shoal why` has them. */
+/** Why each task has its host, or has none, as in `shoal why`. */
 
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { WhyInfo } from '../../../../../protocol/base/contract/why.ts';
 import { strainText } from '../../../../../protocol/base/words/strain.ts';
+import { comparedHosts, whySentences } from '../../../../../protocol/base/words/why.ts';
 import { mesh } from '../../connection/index.ts';
 import {
-  Bar,
   byName,
   count,
   Empty,
@@ -23,7 +23,6 @@ import {
 
 /** A service with more tasks is explained one task at a time, since each explanation costs the agent an auction. */
 const MAX_AT_ONCE = 12;
-const BEST_SCORE = 1e6;
 
 export function Placement({ service, task }: { service: ServiceInfo; task: string }) {
   const tasks = mesh.value?.tasks.filter(({ serviceId }) => serviceId === service.id).sort(byName) ?? [];
@@ -44,7 +43,7 @@ export function Placement({ service, task }: { service: ServiceInfo; task: strin
       <div class="placement-head">
         <p class="muted">
           Hosts are ranked by whether they have memory for the task, by how well they keep replicas apart, and
-          then by their strain and load. The highest score wins. The scores are from the time of placement.
+          then by their load. The figures are from the time of placement.
         </p>
         <select
           aria-label="Task"
@@ -71,73 +70,49 @@ export function Placement({ service, task }: { service: ServiceInfo; task: strin
 }
 
 function Why({ why }: { why: WhyInfo }) {
-  const { task, holder, state, message, decidedBy, bids, refused, loads } = why;
+  const { task, holder, state, refused } = why;
   const reasons = Map.groupBy(refused, ({ reason }) => reason);
-  const quiet = loads
-    .map(({ host }) => host)
-    .filter((host) => ![...bids, ...refused].some((one) => one.host === host));
   return (
-    <Section
-      title={task}
-      note={holder && `on ${holder}`}
-      actions={<TaskStatus state={state} host={holder} />}
-    >
-      {message && (
-        <p class="service-text">
-          <Sentence text={message} />
+    <Section title={task} actions={<TaskStatus state={state} host={holder} />}>
+      {whySentences(why).map((sentence) => (
+        <p key={sentence} class="service-text">
+          <Sentence text={sentence} />
         </p>
-      )}
-      {decidedBy && <p class="service-text">{decidedBy.text}.</p>}
-      {bids
-        .toSorted((a, b) => b.score - a.score)
-        .map((bid) => (
-          <Bid key={`${bid.host} ${bid.term}`} bid={bid} load={loads.find(({ host }) => host === bid.host)} />
-        ))}
-      {bids.length === 0 && <p class="muted">No host has offered to run it.</p>}
+      ))}
+      {comparedHosts(why).map((compared) => (
+        <Compared key={compared.host} {...compared} />
+      ))}
       {[...reasons].map(([reason, hosts]) => (
-        <div key={reason} class="refusal">
+        <div key={reason} class="candidate">
           <State tone="idle">
             {listed(
               hosts.map(({ host }) => host),
               4,
             )}{' '}
-            refused
+            ruled out
           </State>
           <p class="muted service-text">
             <Sentence text={reason} />
           </p>
         </div>
       ))}
-      {bids.length > 0 && quiet.length > 0 && (
-        <p class="muted bid-detail">
-          {listed(quiet, 6)} did not offer to run it, since hosts let better-ranked hosts go first.
-        </p>
-      )}
     </Section>
   );
 }
 
-const share = (score: number): string => (score / BEST_SCORE).toFixed(3);
+const percent = (mille: number): string => `${Math.round(mille / 10)} %`;
 
-function Bid({ bid, load }: { bid: WhyInfo['bids'][number]; load: WhyInfo['loads'][number] | undefined }) {
-  const { host, score, won, parts = [] } = bid;
-  const had =
-    load?.load && `had ${count(load.tasks, 'task')} and ${Math.round(load.load.cpuMille / 10)} % CPU`;
-  const strain = strainText(load?.strain);
-  const terms = parts.map((part) => `${part.name}\u00a0${share(part.score)}`).join(' + ');
+function Compared({ host, isChosen, tasks, load, strain }: ReturnType<typeof comparedHosts>[number]) {
+  const facts = [
+    tasks !== undefined && count(tasks, 'task'),
+    load && `${percent(load.cpuMille)} CPU`,
+    load && `${percent(load.memoryMille)} memory`,
+    strainText(strain),
+  ];
   return (
-    <div class={won ? 'plain-bars bid' : 'plain-bars bid is-lost'}>
-      <Bar
-        label={`${host} ${won ? 'was chosen' : 'was not chosen'}`}
-        share={score / BEST_SCORE}
-        text={share(score)}
-      />
-      <p class="muted bid-detail">{terms || had}</p>
-      {strain && (
-        <p class="muted bid-detail">
-          {host} was {strain}.
-        </p>
-      )}
+    <div class="candidate">
+      <State tone={isChosen ? 'ok' : 'idle'}>{`${host} ${isChosen ? 'was chosen' : 'was not chosen'}`}</State>
+      <p class="muted">{facts.filter(Boolean).join(', ')}</p>
     </div>
   );
 }

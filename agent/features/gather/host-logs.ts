@@ -1,0 +1,61 @@
+/** The log of a host's agent or proxy, and the call `hostLogs`, which gives it to another host. */
+import { flag, integer, object, optional } from '../../../protocol/base/wire/shape.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import { recentLog } from '../../base/system/log.ts';
+import { receiveLines, sendLines } from '../../between/calls/logs.ts';
+import { accept, begin, type Peer, refuse } from '../../between/calls/opening.ts';
+import type { LogLine } from '../../drivers/engine/engine.ts';
+import type { CallStream } from '../../drivers/mesh/mesh.ts';
+
+const hostLogsRequest = object({
+  proxy: flag,
+  follow: flag,
+  tail: optional(integer()),
+  sinceMs: optional(integer()),
+});
+export type HostLogsRequest = ReturnType<typeof hostLogsRequest>;
+
+type Options = HostLogsRequest & { signal: AbortSignal };
+export type HostLog = AsyncIterable<LogLine>;
+
+export interface WithProxyLog {
+  domains: { proxyLog(options: Options): Promise<HostLog | null> };
+}
+
+const NO_PROXY = 'this host has no proxy: `shoal domain ls` shows the domains and their problems';
+
+/** Only the proxy's log needs a member, so an agent that cannot join still shows its own. Throws ApiError. */
+export async function openHostLog(
+  member: WithProxyLog | null | undefined,
+  options: Options,
+): Promise<HostLog> {
+  if (!options.proxy) return recentLog.read(options);
+  const log = await member?.domains.proxyLog(options).catch((error) => {
+    throw new ApiError('UNREACHABLE', `the log of the proxy cannot be read: ${firstLineOf(error)}`);
+  });
+  if (!log) throw new ApiError('NOT_RUNNING', NO_PROXY);
+  return log;
+}
+
+export async function serveHostLogs(
+  member: WithProxyLog,
+  request: unknown,
+  stream: CallStream,
+): Promise<void> {
+  const options = { ...hostLogsRequest(request, 'request'), signal: stream.closed };
+  const log = await openHostLog(member, options).catch((error: ApiError) => error);
+  if (log instanceof ApiError) return refuse(stream, log.failure.code, log.failure.message);
+  await accept(stream);
+  await sendLines(() => log, stream);
+}
+
+/** Throws CallRefused unless the log is open there. */
+export async function remoteHostLog(
+  stream: CallStream,
+  request: HostLogsRequest,
+  peer: Peer,
+): Promise<HostLog> {
+  await begin(stream, 'hostLogs', request, peer);
+  return receiveLines(stream);
+}
