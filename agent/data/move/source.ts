@@ -9,7 +9,7 @@ import { foldersWrittenOn, overlaps, overlapText } from '../../../protocol/model
 import { answers } from '../../base/system/mounts.ts';
 import { useFolder } from '../../drivers/engine/replace-folder.ts';
 import { expectVolume } from '../tar/pack.ts';
-import { expectPlainFolder } from '../volumes/bind-mounts.ts';
+import { expectOnHost, expectPlainFolder } from '../volumes/bind-mounts.ts';
 import type { Mover, Moving } from './way.ts';
 
 /** Throws one line unless this host can hand the volume over (rule M12). */
@@ -17,6 +17,7 @@ export async function prepareSource({ engine, loop }: Mover, volume: string): Pr
   await expectVolume(engine, volume);
   const folder = await engine.volumeFolder(volume);
   if (!isFolder(volume)) return;
+  await expectOnHost(engine, volume);
   const real = realpathSync(folder);
   expectPlainFolder(volume, real);
   // The target knows nothing of the folder's past, and would start the task on an empty replacement (rule D25).

@@ -17,7 +17,7 @@ import {
 } from '../../drivers/engine/replace-folder.ts';
 import { roomIn } from '../../drivers/engine/writing.ts';
 import type { Arrival, Arrivals } from '../volumes/arrivals.ts';
-import { expectReplaceable, markOwnCopy } from '../volumes/bind-mounts.ts';
+import { expectOnHost, expectReplaceable, markOwnCopy } from '../volumes/bind-mounts.ts';
 import { stopUsers } from '../volumes/stop-users.ts';
 import type { VolumeCarrier } from './carrier.ts';
 import { type Keeper, prepareToKeepFiles } from './former.ts';
@@ -80,11 +80,18 @@ export async function writeVolume(
 }
 
 /** Rejects with one line if the volume's folder cannot, or must not, be replaced. */
-export async function beginArrival(engine: Arrivals, volume: string, mayReplace: boolean): Promise<Arrival> {
+export async function beginArrival(
+  engine: Engine & Arrivals,
+  volume: string,
+  mayReplace: boolean,
+): Promise<Arrival> {
   const arrival = await engine.arrive(volume);
   const { folder, real } = arrival;
   try {
-    if (!mayReplace && isFolder(volume)) await expectReplaceable(volume, arrival);
+    if (!mayReplace && isFolder(volume)) {
+      await expectOnHost(engine, volume);
+      await expectReplaceable(volume, arrival);
+    }
     refuseMounts(real);
     if (!mayReplace && readdirSync(folder).length > 0 && !isSpare(folder))
       throw new Error(`this host has another volume ${volume} with files: delete it first`);

@@ -4,6 +4,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isBelow } from '../../../protocol/base/formats/folder.ts';
 import { presentMounts } from '../../base/system/mounts.ts';
+import type { Engine } from '../../drivers/engine/engine.ts';
 import { freshFolder, isSpare, spareMark } from '../../drivers/engine/replace-folder.ts';
 import type { Arrival } from './arrivals.ts';
 
@@ -18,6 +19,14 @@ export function expectPlainFolder(volume: string, real: string): void {
     throw new Error(
       `${volume} cannot move, because ${mount.point} is a mount point: keep the data in a folder below a mount point, or in a named volume`,
     );
+}
+
+/** Otherwise a move would send an empty folder, or put the files where no task finds them. */
+export async function expectOnHost({ folders }: Pick<Engine, 'folders'>, volume: string): Promise<void> {
+  if (!folders || (await folders.isOnHost(volume))) return;
+  throw new Error(
+    `${volume} cannot move, because the agent's container does not mount it: mount a folder above it at the same path, as in \`-v /srv:/srv:rslave\``,
+  );
 }
 
 /** Survives a rename, but changes if the folder is replaced, or gains or loses an entry. */

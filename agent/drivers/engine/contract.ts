@@ -184,6 +184,8 @@ export interface Engine {
       expectMeant(folders: readonly FolderPlan[], host: string): Promise<void>;
     };
     find(paths: readonly string[], services: readonly string[]): Promise<FolderFindings>;
+    /** False if the agent runs in a container, and this existing path is only that container's. */
+    isOnHost(path: string): Promise<boolean>;
   };
   /** Tells for each path at which a container would get an anonymous volume whether that outlives updates. Empty if the image is not here. */
   unnamedPaths?(image: string, options: ContainerOptions): Promise<Map<string, boolean>>;

@@ -16,7 +16,7 @@ import { dialDocker } from './docker/dial.ts';
 import { dockerEndpoint } from './docker/endpoint.ts';
 import type { DockerEvent } from './docker/events.ts';
 import { dockerExec } from './docker/exec.ts';
-import { findFolders } from './docker/folders.ts';
+import { dockerFolders } from './docker/folders.ts';
 import { type Freezes, volumeFreezes } from './docker/freezes.ts';
 import { hostNames } from './docker/host-names.ts';
 import { makePresent } from './docker/image.ts';
@@ -148,7 +148,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
       pathsOfImage({ connection, owner, callMs: timing.callMs }, image, options),
     writers: (names) => listWriters(connection, names, timing.callMs),
     removeVolume: (name) => removeVolume(starter, name),
-    folders: { book, find: (paths, services) => findFolders(starter, paths, services) },
+    folders: dockerFolders(starter),
     volumeFolder: (name, labels) => volumeFolder(connection, name, owner, timing.createMs, labels),
     freezeVolume: freezes.freeze,
     freezeWriters: freezes.freezeWriters,

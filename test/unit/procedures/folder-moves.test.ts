@@ -1,6 +1,7 @@
 /** Which folders move, and which tasks go with them (rule M12). */
 import { rmSync, writeFileSync } from 'node:fs';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import { FolderBook } from '../../../agent/drivers/engine/folder-book.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { READS_FOLDERS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { newMesh, service } from './crm.ts';
@@ -45,3 +46,15 @@ it.each<[string, ServiceSpec[]]>([
   await expect(move()).rejects.toThrow(why);
   expect(runningOn(source.docker)).toEqual(before);
 });
+
+it.each(['source', 'target'] as const)(
+  'stops nothing if the agent of the %s cannot see the folder',
+  async (side) => {
+    const { move, ...hosts } = await withFolder();
+    const folders = { book: new FolderBook(undefined), find: vi.fn(), isOnHost: async () => false };
+    Object.assign(hosts[side].member.engine, { folders });
+    const before = runningOn(hosts.source.docker);
+    await expect(move()).rejects.toThrow('does not mount it');
+    expect(runningOn(hosts.source.docker)).toEqual(before);
+  },
+);

@@ -5,8 +5,10 @@ import type { FolderFindings, FolderPlan, StaleFolder } from '../../../../protoc
 import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import { FOLDERS_LABEL, SERVICE_ID_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { answers } from '../../../base/system/mounts.ts';
+import type { Engine } from '../contract.ts';
 import { type FolderBook, lookAt, type Mounted, stampOf } from '../folder-book.ts';
 import { claimOf, isOurs, type Labels } from '../owner.ts';
+import { ownContainer } from './apart.ts';
 import type { Starter } from './start.ts';
 
 interface Inspected {
@@ -53,7 +55,7 @@ async function hasUnwrittenFile(
 }
 
 /** Containers of older agents have no label, and are not judged. */
-export async function findFolders(
+async function findFolders(
   starter: Starter,
   paths: readonly string[],
   services: readonly string[],
@@ -83,4 +85,13 @@ export async function findFolders(
     if (found) mounts.push({ path, point: found.point, type: found.type });
   }
   return { mounts, stale };
+}
+
+export function dockerFolders(starter: Starter): NonNullable<Engine['folders']> {
+  const { book, connection, timing } = starter;
+  return {
+    book,
+    find: (paths, services) => findFolders(starter, paths, services),
+    isOnHost: async (path) => lookAt(path)?.point !== '/' || !(await ownContainer(connection, timing.callMs)),
+  };
 }
