@@ -211,6 +211,7 @@ write_settings() {
 # Makes the path absolute. The file may come later, since the agent waits for it.
 check_invite_file() {
   [ -z "$init$invite" ] || fail 'give only one of --init, --join and --invite-file (or SHOAL_INVITE_FILE)'
+  [ -z "$site" ] || fail "--site does not work with --invite-file: end the command with -- --label shoal.site=$site"
   case $invite_file in
     shoal[0-9]:*) fail '--invite-file takes a path, not the invite itself: save the invite in a file' ;;
     /*) ;;
@@ -487,6 +488,10 @@ uninstall() {
   done
   volumes=$(sed -n 's/^RequiresMountsFor=//p' /etc/systemd/system/docker.service.d/shoal-volumes.conf 2>/dev/null || true)
   [ -z "$volumes" ] || say "$volumes stays on xfs, with its mount unit and docker.service.d/shoal-volumes.conf, since Docker needs them"
+  if [ -f "${SHOAL_INVITE_FILE:-}" ]; then
+    say "$SHOAL_INVITE_FILE stays: delete it, since its invite may still admit hosts"
+    stays="$stays $SHOAL_INVITE_FILE"
+  fi
   elsewhere=${SHOAL_DATA_DIR:-}
   case $SHOAL_FLAGS in *--data-dir*) elsewhere="of $SHOAL_FLAGS" ;; esac
   if [ -n "$elsewhere" ]; then

@@ -1,6 +1,6 @@
 /** The file of `--invite-file`: how it is read, when it is tried (rule T15), and how the installer passes it on. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -36,6 +36,22 @@ it('reads an invite as Windows saves it, and says what is wrong with other files
   expect(() => idIn(invite.slice(0, -5))).toThrow('cut short');
   expect(() => idIn('')).toThrow('not an invite');
   expect(() => readInviteFile(dir)).toThrow('regular file');
+});
+
+it.runIf(process.getuid?.() === 0)('refuses a file that any user could have written', () => {
+  const folder = mkdtempSync(join(dir, 'open-'));
+  const path = join(folder, 'invite');
+  const read = (folderMode: number, mode: number, owner: number) => () => {
+    chmodSync(folder, folderMode);
+    chmodSync(path, mode);
+    chownSync(path, owner, owner);
+    return readInviteFile(path);
+  };
+  writeFileSync(path, newInvite());
+  expect(read(0o755, 0o664, 1_000)).not.toThrow();
+  expect(read(0o1777, 0o644, 0)).not.toThrow();
+  expect(read(0o1777, 0o600, 1_000)).toThrow('chown root');
+  expect(read(0o755, 0o666, 0)).toThrow('chmod 600');
 });
 
 it('tries an invite after each restart, until the host has joined with it, was refused or has left', async () => {
@@ -86,6 +102,7 @@ it('is kept by the installer as an absolute path, which restarts the agent only 
   expect(install(['--', '--seed', 'mesh.test']).stdout).toBe(`${file} restart=\n`);
   expect(readFileSync(join(dir, 'settings'), 'utf8')).not.toContain('my invite');
   expect(install(['--init'], file).stderr).toContain('give only one of');
+  expect(install(['--site', 'home'], file).stderr).toContain('-- --label shoal.site=home');
   expect(install([], newInvite()).stderr).toContain('takes a path');
   expect(install([], 'a"b').stderr).toContain('choose another path');
 });

@@ -1,6 +1,6 @@
 /** Hosts join by themselves with `--invite-file` (rule T15). The tests share one mesh, and run in order. */
 import type { ChildProcess } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { watch, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { hasIdentity, loadIdentity, saveIdentity } from '../../agent/base/keys/keys.ts';
@@ -86,8 +86,13 @@ async function failLate(): Promise<{ invite: string; id: string }> {
 it('stops if the invite was revoked after the members had learned its key', async () => {
   const { invite } = await failLate();
   expect(await on(first, 'invite', 'rm', invite)).toMatchObject({ code: 0 });
+  const written: unknown[] = [];
+  const watcher = watch(join(second.dir, 'data'), (_, name) => written.push(name));
   joiner = await start(second);
-  await says(second, /will not use .* was revoked/);
+  await says(second, /will not use .* was revoked/).finally(() => watcher.close());
+  // With that file, an agent that is killed during the attempt would start again as a member.
+  expect(written).not.toContain('identity.json');
+  expect(written).toContain('store');
 });
 
 it('joins although its own earlier attempt has taken the only use of the invite', async () => {

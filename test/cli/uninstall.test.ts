@@ -37,8 +37,8 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(programs, { recursive: true }));
 
-const uninstall = (kept: string) => {
-  const env = { PATH: `${programs}:/usr/bin:/bin`, KEPT: kept };
+const uninstall = (kept: string, inviteFile = '') => {
+  const env = { PATH: `${programs}:/usr/bin:/bin`, KEPT: kept, SHOAL_INVITE_FILE: inviteFile };
   const { status, stdout, stderr } = spawnSync('sh', ['-c', SCRIPT], { env, encoding: 'utf8' });
   return { status, said: stdout.trimEnd().split('\n'), done: stderr.trimEnd().split('\n') };
 };
@@ -70,4 +70,12 @@ it('uninstall keeps them while containers run on, and prints how to remove them'
     ],
     done: [''],
   });
+});
+
+it('uninstall names an invite file that stays', () => {
+  const file = join(programs, 'invite');
+  writeFileSync(file, '');
+  expect(uninstall('', file).said).toEqual([
+    `shoal: ${file} stays: delete it, since its invite may still admit hosts`,
+  ]);
 });

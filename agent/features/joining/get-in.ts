@@ -13,6 +13,7 @@ import { type Core, commandAt } from '../../loop/core.ts';
 import { type CalledBack, isCalledBack } from './call-back.ts';
 import { checkMembers } from './check.ts';
 import { cutOffText, type Encrypting, encryptForSite } from './encryption.ts';
+import { isPending } from './invite-file.ts';
 import { InviteRefused, type Joining, meetAgain, meetMembers } from './meet.ts';
 import { JOIN_MS } from './timeouts.ts';
 
@@ -38,7 +39,9 @@ export async function getIn(
   const deadline = performance.now() + JOIN_MS;
   await meetMembers(member, addresses, await resolveSeeds(seeds), deadline);
   // The members know this host now. If its agent ends during the check, it must come back as the same host.
-  saveIdentity(dataDir, member.identity);
+  // An unattended join keeps its key anyway, and must repeat the checks then (rule T15).
+  const isRetried = isPending(dataDir, member.identity);
+  if (!isRetried) saveIdentity(dataDir, member.identity);
   await until(() => member.loop.read(({ gossip }) => gossip.synced), { everyMs: LOOK_MS, forMs: ROWS_MS });
   checkRevoked(member);
   checkSite(member, force);
@@ -53,10 +56,11 @@ export async function getIn(
   if (surplus !== null) throw new InviteRefused(surplus);
   if (fault !== null && !force) throw new Error(`${fault}; \`shoal join --force\` joins anyway`);
   await encryptForSite(member);
+  if (isRetried) saveIdentity(dataDir, member.identity);
   return [...(fault === null ? [] : [fault]), ...notes, ...natNotes];
 }
 
-/** Members that know this host's key from an earlier attempt do not check its invite again (rule T10). */
+/** Members that know this host's key from an earlier attempt may not check its invite again (rule T15). */
 function checkRevoked({ loop }: Core): void {
   const [use] = loop.read((state) => usesOfMember(state, state.self));
   if (use && loop.read((state) => isEnded(state, use.invite)))

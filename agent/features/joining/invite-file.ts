@@ -1,6 +1,6 @@
 /** Reads `--invite-file`, and keeps what must outlast a failed join or a membership: the key, and the used invites (rule T15). */
-import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { constants, existsSync, lstatSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { noteOf, usesIn } from '../../../protocol/control/invites/uses.ts';
 import { decodeInvite } from '../../../protocol/rows/trust/invite.ts';
@@ -16,6 +16,16 @@ export interface FileInvite {
   text: string;
 }
 
+const isWorldWritable = (path: string): boolean => (statSync(path).mode & constants.S_IWOTH) !== 0;
+
+/** Whoever writes the file chooses the mesh, whose admins are root on this host. */
+function checkWriters(path: string): void {
+  if (isWorldWritable(path)) throw new Error('every user of this host can change it: run `chmod 600` on it');
+  const isOwn = [0, process.getuid?.()].includes(lstatSync(path).uid);
+  if (!isOwn && isWorldWritable(dirname(path)))
+    throw new Error('any user of this host could have put it there: if it is yours, run `chown root` on it');
+}
+
 /** Throws one line, which never quotes the file. The invite may have expired. */
 export function readInviteFile(path: string): FileInvite {
   const stats = statSync(path, { throwIfNoEntry: false });
@@ -23,6 +33,7 @@ export function readInviteFile(path: string): FileInvite {
   // Reading a pipe would block the agent.
   if (!stats.isFile() || stats.size > MAX_FILE_BYTES)
     throw new Error('it must be a regular file that contains only the output of `shoal invite`');
+  checkWriters(path);
   const bytes = readFileSync(path);
   const text = new TextDecoder(ENCODINGS[bytes.toString('hex', 0, 2)]).decode(bytes);
   const decoded = decodeInvite(text, sha256);
@@ -35,9 +46,15 @@ export const inviteIdOf = ({ chain }: Identity): string | undefined => usesIn(ch
 
 const pendingDir = (dataDir: string): string => join(dataDir, 'joining');
 
+const loadPending = (dataDir: string): Identity | null =>
+  tryOr(null, () => loadIdentity(pendingDir(dataDir)));
+
+export const isPending = (dataDir: string, { host }: Identity): boolean =>
+  loadPending(dataDir)?.host === host;
+
 /** Returns the identity of earlier attempts with the same invite. If there is none, `fresh` is saved for the next ones. */
 export function pendingIdentity(dataDir: string, fresh: Identity): Identity {
-  const kept = tryOr(null, () => loadIdentity(pendingDir(dataDir)));
+  const kept = loadPending(dataDir);
   if (kept && inviteIdOf(kept) === inviteIdOf(fresh)) return kept;
   saveIdentity(pendingDir(dataDir), fresh);
   return fresh;

@@ -2,7 +2,7 @@
 
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { hostName } from '../../membership/verdict/view.ts';
+import { hostBody, hostName } from '../../membership/verdict/view.ts';
 import type { InviteNote } from '../../model/objects/types/invite.ts';
 import { hasServiceRows } from '../../model/services/rows.ts';
 import { type Certificate, decodeChain, sameBytes, spanText } from '../../rows/trust/certificate.ts';
@@ -32,7 +32,8 @@ export function refuseStranger(
   const [leaf, first, ownFirst] = [chain[0], chain.at(-1), decodeChain(identity.chain).at(-1)];
   if (!leaf || !first || !ownFirst) return 'it presented no certificate';
   const host = keyId(leaf.subject, crypto.hash);
-  if (gossip.members.has(host)) return null;
+  // A failed join has given its use of the invite back, so its host is a stranger again.
+  if (gossip.members.has(host) && !hostBody(state, host)?.withdrawn) return null;
   if (first.kind !== ownFirst.kind || !sameBytes(first.subject, ownFirst.subject))
     return 'its certificate does not chain to the first host of this mesh: join with an invite';
   if (!canJudge(state)) return null;

@@ -131,6 +131,29 @@ it('both sides of a cut admit a host: both stay and are named, unless one gives 
   expect(listInvites(stateOf(one)).find((invite) => invite.id === id)?.hosts).toHaveLength(1);
 });
 
+it.each(['was revoked', 'expired', 'is used up'])(
+  'a failed join is judged again once its invite %s',
+  (end) => {
+    const mesh = readyMesh(1);
+    const one = hostOf(mesh, 1);
+    const once = inviteBy(one, 'once', { uses: 1 });
+    const id = record(mesh, one, once);
+    const failed = joinBy(mesh, once);
+    const chain = chainOn(failed);
+    runFor(mesh, 3_000);
+    commandOk(mesh, failed, { command: 'leave', force: true, withdrawn: true });
+    runFor(mesh, 1_000);
+    expect(refusal(one, chain)).toBeNull();
+    if (end === 'was revoked') commandOk(mesh, one, { command: 'removeInvites', invites: [id] });
+    if (end === 'expired') runFor(mesh, 60_000);
+    if (end === 'is used up') hears(mesh, one, joinBy(mesh, once));
+    expect(refusal(one, chain)).toContain(end);
+    // The host may have joined through another member, whose news has not arrived yet.
+    const admissions = [signAdmission(stateOf(one), failed.id)];
+    expect(refusal(one, chain, { admissions }) !== null).toBe(end === 'was revoked');
+  },
+);
+
 it('an empty store asks nothing, and an admission counts only for its host and from a member', () => {
   const mesh = readyMesh(3);
   const [one, two, three] = [hostOf(mesh, 1), hostOf(mesh, 2), hostOf(mesh, 3)];
