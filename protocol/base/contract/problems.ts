@@ -78,6 +78,8 @@ export interface Problem {
   causedBy?: string;
   /** what `POST /failovers/:stack` can do about it */
   failover?: { stack: string; actions: FailoverAction[] };
+  /** the rollback that `done` offers; `to` is the version, unless that is the default; absent before 0.7 */
+  rollback?: { type: 'service' | 'stack'; name: string; to?: number };
   /** Unix ms until which no target is told; absent: it is not muted */
   mutedUntil?: number;
 }

@@ -19,7 +19,7 @@ const ofKind =
       severity: crashes.isSlow ? 'warning' : severityOf(info),
       text: `${subject} keeps crashing`,
       cause: crashes.last.text,
-      done: withWayBack(state, service, retries),
+      ...withWayBack(state, service, retries),
       command: shoal('logs', '--previous', info.name),
     };
   };

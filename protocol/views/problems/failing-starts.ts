@@ -45,7 +45,7 @@ export const failingStarts: Check<ServiceReport> = (state, { service, info, slot
     severity: severityOf(info),
     text: `${info.name} ${hasNotStarted ? 'keeps failing to start' : 'keeps crashing'}`,
     cause: lastFailureText(state, loop),
-    done: withWayBack(
+    ...withWayBack(
       state,
       service,
       `shoal retries with increasing delays, on another host if one can run the task${end}`,

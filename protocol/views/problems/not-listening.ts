@@ -13,6 +13,6 @@ export const notListening: Check<ServiceReport> = (state, { service, info }) =>
         severity: closedPorts(state, service).some(({ isLasting }) => isLasting) ? 'critical' : 'warning',
         text: `${info.name} is running, but does not answer`,
         cause: info.notListening,
-        done: withWayBack(state, service, null),
+        ...withWayBack(state, service, null),
         command: shoal('logs', info.name),
       };

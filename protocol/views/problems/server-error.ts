@@ -2,6 +2,7 @@
 
 import { runsToEnd } from '../../auction/jobs/former-runs.ts';
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
+import type { Problem } from '../../base/contract/problems.ts';
 import { IF_INTENDED } from '../../base/formats/check.ts';
 import type { State } from '../../base/state.ts';
 import { isAtStop, releaseOf, type Service } from '../../model/services/read.ts';
@@ -25,13 +26,13 @@ const hasFailingDomain = (state: State, { id }: Service): boolean =>
     (one) => one.routes.some(({ service }) => service.id === id) && requestsFail(state, one),
   );
 
-function likelyCause(state: State, stack: readonly Service[]): string | null {
+function likelyCause(state: State, stack: readonly Service[]): Pick<Problem, 'done' | 'rollback'> {
   const stopped = stack.find(isAtStop);
   const start = stopped
     ? `${stopped.name} is stopped, and \`${shoal('start', stopped.name)}\` starts it`
     : null;
   const latest = stack.find((one) => releaseOf(one) === latestRelease(stack));
-  return latest ? withWayBack(state, latest, start, latest.name) : start;
+  return latest ? withWayBack(state, latest, start, latest.name) : { done: start };
 }
 
 export const serverError: Check<ServiceReport> = (state, { service, info }) => {
@@ -44,12 +45,14 @@ export const serverError: Check<ServiceReport> = (state, { service, info }) => {
     failed.before && passesCheck(failed.before) && releaseOf(service) === latestRelease(stack);
   const check =
     isOfOwnRelease && `once the page works again, \`${checkLine(service, failed.page)}\` stops such releases`;
+  const advice = likelyCause(state, stack);
   return {
+    ...advice,
     kind: 'server-error',
     severity: 'critical',
     text: `${info.name} is running, but its front page fails`,
     cause: `${errorText(info.name, failed.page, failed.answer.status)} ${IF_INTENDED}`,
-    done: [likelyCause(state, stack), check].filter(Boolean).join('; ') || null,
+    done: [advice.done, check].filter(Boolean).join('; ') || null,
     command: shoal('logs', service.stack === null ? service.name : `stack:${service.stack}`),
   };
 };

@@ -32,7 +32,7 @@ export const unhealthy: Check<ServiceReport> = (state, report) => {
         ? `${task.name} is ${fault('its')}`
         : `${others.length + 1} tasks of ${info.name} are ${fault('their')}`,
     cause: taskText(task),
-    done: withWayBack(state, service, whatFollows(state, service, task)),
+    ...withWayBack(state, service, whatFollows(state, service, task)),
     command: shoal('logs', info.name),
   };
 };

@@ -33,5 +33,6 @@ export const updateStopped: Check<ServiceReport> = (state, { service, info, task
     cause: (isPaused ? info.progress : null) ?? (hindered ? taskText(hindered) : info.message),
     done: `shoal replaces no more tasks, and ${info.name} ${runsText(info)}: \`${shoal('rollback', info.name)}\` or a new version clears this alert${caveat}${twoReleasesText(state, service)}`,
     command: shoal('ps', info.name),
+    rollback: { type: 'service', name: info.name },
   };
 };

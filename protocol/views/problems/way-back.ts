@@ -2,6 +2,7 @@
 
 import { runsToEnd } from '../../auction/jobs/former-runs.ts';
 import { isStopped } from '../../auction/slots/rollout-rows.ts';
+import type { Problem } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { read } from '../../model/objects/store.ts';
@@ -11,6 +12,8 @@ import type { Service } from '../../model/services/read.ts';
 import { isUndone } from '../queries/stacks.ts';
 import { hasFailedUpdate } from '../queries/update-outcome.ts';
 import { shoal } from './finding.ts';
+
+type Rollback = NonNullable<Problem['rollback']>;
 
 const NEW_MS = 24 * 3_600_000;
 
@@ -23,7 +26,7 @@ function isOfJointDeploy(state: State, id: string, stack: string, version: numbe
 }
 
 /** Offers the latest version that is not known to be bad. Returns null if none is kept. */
-export function rollbackOffer(state: State, service: Service): string | null {
+export function rollbackOffer(state: State, service: Service): Rollback | null {
   // The rollback of a job would run its previous version on the present data.
   if (runsToEnd(state, service)) return null;
   const { id, name, stack } = service;
@@ -38,10 +41,16 @@ export function rollbackOffer(state: State, service: Service): string | null {
     !isUndone(state, service, one.number);
   const good = lastWorking(former.filter((one) => one.hasData || isSound(one)));
   if (!good || good.isUnproven) return null;
-  if (good !== former.at(-1))
-    return `\`${shoal('rollback', name, '--to', String(good.number))}\` goes back to the last version without problems`;
+  if (good !== former.at(-1)) return { type: 'service', name, to: good.number };
   if (stack !== null && isOfJointDeploy(state, id, stack, current.number))
-    return `\`${shoal('rollback', stack)}\` undoes that deploy`;
+    return { type: 'stack', name: stack };
+  return { type: 'service', name };
+}
+
+export function offerText({ type, name, to }: Rollback): string {
+  if (to !== undefined)
+    return `\`${shoal('rollback', name, '--to', String(to))}\` goes back to the last version without problems`;
+  if (type === 'stack') return `\`${shoal('rollback', name)}\` undoes that deploy`;
   return `\`${shoal('rollback', name)}\` goes back to the previous version`;
 }
 
@@ -51,12 +60,12 @@ export function withWayBack(
   service: Service,
   done: string | null,
   subject = 'the service',
-): string | null {
+): Pick<Problem, 'done' | 'rollback'> {
   const since = versionsOf(state, service.id).at(-1)?.at;
   const rollback = since && state.wall - since <= NEW_MS ? rollbackOffer(state, service) : null;
-  if (rollback === null) return done;
-  const offer = `${subject} was updated recently, and ${rollback}`;
-  return done === null ? offer : `${done}; ${offer}`;
+  if (rollback === null) return { done };
+  const offer = `${subject} was updated recently, and ${offerText(rollback)}`;
+  return { done: done === null ? offer : `${done}; ${offer}`, rollback };
 }
 
 /** Returns a clause for the problem of a failed update, if other services of its deploy have kept the new version. */
