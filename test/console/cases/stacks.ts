@@ -64,7 +64,7 @@ export function cases(bed: () => Bed): void {
     await bed().shoal('scale', '-d', 'mill_worker=0');
     await tasks.getByText('stopping').waitFor();
     await page.getByLabel('Show exited tasks').check();
-    await tasks.getByText(/killed: it did not exit/).waitFor({ timeout: 60_000 });
+    await tasks.locator('.reason', { hasText: 'killed: it did not exit' }).waitFor({ timeout: 60_000 });
     await bed().shoal('stack', 'rm', 'mill');
   });
 }

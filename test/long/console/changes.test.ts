@@ -120,7 +120,7 @@ function losses(): void {
     await tasks!.locator('.state.tone-warn').first().waitFor();
     await volumes!.locator('.state.tone-bad').first().waitFor();
     await bed.shoal('update', '-d', '--force', 'db_app');
-    await tasks!.locator('.task-message', { hasText: 'h3' }).first().waitFor();
+    await tasks!.locator('.reason', { hasText: 'h3' }).first().waitFor();
     expect(await seriousFindings(page)).toEqual([]);
   });
 

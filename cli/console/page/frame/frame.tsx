@@ -1,7 +1,8 @@
-/** The frame around every screen: navigation, search, and the age of the view. */
+/** The frame around every screen: navigation, search, the number of problems, and the age of the view. */
 import './frame.css';
 import { useEffect, useErrorBoundary, useMemo, useRef } from 'preact/hooks';
-import { Empty, Failed, OnDemand, Page } from '../parts/index.ts';
+import { count, Empty, Failed, OnDemand, Page, State } from '../parts/index.ts';
+import { problemGroups, toneOf } from '../parts/problem.tsx';
 import { LinkNotice, ViewAge } from './link.tsx';
 import { address, links } from './links.ts';
 import { SCREENS, type ScreenRow } from './screens.ts';
@@ -22,6 +23,17 @@ const Logo = () => (
     ))}
   </svg>
 );
+
+function ProblemCount() {
+  const [worst] = problemGroups.value;
+  if (!worst) return null;
+  const tone = toneOf(worst);
+  return (
+    <a class={`problem-count tone-${tone}`} href={links.alerts()} title={worst.cause.text}>
+      <State tone={tone}>{count(problemGroups.value.length, 'problem')}</State>
+    </a>
+  );
+}
 
 export function Frame() {
   const { screen, name } = address.value;
@@ -53,6 +65,7 @@ export function Frame() {
             ))}
           </nav>
           <Search />
+          <ProblemCount />
           <ViewAge />
         </div>
       </header>

@@ -25,3 +25,16 @@ export function Command({ words }: { words: string[] | string }) {
 export const Sentence = ({ text }: { text: string }) => (
   <>{text.split('`').map((part, at) => (at % 2 === 1 ? <code key={at}>{part}</code> : part))}</>
 );
+
+/** The syntax of a command or of a line of a compose file. Only sentences have backticks. */
+const PASTABLE = /^(shoal|[\w.-]+:) [^`]*$/;
+
+/** Advice gets a copy button only if all of it can be pasted. */
+export const Advice = ({ text }: { text: string }) =>
+  PASTABLE.test(text) ? (
+    <Command words={text} />
+  ) : (
+    <p class="advice muted">
+      <Sentence text={text} />
+    </p>
+  );

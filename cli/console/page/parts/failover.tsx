@@ -60,14 +60,21 @@ function Question({
   );
 }
 
-/** `stack` may also be the name of a service that has none. */
-export function FailoverButton({ stack, action = 'start' }: { stack: string; action?: FailoverAction }) {
+interface FailoverButtonProps {
+  /** may also be the name of a service that has no stack */
+  stack: string;
+  action?: FailoverAction;
+  /** The label names the stack, since the buttons of other stacks stand beside it. */
+  isNamed?: boolean;
+}
+
+export function FailoverButton({ stack, action = 'start', isNamed }: FailoverButtonProps) {
   const [isOpen, setOpen] = useState(false);
   const { verb, title } = WORDS[action];
   return (
     <>
       <Button changes="admin" aria-label={`${title} ${stack}`} onClick={() => setOpen(true)}>
-        {verb}
+        {isNamed ? `${title} ${stack}` : verb}
       </Button>
       {isOpen && <Question stack={stack} action={action} onClose={() => setOpen(false)} />}
     </>

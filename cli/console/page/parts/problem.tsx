@@ -1,10 +1,25 @@
-/** One problem with its cause, what shoal has done, and the way to the logs or the screen that tell more. */
+/** Problems: each cause once, with what it affects, what shoal has done, and the buttons that help. */
 import './problem.css';
+import { computed } from '@preact/signals';
 import type { Problem } from '../../../../protocol/base/contract/problems.ts';
+import { groupProblems, type ProblemGroup } from '../../../../protocol/base/formats/problem-groups.ts';
+import { link, mesh } from '../connection/index.ts';
 import { links } from '../frame/links.ts';
+import { isLive, isOwnStack } from '../frame/view.ts';
 import { Command, Sentence } from './command.tsx';
 import { FailoverButton } from './failover.tsx';
 import { Notice } from './state.tsx';
+import type { Tone } from './tones.ts';
+
+/** A longer list of effects is folded. */
+const MAX_EFFECTS = 4;
+
+/** The critical ones come first. */
+export const problemGroups = computed(() =>
+  groupProblems(mesh.value?.troubles ?? []).sort((a, b) => a.severity.localeCompare(b.severity)),
+);
+
+export const toneOf = ({ severity }: ProblemGroup): Tone => (severity === 'critical' ? 'bad' : 'warn');
 
 const LINKS: Record<Problem['subject']['type'], (name: string) => string> = {
   host: links.host,
@@ -17,10 +32,16 @@ const LINKS: Record<Problem['subject']['type'], (name: string) => string> = {
   volume: () => links.volumes(),
 };
 
-/** Returns the address that shows what the problem's command would. */
-export function screenOf({ subject: { type, name }, command }: Problem): string | undefined {
+/** Returns the address of the logs that a command prints, if it prints any. */
+function printedLogs(command: string): string | undefined {
   const [, verb, ...words] = command.split(' ');
-  if (verb === 'logs') return links.logs({ of: words.at(-1) });
+  if (verb !== 'logs') return undefined;
+  return links.logs({ of: words.at(-1), ended: words.includes('--previous') });
+}
+
+/** Returns the address of the screen that tells more. */
+export function screenOf({ subject: { type, name }, command }: Problem): string | undefined {
+  const [, verb] = command.split(' ');
   // The alerts have the buttons that keep or undo a failover.
   if (type === 'stack') return links.alerts();
   if (verb === 'volume') return links.volumes();
@@ -28,33 +49,127 @@ export function screenOf({ subject: { type, name }, command }: Problem): string 
   return tab ? links.service(name, tab) : LINKS[type]?.(name);
 }
 
-export function ProblemNotice({ trouble }: { trouble: Problem }) {
-  const { severity, text, cause, done, command, mutedUntil, failover } = trouble;
+function stackOf({ type, name }: Problem['subject']): string | null | undefined {
+  const { services = [], domains = [] } = mesh.value ?? {};
+  if (type === 'stack') return name;
+  const routed = type === 'domain' && domains.find((one) => one.name === name)?.routes.at(-1)?.service;
+  const service = type === 'service' ? name : routed;
+  return services.find((one) => one.name === service)?.stack;
+}
+
+function logsLink({ subject, command }: Problem): string | undefined {
+  if (!isOwnStack(stackOf(subject))) return undefined;
+  const hasHost = mesh.value?.tasks.some(({ service, host }) => service === subject.name && host !== null);
+  const own = subject.type === 'service' && hasHost ? links.logs({ of: subject.name }) : undefined;
+  return printedLogs(command) ?? own;
+}
+
+/** Leads to the confirmation on the page of the service or stack, which then shows how the rollback goes. */
+function rollbackLink({ cause, effects }: ProblemGroup): string | undefined {
+  const stack = stackOf(cause.subject);
+  if (!isLive.value || link.value.isReadOnly || !isOwnStack(stack)) return undefined;
+  // If a failure holds up the updates of other services, the whole deploy has to go back.
+  if (stack && effects.some(({ kind, rollback }) => kind === 'update-stopped' && rollback))
+    return links.stack(stack, '', { rollback: true });
+  const { rollback } = cause;
+  return rollback && links[rollback.type](rollback.name, '', { rollback: true, to: rollback.to });
+}
+
+export function ProblemButtons({ group }: { group: ProblemGroup }) {
+  const logs = logsLink(group.cause);
+  const rollback = rollbackLink(group);
+  const failovers = [group.cause, ...group.effects].flatMap(({ failover }) => failover ?? []);
+  const byStack = [...Map.groupBy(failovers, ({ stack }) => stack)];
   return (
-    <Notice tone={severity === 'critical' ? 'bad' : 'warn'}>
-      <div class="trouble-notice">
-        <div>
-          <strong>
-            <a href={screenOf(trouble)}>{text}</a>
-          </strong>
-          {[cause, done, mutedUntil && `muted until ${new Date(mutedUntil).toLocaleString()}`].map(
-            (line) =>
-              line && (
-                <p key={line}>
-                  <Sentence text={line} />
-                </p>
-              ),
-          )}
-        </div>
-        {failover && (
-          <div class="row">
-            {failover.actions.map((action) => (
-              <FailoverButton key={action} stack={failover.stack} action={action} />
-            ))}
-          </div>
-        )}
-        <Command words={command} />
+    <>
+      {logs && (
+        <a class="button" href={logs}>
+          Logs
+        </a>
+      )}
+      {rollback && (
+        <a class="button" href={rollback}>
+          Roll back
+        </a>
+      )}
+      {byStack.map(([stack, offers]) =>
+        [...new Set(offers.flatMap(({ actions }) => actions))].map((action) => (
+          <FailoverButton
+            key={`${stack} ${action}`}
+            stack={stack}
+            action={action}
+            isNamed={byStack.length > 1}
+          />
+        )),
+      )}
+    </>
+  );
+}
+
+export function Affected({ effects }: { effects: readonly Problem[] }) {
+  if (effects.length === 0) return null;
+  return (
+    <details class="affected" open={effects.length <= MAX_EFFECTS}>
+      <summary>As a result ({effects.length})</summary>
+      <ul>
+        {effects.map((effect) => (
+          <li key={effect.key}>
+            <a href={screenOf(effect)}>{effect.text}</a>
+          </li>
+        ))}
+      </ul>
+    </details>
+  );
+}
+
+export function ProblemLines({ problem: { cause, done, mutedUntil } }: { problem: Problem }) {
+  return (
+    <>
+      {cause && (
+        <p>
+          <Sentence text={cause} />
+        </p>
+      )}
+      {done && (
+        <p class="muted">
+          <Sentence text={done} />
+        </p>
+      )}
+      {mutedUntil && <p class="muted">muted until {new Date(mutedUntil).toLocaleString()}</p>}
+    </>
+  );
+}
+
+const ProblemNotice = ({ group }: { group: ProblemGroup }) => (
+  <Notice tone={toneOf(group)}>
+    <div class="trouble-notice">
+      <div>
+        <strong>
+          <a href={screenOf(group.cause)}>{group.cause.text}</a>
+        </strong>
+        <ProblemLines problem={group.cause} />
+        <Affected effects={group.effects} />
       </div>
-    </Notice>
+      <div class="row">
+        <ProblemButtons group={group} />
+        <Command words={group.cause.command} />
+      </div>
+    </div>
+  </Notice>
+);
+
+/** Shows the problems of some subjects, each under its cause, which may belong to another subject. */
+export function Problems({ about = () => true }: { about?: (subject: Problem['subject']) => boolean }) {
+  const groups = problemGroups.value.flatMap((group) => {
+    if (about(group.cause.subject)) return group;
+    const effects = group.effects.filter(({ subject }) => about(subject));
+    return effects.length > 0 ? { ...group, effects } : [];
+  });
+  return (
+    <>
+      {groups.map((group) => (
+        <ProblemNotice key={group.cause.key} group={group} />
+      ))}
+    </>
   );
 }

@@ -21,7 +21,9 @@ export const State = ({ tone, children }: Toned) => (
 /** The mesh counts a task as running while only the agent of its host is down, but nothing confirms that. */
 export const TaskStatus = ({ state, host }: Pick<TaskInfo, 'state' | 'host'>) =>
   state === 'running' && silentHosts.value.has(host) ? (
-    <State tone="warn">was running, its host is not responding</State>
+    <span title="It was running, but its host is not responding">
+      <State tone="warn">unconfirmed</State>
+    </span>
   ) : (
     <State tone={TASK_TONES[state]}>{state}</State>
   );

@@ -1,5 +1,9 @@
 /** Rows and columns, and lists of facts. */
 import { type ComponentChildren, Fragment } from 'preact';
+import { Sentence } from './command.tsx';
+
+/** A longer reason is folded. */
+const MAX_REASON_LENGTH = 40;
 
 export interface Column<Row> {
   title: string;
@@ -50,6 +54,34 @@ export function Table<Row>({ label, rows, keyOf, columns, empty }: TableProps<Ro
     </div>
   );
 }
+
+/** Explains the state in a cell. */
+export function Reason({ text }: { text: string | null | undefined }) {
+  if (!text) return null;
+  const sentence = <Sentence text={text} />;
+  if (text.length <= MAX_REASON_LENGTH) return <p class="reason">{sentence}</p>;
+  return (
+    <details class="reason">
+      <summary>Details</summary>
+      <p>{sentence}</p>
+    </details>
+  );
+}
+
+/** Lets lines break only at spaces, and not at the hyphens or slashes of names and ports. */
+export const Unbroken = ({ text }: { text: string }) => (
+  <>
+    {text.split(/( )/).map((word, at) =>
+      word === ' ' ? (
+        word
+      ) : (
+        <span key={at} class="one-line">
+          {word}
+        </span>
+      ),
+    )}
+  </>
+);
 
 /** Leaves out facts without a value. */
 export const Facts = ({ facts }: { facts: [label: string, value: ComponentChildren][] }) => (

@@ -1,7 +1,7 @@
 /** Shows what is wrong now, and the targets that are told. The console never gets the address of a target. */
 import { useState } from 'preact/hooks';
 import type { ListedTarget, TestedTarget } from '../../../../../protocol/base/contract/notify.ts';
-import { call, mesh } from '../../connection/index.ts';
+import { call } from '../../connection/index.ts';
 import {
   Age,
   Button,
@@ -16,7 +16,8 @@ import {
   Notice,
   now,
   Page,
-  ProblemNotice,
+  Problems,
+  problemGroups,
   Section,
   Sentence,
   State,
@@ -126,14 +127,11 @@ function Targets() {
 }
 
 export function Screen() {
-  const problems = (mesh.value?.troubles ?? []).toSorted((a, b) => a.severity.localeCompare(b.severity));
   return (
     <Page title="Alerts">
       <Section title="Current problems">
-        {problems.length === 0 && <Empty title="No problems" />}
-        {problems.map((problem) => (
-          <ProblemNotice key={problem.key} trouble={problem} />
-        ))}
+        {problemGroups.value.length === 0 && <Empty title="No problems" />}
+        <Problems />
       </Section>
       <Targets />
     </Page>

@@ -18,7 +18,8 @@ import {
   links,
   Notice,
   Page,
-  ProblemNotice,
+  Problems,
+  Reason,
   type ScreenProps,
   Section,
   Sentence,
@@ -65,11 +66,7 @@ function HostPage({ host }: { host: HostInfo }) {
   );
   return (
     <Page title={host.name} kind="Host" crumbs={CRUMBS} status={<HostStatus host={host} />} actions={actions}>
-      {troubles
-        .filter(({ subject }) => subject.type === 'host' && subject.name === host.name)
-        .map((problem) => (
-          <ProblemNotice key={problem.key} trouble={problem} />
-        ))}
+      <Problems about={(subject) => subject.type === 'host' && subject.name === host.name} />
       {host.demotion && (
         <Notice tone="warn">
           <Sentence text={host.demotion} />
@@ -181,7 +178,7 @@ const TASK_COLUMNS: Column<Keyed<TaskInfo>>[] = [
     cell: ({ state, host, message }) => (
       <>
         <TaskStatus state={state} host={host} />
-        <div class="muted">{message && <Sentence text={message} />}</div>
+        <Reason text={message} />
       </>
     ),
   },

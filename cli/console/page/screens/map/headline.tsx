@@ -5,6 +5,7 @@ import { useState } from 'preact/hooks';
 import type { TaskInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { Problem } from '../../../../../protocol/base/contract/problems.ts';
 import type { MeshState } from '../../../../../protocol/base/contract/state.ts';
+import type { ProblemGroup } from '../../../../../protocol/base/formats/problem-groups.ts';
 import { olderObstacle } from '../../../../../protocol/base/words/older.ts';
 import { link } from '../../connection/index.ts';
 import { isChangingHost } from '../../frame/view.ts';
@@ -23,7 +24,14 @@ import {
   TASK_TONES,
   type Tone,
 } from '../../parts/index.ts';
-import { screenOf } from '../../parts/problem.tsx';
+import {
+  Affected,
+  ProblemButtons,
+  ProblemLines,
+  problemGroups,
+  screenOf,
+  toneOf,
+} from '../../parts/problem.tsx';
 import { isAllServed, type Story } from './losses.ts';
 import { story } from './watch.ts';
 
@@ -35,6 +43,9 @@ interface Said {
   title: ComponentChildren;
   detail?: ComponentChildren;
   command?: string;
+  effects?: Problem[];
+  /** the problems whose buttons it offers */
+  groups?: ProblemGroup[];
 }
 
 const Since = ({ at }: { at: number }) => <span aria-hidden="true"> · {duration(now.value - at)}</span>;
@@ -85,11 +96,13 @@ function ofStory({ hosts, startAt, tasks, waiting, took }: Story, mesh: MeshStat
   };
 }
 
-const ofProblem = (problem: Problem): Said => ({
-  tone: problem.severity === 'critical' ? 'bad' : 'warn',
-  title: <a href={screenOf(problem)}>{problem.text}</a>,
-  detail: <Sentence text={[problem.cause, problem.done].filter(Boolean).join(' · ')} />,
-  command: problem.command,
+const ofGroup = (group: ProblemGroup): Said => ({
+  tone: toneOf(group),
+  title: <a href={screenOf(group.cause)}>{group.cause.text}</a>,
+  detail: <ProblemLines problem={group.cause} />,
+  command: group.cause.command,
+  effects: group.effects,
+  groups: [group],
 });
 
 function ofCalm({ hosts, services, tasks }: MeshState): Said {
@@ -131,14 +144,28 @@ const isTold = ({ kind, subject }: Problem, { hosts, waiting }: Story): boolean 
     : ['tasks-missing', 'waits-for-data'].includes(kind) &&
       waiting.some(({ service }) => service === subject.name);
 
-const Line = ({ tone, title, detail, command, isHead }: Said & { isHead?: boolean }) => (
+const Line = ({
+  tone,
+  title,
+  detail,
+  command,
+  effects = [],
+  groups = [],
+  isHead,
+}: Said & { isHead?: boolean }) => (
   <div class={`${isHead ? 'headline' : 'trouble'} tone-${tone}`}>
     <Icon name={isHead && tone === 'ok' ? 'check' : tone} />
     <div>
       <strong role={isHead ? 'status' : undefined}>{title}</strong>
       <div class="muted">{detail}</div>
+      <Affected effects={effects} />
     </div>
-    {command && <Command words={command} />}
+    <div class="row">
+      {groups.map((group) => (
+        <ProblemButtons key={group.cause.key} group={group} />
+      ))}
+      {command && <Command words={command} />}
+    </div>
   </div>
 );
 
@@ -146,12 +173,14 @@ export function Headline({ mesh }: { mesh: MeshState }) {
   const [showsAll, setShowsAll] = useState(false);
   const told = story.value;
   const most = mostProblems();
-  const problems = mesh.troubles
-    .filter((problem) => !told || !isTold(problem, told))
-    .sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
-  const lines = problems.map(ofProblem);
-  // A loss that is healed must not stand above a problem of now.
-  if (told) lines.splice(told.took && !isAllServed(mesh) ? lines.length : 0, 0, ofStory(told, mesh));
+  const groups = problemGroups.value.filter(({ cause }) => told && isTold(cause, told));
+  const lines = problemGroups.value.filter((group) => !groups.includes(group)).map(ofGroup);
+  if (told) {
+    const effects = groups.flatMap((group) => group.effects).filter((effect) => !isTold(effect, told));
+    // A loss that is healed must not stand above a problem of now.
+    const place = told.took && !isAllServed(mesh) ? lines.length : 0;
+    lines.splice(place, 0, { ...ofStory(told, mesh), effects, groups });
+  }
   const [head = ofCalm(mesh), ...rest] = lines;
   return (
     <section class="troubles" aria-label="State of the mesh">

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { Risk } from '../../../../../protocol/base/contract/status.ts';
 import { call } from '../../connection/index.ts';
-import { Button, Command, Confirm, Icon, now, Section, useCall } from '../../parts/index.ts';
+import { Advice, Button, Confirm, Icon, now, Section, useCall } from '../../parts/index.ts';
 
 /** The stream of the state has no risks, so this asks again after this time. */
 const REFRESH_MS = 10_000;
@@ -20,7 +20,7 @@ export function Risks({ stack }: { stack?: string }) {
         <div key={risk.kind} class="risk tone-idle">
           <Icon name="warn" />
           <span>{risk.text}</span>
-          <Command words={risk.fix} />
+          <Advice text={risk.fix} />
           <Button kind="quiet" changes aria-label={`Dismiss ${risk.kind}`} onClick={() => setAsked(risk)}>
             Dismiss
           </Button>

@@ -12,7 +12,16 @@ import { Scale } from '../../actions/scale.tsx';
 import { StopButtons } from '../../actions/stop.tsx';
 import { UsageCharts } from '../../charts/index.tsx';
 import { mesh } from '../../connection/index.ts';
-import { Button, Empty, links, Page, type ScreenProps, Section, ServiceStatus } from '../../parts/index.ts';
+import {
+  Button,
+  Empty,
+  links,
+  Page,
+  replaceAddress,
+  type ScreenProps,
+  Section,
+  ServiceStatus,
+} from '../../parts/index.ts';
 import { Logs } from '../logs/logs.tsx';
 import { Overview } from './overview.tsx';
 import { Placement } from './placement.tsx';
@@ -83,6 +92,13 @@ function Service({ service, tab: asked, query }: Omit<ScreenProps, 'name'> & { s
     >
       <OutcomeOf id={id} />
       {content[tab]()}
+      {query.has('rollback') && (
+        <Rollback
+          service={service}
+          to={Number(query.get('to')) || undefined}
+          onClose={() => replaceAddress(links.service(name, tab))}
+        />
+      )}
       {action && <ActionDialog action={action} service={service} onClose={() => setAction(null)} />}
     </Page>
   );

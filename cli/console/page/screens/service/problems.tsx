@@ -4,7 +4,7 @@ import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { Problem } from '../../../../../protocol/base/contract/problems.ts';
 import { trialText } from '../../../../base/words/trial.ts';
 import { mesh } from '../../connection/index.ts';
-import { Bar, Notice, now, ProblemNotice, Section, State, useCall } from '../../parts/index.ts';
+import { Bar, Notice, now, Problems, Section, State, useCall } from '../../parts/index.ts';
 
 const REFRESH_MS = 5_000;
 
@@ -13,10 +13,6 @@ export function ProblemsOf({ services }: { services: readonly ServiceInfo[] }) {
   const stacks = new Set(services.map(({ stack, name }) => stack ?? name));
   const isOwn = ({ type, name }: Problem['subject']): boolean =>
     type === 'stack' ? stacks.has(name) : type === 'service' && names.has(name);
-  // `Update` tells of an update that has stopped.
-  const problems = mesh.value?.troubles.filter(
-    ({ kind, subject }) => kind !== 'update-stopped' && isOwn(subject),
-  );
   const trials = services.flatMap(({ name, update, trialEndsAt }) =>
     trialEndsAt && !update ? { service: name, endsAt: trialEndsAt } : [],
   );
@@ -26,9 +22,7 @@ export function ProblemsOf({ services }: { services: readonly ServiceInfo[] }) {
   const differences = status.data?.differences?.filter(({ subject }) => names.has(subject.name));
   return (
     <>
-      {problems?.map((problem) => (
-        <ProblemNotice key={problem.key} trouble={problem} />
-      ))}
+      <Problems about={isOwn} />
       {differences?.map(({ subject, text }) => (
         <Notice key={`${subject.name} ${text}`} tone="warn">
           {text}
@@ -40,6 +34,11 @@ export function ProblemsOf({ services }: { services: readonly ServiceInfo[] }) {
     </>
   );
 }
+
+/** True if a problem already says why the update of this service has stopped. */
+export const hasUpdateProblem = ({ name }: ServiceInfo): boolean =>
+  mesh.value?.troubles.some(({ kind, subject }) => kind === 'update-stopped' && subject.name === name) ??
+  false;
 
 export function Update({ service, title }: { service: ServiceInfo; title: string }) {
   const { update, progress, desired, wentBack, image, heldBackBy } = service;
@@ -53,14 +52,14 @@ export function Update({ service, title }: { service: ServiceInfo; title: string
     <Section title={title}>
       <div class="row">
         <State tone={tone}>{word}</State>
-        {progress && <span class="service-text">{progress}</span>}
+        {progress && !hasUpdateProblem(service) && <span class="service-text">{progress}</span>}
       </div>
       {update === 'paused' && (
         <p class="muted">
           Tasks that the update has not reached keep their version. Roll back, or deploy a version that works.
         </p>
       )}
-      {heldBackBy && (
+      {heldBackBy && !hasUpdateProblem(service) && (
         <p class="muted">
           The update continues by itself. To go ahead now, run{' '}
           <code>shoal update --allow-downtime {service.name}</code>.

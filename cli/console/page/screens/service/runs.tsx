@@ -14,8 +14,8 @@ import {
   Loading,
   links,
   now,
+  Reason,
   Section,
-  Sentence,
   State,
   Table,
   useCall,
@@ -31,11 +31,7 @@ const Result = ({ run }: { run: JobRun }) => (
     <State tone={isFailed(run.result) ? 'bad' : run.result === 'running' ? 'busy' : 'ok'}>
       {resultText(run)}
     </State>
-    {run.message && (
-      <p class="task-message">
-        <Sentence text={run.message} />
-      </p>
-    )}
+    <Reason text={run.message} />
   </>
 );
 

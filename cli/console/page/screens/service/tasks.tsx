@@ -18,10 +18,11 @@ import {
   Failed,
   links,
   now,
+  Reason,
   Section,
-  Sentence,
   Table,
   TaskStatus,
+  Unbroken,
 } from '../../parts/index.ts';
 import { useTasks } from './use-tasks.ts';
 
@@ -91,11 +92,7 @@ function columnsOf(services: readonly ServiceInfo[], onRestart: TasksProps['onRe
     {
       title: 'Task',
       cell: ({ name, service }) => (
-        <a
-          class="service-text"
-          href={links.service(service, 'placement', { task: name })}
-          title="Why it runs there"
-        >
+        <a href={links.service(service, 'placement', { task: name })} title="Why it runs there">
           {name}
         </a>
       ),
@@ -109,13 +106,8 @@ function columnsOf(services: readonly ServiceInfo[], onRestart: TasksProps['onRe
       cell: (task) => (
         <>
           <TaskStatus state={task.state} host={task.host} />
-          {[task.message && !said.has(task.message) ? task.message : [], pastOf(task, ago)]
-            .flat()
-            .map((line) => (
-              <p key={line} class="task-message">
-                <Sentence text={line} />
-              </p>
-            ))}
+          {!said.has(task.message) && <Reason text={task.message} />}
+          <Reason text={pastOf(task, ago).join('; ')} />
         </>
       ),
     },
@@ -142,7 +134,9 @@ function columnsOf(services: readonly ServiceInfo[], onRestart: TasksProps['onRe
       title: 'Address',
       isMinor: true,
       cell: ({ address, ports }) => (
-        <code class="muted">{[address, ...ports].filter((part) => part).join(', ')}</code>
+        <code class="muted">
+          <Unbroken text={[address, ...ports].filter((part) => part).join(', ')} />
+        </code>
       ),
     },
     { title: '', cell: (task) => <TaskActions task={task} onRestart={onRestart} /> },

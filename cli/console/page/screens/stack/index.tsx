@@ -1,6 +1,5 @@
 /** The list of all stacks and services, and the screen of one stack. */
 
-import { useState } from 'preact/hooks';
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import { imageText } from '../../../../../protocol/base/formats/image-name.ts';
 import { OutcomeOf } from '../../actions/outcome.tsx';
@@ -15,11 +14,13 @@ import {
   links,
   listed,
   Page,
+  Reason,
+  replaceAddress,
   type ScreenProps,
   Section,
-  Sentence,
   ServiceStatus,
   Table,
+  Unbroken,
 } from '../../parts/index.ts';
 import { tasksByService } from '../../parts/state.tsx';
 import { Risks } from '../map/risks.tsx';
@@ -29,18 +30,19 @@ import { Drills } from '../volumes/drills.tsx';
 import { ComposeFile, Deploys } from './past.tsx';
 import { StackProtection } from './protection.tsx';
 import '../service/service.css';
-import { ProblemsOf, Update } from '../service/problems.tsx';
+import { hasUpdateProblem, ProblemsOf, Update } from '../service/problems.tsx';
 import { Tasks } from '../service/tasks.tsx';
 import './stack.css';
 import { Backups } from '../volumes/backups.tsx';
 
 const TABS = { '': 'Overview', deploys: 'Deploys', file: 'Compose file' };
 
-export function Screen({ name, tab }: ScreenProps) {
+export function Screen({ name, tab, query }: ScreenProps) {
   const all = mesh.value?.services.toSorted(byName) ?? [];
   return name ? (
     <Stack
       name={name}
+      query={query}
       tab={Object.hasOwn(TABS, tab) ? tab : ''}
       services={all.filter(({ stack }) => stack === name)}
     />
@@ -83,8 +85,8 @@ function Stacks({ services }: { services: ServiceInfo[] }) {
   );
 }
 
-function Stack({ name, tab, services }: { name: string; tab: string; services: ServiceInfo[] }) {
-  const [isRollback, setRollback] = useState(false);
+function Stack({ name, tab, query, services }: ScreenProps & { services: ServiceInfo[] }) {
+  const setRollback = (rollback: boolean) => replaceAddress(links.stack(name, tab, { rollback }));
   const head = { title: name, kind: 'Stack', crumbs: [{ label: 'Stacks', href: links.stack('') }] };
   if (services.length === 0)
     return (
@@ -120,7 +122,7 @@ function Stack({ name, tab, services }: { name: string; tab: string; services: S
       }))}
     >
       <OutcomeOf id={`stack:${name}`} />
-      {isRollback && <StackRollback stack={name} onClose={() => setRollback(false)} />}
+      {query.has('rollback') && <StackRollback stack={name} onClose={() => setRollback(false)} />}
       {tab === '' && <Overview name={name} services={services} />}
       {tab === 'deploys' && <Deploys stack={name} services={services} />}
       {tab === 'file' && <ComposeFile stack={name} services={services} />}
@@ -136,9 +138,11 @@ function Overview({ name, services }: { name: string; services: ServiceInfo[] })
         <OutcomeOf key={id} id={id} />
       ))}
       <ProblemsOf services={services} />
-      {services.map((service) => (
-        <Update key={service.id} service={service} title={`Update of ${service.name}`} />
-      ))}
+      {services
+        .filter((service) => !hasUpdateProblem(service))
+        .map((service) => (
+          <Update key={service.id} service={service} title={`Update of ${service.name}`} />
+        ))}
       <Section title="Services">
         <Services label="Services" services={services} />
       </Section>
@@ -169,9 +173,7 @@ function Services({ label, services }: { label: string; services: ServiceInfo[] 
             title: 'Service',
             cell: ({ name, mode }) => (
               <>
-                <a class="service-text" href={links.service(name)}>
-                  {name}
-                </a>{' '}
+                <a href={links.service(name)}>{name}</a>{' '}
                 {mode.startsWith('global') && <span class="service-mode">global</span>}
               </>
             ),
@@ -181,24 +183,28 @@ function Services({ label, services }: { label: string; services: ServiceInfo[] 
             cell: (service) => (
               <>
                 <ServiceStatus service={service} />
-                {(service.progress ?? service.message) && (
-                  <p class="task-message">
-                    <Sentence text={service.progress ?? service.message ?? ''} />
-                  </p>
-                )}
+                <Reason text={service.progress ?? service.message} />
               </>
             ),
           },
           {
             title: 'Image',
             isMinor: true,
-            cell: ({ image }) => <code class="service-text">{imageText(image)}</code>,
+            cell: ({ image }) => (
+              <code>
+                <Unbroken text={imageText(image)} />
+              </code>
+            ),
           },
-          { title: 'Hosts', isMinor: true, cell: ({ id }) => listed(hostsOf(id)) },
+          { title: 'Hosts', isMinor: true, cell: ({ id }) => <Unbroken text={listed(hostsOf(id))} /> },
           {
             title: 'Ports',
             isMinor: true,
-            cell: ({ ports }) => <code class="muted">{ports.join(', ')}</code>,
+            cell: ({ ports }) => (
+              <code class="muted">
+                <Unbroken text={ports.join(', ')} />
+              </code>
+            ),
           },
         ]}
       />
