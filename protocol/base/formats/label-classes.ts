@@ -19,6 +19,7 @@ const CLASSES: Record<ServiceLabel, LabelClass> = {
   [label.SELINUX_LABEL]: 'release',
   [label.METRICS_LABEL]: 'release',
   [label.ONCE_LABEL]: 'release',
+  [label.RUNS_LABEL]: 'release',
   [label.FINISHES_LABEL]: 'release',
   [label.SOURCES_LABEL]: 'release',
   [label.REBALANCE_LABEL]: 'release',

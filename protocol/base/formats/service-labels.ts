@@ -26,6 +26,8 @@ export const SELINUX_LABEL = 'shoal.selinux';
 export const METRICS_LABEL = 'shoal.metrics';
 /** `x-shoal: {once: ...}`: `true` or `false` */
 export const ONCE_LABEL = 'shoal.once'; // rule C67
+/** `x-shoal: {runs: ...}`: `once`, `changed` or `always` */
+export const RUNS_LABEL = 'shoal.runs'; // rule C67
 /** written by `shoal compose up` for a service without `restart` or `deploy`: a task that exits with code 0 has finished */
 export const FINISHES_LABEL = 'shoal.finishes'; // rule C67
 /** `build`: the checksum of the sources, and the id of the image that was built from them */

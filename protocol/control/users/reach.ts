@@ -33,6 +33,7 @@ const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
     ...[
       label.FINISHES_LABEL,
       label.ONCE_LABEL,
+      label.RUNS_LABEL,
       label.REBALANCE_LABEL,
       label.SCHEDULE_LABEL,
       label.SOURCES_LABEL,
