@@ -21,9 +21,34 @@ export function Command({ words }: { words: string[] | string }) {
   );
 }
 
+/** Keeps names and ports in one piece. Browsers would break the line at their hyphens. */
+export const Unbroken = ({ text }: { text: string }) => (
+  <>
+    {text.split(/( )/).map((word, at) =>
+      word.includes('-') ? (
+        <span key={at} class="unbroken">
+          {word}
+        </span>
+      ) : (
+        word
+      ),
+    )}
+  </>
+);
+
 /** A sentence of the agent, which marks commands with backticks. */
 export const Sentence = ({ text }: { text: string }) => (
-  <>{text.split('`').map((part, at) => (at % 2 === 1 ? <code key={at}>{part}</code> : part))}</>
+  <>
+    {text.split('`').map((part, at) =>
+      at % 2 === 1 ? (
+        <code key={at}>
+          <Unbroken text={part} />
+        </code>
+      ) : (
+        <Unbroken key={at} text={part} />
+      ),
+    )}
+  </>
 );
 
 /** The syntax of a command or of a line of a compose file. Only sentences have backticks. */

@@ -2,7 +2,11 @@
 import './problem.css';
 import { computed } from '@preact/signals';
 import type { Problem } from '../../../../protocol/base/contract/problems.ts';
-import { groupProblems, type ProblemGroup } from '../../../../protocol/base/formats/problem-groups.ts';
+import {
+  groupProblems,
+  nextStepOf,
+  type ProblemGroup,
+} from '../../../../protocol/base/formats/problem-groups.ts';
 import { link, mesh } from '../connection/index.ts';
 import { links } from '../frame/links.ts';
 import { isLive, isOwnStack } from '../frame/view.ts';
@@ -10,9 +14,7 @@ import { Command, Sentence } from './command.tsx';
 import { FailoverButton } from './failover.tsx';
 import { Notice } from './state.tsx';
 import type { Tone } from './tones.ts';
-
-/** A longer list of effects is folded. */
-const MAX_EFFECTS = 4;
+import { listed } from './words.ts';
 
 /** The critical ones come first. */
 export const problemGroups = computed(() =>
@@ -76,7 +78,7 @@ function rollbackLink({ cause, effects }: ProblemGroup): string | undefined {
 }
 
 export function ProblemButtons({ group }: { group: ProblemGroup }) {
-  const logs = logsLink(group.cause);
+  const logs = logsLink(nextStepOf(group));
   const rollback = rollbackLink(group);
   const failovers = [group.cause, ...group.effects].flatMap(({ failover }) => failover ?? []);
   const byStack = [...Map.groupBy(failovers, ({ stack }) => stack)];
@@ -108,13 +110,17 @@ export function ProblemButtons({ group }: { group: ProblemGroup }) {
 
 export function Affected({ effects }: { effects: readonly Problem[] }) {
   if (effects.length === 0) return null;
+  const names = [...new Set(effects.map(({ subject }) => subject.name))];
   return (
-    <details class="affected" open={effects.length <= MAX_EFFECTS}>
-      <summary>As a result ({effects.length})</summary>
+    <details class="affected">
+      <summary>
+        <Sentence text={`Affects ${listed(names, 5)}`} />
+      </summary>
       <ul>
         {effects.map((effect) => (
           <li key={effect.key}>
             <a href={screenOf(effect)}>{effect.text}</a>
+            <ProblemLines problem={effect} />
           </li>
         ))}
       </ul>
@@ -124,7 +130,7 @@ export function Affected({ effects }: { effects: readonly Problem[] }) {
 
 export function ProblemLines({ problem: { cause, done, mutedUntil } }: { problem: Problem }) {
   return (
-    <>
+    <div class="problem-lines">
       {cause && (
         <p>
           <Sentence text={cause} />
@@ -136,7 +142,7 @@ export function ProblemLines({ problem: { cause, done, mutedUntil } }: { problem
         </p>
       )}
       {mutedUntil && <p class="muted">muted until {new Date(mutedUntil).toLocaleString()}</p>}
-    </>
+    </div>
   );
 }
 
@@ -145,14 +151,16 @@ const ProblemNotice = ({ group }: { group: ProblemGroup }) => (
     <div class="trouble-notice">
       <div>
         <strong>
-          <a href={screenOf(group.cause)}>{group.cause.text}</a>
+          <a href={screenOf(group.cause)}>
+            <Sentence text={group.cause.text} />
+          </a>
         </strong>
         <ProblemLines problem={group.cause} />
         <Affected effects={group.effects} />
       </div>
       <div class="row">
         <ProblemButtons group={group} />
-        <Command words={group.cause.command} />
+        <Command words={nextStepOf(group).command} />
       </div>
     </div>
   </Notice>

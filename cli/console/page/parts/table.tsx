@@ -2,9 +2,6 @@
 import { type ComponentChildren, Fragment } from 'preact';
 import { Sentence } from './command.tsx';
 
-/** A longer reason is folded. */
-const MAX_REASON_LENGTH = 40;
-
 export interface Column<Row> {
   title: string;
   cell: (row: Row) => ComponentChildren;
@@ -55,33 +52,18 @@ export function Table<Row>({ label, rows, keyOf, columns, empty }: TableProps<Ro
   );
 }
 
-/** Explains the state in a cell. */
+/** Explains the state in a cell on request, since the page's problems already name the cause. */
 export function Reason({ text }: { text: string | null | undefined }) {
   if (!text) return null;
-  const sentence = <Sentence text={text} />;
-  if (text.length <= MAX_REASON_LENGTH) return <p class="reason">{sentence}</p>;
   return (
     <details class="reason">
       <summary>Details</summary>
-      <p>{sentence}</p>
+      <p>
+        <Sentence text={text} />
+      </p>
     </details>
   );
 }
-
-/** Lets lines break only at spaces, and not at the hyphens or slashes of names and ports. */
-export const Unbroken = ({ text }: { text: string }) => (
-  <>
-    {text.split(/( )/).map((word, at) =>
-      word === ' ' ? (
-        word
-      ) : (
-        <span key={at} class="one-line">
-          {word}
-        </span>
-      ),
-    )}
-  </>
-);
 
 /** Leaves out facts without a value. */
 export const Facts = ({ facts }: { facts: [label: string, value: ComponentChildren][] }) => (

@@ -5,7 +5,7 @@ import { useState } from 'preact/hooks';
 import type { TaskInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { Problem } from '../../../../../protocol/base/contract/problems.ts';
 import type { MeshState } from '../../../../../protocol/base/contract/state.ts';
-import type { ProblemGroup } from '../../../../../protocol/base/formats/problem-groups.ts';
+import { nextStepOf, type ProblemGroup } from '../../../../../protocol/base/formats/problem-groups.ts';
 import { olderObstacle } from '../../../../../protocol/base/words/older.ts';
 import { link } from '../../connection/index.ts';
 import { isChangingHost } from '../../frame/view.ts';
@@ -98,9 +98,13 @@ function ofStory({ hosts, startAt, tasks, waiting, took }: Story, mesh: MeshStat
 
 const ofGroup = (group: ProblemGroup): Said => ({
   tone: toneOf(group),
-  title: <a href={screenOf(group.cause)}>{group.cause.text}</a>,
+  title: (
+    <a href={screenOf(group.cause)}>
+      <Sentence text={group.cause.text} />
+    </a>
+  ),
   detail: <ProblemLines problem={group.cause} />,
-  command: group.cause.command,
+  command: nextStepOf(group).command,
   effects: group.effects,
   groups: [group],
 });

@@ -4,7 +4,7 @@ import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { Problem } from '../../../../../protocol/base/contract/problems.ts';
 import { trialText } from '../../../../base/words/trial.ts';
 import { mesh } from '../../connection/index.ts';
-import { Bar, Notice, now, Problems, Section, State, useCall } from '../../parts/index.ts';
+import { Bar, Notice, now, Problems, Section, Sentence, State, useCall } from '../../parts/index.ts';
 
 const REFRESH_MS = 5_000;
 
@@ -52,7 +52,11 @@ export function Update({ service, title }: { service: ServiceInfo; title: string
     <Section title={title}>
       <div class="row">
         <State tone={tone}>{word}</State>
-        {progress && !hasUpdateProblem(service) && <span class="service-text">{progress}</span>}
+        {progress && !hasUpdateProblem(service) && (
+          <span class="service-text">
+            <Sentence text={progress} />
+          </span>
+        )}
       </div>
       {update === 'paused' && (
         <p class="muted">

@@ -88,6 +88,8 @@ function NoTasks({ services: [first] }: Pick<TasksProps, 'services'>) {
 function columnsOf(services: readonly ServiceInfo[], onRestart: TasksProps['onRestart']): Column<TaskInfo>[] {
   // The agent repeats the progress of an update at one task, and the page shows it above the table.
   const said = new Set(services.map(({ progress }) => progress));
+  const reasonOf = (task: TaskInfo): string =>
+    [task.message && !said.has(task.message) ? task.message : [], pastOf(task, ago)].flat().join('; ');
   return [
     {
       title: 'Task',
@@ -106,8 +108,7 @@ function columnsOf(services: readonly ServiceInfo[], onRestart: TasksProps['onRe
       cell: (task) => (
         <>
           <TaskStatus state={task.state} host={task.host} />
-          {!said.has(task.message) && <Reason text={task.message} />}
-          <Reason text={pastOf(task, ago).join('; ')} />
+          <Reason text={reasonOf(task)} />
         </>
       ),
     },
