@@ -51,7 +51,6 @@ export function Screen({ name }: ScreenProps) {
 }
 
 function HostPage({ host }: { host: HostInfo }) {
-  const { troubles } = mesh.value!;
   const isSilent = host.state !== 'alive';
   const actions = (
     <>
