@@ -64,7 +64,9 @@ const set = async (
         '\n',
       ),
     );
-  const code = isOver ? EXIT.done : await settleAll(context, updated, waitOptions, envelope);
+  const code = isOver
+    ? EXIT.done
+    : await settleAll(context, updated, { ...waitOptions, isQuiet: !context.json }, envelope);
   const ofBackups = await untilTried();
   if (ofBackups !== EXIT.done && envelope.data.isBackupPassword)
     context.tell(

@@ -44,7 +44,7 @@ async function rollbackStack(context: Context, stack: string, options: Options):
     if (!(await ask(context, what, `This ${what}. Continue?`))) return EXIT.failed;
   }
   const body = { deploy: plan.deploy.number, force: plan.asks.length > 0 };
-  const waitOptions = await withEarlierProblems(context, options);
+  const waitOptions = await withEarlierProblems(context, { ...options, isQuiet: !context.json });
   const answer = await context.call('POST /stacks/:stack/rollback', {
     params,
     body,
@@ -81,7 +81,7 @@ export const define: CommandModule['define'] = (command, act) => {
         const { to } = options;
         if (to !== undefined) await refuseGoneImage(context, service, to);
         const body = to === undefined ? {} : { to };
-        const waitOptions = await withEarlierProblems(context, options);
+        const waitOptions = await withEarlierProblems(context, { ...options, isQuiet: !context.json });
         const answer = context.call('POST /services/:service/rollback', {
           params: { service },
           body,

@@ -74,7 +74,8 @@ function bodyOf({ to, image }: Repository, access: Access, args: string[], optio
     Entrypoint: ['sh', '-c', args[0] === 'unlock' ? SKIP_IDS + SCRIPT : SCRIPT, 'sh'],
     Cmd: [...access.flags, ...args],
     User: '0',
-    Env: ['RESTIC_CACHE_DIR=/tmp/cache'],
+    // With this rate, restic reports its progress in spite of --quiet.
+    Env: ['RESTIC_CACHE_DIR=/tmp/cache', ...(args[0] === 'backup' ? ['RESTIC_PROGRESS_FPS=1'] : [])],
     Labels: { [RESTIC_LABEL]: options.owner ?? '' },
     OpenStdin: true,
     StdinOnce: true,

@@ -1,11 +1,16 @@
 /** Makes the snapshots of a backup. */
 import { z } from 'zod';
+import { averageRate, bytes } from '../../../protocol/base/text/bytes.ts';
 import { type Manifest, pathOf, tagsOf } from './layout.ts';
+import { uploadsOf } from './progress.ts';
 import type { Step, StepOptions } from './request.ts';
 import { type ResticHost, type ResticOptions, runRestic } from './restic.ts';
 
 /** Deleting old backups locks a repository, which several stacks may share. */
 export const AWAIT_LOCK = '--retry-lock=5m';
+
+/** This many characters hold the summary, which is restic's last line. */
+const KEPT_OUTPUT = 16_000;
 
 const summary = z.object({
   snapshot_id: z.string(),
@@ -18,7 +23,7 @@ export async function makeSnapshot(
   host: ResticHost,
   { repository, run }: Pick<Step, 'repository' | 'run'>,
   args: string[],
-  options: ResticOptions,
+  { onProgress, ...options }: ResticOptions & { onProgress?(doneBytes: number): void },
 ): Promise<{ snapshot: string; bytes: number; addedBytes: number }> {
   const tags = tagsOf(run).map((tag) => `--tag=${tag}`);
   // Without --force restic would skip files by their times, which a write through mmap leaves as they are.
@@ -32,7 +37,13 @@ export async function makeSnapshot(
     ...tags,
     ...args,
   ];
-  const output = await runRestic(host, repository, words, options);
+  let output = '';
+  const onOutput = (piece: Uint8Array): void => {
+    output = (output + Buffer.from(piece).toString()).slice(-KEPT_OUTPUT);
+    const done = [...output.matchAll(/"bytes_done":(\d+)[,}]/g)].at(-1)?.[1];
+    if (done) onProgress?.(Number(done));
+  };
+  await runRestic(host, repository, words, { ...options, onOutput });
   const made = summary.parse(JSON.parse(output.trim().split('\n').at(-1) ?? ''));
   return {
     snapshot: made.snapshot_id,
@@ -67,11 +78,17 @@ export async function saveSources(
   const part: Omit<SavedPart, 'pauseMs'> = { volumes: [], addedBytes: 0 };
   for (const { source, lost = options.signal, ...volume } of sources) {
     const path = pathOf(volume.name);
+    const upload = { backup: request.run.name, line: '' };
+    const begunAt = performance.now();
+    uploadsOf(host).add(upload);
     const { addedBytes, ...saved } = await makeSnapshot(host, request, [WITHOUT_COPIES, path], {
       ...options,
       mounts: [{ source, target: path }],
       signal: AbortSignal.any([options.signal, lost]),
-    });
+      onProgress(done) {
+        upload.line = `saved ${bytes(done)} of ${volume.name}, ${averageRate(done, performance.now() - begunAt)}`;
+      },
+    }).finally(() => uploadsOf(host).delete(upload));
     part.volumes.push({ ...volume, ...saved, path });
     part.addedBytes += addedBytes;
   }

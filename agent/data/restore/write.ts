@@ -19,7 +19,7 @@ import { z } from 'zod';
 import { isEmptyFolder } from '../../../protocol/base/formats/empty-folder.ts';
 import { isFolder } from '../../../protocol/base/formats/folder.ts';
 import type { MeshId } from '../../../protocol/base/identity.ts';
-import { bytes as size } from '../../../protocol/base/text/bytes.ts';
+import { averageRate, bytes as size } from '../../../protocol/base/text/bytes.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import type { Operation, Report } from '../../between/operations/operation.ts';
 import { freshFolder } from '../../drivers/engine/replace-folder.ts';
@@ -81,13 +81,14 @@ export const writeFromBackup =
     return { isKept };
   };
 
-/** Returns a function that shows a line, at most twice a second. */
-function pacedLine(report: Report): (line: string) => void {
+/** Returns a function that shows the restored bytes and their rate, at most twice a second. */
+function pacedLine(report: Report): (done: number, whole: string) => void {
+  const begunAt = performance.now();
   let shownAt = Number.NEGATIVE_INFINITY;
-  return (line) => {
+  return (done, whole) => {
     if (performance.now() - shownAt < PROGRESS_MS) return;
     shownAt = performance.now();
-    report({ progress: [line] });
+    report({ progress: [`restored ${size(done)} of ${whole}, ${averageRate(done, shownAt - begunAt)}`] });
   };
 }
 
@@ -111,7 +112,7 @@ async function restore(
       onOutput(output) {
         const text = Buffer.from(output).toString();
         const done = [...text.matchAll(/"bytes_restored":(\d+),/g)].at(-1)?.[1];
-        if (done) show(`restored ${size(Number(done))} of ${size(bytes)} of ${volume}`);
+        if (done) show(Number(done), `${size(bytes)} of ${volume}`);
       },
       signal,
       owner: ownerOf(volume),
@@ -228,7 +229,7 @@ async function writeImage({ member, wanted, report, signal }: Writing, image: st
   const dump = runRestic(member, repository, ['dump', '--no-lock', snapshot, path], {
     async onOutput(output) {
       length += output.length;
-      show(`restored ${size(length)} of ${image}`);
+      show(length, image);
       if (archive.destroyed) throw new Error('Docker has stopped reading the archive');
       if (!archive.write(output)) await roomIn(archive);
     },

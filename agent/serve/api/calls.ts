@@ -20,6 +20,7 @@ import { refuse } from '../../between/calls/opening.ts';
 import { restartCall } from '../../between/calls/restart.ts';
 import { usageCall } from '../../between/calls/usage.ts';
 import { serveOperation } from '../../between/operations/call.ts';
+import { backupProgressCall } from '../../data/backups/progress.ts';
 import type { BackingUp } from '../../data/backups/request.ts';
 import type { Cloning } from '../../data/clone/steps.ts';
 import { serveMirrorCall } from '../../data/mirror/serve.ts';
@@ -189,6 +190,7 @@ export const CALLS: Record<string, Call> = {
   moveLive: moveCall,
   takeVolumes: forAdmins('move volumes to other hosts', onceStarted(serveTakeVolumes)),
   partialMoves: forAdmins('ask other hosts for their volumes', onceStarted(partialMovesCall.serve)),
+  backupProgress: forAdmins('ask other hosts for their backups', onceStarted(backupProgressCall.serve)),
   readBackup: forAdmins('restore backups on other hosts', (context, _request, stream) =>
     serveOperation((body) => writeFromBackup(started(context), body, stream.closed), stream),
   ),

@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream';
 import type { CopyRequest, FileInfo } from '../../../protocol/base/contract/api.ts';
 import { badRequest } from '../../base/failure.ts';
 import type { Sink, Source } from '../../base/io.ts';
+import { showTransfer } from '../../base/output/progress.ts';
 import { joinExec } from '../../base/process/exec-session.ts';
 import type { Context } from '../../connection/context.ts';
 import { isContents, type Target } from './place.ts';
@@ -43,11 +44,9 @@ export const joinCopy = async (
 ): Promise<void> => {
   const stderr = collect();
   const io = { ...context.io, stdin: ends.stdin, stdout: ends.stdout ?? collect(), stderr };
-  const code = await joinExec(connection, io, {
-    tty: false,
-    input: ends.stdin !== undefined,
-    checksInput: true,
-  });
+  const code = await showTransfer(context.io, subject, (count) =>
+    joinExec(connection, io, { tty: false, input: ends.stdin !== undefined, checksInput: true, count }),
+  );
   const [why] = stderr.text().split('\n');
   if (code === 0) return why ? context.tell(`note: ${why}`) : undefined;
   throw badRequest(`${subject}: ${why || `the copy exited with code ${code}`}`);

@@ -1,7 +1,9 @@
 /** Shows progress as lines that are redrawn in place. Prints nothing unless standard error is a terminal. */
 
+import { averageRate, bytes } from '../../../protocol/base/text/bytes.ts';
 import { shorten } from '../../../protocol/base/text/shorten.ts';
 import type { Io } from '../io.ts';
+import { harmless } from './harmless.ts';
 
 export interface Progress {
   show(lines: readonly string[]): void;
@@ -32,7 +34,7 @@ export const isLive = ({ stderr, env }: Io): boolean =>
 /** Some CI systems give their jobs a terminal, but keep a log. */
 const isCi = (value = ''): boolean => !['', '0', 'false'].includes(value);
 
-export const createProgress = (io: Io): Progress => {
+const createScreen = (io: Io): Progress => {
   let drawn = 0;
   let last = '';
   const clear = (): void => {
@@ -41,7 +43,6 @@ export const createProgress = (io: Io): Progress => {
     last = '';
   };
   const show = (lines: readonly string[]): void => {
-    if (!isLive(io)) return;
     const fitted = fitting(lines, io.stderr);
     const text = fitted.map((line) => `${line}\n`).join('');
     if (text === last) return;
@@ -52,3 +53,56 @@ export const createProgress = (io: Io): Progress => {
   };
   return { show, clear };
 };
+
+const TICK_MS = 1_000;
+const STILL_MS = 5_000;
+
+/** From `show` until `clear`, lines that stand still get a clock below them, so that the command does not seem to hang. */
+export const createProgress = (io: Io): Progress => {
+  const screen = createScreen(io);
+  let shown: readonly string[] = [];
+  let changedAt = performance.now();
+  let timer: NodeJS.Timeout | undefined;
+  const draw = (): void => {
+    const stillMs = performance.now() - changedAt;
+    screen.show(stillMs < STILL_MS ? shown : [...shown, `still working (${Math.floor(stillMs / 1_000)} s)`]);
+  };
+  return {
+    show(lines) {
+      if (!isLive(io)) return;
+      if (lines.join('\n') !== shown.join('\n')) changedAt = performance.now();
+      shown = lines;
+      timer ??= setInterval(draw, TICK_MS).unref();
+      draw();
+    },
+    clear() {
+      clearInterval(timer);
+      timer = undefined;
+      shown = [];
+      changedAt = performance.now();
+      screen.clear();
+    },
+  };
+};
+
+/** Shows the bytes and the rate of a transfer each second, until it ends. `transfer` reports the size of each piece. */
+export async function showTransfer<T>(
+  io: Io,
+  subject: string,
+  transfer: (count: (size: number) => void) => Promise<T>,
+): Promise<T> {
+  const progress = createProgress(io);
+  const begunAt = performance.now();
+  let done = 0;
+  const line = () =>
+    `${harmless(subject)}: copied ${bytes(done)}, ${averageRate(done, performance.now() - begunAt)}`;
+  const timer = setInterval(() => progress.show([line()]), TICK_MS).unref();
+  try {
+    return await transfer((size) => {
+      done += size;
+    });
+  } finally {
+    clearInterval(timer);
+    progress.clear();
+  }
+}

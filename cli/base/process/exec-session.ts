@@ -19,22 +19,21 @@ export interface ExecMode {
   input: boolean;
   /** the other side notices by itself if the input is cut off, as with a tar, and cleans up before it answers */
   checksInput?: boolean;
+  /** gets the size of each piece of input and output */
+  count?(size: number): void;
 }
 
 /** Returns the command's exit code. Throws CommandError when the connection to it is lost. */
-export const joinExec = async (
-  connection: Duplex,
-  io: Io,
-  { tty, input, checksInput = false }: ExecMode,
-): Promise<number> => {
+export const joinExec = async (connection: Duplex, io: Io, mode: ExecMode): Promise<number> => {
+  const { tty, input } = mode;
   const source = input ? io.stdin : undefined;
   const leaveRawMode = tty && source?.isTTY ? enterRawMode(source) : undefined;
   const leaveSize = tty ? followSize(io.stdout, connection) : undefined;
   // `takeOutput` reports a broken connection; an unhandled event would end the process.
   connection.on('error', () => {});
   try {
-    if (source) void sendInput(source, connection, checksInput);
-    return await takeOutput(connection, io, tty);
+    if (source) void sendInput(source, connection, mode);
+    return await takeOutput(connection, io, mode);
   } finally {
     leaveSize?.();
     leaveRawMode?.();
@@ -59,11 +58,16 @@ const piecesOf = (data: Buffer): Buffer[] =>
     data.subarray(at * PIECE_BYTES, (at + 1) * PIECE_BYTES),
   );
 
-const sendInput = async (source: Source, connection: Duplex, checksInput: boolean): Promise<void> => {
+const sendInput = async (
+  source: Source,
+  connection: Duplex,
+  { checksInput, count }: ExecMode,
+): Promise<void> => {
   try {
     for await (const chunk of source) {
       for (const piece of piecesOf(Buffer.from(chunk))) {
         if (connection.destroyed) return;
+        count?.(piece.length);
         const frame = execFrame(EXEC_FRAME.input, piece);
         if (!connection.write(frame)) await new Promise((resolve) => connection.once('drain', resolve));
       }
@@ -85,13 +89,14 @@ const writerTo = (sink: Sink, tty: boolean) => {
   return (bytes: Uint8Array) => writeTo(sink, filter?.(bytes) ?? bytes);
 };
 
-const takeOutput = async (connection: Duplex, io: Io, tty: boolean): Promise<number> => {
+const takeOutput = async (connection: Duplex, io: Io, { tty, count }: ExecMode): Promise<number> => {
   const [stdout, stderr] = [writerTo(io.stdout, tty), writerTo(io.stderr, tty)];
   const read = execFrameReader();
   try {
     for await (const chunk of connection) {
       for (const frame of read(chunk)) {
         if (frame.type === EXEC_FRAME.exit) return exitCodeOf(frame);
+        count?.(frame.payload.length);
         if (frame.type === EXEC_FRAME.stdout) await stdout(frame.payload);
         else if (frame.type === EXEC_FRAME.stderr) await stderr(frame.payload);
         else if (frame.type === EXEC_FRAME.error) throw unreachable(new TextDecoder().decode(frame.payload));

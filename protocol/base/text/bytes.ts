@@ -7,3 +7,7 @@ export const bytes = (count: number): string => {
   const amount = count / 1024 ** power;
   return `${amount < 10 && power > 0 ? amount.toFixed(1) : Math.round(amount)} ${UNITS[power]}`;
 };
+
+/** Writes the average rate of a transfer. It counts at least a second, since the first bytes only fill buffers. */
+export const averageRate = (count: number, ms: number): string =>
+  `${bytes(count / Math.max(1, ms / 1_000))}/s`;

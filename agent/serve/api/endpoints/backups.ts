@@ -16,6 +16,7 @@ import { ApiError } from '../../../base/api-error.ts';
 import { delay } from '../../../base/waiting.ts';
 import type { Planned } from '../../../between/operations/registry.ts';
 import { removeMeshBackup } from '../../../data/backups/mesh-settings.ts';
+import { watchUploads } from '../../../data/backups/progress.ts';
 import type { BackingUp } from '../../../data/backups/request.ts';
 import { beginBackupSet } from '../../../data/backups/set.ts';
 import { foreignBackups, secondOf } from '../../../data/restore/find.ts';
@@ -95,7 +96,7 @@ function refuseHeld(state: State, { settings }: BackupPlan): void {
 }
 
 /** The duty makes the backup, so that it never overlaps with one of the schedule, and outlives this agent. */
-export function planBackupRun(request: Request): Planned<Answer<BackupInfo>> {
+export function planBackupRun(request: Request<BackingUp>): Planned<Answer<BackupInfo>> {
   const { init = false } = readBody(z.strictObject({ init: z.boolean().optional() }), request.body ?? {});
   const named = read(request, (state) => namedPlan(state, request));
   read(request, (state) => refuseHeld(state, named));
@@ -109,13 +110,15 @@ export function planBackupRun(request: Request): Planned<Answer<BackupInfo>> {
         await command(request, { command: 'putObject', type: backupRequest.type, name, value });
       }
       report({ step: `backing up ${plans.map(({ name }) => name).join(', ')} to ${named.settings.to}` });
+      const uploadLines = watchUploads(memberOf(request));
       for (; ; await delay(LOOK_MS)) {
         cancelled.throwIfAborted();
         const outcomes = plans.map((plan) => read(request, (state) => outcomeOf(state, plan)));
         const progress = outcomes.flatMap((one) => one.progress ?? []);
         const failures = outcomes.flatMap((one) => one.failure ?? []);
         const data = outcomes.at(-1)?.info;
-        if (progress.length > 0) report({ progress });
+        const running = plans.filter((_, at) => outcomes[at]?.progress);
+        if (progress.length > 0) report({ progress: [...progress, ...(await uploadLines(running))] });
         else if (data && failures.length === 0) return { data };
         else throw new ApiError('NOT_RUNNING', failures.join('; '));
       }
