@@ -44,6 +44,8 @@ export interface ContainerPlan {
   image: string;
   /** start the ended container with this name again; if it does not fit this plan, the start fails and it stays (rule C70) */
   isKept?: true;
+  /** it follows a container of another version, so its first health checks come early (rule C89) */
+  isReplacement?: true;
   /** replaces the image's entrypoint; an empty list removes it */
   command?: string[];
   /** replaces the image's command */

@@ -1,5 +1,5 @@
 /**
- * Measures the time from a command to the prompt: the shop's first deploy, an update of its app, and an unchanged deploy.
+ * Measures the time from a command to the prompt: the shop's first deploy, two updates of its app, and an unchanged deploy.
  * shoal, Swarm and Compose get the same file and the same hosts, which have all images. None of them asks a registry.
  */
 import { copyExample, type Example } from '../hosts/apps/examples.ts';
@@ -14,8 +14,14 @@ import { type Figures, secondsSince } from './figures.ts';
 import { buildApp, SERVICES, STACK_DEPLOY, STACK_FILE, writeStack } from './peers/shop-swarm.ts';
 import { swarm } from './peers/swarm.ts';
 
-/** The app's image in each step. */
-const STEPS = { first: 'shop:1', update: 'shop:2', unchanged: 'shop:2' };
+/** The app's settings in each step. The last one leaves the times of the health check to Docker. */
+const STEPS = {
+  first: { image: 'shop:1' },
+  update: { image: 'shop:2' },
+  unchanged: { image: 'shop:2' },
+  update_default_check: { image: 'shop:3', healthcheck: { test: SERVICES.app.healthcheck.test } },
+};
+type Step = keyof typeof STEPS;
 /** The defaults differ, so the file sets Swarm's monitoring period and shoal's order. */
 const UPDATE_CONFIG = { monitor: '5s', order: 'start-first' };
 
@@ -52,16 +58,28 @@ const SIDES: readonly Side[] = [
 export async function commands(bed: Bed, runs: number, figures: Figures): Promise<void> {
   const fetched = await COMPOSE.fetch();
   if (!fetched.ok) throw new Error(fetched.why);
+  await measure(bed, runs, figures, SIDES, Object.keys(STEPS) as Step[]);
+}
+
+/** Measures only the updates, and the first deploy that they need, without Compose. */
+export function commandUpdates(bed: Bed, runs: number, figures: Figures): Promise<void> {
+  const sides = SIDES.filter(({ name }) => name !== 'compose');
+  return measure(bed, runs, figures, sides, ['first', 'update', 'update_default_check']);
+}
+
+async function measure(bed: Bed, runs: number, figures: Figures, sides: readonly Side[], steps: Step[]) {
   const shop = copyExample(bed, 'shop');
-  await buildApp(bed, shop.folder, STEPS.first);
+  await buildApp(bed, shop.folder, STEPS.first.image);
   writeVersion(shop, '2');
-  await buildApp(bed, shop.folder, STEPS.update);
-  for (const side of SIDES) {
+  await buildApp(bed, shop.folder, STEPS.update.image);
+  writeVersion(shop, '3');
+  await buildApp(bed, shop.folder, STEPS.update_default_check.image);
+  for (const side of sides) {
     await side.up?.(bed);
-    for (let round = 1; round <= runs; round++) await playRound(bed, shop, side, round, figures);
+    for (let round = 1; round <= runs; round++) await playRound(bed, shop, side, { round, steps }, figures);
     await side.down?.(bed);
   }
-  for (const step of Object.keys(STEPS)) {
+  for (const step of steps) {
     const ratio = figures.median(`command_${step}_shoal`) / figures.median(`command_${step}_swarm`);
     figures.add(`command_${step}_vs_swarm`, 'ratio', ratio);
   }
@@ -79,15 +97,16 @@ async function playRound(
   bed: Bed,
   shop: Example,
   side: Side,
-  round: number,
+  { round, steps }: { round: number; steps: Step[] },
   figures: Figures,
 ): Promise<void> {
   // A new name gives each round empty volumes.
   const stack = `${side.name}${round}`;
   const deploy = { ...SERVICES.app.deploy, update_config: UPDATE_CONFIG };
-  for (const [step, image] of Object.entries(STEPS)) {
+  for (const step of steps) {
+    const { image } = STEPS[step];
     const what = `the step '${step}' of ${side.name}`;
-    writeStack(shop.folder, { ...SERVICES, app: { ...SERVICES.app, image, deploy } });
+    writeStack(shop.folder, { ...SERVICES, app: { ...SERVICES.app, ...STEPS[step], deploy } });
     const before = await healthyOf(bed, image);
     await untilMachineIsCalm();
     const from = performance.now();

@@ -8,7 +8,7 @@ import { prepareImages, raiseBed } from '../hosts/bed.ts';
 import { setUp } from '../hosts/setup.ts';
 import { apps } from './apps.ts';
 import { bulk } from './bulk.ts';
-import { commands } from './commands.ts';
+import { commands, commandUpdates } from './commands.ts';
 import { webConsole } from './console.ts';
 import { DATA_TOOLS, data } from './data.ts';
 import { largeData } from './data-large.ts';
@@ -51,6 +51,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   deploy: { run: deploy, hosts: 5 },
   stages: { run: stages, hosts: 5 },
   commands: { run: commands, hosts: 3, images: SHOP_APPS },
+  'commands-update': { run: commandUpdates, hosts: 3, isExtra: true, images: SHOP_APPS },
   start: { run: start, hosts: 1 },
   console: { run: webConsole, hosts: 3, tools: { chromium: 'chromium' } },
   loss: { run: loss, hosts: 5 },

@@ -15,7 +15,7 @@ import { StartBlocked } from '../contract.ts';
 import { emptiness } from '../folders.ts';
 import type { Labels, Owner } from '../owner.ts';
 import { type Connection, nullIfMissing } from './connection.ts';
-import { isImageReference, showImage } from './image.ts';
+import { isImageReference, PULLED_MS, showImage } from './image.ts';
 import { isKeptPath } from './image-files.ts';
 
 /** The fields that are read from Docker's description of a container. */
@@ -176,9 +176,6 @@ export async function pathsOfImage(
     : null;
   return paths ?? new Map();
 }
-
-/** Containers that start together share what the pull has found out about their image. */
-const PULLED_MS = 5_000;
 
 /** Returns the plan with mounts of the volumes that the container takes over. Docker creates the others. */
 export async function withAnonymous(lookup: Lookup, plan: ContainerPlan): Promise<ContainerPlan> {

@@ -1,3 +1,4 @@
+import type { Healthcheck } from '../../../../protocol/base/contract/spec.ts';
 import type { PullPolicy } from '../../../../protocol/base/engine.ts';
 import { isImageId } from '../../../../protocol/base/formats/image-name.ts';
 import { isFor } from '../../../../protocol/base/formats/platform.ts';
@@ -12,9 +13,15 @@ interface Image {
   Id: string;
   /** `NAME@sha256:...`, as in registries */
   RepoDigests?: string[] | null;
-  Config?: { Labels?: Record<string, string> | null; Volumes?: object | null } | null;
+  Config?: {
+    Labels?: Record<string, string> | null;
+    Volumes?: object | null;
+    Healthcheck?: Healthcheck | null;
+  } | null;
 }
 
+/** Containers that start together share what the pull has found out about their image. */
+export const PULLED_MS = 5_000;
 export const MAX_IMAGE_AGE_MS = 30_000;
 /** The latest answers of each engine, by the reference and the id of the image. */
 const answers = new WeakMap<Connection, Map<string, { at: number; image: Promise<Image | null> }>>();

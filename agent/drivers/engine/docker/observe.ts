@@ -7,6 +7,7 @@ import { areInherited, claimOf, factsOf, isOurs, type Labels, type Owner } from 
 import { signalNumber } from '../process/group.ts';
 import { anonymousIn, borrowsData, type WithMounts } from './anonymous.ts';
 import { CallFailed, type Connection, isStatus } from './connection.ts';
+import { givenCheck } from './early-checks.ts';
 import { MAX_IMAGE_AGE_MS, showImage } from './image.ts';
 import { lastLineReader } from './last-line.ts';
 import { type MainProcess, mainOf, type WithProcess } from './main-process.ts';
@@ -195,7 +196,7 @@ export function fromInspected(found: Inspected, oomSeen: boolean): ObservedConta
   };
   const probe = probeOf(State.Health, state === 'exited');
   if (probe) container.probe = probe;
-  if (Config.Healthcheck) container.healthcheck = Config.Healthcheck;
+  if (Config.Healthcheck) container.healthcheck = givenCheck(Config.Healthcheck, Config.Labels);
   if (typeof Config.StopTimeout === 'number') container.stopGraceMs = Config.StopTimeout * 1000;
   if (found.HostConfig.Dns?.length) container.resolvers = found.HostConfig.Dns;
   const address = addressIn(NetworkSettings.Networks);

@@ -27,8 +27,13 @@ export async function refuseNewer(
 ): Promise<void> {
   const used = NEWER.filter(({ isIn }) => isIn(options.HostConfig ?? {}));
   if (used.length === 0) return;
-  const answer = await connection.call('report its version', ms, (docker) => docker.version());
-  const minor = Number(String(field(answer, 'ApiVersion')).split('.')[1]);
+  const minor = await apiMinorOf(connection, ms);
   const missing = used.find(({ since }) => minor < since);
   if (missing) throw new CallFailed(missing.why);
+}
+
+/** Returns 44 for API 1.44, and NaN if the engine reports no version. */
+export async function apiMinorOf(connection: Connection, ms: number): Promise<number> {
+  const answer = await connection.call('report its version', ms, (docker) => docker.version());
+  return Number(String(field(answer, 'ApiVersion')).split('.')[1]);
 }
