@@ -48,6 +48,7 @@ const busy = { maxWorkers: CORES, sequence: { groupOrder: 0 } };
 const native = { isolate: false, experimental: { viteModuleRunner: false, nodeLoader: false } };
 const MOCKING = [
   'test/unit/builds/deploys.test.ts',
+  'test/unit/builds/package-cache.test.ts',
   'test/unit/network/slow-tools.test.ts',
   'test/laws/determinism.test.ts',
   'test/laws/console-outcome.test.ts',

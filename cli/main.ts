@@ -1,8 +1,9 @@
 /** Runs a command line: loads only the module of its command and turns the result into an exit code. */
 
+import { debuglog } from 'node:util';
 import { Command, CommanderError, Help } from 'commander';
 import { wordHint } from '../protocol/base/text/nearest.ts';
-import { agentTooOld, CommandError, EXIT, isUnknownRoute, UsageError } from './base/failure.ts';
+import { agentTooOld, CommandError, EXIT, isUnknownRoute, messageOf, UsageError } from './base/failure.ts';
 import type { Io } from './base/io.ts';
 import { escaped } from './base/output/harmless.ts';
 import { endNow } from './base/process/ending.ts';
@@ -181,6 +182,14 @@ const endWhenUnheard = (stream: NodeJS.WriteStream): void => {
   });
 };
 
+/** Ends the process with one line for an error that no command has expected. */
+function endUnexpectedly(io: Io, args: readonly string[], error: unknown): void {
+  debuglog('shoal')('%O', error);
+  const [reason] = messageOf(error).split('\n');
+  const message = `unexpected error: ${reason}; set NODE_DEBUG=shoal to get a stack trace for a bug report`;
+  endNow(explain(io, new CommandError({ code: 'INTERNAL', message }), { json: hasJsonFlag(args) }));
+}
+
 if (import.meta.main) {
   writeWhole(process.stdout);
   endWhenUnheard(process.stdout);
@@ -197,7 +206,10 @@ if (import.meta.main) {
       return process.stdin;
     },
   };
-  void run(process.argv.slice(2), io).then((code) => {
+  const args = process.argv.slice(2);
+  // An agent's log keeps the stack trace.
+  if (args[0] !== 'agent') process.once('uncaughtException', (error) => endUnexpectedly(io, args, error));
+  void run(args, io).then((code) => {
     process.exitCode = code;
   });
 }

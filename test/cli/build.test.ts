@@ -10,7 +10,7 @@ import { shoal } from './run.ts';
 /** Keeps images as files, and writes down what it was asked for. */
 const DOCKER = `#!/bin/sh
 test "$3" = --help && exit 125
-echo "$*" | sed 's/ --tag build.invalid[^ ]*//' >> "$IMAGES/log"
+echo "$*" | sed 's/ --tag temporary-tag.invalid[^ ]*//' >> "$IMAGES/log"
 case "$1 $2" in
   "image inspect")
     test -f "$IMAGES/$3" || { echo "Error: No such image: $3" >&2; exit 1; }
@@ -47,7 +47,7 @@ beforeEach(async () => {
   };
   cwd = join(mkdtempSync(join(tmpdir(), 'shoal-build-')), 'shop');
   const [bin, images] = [join(cwd, 'bin'), join(cwd, 'images')];
-  for (const folder of [cwd, bin, images, join(images, 'shop'), join(images, 'build.invalid')])
+  for (const folder of [cwd, bin, images, join(images, 'shop'), join(images, 'temporary-tag.invalid')])
     mkdirSync(folder);
   writeFileSync(join(bin, 'docker'), DOCKER);
   chmodSync(join(bin, 'docker'), 0o755);

@@ -8,8 +8,8 @@ import type { Ledger } from './ledger.ts';
 
 export interface Arrivals {
   watch: WatchArrival;
-  /** Notes an image that the command line has built with this host's engine, under the name `tag`. */
-  built(image: string, tag: string): Promise<void>;
+  /** Notes an image that the command line has built with this host's engine, under the name `tag`. `from`: its only name here so far. */
+  built(image: string, tag: string, from?: string): Promise<void>;
   /** Keeps an image for a deploy that is about to name it. */
   hold(image: string): void;
 }
@@ -44,7 +44,8 @@ export function noteArrivals(store: ImageStore, { notes }: Ledger, changed: () =
       );
       if (!isUsers) add(found.id, origin, [name, ...found.names.filter((one) => digestOf(one) !== null)]);
     },
-    async built(image, tag) {
+    async built(image, tag, from) {
+      if (from) await store.tag(from, image);
       const found = await store.find(image);
       if (!found) return;
       const given = [image, tag].map(familiarImage);

@@ -99,6 +99,9 @@ export async function nameById(
   for (const id of new Set([...trusted, ...noted.map((note) => note.id)].filter(isImageId))) {
     if (!(await store.find(id))) continue;
     await store.tag(id, image);
+    // Equal builds share an image. A name that is not noted would count as a user's, and keep the image for ever.
+    const note = notes.get(id);
+    if (note) notes.set(id, { ...note, names: [...new Set([...note.names, familiarImage(image)])] });
     return true;
   }
   return false;

@@ -45,6 +45,12 @@ function whyUnbuilt(wanted: ImageBuild, held: Found, deployed: ServiceDetail[]):
   return hasNone ? 'its service has no checksum of its sources yet' : undefined;
 }
 
+/** True if a service runs a build of earlier sources. The registry's `latest` may be older than that build. */
+function followsSources(wanted: ImageBuild, deployed: ServiceDetail[]): boolean {
+  if (!wanted.image.endsWith(':latest') || missingSource(wanted)) return false;
+  return deployed.some((service) => builtIdOf(service) && service.spec.Labels?.[SOURCES_LABEL]);
+}
+
 /** If it is empty, the image is only built if it is missing. */
 export interface Verdict {
   /** the service that runs a build of these very sources, which stays */
@@ -68,7 +74,7 @@ export async function judgeSources(
     const isMeant = held?.isSupplied || (held?.isOwn && held.createdAt > Date.parse(current.updatedAt));
     if (!isMeant && !(await hasLostImage(context, current))) return { kept: current };
   }
-  if (!held) return {};
+  if (!held) return followsSources(wanted, deployed) ? { mustBuild: true } : {};
   const why = whyUnbuilt(wanted, held, deployed);
   return why ? { why } : { mustBuild: true };
 }

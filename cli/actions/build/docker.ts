@@ -62,6 +62,12 @@ export const mustDocker = async (io: Io, options: RunOptions, subject: string): 
 export const hasBuildx = async (io: Io): Promise<boolean> =>
   (await runDocker(io, { args: ['build', '--load', '--help'] })).code === 0;
 
+/** `docker save` writes the OCI format since Docker 25. */
+export async function savesOci(io: Io): Promise<boolean> {
+  const { out } = await runDocker(io, { args: ['version', '--format', '{{.Server.Version}}'] });
+  return Number.parseInt(out, 10) >= 25;
+}
+
 /** Streams the archive of an image, without the lowest `shared` of its `layers`. */
 export async function* imageArchive(
   io: Io,

@@ -54,13 +54,25 @@ const isInRegistry = async ({ io }: Context, { pushedAs: [name], platform }: Fou
   return (await runDocker(io, { args: ['pull', '--quiet', name], env })).code === 0;
 };
 
+/** This machine may have a login that the hosts lack. Automatic updates need the registry, so their image is never sent instead. */
+async function mayHostsPull(
+  context: Context,
+  stack: string,
+  image: string,
+  users: ServiceSpec[],
+): Promise<boolean> {
+  if (users.some(followsTag)) return true;
+  const query = { stack, pull: 'check' } as const;
+  const answer = await context.call('GET /images/:image', { params: { image }, query }).catch(() => null);
+  return !answer?.data.isPullDenied;
+}
+
 /** A digest that a service runs needs no question, so a registry that is down replaces no container. */
-const isPublic = async (context: Context, deployed: ServiceDetail[], held: Found): Promise<boolean> => {
-  if (held.isBuilt || held.pushedAs.length === 0) return false;
+function runsDigest(deployed: ServiceDetail[], held: Found): boolean {
   const digests = held.pushedAs.map(digestOf);
   const images = deployed.map(({ spec }) => spec.TaskTemplate.ContainerSpec.Image);
-  return images.some((image) => digests.includes(digestOf(image))) || isInRegistry(context, held);
-};
+  return images.some((image) => digests.includes(digestOf(image)));
+}
 
 /** An image that is here for another platform counts as missing. */
 const suits = async (context: Context, wanted: ImageBuild, users: ServiceSpec[], held: Found) => {
@@ -84,7 +96,7 @@ const provide = async (
   wanted: ImageBuild,
   users: ServiceSpec[],
   deployed: ServiceDetail[],
-  { mode, isDry }: BuildChoice,
+  { stack, mode, isDry }: BuildChoice,
 ): Promise<Provided> => {
   const { image, isNamed, isAlways } = wanted;
   const isForced = mode === 'always' || (isAlways && mode !== 'never');
@@ -94,9 +106,14 @@ const provide = async (
   const { kept, why, mustBuild = isForced } = verdict;
   const tellUnbuilt = (reason: string): void =>
     context.tell(`note: ${image} was not built, since ${reason}; add --build to deploy this folder's code`);
+  async function isPublic(found: Found, isPulled: boolean): Promise<boolean> {
+    if (found.isBuilt) return false;
+    if (runsDigest(deployed, found)) return true;
+    return (isPulled || (await isInRegistry(context, found))) && mayHostsPull(context, stack, image, users);
+  }
   if (kept) return { kept };
   if (held && !mustBuild) {
-    const found = { ...held, isPublic: await isPublic(context, deployed, held) };
+    const found = { ...held, isPublic: await isPublic(held, false) };
     if (found.isPublic || mode === 'never' || (await suits(context, wanted, users, held))) {
       if (why) tellUnbuilt(why);
       return { found };
@@ -107,7 +124,7 @@ const provide = async (
   if (mayPull && (await runDocker(context.io, { args: ['pull', '--quiet', image] })).code === 0) {
     if (compared) tellUnbuilt('its registry has it');
     const pulled = await find(context, wanted);
-    return { found: pulled && { ...pulled, isPublic: !pulled.isBuilt }, isPulled: true };
+    return { found: pulled && { ...pulled, isPublic: await isPublic(pulled, true) }, isPulled: true };
   }
   // The checksum comes first, so that an edit during the build counts as a change at the next deploy.
   const checksum = compared ?? (await checksumOf(context.io, wanted));

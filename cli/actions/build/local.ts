@@ -1,12 +1,14 @@
 /** Finds and builds images in the Docker of this machine. */
 import { randomUUID } from 'node:crypto';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { repositoryOf } from '../../../protocol/base/formats/image-name.ts';
 import { BUILT_LABEL, EXTRA_ARGS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { CommandError } from '../../base/failure.ts';
 import type { Io } from '../../base/io.ts';
 import type { ImageBuild } from '../../compose/resolve/builds.ts';
 import type { Context } from '../../connection/context.ts';
+import { checksumOf } from './checksum.ts';
 import { hasBuildx, mustDocker, NoDocker, runDocker } from './docker.ts';
 import { askedPlatform, otherPlatform } from './platform.ts';
 import { refuseSetAside } from './set-aside.ts';
@@ -30,6 +32,8 @@ export interface Found {
   pushedAs: string[];
   /** this command has built the image; otherwise a user may have loaded it */
   isNew?: boolean;
+  /** the other name under which this command has built it */
+  builtAs?: string;
 }
 
 export const find = async (
@@ -39,14 +43,21 @@ export const find = async (
 ): Promise<Found | null> => {
   const { code, out, err } = await runDocker(context.io, { args: ['image', 'inspect', tag] });
   if (code === 0) {
-    const [{ Id, Created, RepoDigests, Config, RootFS, Os, Architecture, Variant }] = JSON.parse(out);
+    const described = tryOr(null, () => JSON.parse(out)[0]);
+    if (!described?.Id)
+      throw unbuilt(
+        image,
+        'cannot be read, since `docker image inspect` described no image: check that Docker works on this machine, and try again',
+      );
+    const { Id, Created, RepoDigests, Config, RootFS, Os, Architecture, Variant } = described;
     const labels: Record<string, string> = Config?.Labels ?? {};
     const isBuilt = Object.keys(labels).some(
       (key) => key === BUILT_LABEL || key === 'com.docker.compose.service',
     );
     // Images inherit labels, so only the value tells which image a label is about.
-    const isOwn = labels[BUILT_LABEL] === image;
-    const isSupplied = isOwn ? labels[EXTRA_ARGS_LABEL] === image : isNamed;
+    const isListedIn = (label: string): boolean => (labels[label] ?? '').split(',').includes(image);
+    const isOwn = isListedIn(BUILT_LABEL);
+    const isSupplied = isOwn ? isListedIn(EXTRA_ARGS_LABEL) : isNamed;
     const platform = [Os, Architecture, Architecture === 'arm' && Variant].filter(Boolean).join('/');
     const digests: string[] = isNamed ? (RepoDigests ?? []) : [];
     const pushedAs = digests.filter((one) => repositoryOf(one) === repositoryOf(image));
@@ -130,7 +141,7 @@ async function buildTagged(run: Run, wanted: ImageBuild, nameFlags: string[]): P
   if (possible.length < wanted.flags.length)
     context.tell(`note: ${image} is built without --pull, since no registry has its service: context`);
   const { flags, env } = hidden(possible, context.io);
-  const tag = `build.invalid/shoal:${randomUUID()}`;
+  const tag = `temporary-tag.invalid/shoal:${randomUUID()}`;
   run.tags.push(tag);
   const args = [
     'build',
@@ -138,7 +149,7 @@ async function buildTagged(run: Run, wanted: ImageBuild, nameFlags: string[]): P
     '--tag',
     tag,
     '--label',
-    `${BUILT_LABEL}=${image}`,
+    `${BUILT_LABEL}=${wanted.names.join()}`,
     ...flags,
     ...inputs.flags,
   ];
@@ -160,9 +171,8 @@ async function buildTagged(run: Run, wanted: ImageBuild, nameFlags: string[]): P
 }
 
 /** Returns the image that this very build has made. */
-export async function build(context: Context, wanted: ImageBuild, users: ServiceSpec[]): Promise<Found> {
+async function buildFor(context: Context, wanted: ImageBuild, platform: string | undefined): Promise<Found> {
   const { image } = wanted;
-  const platform = askedPlatform(context, wanted) ? undefined : await otherPlatform(context, users);
   if (platform) context.tell(`building ${image} for ${platform}, the platform of its hosts`);
   const run: Run = { context, platform, isBuildx: await hasBuildx(context.io), tags: [] };
   try {
@@ -175,4 +185,27 @@ export async function build(context: Context, wanted: ImageBuild, users: Service
   } finally {
     for (const tag of run.tags) await runDocker(context.io, { args: ['rmi', '--no-prune', tag] });
   }
+}
+
+/** The builds of each command that further images can share. */
+const sharedBuilds = new WeakMap<Context, Map<string, Found>>();
+
+/** Builds an image, or only tags it if this command has made the same build under another name. */
+export async function build(context: Context, wanted: ImageBuild, users: ServiceSpec[]): Promise<Found> {
+  const { image, names } = wanted;
+  const platform = askedPlatform(context, wanted) ? undefined : await otherPlatform(context, users);
+  if (names.length === 1) return buildFor(context, wanted, platform);
+  const made = sharedBuilds.get(context) ?? new Map<string, Found>();
+  sharedBuilds.set(context, made);
+  // After an edit during the first build, its image would be stored with the checksum of newer sources.
+  const sources = await checksumOf(context.io, { ...wanted, image: '' });
+  const key = JSON.stringify([names, platform, sources]);
+  const same = made.get(key);
+  if (same) {
+    await mustDocker(context.io, { args: ['tag', same.id, image] }, image);
+    return { ...same, pushedAs: (await find(context, wanted))?.pushedAs ?? [] };
+  }
+  const found = await buildFor(context, wanted, platform);
+  made.set(key, { ...found, builtAs: image });
+  return found;
 }

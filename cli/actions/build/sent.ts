@@ -1,4 +1,4 @@
-/** Shows how much of an image has gone to the agent. */
+/** Shows how much of an image has gone to the agent, and how fast. */
 
 import { bytes } from '../../../protocol/base/text/bytes.ts';
 import { createProgress } from '../../base/output/progress.ts';
@@ -15,18 +15,22 @@ export async function* shownAsSent(
   const progress = createProgress(context.io);
   const display = createWaitDisplay(context, progress);
   let sent = 0;
-  let shownAt = performance.now();
+  let firstAt: number | undefined;
+  function show(): void {
+    const ms = Math.max(SHOW_MS, performance.now() - (firstAt ?? 0));
+    const detail = sent === 0 ? 'waiting for docker save' : `${bytes(sent)}, ${bytes((sent * 1000) / ms)}/s`;
+    display.show([{ name, host: null, state: 'sending', message: null, detail, kind: 'wait' }]);
+  }
+  // A timer also shows an upload that has stalled or not yet begun.
+  const timer = setInterval(show, SHOW_MS).unref();
   try {
     for await (const piece of archive) {
+      firstAt ??= performance.now();
       yield piece;
       sent += piece.length;
-      if (performance.now() - shownAt < SHOW_MS) continue;
-      shownAt = performance.now();
-      display.show([
-        { name, host: null, state: 'sending', message: null, detail: bytes(sent), kind: 'wait' },
-      ]);
     }
   } finally {
+    clearInterval(timer);
     progress.clear();
   }
 }

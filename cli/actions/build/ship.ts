@@ -10,7 +10,7 @@ import { isImageGone } from '../../base/words/images.ts';
 import { exactName } from '../../compose/resolve/builds.ts';
 import type { Context } from '../../connection/context.ts';
 import { joinCopy } from '../copy/there.ts';
-import { imageArchive, mustDocker } from './docker.ts';
+import { imageArchive, mustDocker, savesOci } from './docker.ts';
 import { shownAsSent } from './sent.ts';
 
 /** A build as a service names it. */
@@ -27,6 +27,7 @@ interface Local {
   layers: string[];
   /** this command has built it */
   isNew?: boolean;
+  builtAs?: string;
 }
 
 /** True if the build was made under this name of the compose file. */
@@ -67,7 +68,12 @@ async function send(context: Context, local: Local, name: string, shared: number
   const stdin = Readable.from(shownAsSent(context, shown, archive), { objectMode: false });
   // Print the cause here: the agent only sees that the upload broke off.
   stdin.once('error', (error) => context.tell(`docker save: ${oneLine(error.message)}`));
-  await joinCopy(context, await context.imageData({ image: name }), shown, { stdin });
+  try {
+    await joinCopy(context, await context.imageData({ image: name }), shown, { stdin });
+  } finally {
+    // This ends the progress line and `docker save` if the agent has stopped reading.
+    stdin.destroy();
+  }
 }
 
 /** Sends the layers that the agent's engine lacks, and the whole image if the engine does not accept that. */
@@ -76,7 +82,8 @@ async function give(context: Context, local: Local, name: string): Promise<void>
   await mustDocker(context.io, { args: ['tag', id, exactName(image, id)] }, image);
   const { data } = await context.call('GET /images/:image', { params: { image: name }, query: {} });
   if (data.isHere) return;
-  const shared = sharedLayers(layers, data.chains ?? []);
+  const mayOmit = !data.needsOci || (await savesOci(context.io));
+  const shared = mayOmit ? sharedLayers(layers, data.chains ?? []) : 0;
   await send(context, local, name, shared).catch((error) => {
     if (shared === 0) throw error;
     return send(context, local, name, 0);
@@ -84,8 +91,8 @@ async function give(context: Context, local: Local, name: string): Promise<void>
 }
 
 /** Tells the agent that it may remove the image once nothing needs it. The image works without that. */
-const handOver = (context: Context, image: string, tag: string): Promise<unknown> =>
-  context.call('POST /images/:image/built', { params: { image }, body: { tag } }).catch((error) => {
+const handOver = (context: Context, image: string, tag: string, from?: string): Promise<unknown> =>
+  context.call('POST /images/:image/built', { params: { image }, body: { tag, from } }).catch((error) => {
     if (!(error instanceof CommandError)) throw error;
   });
 
@@ -108,6 +115,8 @@ export async function ship(
     }
   }
   if (isDry) return ofAdmin;
+  // The agent has got this build under its first name, so a tag saves the upload.
+  if (local.builtAs) await handOver(context, ofAdmin.exact, image, exactName(local.builtAs, local.id));
   await give(context, local, ofAdmin.exact);
   if (local.isNew) await handOver(context, ofAdmin.exact, image);
   return ofAdmin;

@@ -22,7 +22,8 @@ function withOptions(wanted: ImageBuild, options: Options): ImageBuild {
   const { buildArg = [], cache, pull, quiet, ssh } = options;
   const flags = [...wanted.flags, ...buildArg.flatMap((pair) => ['--build-arg', pair])];
   // A deploy that built this image again would lose these arguments.
-  if (buildArg.length > 0 || ssh !== undefined) flags.push('--label', `${EXTRA_ARGS_LABEL}=${wanted.image}`);
+  if (buildArg.length > 0 || ssh !== undefined)
+    flags.push('--label', `${EXTRA_ARGS_LABEL}=${wanted.names.join()}`);
   if (cache === false) flags.push('--no-cache');
   if (pull) flags.push('--pull');
   if (quiet) flags.push('--quiet');

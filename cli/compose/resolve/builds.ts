@@ -37,6 +37,8 @@ export interface ImageBuild {
   /** such as `default` or `ID=PATH` */
   ssh: string[];
   secrets: BuildSecret[];
+  /** the images of the project that have this same `build`, including this one */
+  names: string[];
 }
 
 export interface BuildSetting {
@@ -100,6 +102,25 @@ function secretOf(
   return { id, variable, value: variable === undefined ? content : lookup(variable) };
 }
 
+/** Returns a text that is equal for equal builds, wherever the files define them. */
+function recipeOf(draft: ServiceDraft): string {
+  const build = { ...draft.build, context: draft.build?.context ?? '.' };
+  const parts = [Object.entries({ ...build, at: null }).sort(), platformFlags(draft)];
+  return JSON.stringify(parts, (key, value) => {
+    if (key === 'at') return undefined;
+    return value instanceof Map ? [...value] : value;
+  });
+}
+
+/** Services that are not chosen count too, since these names go into a label, and so into the image's id. */
+function namesOf(draft: ServiceDraft, { project, stack }: BuildSetting): string[] {
+  const recipe = recipeOf(draft);
+  const all = [...project.services, ...(project.unchosenDrafts ?? [])];
+  const same = all.filter(([, other]) => other.build && recipeOf(other) === recipe);
+  const names = same.map(([name, { image }]) => familiarImage(image ?? builtImage(stack, name)));
+  return [...new Set(names)].sort();
+}
+
 /** `known` has the builds by service. One that is still being resolved is undefined there, which ends a cycle. */
 function buildOf(
   name: string,
@@ -135,6 +156,7 @@ function buildOf(
     bases: new Map(),
     ssh: [...ssh].map(([id, path]) => (path.text ? `${id}=${pathOf(path, `${key}.ssh`, setting)}` : id)),
     secrets: secrets.map((use) => secretOf(use, `${key}.secrets`, setting)),
+    names: namesOf(draft, setting),
   };
   for (const [alias, source] of contexts) {
     const place = `${key}.additional_contexts.${alias}`;

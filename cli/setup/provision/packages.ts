@@ -8,6 +8,7 @@ import { OWN, versionText } from '../../base/process/own-version.ts';
 import { type Package, type Processor, readPackage } from '../../install/archive.ts';
 import { hasMachineCode, makePackage, programOf, unpack } from '../../install/make.ts';
 import type { Job } from './job.ts';
+import { cachedPackage, cachePackage } from './package-cache.ts';
 import { downloadReleased } from './released.ts';
 import { reasonOf, type Shell } from './shell.ts';
 
@@ -75,12 +76,16 @@ async function copyFrom(member: Shell, processor: Processor, { context, work }: 
 
 async function make(job: Job, processor: Processor, members: Members): Promise<Package> {
   const { context, work } = job;
+  const cached = await cachedPackage(job, processor);
+  if (cached) return cached;
   job.doing(`building the package for linux-${processor}`);
   try {
     const program = await programOf(ROOT, work);
     const fetching = hasMachineCode(program, processor) ? '' : ', with its Node.js from npm';
     context.tell(`building the package for linux-${processor}${fetching}`);
-    return await readPackage(await makePackage(program, processor, work));
+    const made = await readPackage(await makePackage(program, processor, work));
+    cachePackage(job, made);
+    return made;
   } catch (error) {
     const why = `the package for linux-${processor} cannot be built here, since ${messageOf(error)}`;
     for await (const member of members(processor)) {

@@ -12,13 +12,20 @@ export interface ImageRoutes {
   /**
    * Tells whether the Docker Engine of this host has the image of this name. If not, `chains` names the layers that need not be sent.
    * A deployer may ask only for names that it may send. With one of its stacks in `stack`, it gets `needsUploadName` instead of a refusal.
+   * With `needsOci`, only an archive in the OCI format may omit layers. With `pull`, an admin learns in `isPullDenied` whether the registry refuses this host.
    */
   'GET /images/:image': {
-    query: { stack?: string };
-    out: { isHere: boolean; chains?: string[]; needsUploadName?: boolean };
+    query: { stack?: string; pull?: 'check' };
+    out: {
+      isHere: boolean;
+      chains?: string[];
+      needsUploadName?: boolean;
+      needsOci?: boolean;
+      isPullDenied?: boolean;
+    };
   };
-  /** Says that shoal has built this image under the name `tag`, so that this host removes it once nothing needs it. */
-  'POST /images/:image/built': { body: { tag: string }; out: { image: string } };
+  /** Says that shoal has built this image under the name `tag`, so that this host removes it once nothing needs it. With `from`, the host first gives that image this name too. */
+  'POST /images/:image/built': { body: { tag: string; from?: string }; out: { image: string } };
   /** Tells which platform to build the image of these services for, and whether their hosts can run an image for `platform`. Changes nothing. */
   'POST /images/fit': { body: { services: ServiceSpec[]; platform?: string }; out: ImageFit };
 }

@@ -198,7 +198,7 @@ describe.skipIf(needs.some((need) => !need.ok))('hosts of both image stores', ()
     [2, { tag: 'prod', rounds: [[], ['edit']] }],
   ])('follow the sources that host %i builds: %j', async (host, story) => {
     await playBuilds(builderOn(host), `law${host}${story.tag}`, story);
-    expect(await imagesOn(host, 'build.invalid/shoal')).toEqual([]);
+    expect(await imagesOn(host, 'temporary-tag.invalid/shoal')).toEqual([]);
   });
 
   it('build from sources with secrets and a service as context, and keep the checksum for the printed file', async () => {

@@ -80,6 +80,7 @@ async function deploy(
   const { code, err } = await shoal(['deploy', '-d', '--build', 'site'], { socket, cwd, env });
   counter.close();
   expect(code, err).toBe(0);
+  expect(err.match(/^sending /gm)?.length ?? 0, err).toBeLessThan(2);
   await until(`all hosts serve "${text}"`, HEAL_MS, async () => {
     const tasks = await running(bed, 'site_page');
     const pages = await Promise.all(
@@ -124,7 +125,7 @@ describe.skipIf(!ready.ok)('an image with one changed line', () => {
     const fourth = await deploy(2, 3, 'sent to the containerd image store');
     expect(fourth.sent).toBeLessThan(LITTLE);
     // This store refuses the older format with layers missing.
-    const fifth = await deploy(1, 3, 'sent again as a whole');
+    const fifth = await deploy(1, 3, 'sent as a whole');
     expect(fifth.sent).toBeGreaterThan(BASE);
     expect(fifth.hosts[1]).toBeLessThan(LITTLE + BASE / 100);
   });

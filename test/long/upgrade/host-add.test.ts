@@ -215,6 +215,7 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('three bare hosts and a 
 
   it("are upgraded with a member's program where the laptop cannot make the package", async () => {
     rmSync(join(newer, NODE));
+    rmSync(join(laptop.dir, '.cache/shoal'), { recursive: true, force: true });
     symlinkSync(process.execPath, join(laptop.dir, 'bin/node'));
     writeFileSync(join(laptop.dir, 'bin/npm'), '#!/bin/sh\necho offline >&2; exit 1\n', { mode: 0o755 });
     const args = [join(newer, 'cli/shoal'), 'host', 'upgrade', '--all', '--sudo-password-stdin'];

@@ -238,3 +238,87 @@ it('keeps secrets and arguments out of command lines and requests, and names wha
   expect((await run('deploy', { NPM: 'other', TOKEN: 'hush-2' })).code).toBe(0);
   expect((await run('deploy', { NPM: 'other', TOKEN: 'other' })).err).toContain('docker-buildx');
 });
+
+/** Leaves the present code only in the registry, as `app:latest`. */
+async function publish(): Promise<void> {
+  write({ 'compose.yaml': 'services: {web: {build: web, image: "app:latest"}}' });
+  docker.build(['--tag', 'app:latest', join(root, 'web')]);
+  const id = docker.tags.get('app:latest')!;
+  docker.registry.set('app:latest', id);
+  docker.pushed.add(id);
+  await prune();
+}
+
+it("law: a service that runs a build never returns to the registry's old image", async () => {
+  await publish();
+  const round = fc.record({
+    code: fc.constantFrom('a', 'b', 'c'),
+    isFresh: fc.boolean(),
+    fails: fc.boolean(),
+  });
+  const law = fc.asyncProperty(fc.array(round, { minLength: 4, maxLength: 4 }), async (rounds) => {
+    await run('deploy --build');
+    for (const { code, isFresh, fails } of rounds) {
+      const { TaskTemplate } = stored!.spec;
+      write({ 'web/code': code });
+      if (isFresh) await prune();
+      await run('deploy');
+      expect(running().code).toBe(code);
+      if (fails) stored!.spec.TaskTemplate = TaskTemplate;
+    }
+  });
+  await fc.assert(law, { numRuns: 5, endOnFailure: true });
+}, 120_000);
+
+it.each([false, true])('keeps pulling, and sends what the hosts may not pull (%s)', async (isPullDenied) => {
+  await publish();
+  agent.answers['GET /images/:image'] = () => ({ isHere: true, isPullDenied });
+  for (const isFresh of [true, false, true]) {
+    write({ 'web/code': docker.now() });
+    if (isFresh) await prune();
+    expect(await run('deploy')).toMatchObject(TOLD);
+    expect(stored!.spec.TaskTemplate.ContainerSpec.Image).toMatch(
+      isPullDenied ? /^app:\w{12}$/ : /^app:latest$/,
+    );
+  }
+  expect(docker.builds).toHaveLength(1);
+});
+
+it('law: equal builds run once, and each service gets its own code under its own name', async () => {
+  const drawn = fc.record({ context: fc.constantFrom('a', 'b'), target: fc.constantFrom('x', 'y') });
+  const law = fc.asyncProperty(fc.array(drawn, { minLength: 5, maxLength: 5 }), async (builds) => {
+    docker = new FakeDocker();
+    const services = Object.fromEntries(
+      builds.map((build, at) => [`s${at}`, { build, image: `shop_s${at}` }]),
+    );
+    write({ 'compose.yaml': JSON.stringify({ services }), 'a/Dockerfile': '', 'b/Dockerfile': '' });
+    const distinct = new Set(builds.map(({ context, target }) => context + target));
+    for (const round of [1, 2]) {
+      write({ 'a/code': `a${round}`, 'b/code': `b${round}` });
+      expect(await run('deploy')).toMatchObject({ code: 0 });
+      expect(docker.builds).toHaveLength(distinct.size * round);
+      const sent: ServiceSpec[] = Object(
+        agent.asked.findLast(({ path }) => path === '/deploy')?.body,
+      ).services;
+      for (const [at, { context }] of builds.entries()) {
+        const { Image } = sent[at]!.TaskTemplate.ContainerSpec;
+        expect(Image).toContain(`shop_s${at}:`);
+        expect(docker.images.get(docker.tags.get(Image)!)?.code).toBe(context + round);
+      }
+    }
+    // Otherwise a build of one service would replace its containers for nothing.
+    const before = docker.tags.get('shop_s4:latest');
+    await run('compose build s4');
+    expect(docker.tags.get('shop_s4:latest')).toBe(before);
+  });
+  await fc.assert(law, { numRuns: 4, endOnFailure: true });
+}, 120_000);
+
+it('says in one line that Docker has not described an image', async () => {
+  const spawn = docker.spawn.bind(docker);
+  docker.spawn = (args, env) => spawn(args[1] === 'inspect' ? ['rmi', 'nothing'] : args, env);
+  expect(await run('deploy')).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(/^shoal: .*inspect.*\n$/),
+  });
+});

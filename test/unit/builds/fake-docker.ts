@@ -16,6 +16,8 @@ export class FakeDocker {
   readonly builds: { args: string[]; env: object }[] = [];
   /** the ids that a registry has, under whichever tag; they serve as digests too */
   readonly pushed = new Set<string>();
+  /** the ids that a registry has, by their tags there */
+  readonly registry = new Map<string, string>();
   private ticks = 0;
 
   now = (): string => new Date(++this.ticks * 1000).toISOString();
@@ -53,6 +55,7 @@ export class FakeDocker {
     if (args[0] === 'build') this.build(args, env);
     else if (args[0] === 'tag') this.tags.set(name, args[1]!);
     else if (args[0] === 'rmi') this.tags.delete(name);
+    else if (args[0] === 'pull' && this.registry.has(name)) this.tags.set(name, this.registry.get(name)!);
     else if (args[0] !== 'pull' || !this.pushed.has(name.split('@')[1]!)) throw new Error('denied');
     return '';
   }

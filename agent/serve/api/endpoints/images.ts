@@ -16,6 +16,7 @@ import { hostsFor } from '../../../../protocol/views/queries/platforms.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { askHosts, presentHosts } from '../../../between/calls/ask-hosts.ts';
+import { isDenied } from '../../../drivers/engine/docker/registry-login.ts';
 import type { Engine, ExecSession } from '../../../drivers/engine/engine.ts';
 import { findEmulated, type Inspecting } from '../../../features/gather/platforms.ts';
 import { remoteImages } from '../../../features/images/call-images.ts';
@@ -32,7 +33,10 @@ type Parts = Inspecting & { engine: Engine; images: Images };
 const LIST_MS = 12_000;
 const PRUNE_MS = 120_000;
 
-const built = z.strictObject({ tag: z.string().min(1).max(500) });
+const built = z.strictObject({
+  tag: z.string().min(1).max(500),
+  from: z.string().min(1).max(500).optional(),
+});
 
 function engineDown(error: unknown): never {
   throw new ApiError('NOT_RUNNING', firstLineOf(error));
@@ -86,6 +90,11 @@ function uploadsFor(request: Request<Parts>, image: string): Uploads | null {
   return uploads ?? engineDown('the container engine of this host does not support images');
 }
 
+async function isPullDenied(engine: Engine, image: string): Promise<boolean> {
+  const found = await engine.readTag({ image, need: 'always' });
+  return found !== null && 'why' in found && isDenied(found.why);
+}
+
 export const images = {
   'POST /images/fit': async (request) => ({
     data: await fitOf(memberOf(request), readBody(fitBody, request.body)),
@@ -94,9 +103,9 @@ export const images = {
   'GET /image-updates': async (request) => ({ data: read(request, listAutoUpdates) }),
   'POST /images/prune': async (request) => ({ data: await onAllHosts(memberOf(request), true) }),
   'POST /images/:image/built': async (request) => {
-    const { tag } = readBody(built, request.body);
+    const { tag, from } = readBody(built, request.body);
     const image = request.params['image'] ?? '';
-    await memberOf(request).images.built(image, tag).catch(engineDown);
+    await memberOf(request).images.built(image, tag, from).catch(engineDown);
     return { data: { image } };
   },
   'GET /images/:image': async (request) => {
@@ -110,9 +119,13 @@ export const images = {
     // A deploy asks this before it names the image, and sends nothing if the image is here.
     images.hold(image);
     const isHere = await engine.hasImage(image).catch(engineDown);
+    if (!uploads && request.query.get('pull') === 'check')
+      return { data: { isHere, isPullDenied: await isPullDenied(engine, image) } };
     if (isHere) return { data: { isHere, chains: [] } };
     const chains = uploads ? uploads.chains(engine, image) : engine.layerChains();
-    return { data: { isHere, chains: await chains.catch(engineDown) } };
+    // Only the containerd image store has a root of its own. A deployer's archive is completed before Docker gets it.
+    const needsOci = !uploads && read(request, ({ local }) => local.engine?.imagesRoot !== undefined);
+    return { data: { isHere, chains: await chains.catch(engineDown), ...(needsOci && { needsOci }) } };
   },
 } satisfies Partial<Handlers<Parts>>;
 
