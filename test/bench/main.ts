@@ -19,6 +19,7 @@ import { dockerApi } from './docker-api.ts';
 import { encrypt } from './encrypt.ts';
 import { entry, entryDomain } from './entry.ts';
 import { createFigures, type Figures } from './figures.ts';
+import { forwarding } from './forward.ts';
 import { idle } from './idle.ts';
 import { loss } from './loss.ts';
 import { network } from './network.ts';
@@ -62,6 +63,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   sites: { run: sites, hosts: 4, layout: LAYOUT, runs: 1, tools: NETWORK_TOOLS },
   apps: { run: apps, hosts: 3, runs: 1, tools: NETWORK_TOOLS, images: SHOP_APPS },
   bulk: { run: bulk, hosts: 2, tools: { nc: 'netcat-openbsd' } },
+  forward: { run: forwarding, hosts: 2 },
   data: { run: data, large: largeData, hosts: 2, tools: DATA_TOOLS, images: ['postgres'] },
   'docker-api': { run: dockerApi, hosts: 3 },
   entry: { run: entry, hosts: 3, tools: ENTRY_TOOLS },

@@ -35,7 +35,7 @@ export interface Load {
 let lastId = 0;
 
 /** Unpacks the image for its client programs, so the machine needs no PostgreSQL. Returns the start of a command that runs one. */
-async function clientsOf(bed: Pick<Hosts, 'name' | 'status'>): Promise<string[]> {
+export async function clientsOf(bed: Pick<Hosts, 'name' | 'status'>): Promise<string[]> {
   const root = join(bedDir(bed.name), 'postgres-clients');
   const script = `id=$(docker create ${IMAGE}); mkdir -p "$0.new"
     docker export $id | tar -x -C "$0.new" --exclude usr/share; docker rm --volumes $id; mv "$0.new" "$0"`;
