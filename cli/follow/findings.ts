@@ -14,6 +14,7 @@ type ClientKind =
   | 'not-in-file'
   | 'old-task'
   | 'proxy'
+  | 'shared-context'
   | 'untyped';
 
 /** A finding of the agent or of the client. */

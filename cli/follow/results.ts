@@ -9,10 +9,11 @@ export const tellResults = (context: Context, results: readonly Noted[]): void =
   tellFindings(context, findingsOf(results), true);
 
 export const resultTable = (context: Context, results: readonly DeployResult[]): string => {
-  const rows = results.map(({ service, result, changed, changes }) => [
+  const rows = results.map(({ service, result, changed, changes, effect }) => [
     service,
     result,
     changes?.join('; ') ?? changed.join(', '),
+    effect?.text ?? '',
   ]);
-  return table(['service', 'result', 'changed'], rows, context.style);
+  return table(['service', 'result', 'changed', 'effect'], rows, context.style);
 };

@@ -2,6 +2,7 @@ name: etcd
 
 x-member: &member
   image: quay.io/coreos/etcd:v3.6.16
+  pull_policy: missing
   healthcheck:
     test: ["CMD", "etcdctl", "endpoint", "health"]
     interval: 5s

@@ -3,6 +3,7 @@ name: rabbitmq
 services:
   broker:
     image: rabbitmq:4-management
+    pull_policy: missing
     environment:
       RABBITMQ_DEFAULT_USER: app
       RABBITMQ_DEFAULT_PASS: ${RABBITMQ_PASSWORD:-example}

@@ -3,6 +3,7 @@ name: sentinel
 # Redis and Sentinel rewrite their files when the master changes, so each member keeps its file in a volume.
 x-redis: &redis
   image: redis:7
+  pull_policy: missing
   command:
     - sh
     - -c
@@ -18,6 +19,7 @@ x-redis: &redis
 
 x-sentinel: &sentinel
   image: redis:7
+  pull_policy: missing
   depends_on: [redis-1]
   command:
     - sh

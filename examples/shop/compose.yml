@@ -46,6 +46,7 @@ services:
 
   db:
     image: postgres:15
+    pull_policy: missing
     environment:
       POSTGRES_USER: shop
       POSTGRES_PASSWORD_FILE: /run/secrets/db_password
@@ -60,6 +61,7 @@ services:
 
   cache:
     image: redis:7
+    pull_policy: missing
     command: redis-server --appendonly yes
     volumes:
       - cache:/data

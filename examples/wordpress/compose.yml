@@ -21,6 +21,7 @@ services:
 
   db:
     image: mariadb:10.11
+    pull_policy: missing
     environment:
       MARIADB_DATABASE: wordpress
       MARIADB_USER: wordpress

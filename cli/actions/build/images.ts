@@ -27,6 +27,8 @@ interface BuildChoice {
   mode: BuildMode;
   /** change nothing, and say what `mode` would build */
   isDry: boolean;
+  /** a dry run keeps the running image in place of one that it would build */
+  assumesSame?: boolean;
 }
 
 const usersOf = (services: readonly ServiceSpec[], image: string): ServiceSpec[] =>
@@ -246,9 +248,10 @@ export const buildImages = async (
       context.tell(`note: ${image} would be built`);
     else if (!held && wanted.isNamed) continue;
     else if (!held) throw unbuilt(image, 'was never built: omit --no-build');
-    const id = held?.id ?? 'none';
+    const planned = isDry && provided.checksum && !choice.assumesSame ? null : held;
+    const id = planned?.id ?? 'none';
     const checksum = checksumFor(id, provided, kept ? [kept] : deployed);
-    services = withImage(services, image, held?.exact ?? image, id, checksum);
+    services = withImage(services, image, planned?.exact ?? image, id, checksum);
   }
   return services;
 };

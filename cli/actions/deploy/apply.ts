@@ -11,6 +11,7 @@ import { listAnonymous } from './anonymous-notes.ts';
 import { withPathNames } from './copied-paths.ts';
 import { tellLeftovers } from './left-out.ts';
 import type { Deploy, DeployBody } from './request.ts';
+import { sharedContextNotes } from './shared-contexts.ts';
 
 /** A longer request goes without the file, so that the file never makes it too large for the agent. */
 const MAX_CHARACTERS = 1_000_000;
@@ -54,6 +55,7 @@ export async function apply(deploy: Deploy, body: DeployBody) {
     query: releaseQuery(options),
   });
   if (!context.json) tellFindings(context, findingsOf(envelope.data), isVerbose);
+  tellFindings(context, sharedContextNotes(deploy, envelope.data));
   tellLeftovers(context, envelope.notInFile ?? [], loaded.inactive, options.pruneFlag, isVerbose);
   const results = envelope.data.map((result) => withPathNames(loaded, result));
   if (!context.json || options.detach) show(context, envelope, () => resultTable(context, results));

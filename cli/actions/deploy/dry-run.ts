@@ -1,16 +1,19 @@
 /** `shoal deploy --dry-run`: shows what a deploy would do to services and tasks. */
 
 import type { DeployPlan, Difference, PlannedTask } from '../../../protocol/base/contract/api.ts';
-import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { BUILT_ID_LABEL, SOURCES_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { limited } from '../../../protocol/base/formats/rights.ts';
 import { CommandError, EXIT } from '../../base/failure.ts';
 import { oneLine, type Style } from '../../base/output/output.ts';
 import { table } from '../../base/output/table.ts';
 import { withoutPrivate } from '../../base/words/differences.ts';
 import { type Context, show } from '../../connection/context.ts';
+import { tellFindings } from '../../follow/findings.ts';
 import { changedFilesIn } from './copied-paths.ts';
+import type { Deploy, DeployBody } from './request.ts';
+import { sharedContextNotes } from './shared-contexts.ts';
 
-export interface PlanOptions {
+interface PlanOptions {
   showValues?: boolean;
   /** paths of configs and secrets as the compose file has them, by `KIND NAME` */
   filePaths?: ReadonlyMap<string, string>;
@@ -36,11 +39,30 @@ const ACTIONS: Readonly<Record<PlannedTask['action'], string>> = {
 const differenceText = ({ key, before, after }: Difference): string =>
   `  ${key}: ${before ?? '(none)'} -> ${after ?? '(none)'}`;
 
+const SOURCES_KEY = `label ${SOURCES_LABEL}`;
+const BUILD_KEYS = ['image', SOURCES_KEY, `container label ${BUILT_ID_LABEL}`];
+
+/** An image that is yet to be built has `none` as its id, and no name to show. */
+function differenceLines(differences: readonly Difference[], showValues = false): string[] {
+  const isUnbuilt = differences.some(({ key, after }) => key === SOURCES_KEY && after?.endsWith(' none'));
+  const shown = differences.filter(({ key }) => !isUnbuilt || !BUILD_KEYS.includes(key));
+  const lines = shown.map((one) => differenceText(showValues ? one : withoutPrivate(one)));
+  return isUnbuilt ? ['  image: a new build, unless it turns out identical', ...lines] : lines;
+}
+
+/** A restart after a dependency, or an update that resumes, shows in no difference. */
+function effectLines({ effect, changeList = [] }: DeployPlan): string[] {
+  if (!effect) return [];
+  const cause = changeList.find(({ kind }) => kind === 'restart' || kind === 'resumed');
+  return [cause && cause.text !== cause.kind ? `  ${effect.text} (${cause.text})` : `  ${effect.text}`];
+}
+
 const servicesText = (plans: readonly DeployPlan[], { showValues, filePaths }: PlanOptions): string =>
   plans
     .flatMap(({ service, result, differences, notes = [] }, at) => [
       `${service}: ${result === 'unchanged' ? 'left alone' : result}`,
-      ...differences.map((one) => differenceText(showValues ? one : withoutPrivate(one))),
+      ...effectLines(plans[at]!),
+      ...differenceLines(differences, showValues),
       ...changedFilesIn(plans[at]!).flatMap((key) =>
         filePaths?.has(key) ? `  the content of ${filePaths.get(key)} has changed` : [],
       ),
@@ -68,12 +90,11 @@ export const planText = (plans: readonly DeployPlan[], style: Style, options: Pl
 };
 
 /** Ends with 1 if a task would find no host, as the deploy itself would. */
-export const showPlan = async (
-  context: Context,
-  body: { stack?: string; services: ServiceSpec[]; prune?: boolean },
-  options: PlanOptions,
-): Promise<number> => {
+export const showPlan = async (deploy: Deploy, body: DeployBody): Promise<number> => {
+  const { context, loaded } = deploy;
+  const options = { ...deploy.options, filePaths: loaded.filePaths };
   const envelope = await context.call('POST /deploy/plan', { body });
+  tellFindings(context, sharedContextNotes(deploy, envelope.data));
   show(context, envelope, (plans) => planText(plans, context.style, options));
   const isPlaced = ({ action, to }: PlannedTask): boolean => action === 'end' || to !== null;
   return envelope.data.every(({ tasks }) => tasks.every(isPlaced)) ? EXIT.done : EXIT.failed;

@@ -29,7 +29,8 @@ async function agentsPlan(deploy: Deploy): Promise<DeployPlan[]> {
   } catch (error) {
     if (!(error instanceof CommandError) || error.code === 'TIMED_OUT') throw error;
     const quiet = { ...context, tell: () => undefined };
-    const body = await build({ ...deploy, context: quiet, options: { ...options, dryRun: true } });
+    const dry = { ...options, dryRun: true, assumesSameBuilds: true };
+    const body = await build({ ...deploy, context: quiet, options: dry });
     return (await context.call('POST /deploy/plan', { body })).data;
   }
 }

@@ -29,6 +29,8 @@ export interface DeployOptions extends ReleaseOptions {
   /** asks nothing at a terminal */
   yes?: boolean;
   dryRun?: boolean;
+  /** the dry run assumes that each build gives the image that runs, so it refuses nothing that the deploy may accept */
+  assumesSameBuilds?: boolean;
   showValues?: boolean;
   verbose?: boolean;
   expires?: number | 'never';
@@ -123,6 +125,7 @@ export async function build({ context, loaded: { builds }, options, body }: Depl
     stack: body.stack,
     mode,
     isDry: options.dryRun ?? false,
+    assumesSame: options.assumesSameBuilds,
   });
   return { ...body, services };
 }

@@ -19,7 +19,7 @@ export async function deployFiles(context: Context, loaded: Loaded, options: Dep
   await askOnce(context, questions);
   const body = await build(deploy);
   if (options.replaceCompose) return replaceCompose(deploy, body);
-  if (options.dryRun) return showPlan(context, body, { ...options, filePaths: loaded.filePaths });
+  if (options.dryRun) return showPlan(deploy, body);
   const applied = await apply(deploy, body);
   return follow(deploy, body, applied);
 }

@@ -82,6 +82,7 @@ export type NoteKind =
   | 'lost-mount'
   | 'missing-volume'
   | 'moved-route'
+  | 'moved-tag'
   | 'next-run'
   | 'no-metrics'
   | 'no-run'

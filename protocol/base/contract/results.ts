@@ -28,8 +28,16 @@ export interface DeployResult {
   changes?: string[];
   /** `changes` with their kinds; absent if there are none, and from agents before 0.6 */
   changeList?: ListedChange[];
+  /** only if a deploy runs this job again, or restarts this service with data; absent from agents before 0.7 */
+  effect?: DeployEffect;
   /** the release that the command has asked for, as in `ServiceInfo`; absent from older agents */
   release?: string;
+}
+
+export interface DeployEffect {
+  kind: 'rerun' | 'restart';
+  /** in words, with the reason if `changes` does not give it */
+  text: string;
 }
 
 export interface ListedChange {

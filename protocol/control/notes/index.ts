@@ -59,6 +59,7 @@ export const NOTES: Record<NoteKind, [Level] | [Level, Origin[], Moment, Find]> 
   'unknown-setting':     [NOTE, AUTHORED,  'before',  ofSpec(unknownLabelNotes)],
   'socket-access':       [ONCE, DEPLOYS,   'before',  ofStep(socketNotes)],
   'refused-image':       [NOTE, DEPLOYS,   'before',  ofStep(refusedNotes)],
+  'moved-tag':           [NOTE],
   'silent-host':         [NOTE, SEARCHING, 'before',  ofStep(silentHostNotes)],
   'unmet-constraint':    [NOTE, DEPLOYS,   'before',  ofSpec(constraintNotes)],
   'unreadable-secret':   [NOTE, DEPLOYS,   'before',  ofSpec(workerNotes)],

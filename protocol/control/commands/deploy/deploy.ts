@@ -38,6 +38,7 @@ import { restoreSuccessions } from '../volumes/restore.ts';
 import { restoreRefused } from './auto-updates.ts';
 import { withDefaultPort } from './default-port.ts';
 import { storeKept, withKeptRestart } from './defaults.ts';
+import { prepareEffects } from './effects.ts';
 import { withFolders } from './folders.ts';
 import { recordHandovers } from './handovers.ts';
 import { settleJobFiles } from './job-files.ts';
@@ -92,6 +93,7 @@ export function deploy(
   const ofFolders = services.map((step) => liveFolderNotes(state, command, step));
   const opened = openedPathNotes(state, openedPaths(state, change), Boolean(limited(command.user)));
   const ended = removalResults(state, removed);
+  const addEffects = source.origin === 'file' ? prepareEffects(state, command, services) : null;
   const since = state.meta.hlc;
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
@@ -107,6 +109,7 @@ export function deploy(
     addNotes(ended[0], 'early-prune', pruneNotes(state, results, since), { stack });
   const all = withRestarted({ results: [...results, ...ended], restarted });
   if (source.origin === 'file') noteSkippedJobs(state, command, services, all);
+  addEffects?.(all);
   recordEdit?.(all);
   restoreSuccessions(state, command.succeeds);
   recordHandovers(state, all, command.handovers);
