@@ -263,6 +263,7 @@ export interface ServiceDraft {
   /** whether tasks may move to hosts that join or return */
   rebalance?: boolean;
   once?: boolean;
+  runs?: string;
   /** what happens to a container that fails its health check */
   unhealthy?: 'restart' | 'keep';
   /** `x-shoal: {update: ...}`, as the value of its label */

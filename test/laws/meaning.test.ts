@@ -190,7 +190,7 @@ it.each([
   const kept = { job: { starts }, server: { overlaps: server }, worker: { overlaps: worker } };
   expect(deploy('shoal', {}, 2)).toMatchObject(kept);
   expect(deploy('compose', {}, 2).task.notes).toContain('kept-default');
-  for (const key of ['once: ', 'restart: ', 'order: '])
+  for (const key of ['runs: ', 'restart: ', 'order: '])
     expect(stackConfig(state(), 'shop').kept?.join()).toContain(key);
   const ordered = (order: string) => ({ restart: 'always', deploy: { update_config: { order } } });
   const [first, last] = [ordered('start-first'), ordered('stop-first')];

@@ -29,6 +29,7 @@ import {
   OTHER_WRITERS_LABEL,
   PULL_POLICY_LABEL,
   REBALANCE_LABEL,
+  RUNS_LABEL,
   STACK_SITE_LABEL,
   UNHEALTHY_LABEL,
   UPDATE_LABEL,
@@ -286,6 +287,7 @@ export const convertService = (
       ? []
       : [[REBALANCE_LABEL, String(draft.rebalance)] as [string, string]]),
     ...(draft.once === undefined ? [] : [[ONCE_LABEL, String(draft.once)] as [string, string]]),
+    ...(draft.runs ? [[RUNS_LABEL, draft.runs] as [string, string]] : []),
     ...(draft.unhealthy ? [[UNHEALTHY_LABEL, draft.unhealthy] as [string, string]] : []),
     ...(project.site ? [[STACK_SITE_LABEL, project.site] as [string, string]] : []),
     ...(draft.autoUpdate ? [[UPDATE_LABEL, draft.autoUpdate] as [string, string]] : []),

@@ -1,6 +1,7 @@
 /** Reads `x-shoal` of a service: settings that only shoal knows. */
 
 import { CHECK_FORMS, readCheck } from '../../../protocol/base/formats/check.ts';
+import { RUNS_FORMS, readRuns } from '../../../protocol/base/formats/job-runs.ts';
 import {
   ACCESS_LABEL,
   BUILT_ID_LABEL,
@@ -102,8 +103,17 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
       draft.readsMetrics = isOn;
     },
   ),
+  runs: {
+    about:
+      'The service is a job, and this says [when it runs](../guides/jobs.md#run-migrations-before-an-update). ' +
+      '`once`: until it has succeeded. `changed`: whenever its definition changes. `always`: in every deploy.',
+    read: (value, draft, scope) => {
+      const runs = readParsed(value, scope, RUNS_FORMS, readRuns);
+      if (runs !== undefined) draft.runs = runs;
+    },
+  },
   once: flag(
-    '`true`: a finished job does not [run again](../guides/jobs.md#run-migrations-before-an-update) just because it has a bind mount. ' +
+    'Prefer `runs`, which cannot be combined with this key. `true`: a finished job does not [run again](../guides/jobs.md#run-migrations-before-an-update) just because it has a bind mount. ' +
       '`false`: a job that others wait for does, even if it seems to seed or reset data.',
     (draft, isOn) => {
       draft.once = isOn;

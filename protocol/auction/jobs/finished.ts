@@ -17,6 +17,8 @@ import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { writeClaim } from '../claims/write.ts';
 import { isWantedIn, wantedClaims } from '../slots/rollout-rows.ts';
 import { isDesired, isSpecified, type SlotView, viewSlot } from '../slots/slots.ts';
+import { formerRunOf } from './former-runs.ts';
+import { saysOnce, successIn } from './once.ts';
 
 /**
  * Returns the best record of a finished job on this slot. Records of older versions do not count, since a changed service
@@ -27,24 +29,43 @@ const finishedOf = (state: State, service: Service, slot: Slot): ClaimEntry | un
     .filter(({ body }) => body.finished)
     .sort(compareClaims)[0];
 
+/** Returns the success of an older version that still counts, since the job has `runs: once` (rule C67). */
+function earlierSuccess(state: State, service: Service, slot: Slot): ClaimEntry | undefined {
+  const success = saysOnce(service.spec) ? successIn(state, service, slot) : undefined;
+  return success && success.row.group < service.generation ? success : undefined;
+}
+
+const LOOK_AGAIN_MS = 1_000;
+
+/** True while a former run of a job with `runs: once` may still succeed. */
+function awaitsFormerRun(state: State, service: Service): boolean {
+  if (!saysOnce(service.spec) || !formerRunOf(state, service)) return false;
+  lookAgainAt(state, service.id, state.now + LOOK_AGAIN_MS);
+  return true;
+}
+
 /** Returns the record of the slot's finished job, unless another host would have to run the job again. */
 export function lastingRecord(state: State, service: Service, slot: Slot): ClaimEntry | undefined {
-  const finished = finishedOf(state, service, slot);
+  const finished = finishedOf(state, service, slot) ?? earlierSuccess(state, service, slot);
   return finished && !givesFiles(state, service) ? finished : undefined;
 }
 
 /**
- * Returns true if the job of this open slot has finished, so that nobody may bid for it. Takes over the job's
+ * Returns true if the job of this open slot has finished or may yet, so that nobody may bid for it. Takes over the job's
  * record if it is this host's turn.
  */
 export function keepFinished(state: State, service: Service, view: SlotView): boolean {
   const finished = lastingRecord(state, service, view.slot);
-  if (!finished) return false;
+  if (!finished) return awaitsFormerRun(state, service);
+  const { origin, group } = finished.row;
+  const isWanted = isWantedIn(state, service, view.slot, group);
   // A drained host keeps its own record, which counts again once it is active.
-  if (isDrained(state, state.self) || finished.row.origin === state.self) return true;
+  if (isDrained(state, state.self) || (isWanted && origin === state.self)) return true;
   const until = (state.openSlots.get(view.slot)?.since ?? state.now) + fallbackMs(state);
-  if (recordHeirOf(state, view.slot) === state.self || state.now >= until)
-    takeOverRecord(state, view, finished);
+  // The host of an earlier success has the job's volumes, so the record stays there if it can.
+  const heir = isWanted ? recordHeirOf(state, view.slot) : origin;
+  if (heir === state.self || state.now >= until)
+    takeOverRecord(state, view, finished, isWanted ? group : service.generation);
   else lookAgainAt(state, service.id, until);
   return true;
 }
@@ -68,8 +89,13 @@ export function recordHeirOf(state: State, slot: Slot): HostId | undefined {
   return responsibleFor(slot, able);
 }
 
-function takeOverRecord(state: State, view: SlotView, { row, body }: ClaimEntry): void {
-  writeClaim(state, view.slot, row.group, {
+function takeOverRecord(
+  state: State,
+  view: SlotView,
+  { row, body }: ClaimEntry,
+  generation = row.group,
+): void {
+  writeClaim(state, view.slot, generation, {
     ...body,
     ...NO_CONTAINER,
     ranOn: body.ranOn ?? hostName(state, row.origin),
@@ -89,7 +115,8 @@ export function takeOverFinished(state: State, host: HostId): void {
   for (const entry of claimsOfHost(state, host)) {
     const { id, group } = entry.row;
     const service = state.services.get(slotService(id));
-    if (!entry.body.finished || !service || !isWantedIn(state, service, id, group)) continue;
+    if (!entry.body.finished || !service) continue;
+    if (!isWantedIn(state, service, id, group) && earlierSuccess(state, service, id) !== entry) continue;
     if (!(isAtStop(service) ? isSpecified : isDesired)(state, service, id)) continue;
     const view = viewSlot(state, service, id);
     if (view.holder === undefined || view.holder === entry) takeOverRecord(state, view, entry);

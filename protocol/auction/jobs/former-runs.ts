@@ -1,5 +1,6 @@
 /** Finds the runs of a job's former versions. A new version waits for their end, and does not cut them off (rule C58). */
 
+import { RUNS_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { isUnattended } from '../../membership/verdict/endpoints.ts';
 import { isJob, type Service } from '../../model/services/read.ts';
@@ -19,9 +20,11 @@ export function isAwaitedJob({ order, services }: State, { ownName }: Service): 
     .some(({ service, condition }) => service === ownName && condition === 'service_completed_successfully');
 }
 
-/** True for the job modes, and for services whose end another one awaits. Scheduled jobs and `shoal run` are handled elsewhere (rules J1, D13). */
+/** True for the job modes, and for services with `runs` or whose end another one awaits. Scheduled jobs and `shoal run` are handled elsewhere (rules J1, D13). */
 export const runsToEnd = (state: State, service: Service): boolean =>
-  !service.schedule && !isOneOff(service) && (isJob(service.spec) || isAwaitedJob(state, service));
+  !service.schedule &&
+  !isOneOff(service) &&
+  (isJob(service.spec) || service.spec.Labels?.[RUNS_LABEL] !== undefined || isAwaitedJob(state, service));
 
 /** True if the wanted version comes from `shoal update --force`. */
 export const endsFormerRuns = ({ table }: State, { id, generation }: Service): boolean =>

@@ -18,6 +18,7 @@ import {
 import { lastReturnAt } from '../../model/volumes/returns.ts';
 import { type ClaimBody, hasWon } from '../../rows/records/claim.ts';
 import { isAwaitedJob } from '../jobs/former-runs.ts';
+import { saysOnce } from '../jobs/once.ts';
 import { dueRepeat, neededBy, slotsThatWrite } from '../slots/repeats.ts';
 import { wantedClaims } from '../slots/rollout-rows.ts';
 import { specifiedSlots } from '../slots/slots.ts';
@@ -73,7 +74,7 @@ export function planRepeats(state: State, taken: readonly Taken[], isUndo: boole
 }
 
 function mustRepeat(state: State, job: Service, taken: readonly Taken[]): boolean {
-  if (isRolledBack(state, job)) return false;
+  if (saysOnce(job.spec) || isRolledBack(state, job)) return false;
   // A person has gone back to data without this job, so it may be the damage.
   if (lostWorkOf(state, job, runsOf(state, job)).length > 0) return false;
   const lossy = taken.filter(({ finalMark }) => finalMark === undefined);

@@ -51,6 +51,7 @@ export type GuardKind =
   | 'standby-settings'
   | 'start-order'
   | 'unhealthy'
+  | 'job-runs'
   | 'unknown-site'
   | 'volume-search'
   | 'way-back';

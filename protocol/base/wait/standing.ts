@@ -4,6 +4,7 @@ import type { DeployResult, ServiceDetail, ServiceInfo, TaskInfo } from '../cont
 import type { Problem } from '../contract/problems.ts';
 import type { Wanted } from '../contract/results.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
+import { RUNS_LABEL } from '../formats/labels.ts';
 
 export interface Standing {
   id: string;
@@ -97,7 +98,11 @@ export const judge = (
   const isComplete =
     update === null && troubled.length + jobs.length === 0 && running >= desired && !hasFormer && !surplus;
   const isNew = result.result === 'created' || makesVersion(result.changed);
-  const hasBegun = own.some(({ isFormer, state }) => isFormer === false && (isNew || state !== 'finished'));
+  // A new version of a job with `runs: once` may never get a container.
+  const started = spec.Labels?.[RUNS_LABEL] === 'once' ? own.filter((task) => task.containerId) : own;
+  const hasBegun = started.some(
+    ({ isFormer, state }) => isFormer === false && (isNew || state !== 'finished'),
+  );
   return {
     id: result.id,
     hasOutput: service?.isAwaited === true && hasBegun && !isReplaced,

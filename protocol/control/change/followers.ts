@@ -4,6 +4,7 @@
  */
 
 import { forNextRun } from '../../auction/jobs/job-files.ts';
+import { hasSucceededOnce } from '../../auction/jobs/once.ts';
 import type { DeployResult } from '../../base/contract/api.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
@@ -22,6 +23,8 @@ export function restartFollowers(
   const replaced = new Map(results.filter(isReplaced).map(({ id, service }) => [id, service]));
   if (replaced.size === 0) return [];
   const services = [...state.services.keys()].flatMap((id) => readService(state.table, id) ?? []);
+  const done = services.filter((one) => hasSucceededOnce(state, one, one.next?.spec));
+  for (const { id } of done) replaced.delete(id);
   const restarted: DeployResult[] = [];
   for (const name of replaced.values()) {
     // A release that waits for the service replaces the tasks anyway, and a restart would drop it.
@@ -29,6 +32,7 @@ export function restartFollowers(
       (one) =>
         !replaced.has(one.id) &&
         !isWaitingFor(one, name) &&
+        !done.includes(one) &&
         !isSpared?.(one) &&
         one.dependsOn.some(({ service, restart }) => restart && service === name),
     );

@@ -1,5 +1,6 @@
 /** Writes what a change does to one service. */
 
+import { FORCED_GROUP, saysOnce } from '../../auction/jobs/once.ts';
 import { isStopped } from '../../auction/slots/rollout-rows.ts';
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { DeployResult } from '../../base/contract/api.ts';
@@ -42,8 +43,15 @@ export function writeStep(state: State, change: Change, step: Step, renewal: Ren
   return { service: held.name, id: held.id, result, changed, ...listed, notes: [] };
 }
 
+/** True for the `update --force` of shoal or Docker. Deploys of a file raise `ForceUpdate` for other reasons. */
+const isForced = ({ origin }: Change, held: Service, spec: ServiceSpec): boolean =>
+  (origin === 'update' || origin === 'docker') &&
+  (spec.TaskTemplate.ForceUpdate ?? 0) > (held.spec.TaskTemplate.ForceUpdate ?? 0);
+
 function writeAll(state: State, change: Change, held: Service, { spec, pin, awaits = [] }: Step): Written {
   const changes = listChanges(held.spec, spec);
+  if (saysOnce(spec) && isForced(change, held, spec))
+    writeGroup(state, held.id, FORCED_GROUP, held.generation);
   const changed = writeRelease(state, held, spec, awaits, change.facts?.volumes?.found);
   if (pin) writePin(state, held.id, pin);
   // A file that asks for the present containers takes back the release that waits.

@@ -28,6 +28,7 @@ import { registry } from './registry.ts';
 import { releaseSize } from './release-size.ts';
 import { reserved } from './reserved.ts';
 import { rowSize } from './row-size.ts';
+import { runsSetting } from './runs.ts';
 import { schedule } from './schedule.ts';
 import { shape } from './shape.ts';
 import { knownSite } from './site.ts';
@@ -82,6 +83,7 @@ export const GUARDS: readonly Line[] = [
   [reserved,          'reserved',         REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
   [agentChecks,       'agent-checks',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [unhealthySetting,  'unhealthy',        REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [runsSetting,       'job-runs',         REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [knownSite,         'unknown-site',     REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [autoUpdates,       'auto-updates',     REFUSE, REFUSE, SKIP,   WARN,   REFUSE, REFUSE, WARN,    REFUSE, SKIP,     REFUSE],
   [folders,           'folders',          REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],

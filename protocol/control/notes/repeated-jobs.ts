@@ -1,7 +1,7 @@
 /** Says that later deploys can run a job again (rule C67). Only its author knows whether that destroys data. */
 
 import { isAwaitedJob } from '../../auction/jobs/former-runs.ts';
-import { ONCE_LABEL } from '../../base/formats/labels.ts';
+import { ONCE_LABEL, RUNS_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { awaitsCompletion } from '../../model/services/parts.ts';
 import type { Service } from '../../model/services/read.ts';
@@ -16,12 +16,12 @@ function keepsOlderRuns(state: State, held: Service | undefined): boolean {
 }
 
 function repeatsIfAwaited(state: State, { held, spec }: Step): boolean {
-  const hasChosen = spec.Labels?.[ONCE_LABEL] !== undefined;
+  const hasChosen = (spec.Labels?.[RUNS_LABEL] ?? spec.Labels?.[ONCE_LABEL]) !== undefined;
   return !hasChosen && hasBindMount(spec) && !scheduleOf(spec.TaskTemplate) && !keepsOlderRuns(state, held);
 }
 
 const textOf = ({ spec }: Step): string =>
-  `${spec.Name} has a bind mount and another service waits for it, so every deploy can run it again: write \`x-shoal: {once: true}\` if it must not repeat, or \`false\` if each deploy should run it`;
+  `${spec.Name} has a bind mount and another service waits for it, so every deploy can run it again: write \`x-shoal: {runs: once}\` if it must not repeat, or \`always\` if each deploy should run it`;
 
 /** A job that the change leaves out is named at the service that waits for it. */
 export function repeatedJobNotes(state: State, step: Step, change: Change): string[] {

@@ -5,7 +5,7 @@
 
 import type { KeptDefaults } from '../../base/contract/backup.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { FINISHES_LABEL, ONCE_LABEL } from '../../base/formats/labels.ts';
+import { FINISHES_LABEL, ONCE_LABEL, RUNS_LABEL } from '../../base/formats/labels.ts';
 import { OF_MIGRATIONS, OF_RESETS, SCHEDULER_NAME, SCHEDULERS } from '../../base/formats/word-lists.ts';
 import { object, oneOf, optional, readStored } from '../../base/wire/shape.ts';
 import type { Table } from '../../rows/records/table.ts';
@@ -76,7 +76,7 @@ export function formerDefaults(spec: ServiceSpec, facts: Facts): KeptDefaults {
 /** Drops the answers that the file gives itself. */
 export function stillKept({ runs, restart, order }: KeptDefaults, given: ServiceSpec): KeptDefaults {
   const kept: KeptDefaults = {};
-  if (runs && given.Labels?.[ONCE_LABEL] === undefined) kept.runs = runs;
+  if (runs && (given.Labels?.[RUNS_LABEL] ?? given.Labels?.[ONCE_LABEL]) === undefined) kept.runs = runs;
   if (restart && !given.TaskTemplate.RestartPolicy)
     kept.restart = given.Labels?.[FINISHES_LABEL] ? 'always' : restart;
   if (order && !given.UpdateConfig?.Order) kept.order = order;
@@ -84,9 +84,9 @@ export function stillKept({ runs, restart, order }: KeptDefaults, given: Service
 }
 
 const TEXTS = {
-  once: "only an admin's `shoal compose up` runs it again for its bind mount: write `x-shoal: {once: true}` if no deploy should, or `false` if each one should",
+  once: "only an admin's `shoal compose up` runs it again for its bind mount: write `x-shoal: {runs: changed}` if no deploy should, or `always` if each one should",
   repeated:
-    "only an admin's deploy runs it again for its bind mount: write `x-shoal: {once: false}` if each deploy should, or `true` if none should",
+    "only an admin's deploy runs it again for its bind mount: write `x-shoal: {runs: always}` if each deploy should, or `changed` if none should",
   always:
     'it restarts even after exit code 0: write `restart: always` to keep that, or `restart: on-failure` to let it finish',
   'stop-first':

@@ -111,6 +111,19 @@ it.each([1, 2, 3, 4])('repeats the migrations once and in order, and names other
   expect(tasksAt(primary, 'm_migrate')).toMatchObject([{ state: 'finished' }]);
 });
 
+it('names a job with `runs: once`, and does not repeat it', () => {
+  const { mesh, standbyHost, jobStarts, failOver } = migrated();
+  const specs = stack(2, 300_000);
+  const seed = specs.find(({ Name }) => Name === 'm_seed')!;
+  seed.Labels = { ...seed.Labels, 'shoal.runs': 'once' };
+  release(mesh, standbyHost, specs, undefined, 'm');
+  runFor(mesh, 2_000);
+  failOver();
+  runFor(mesh, 40_000);
+  expect(jobStarts()).toEqual(['m_migrate']);
+  expect(told(standbyHost).named).toContain('m_seed');
+});
+
 it('repeats nothing if the standby is a minute younger than the jobs', () => {
   const { mesh, standbyHost, jobStarts, failOver } = migrated({ everyMs: 10_000 });
   runFor(mesh, 70_000);

@@ -5,7 +5,7 @@ import { runningClaims } from '../../../auction/slots/slots.ts';
 import type { KeptDefaults } from '../../../base/contract/backup.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { FINISHES_LABEL, ONCE_LABEL } from '../../../base/formats/labels.ts';
+import { FINISHES_LABEL, ONCE_LABEL, RUNS_LABEL } from '../../../base/formats/labels.ts';
 import { limited } from '../../../base/formats/rights.ts';
 import { OF_RESETS } from '../../../base/formats/word-lists.ts';
 import type { Deploy } from '../../../base/input.ts';
@@ -51,7 +51,7 @@ function keptOf(state: State, { checkout = {} }: Deploy, held: Service, given: S
 }
 
 /**
- * Says whether a finished service runs again because a bind mount may hold new work. `braked`: it would, but it may destroy data.
+ * Says whether a finished service runs again for `runs: always`, or because a bind mount may hold new work. `braked`: it would, but it may destroy data.
  * `barred`: it would for an admin.
  */
 export function repeatFor(
@@ -61,13 +61,15 @@ export function repeatFor(
   spec: ServiceSpec,
 ): 'yes' | 'no' | 'braked' | 'barred' {
   const once = spec.Labels?.[ONCE_LABEL];
-  if (once === 'true' || !hasBindMount(spec)) return 'no';
+  const chosen = spec.Labels?.[RUNS_LABEL];
+  const isAlways = chosen === 'always';
+  if (!isAlways && (chosen || once === 'true' || !hasBindMount(spec))) return 'no';
   const user = limited(command.user);
   const isAdmin = !user;
   if (command.rerun && isAdmin) return 'yes';
-  if (!isAwaitedJob(state, held)) return 'no';
+  if (!isAlways && !isAwaitedJob(state, held)) return 'no';
   const due = isAdmin || mayRepeat(state, user, held) ? 'yes' : 'barred';
-  if (once === 'false') return due;
+  if (isAlways || once === 'false') return due;
   const { runs } = keptOf(state, command, held, spec);
   if (!command.rerun && seemsToReset(actionOf(held), runs)) return 'braked';
   return runs === undefined || (runs === 'repeated' && isAdmin) ? due : 'no';

@@ -1,12 +1,13 @@
 /** Runs failed tasks again, and completes the results of commands that make releases. */
 
+import { hasSucceededOnce } from '../../../auction/jobs/once.ts';
 import { formerInSlot, keepsData, wantedClaims } from '../../../auction/slots/rollout-rows.ts';
 import { lastingSlots } from '../../../auction/slots/slots.ts';
 import { hasEndedBadly } from '../../../auction/start-order/awaited.ts';
 import { viewsOf } from '../../../auction/updates/watch.ts';
 import type { DeployResult, Wanted } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { FINISHES_LABEL } from '../../../base/formats/labels.ts';
+import { FINISHES_LABEL, RUNS_LABEL } from '../../../base/formats/labels.ts';
 import { hasNoContainers } from '../../../base/formats/stop.ts';
 import type { Command, Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
@@ -66,6 +67,7 @@ function isRevived(state: State, { services }: Deploy, held: Service, spec: Serv
 
 /** True if a deploy asks for new containers of a service, even if its specification is unchanged. */
 export function isRenewed(state: State, command: Deploy, held: Service, spec: ServiceSpec): boolean {
+  if (hasSucceededOnce(state, held, spec)) return false;
   if (hasNoContainers(held.spec)) return true;
   const isNamed = command.named?.includes(spec.Name);
   if (command.renew && (isNamed ?? true)) return true;
@@ -85,7 +87,7 @@ export function dueJobs(state: State, command: Command): Service[] {
 
 const WHY_SKIPPED = {
   braked:
-    'its name or command suggests that it seeds or resets data: write `x-shoal: {once: true}` to confirm that, or `false` to run it in each deploy',
+    'its name or command suggests that it seeds or resets data: write `x-shoal: {runs: once}` to confirm that, or `always` to run it in each deploy',
   barred:
     'a failure could roll back a service that only an admin may change: have an admin deploy it, or remove `failure_action: rollback` from it and from the services that restart with it',
 };
@@ -103,8 +105,9 @@ export function noteSkippedJobs(
     const repeat = repeatFor(state, command, held, spec);
     if (repeat === 'yes' || repeat === 'no') continue;
     if (makesVersion(changed) || !hasFinished(state, held)) continue;
+    const cause = spec.Labels?.[RUNS_LABEL] ? '' : ' for its bind mount';
     addNotes(results[at], 'skipped-job', [
-      `${service} is not run again for its bind mount, since ${WHY_SKIPPED[repeat]}`,
+      `${service} is not run again${cause}, since ${WHY_SKIPPED[repeat]}`,
     ]);
   }
 }

@@ -169,7 +169,7 @@ describe('a partial deploy', () => {
       const command = deploying('shop', services, { checkout: { '/srv/migrations': '.' }, ...more });
       return JSON.stringify(planDeploy(state(), command as never));
     };
-    expect(answerTo({})).toMatch(/skipped-job.*once: true/);
+    expect(answerTo({})).toMatch(/skipped-job.*runs: once/);
     expect(answerTo({ rerun: true })).toContain('updated');
     expect(answerTo({ rerun: true })).not.toContain('skipped-job');
   });

@@ -2,7 +2,7 @@
 
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { ResourceAmount, ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
-import { FINISHES_LABEL } from '../../../../../protocol/base/formats/labels.ts';
+import { FINISHES_LABEL, RUNS_LABEL } from '../../../../../protocol/base/formats/labels.ts';
 import { HIDDEN } from '../../../../../protocol/base/formats/passwords.ts';
 import { bytes } from '../../../../../protocol/base/text/bytes.ts';
 import { useVersions } from '../../actions/change.tsx';
@@ -23,7 +23,8 @@ export function Settings({ service }: { service: ServiceInfo }) {
   if (!data) return <Loading />;
   const { spec } = data;
   const { ContainerSpec: container, Resources, RestartPolicy, Placement } = spec.TaskTemplate;
-  const mayFinish = isJob(service) || spec.Labels?.[FINISHES_LABEL] === 'true';
+  const runs = spec.Labels?.[RUNS_LABEL];
+  const mayFinish = runs !== undefined || isJob(service) || spec.Labels?.[FINISHES_LABEL] === 'true';
   return (
     <>
       <div class="columns">
@@ -48,6 +49,7 @@ export function Settings({ service }: { service: ServiceInfo }) {
                 'Restart',
                 RestartPolicy?.Condition ?? (service.schedule ? 'none' : mayFinish ? 'on-failure' : 'any'),
               ],
+              ['Runs', runs],
               ['Constraints', code(Placement?.Constraints?.join(', ')) ?? 'none'],
               ['Updates', update && orderText(update, desired)],
               ['On failure', update && ON_FAILURE[update.onFailure]],
