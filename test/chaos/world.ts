@@ -3,6 +3,7 @@
 import { cpSync, existsSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type App, APPS as RECIPES } from '../hosts/apps/recipes.ts';
 import { startS3 } from '../hosts/backup-servers.ts';
 import { type Bed, type Host, ok, raiseBed } from '../hosts/bed.ts';
 import { weighContainers } from '../hosts/cgroups.ts';
@@ -22,6 +23,7 @@ import { type Receiver, startReceiver } from '../receivers.ts';
 import { emptyHistory, type History } from './history.ts';
 
 const APPS = ['nginx', 'python', 'postgres'] as const;
+const tagOf = (app: App): string => RECIPES[app].tags[0]!;
 /** The hosts whose volumes lie on a disk of their own, which can fill up. */
 export const ON_XFS = [1, 2, 3];
 
@@ -59,11 +61,11 @@ async function publishImages(bed: Bed, { address, store }: Registry): Promise<vo
     await docker('push', `${address}/${name}`);
   };
   // To compress the large images takes most of a minute, so their store is made once per machine.
-  const ids = await docker('inspect', '--format', '{{slice .Id 7 15}}', ...APPS);
+  const ids = await docker('inspect', '--format', '{{slice .Id 7 15}}', ...APPS.map(tagOf));
   const kept = join(BEDS_DIR, `.registry-${ids.replaceAll('\n', '')}`);
   if (existsSync(kept)) cpSync(kept, store, { recursive: true });
   else {
-    await Promise.all(APPS.map((app) => push(app)));
+    await Promise.all(APPS.map((app) => push(app, tagOf(app))));
     cpSync(store, `${store}-copy`, { recursive: true });
     // Another run may have been faster.
     await rename(`${store}-copy`, kept).catch(() => undefined);

@@ -34,7 +34,7 @@ const LOAD_MS = 900_000;
 /** Gives each engine the images of `apps`, with the same ids everywhere. Layers that are not kept yet are made first. */
 export async function loadApps(apps: readonly App[], dockerSockets: readonly string[]): Promise<void> {
   const base = await layerOf('base', BASE);
-  const layers = await Promise.all(apps.map((app) => layerOf(app, APPS[app], base)));
+  const layers = await Promise.all(apps.map((app) => layerOf(folderOf(app), APPS[app], base)));
   const work = mkdtempSync(join(CACHE, 'load-'));
   try {
     symlinkSync(base.archive, join(work, 'base.tar'));
@@ -51,6 +51,11 @@ export async function loadApps(apps: readonly App[], dockerSockets: readonly str
   } finally {
     rmSync(work, { recursive: true, force: true });
   }
+}
+
+function folderOf(app: App): string {
+  const image = APPS[app];
+  return 'filesOf' in image ? image.filesOf : app;
 }
 
 function configOf(app: App, layers: Layer[]): string {

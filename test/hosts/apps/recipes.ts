@@ -12,6 +12,8 @@ export interface Recipe {
 
 interface Image extends Recipe {
   tags: string[];
+  /** another recipe, whose folder and layer this image shares */
+  filesOf?: string;
   /** as in `docker image inspect` */
   config: {
     Entrypoint?: string[];
@@ -33,9 +35,18 @@ export const BASE: Recipe = {
 
 const Entrypoint = ['docker-entrypoint.sh'];
 
+const REDIS = {
+  packages: ['redis-server'],
+  whole: /^redis-/,
+  config: { Entrypoint, Cmd: ['redis-server'], WorkingDir: '/data', ExposedPorts: { '6379/tcp': {} } },
+};
+
+const RABBITMQ_PORTS = [4369, 5671, 5672, 15671, 15672, 15691, 15692, 25672];
+
 export const APPS = {
   postgres: {
-    tags: ['postgres:15', 'postgres:latest'],
+    // This is not `latest`, since PostgreSQL 18 declares its volume at /var/lib/postgresql.
+    tags: ['postgres:15'],
     packages: ['postgresql'],
     whole: /^(postgresql(-client)?-\d+|tzdata)$/,
     config: {
@@ -58,18 +69,8 @@ export const APPS = {
       ExposedPorts: { '3306/tcp': {} },
     },
   },
-  redis: {
-    tags: ['redis:7', 'redis:latest'],
-    packages: ['redis-server'],
-    whole: /^redis-/,
-    config: {
-      Entrypoint,
-      Cmd: ['redis-server'],
-      WorkingDir: '/data',
-      Volumes: { '/data': {} },
-      ExposedPorts: { '6379/tcp': {} },
-    },
-  },
+  redis: { ...REDIS, tags: ['redis:7'], config: { ...REDIS.config, Volumes: { '/data': {} } } },
+  'redis-8': { ...REDIS, tags: ['redis:8', 'redis:latest'], filesOf: 'redis' },
   nginx: {
     tags: ['nginx:latest'],
     packages: ['nginx'],
@@ -139,7 +140,7 @@ export const APPS = {
       Cmd: ['rabbitmq-server'],
       Env: ['HOME=/var/lib/rabbitmq', 'RABBITMQ_LOGS=-'],
       Volumes: { '/var/lib/rabbitmq': {} },
-      ExposedPorts: { '5672/tcp': {}, '15672/tcp': {} },
+      ExposedPorts: Object.fromEntries(RABBITMQ_PORTS.map((port) => [`${port}/tcp`, {}])),
     },
   },
   prometheus: {
@@ -159,7 +160,7 @@ export const APPS = {
     tags: ['balabit/syslog-ng:4.12.0', 'balabit/syslog-ng:3.38.1'],
     packages: ['syslog-ng-core'],
     whole: /^syslog-ng-core$/,
-    config: { Cmd: ['syslog-ng', '-F'] },
+    config: { Cmd: ['syslog-ng', '-F'], ExposedPorts: { '514/udp': {}, '601/tcp': {}, '6514/tcp': {} } },
   },
 } satisfies Record<string, Image>;
 
