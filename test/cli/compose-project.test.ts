@@ -99,7 +99,7 @@ it.each([
 it.each([
   ['--dry-run stop', 'compose --dry-run'],
   ['stop -t1', 'compose stop -t'],
-  ['ls --format=json', 'compose ls --format'],
+  ['ls --filter=name=shop', 'compose ls --filter'],
   ['exec -Td web sh', 'compose exec -d'],
   ['pause', 'compose pause'],
 ])('%s is refused before the agent is asked', async (line, subject) => {

@@ -96,3 +96,15 @@ it('starts a stopped dependency in the version that it had', async () => {
   expect(await services()).toEqual(['shop_db 1', 'shop_web 0']);
   expect((await on(first, 'exec', 'shop_db', 'sh', '-c', 'echo $RELEASE')).out).toBe('1\n');
 });
+
+it('--env-from-file wins over the service, and -e over both', async () => {
+  writeFileSync(join(cwd, 'run.env'), 'RELEASE=file\nA="a b"\nB=file\n');
+  const flags = ['--no-deps', '-e', 'B=flag', '--env-from-file'];
+  const command = ['db', 'sh', '-c', 'echo $RELEASE $A $B'];
+  expect(await run([...flags, 'run.env', ...command])).toMatchObject({ code: 0, out: 'file a b flag\n' });
+  const refused = await run([...flags, 'absent.env', ...command]);
+  expect(refused).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(/^.*--env-from-file: absent\.env.*\n$/),
+  });
+});

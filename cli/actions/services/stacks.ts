@@ -5,7 +5,7 @@ import { count } from '../../base/output/output.ts';
 import { table } from '../../base/output/table.ts';
 import { type Context, show } from '../../connection/context.ts';
 
-interface Stack {
+export interface Stack {
   name: string;
   services: number;
   running: number;

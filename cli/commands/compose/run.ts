@@ -9,10 +9,12 @@ import {
   OPTIONS_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import { tellFileNotes } from '../../actions/deploy/file-notes.ts';
+import { reading } from '../../actions/deploy/load-files.ts';
 import { prepareRequest } from '../../actions/deploy/steps.ts';
 import { showRun } from '../../actions/tasks/run.ts';
 import { EXIT } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
+import { readGivenEnvFiles } from '../../compose/resolve/env-files.ts';
 import type { Context } from '../../connection/context.ts';
 import { pullOption } from '../arguments/pull-option.ts';
 import { readSettings, type SettingOptions } from '../arguments/run-settings.ts';
@@ -24,6 +26,7 @@ import type { Subcommand } from './subcommand.ts';
 
 interface Options extends AttachOptions, SettingOptions {
   build?: boolean;
+  envFromFile?: string[];
   volume?: string[];
   volumes?: string[];
   pull?: PullChoice;
@@ -49,6 +52,15 @@ async function prepare(context: Context, loaded: Loaded, { build, pull }: Option
   const alone = { ...loaded, named: [], services: loaded.services.map(standingAlone) };
   const { stack, services, files } = await prepareRequest(context, alone, { build });
   return { stack, spec: services[0]!, files, pull };
+}
+
+/** As in Compose, `-e` wins over the files. */
+function variablesOf({ io }: Context, project: Project, { env, envFromFile }: Options): string[] {
+  const given = project.withValues(env);
+  if (!envFromFile) return given;
+  const read = reading(() => readGivenEnvFiles(envFromFile, project.outline().lookup, io.cwd));
+  const names = given.map((entry) => entry.split('=')[0]);
+  return [...read.filter((entry) => !names.includes(entry.split('=')[0])), ...given];
 }
 
 async function runOnce(
@@ -88,7 +100,6 @@ export const run: Subcommand = {
     '-p, --publish, -P, --service-ports':
       'the command may run on any host; `shoal compose up -d SERVICE` publishes the ports of a service',
     '--cap-add, --cap-drop': 'set `cap_add` or `cap_drop` in the compose file',
-    '--env-from-file': 'set `env_file` in the compose file, or use -e',
     '-l, --label, --name': 'shoal names and labels the container itself, and removes it afterwards',
     '--use-aliases': 'requests to the service would reach the command',
     '--remove-orphans': 'use `shoal compose up -d --remove-orphans`',
@@ -103,6 +114,7 @@ export const run: Subcommand = {
       .addOption(pullOption())
       .option('--no-deps', 'do not start the dependencies, and do not wait for them')
       .option('-e, --env <name=value>', 'set an environment variable (repeatable)', collect)
+      .option('--env-from-file <file>', 'set the environment variables of a file (repeatable)', collect)
       .option(
         '-v, --volume <source:path>',
         'mount a volume or a path, as under `volumes` (repeatable)',
@@ -119,7 +131,7 @@ export const run: Subcommand = {
           const attach = context.json ? undefined : modeOf(context.io, options);
           // As in Compose, a word after the service belongs to the command even if it begins with a dash.
           const marked = words[0] === '--' ? words : ['--', ...words];
-          const env = project.withValues(options.env);
+          const env = variablesOf(context, project, options);
           const settings = { ...readSettings(context, marked, { ...options, env }), attach };
           return runOnce(context, project, name, settings, options);
         }),

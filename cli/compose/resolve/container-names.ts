@@ -19,7 +19,7 @@ const addAliases = (draft: ServiceDraft, names: string[]): void => {
 };
 
 const ONLY_IN_DNS =
-  'this name works only in DNS: shoal names the containers itself, so scripts need `shoal exec` instead of `docker exec`';
+  "this name works only in DNS: shoal names the containers itself, so scripts need `shoal exec` with the service's name instead of `docker exec`";
 
 export const applyContainerNames = ({ services }: ProjectDraft, report: Report): void => {
   const owners = new Map<string, string>();

@@ -9,7 +9,7 @@ import { isPipe } from '../read/files.ts';
 import type { Lookup } from '../read/interpolate.ts';
 import { count, MAX_FILE_BYTES } from '../read/limits.ts';
 import type { Position } from '../read/position.ts';
-import { note, problem, type Report } from '../report.ts';
+import { ComposeError, createReport, note, problem, type Report } from '../report.ts';
 import { absolutePath, type Caller } from './folders.ts';
 
 /** Reads the text of a file. Undefined if there is none, with a problem unless the file may be missing. */
@@ -74,6 +74,16 @@ const readAll = (
   [...new Map(files.map((file) => [`${file.folder}\n${file.path}`, file])).values()].flatMap((file) => [
     ...readPairs(file, key, (name) => file.lookup(name) ?? own.get(name) ?? undefined, caller, onUnset),
   ]);
+
+/** Reads the files of `run --env-from-file`, and returns `NAME=value` for each variable. Throws ComposeError. */
+export function readGivenEnvFiles(paths: readonly string[], lookup: Lookup, cwd: string): string[] {
+  const at = { file: '--env-from-file', line: 0, column: 0 };
+  const report = createReport();
+  const files = paths.map((path) => ({ at, folder: cwd, lookup, path, isRequired: true, isRaw: false }));
+  const variables = new Map(readAll(files, '', new Map(), { cwd, home: lookup('HOME'), report }));
+  if (report.problems.length > 0) throw new ComposeError(report);
+  return [...variables].map(([name, value]) => `${name}=${value}`);
+}
 
 /** A line without `=` may be a part of a private key, so only a usual name is repeated. */
 function unsetText(name: string, { line }: Position): string {
