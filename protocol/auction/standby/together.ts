@@ -110,17 +110,33 @@ export function setsInSamePause(state: State, volume: string): [VolumeSet, ...Vo
 export const allCopiedWith = (state: State, volume: string): VolumeSet =>
   mergeSets(setsInSamePause(state, volume));
 
+export interface Move {
+  volume: string;
+  to: HostId;
+}
+
+/** Writes the command that brings sets to one host: where `advised` sends one of them, or else where the first one is. */
+function moveCommand(state: State, sets: readonly VolumeSet[], advised: readonly Move[]): string {
+  const move = advised.find(({ volume }) => sets.some((set) => set.volumes.includes(volume)));
+  const to = move?.to ?? primaryOf(state, sets[0]!)!;
+  return sets
+    .filter((set) => primaryOf(state, set) !== to)
+    .map((set) => `shoal volume move ${firstVolume(set)} --to ${hostWord(state, to)}`)
+    .join(' && ');
+}
+
 /** Says why `other` is not copied in the same pause as `first`, and how to change that. Both must have a primary. */
 function explainSeparation(
   state: State,
   first: VolumeSet,
   other: VolumeSet,
   setsOfStack: readonly VolumeSet[],
+  advised: readonly Move[],
 ): string | null {
   const primary = primaryOf(state, first)!;
   const otherPrimary = primaryOf(state, other)!;
   const isSamePrimary = otherPrimary === primary;
-  const move = `\`shoal volume move ${firstVolume(other)} --to ${hostWord(state, primary)}\``;
+  const move = `\`${moveCommand(state, [first, other], advised)}\``;
   if (!sameValue(other.settings, first.settings)) {
     const advice = isSamePrimary
       ? 'use the same settings for both'
@@ -137,8 +153,12 @@ function explainSeparation(
 const withNextSettings = (state: State, set: VolumeSet): VolumeSet =>
   setOf(state, firstVolume(set), ({ spec, next }) => next?.spec ?? spec);
 
-/** Warns of the volumes of a stack that would fail over to different points in time. */
-export function momentNotes(state: State, stack: string | null): { volumes: string[]; text: string }[] {
+/** Warns of the volumes of a stack that would fail over to different points in time. `advised`: the moves that `shoal status` names. */
+export function momentNotes(
+  state: State,
+  stack: string | null,
+  advised: readonly Move[] = [],
+): { volumes: string[]; text: string }[] {
   if (stack === null) return [];
   const sets = copiedInStack(state, stack)
     .map((set) => withNextSettings(state, set))
@@ -152,7 +172,7 @@ export function momentNotes(state: State, stack: string | null): { volumes: stri
     const other = firstVolume(set);
     // Tasks with the same image are replicas or members of a quorum, which are meant to be apart.
     if (imageOf(state, set) === imageOf(state, first)) return [];
-    const why = explainSeparation(state, first, set, sets);
+    const why = explainSeparation(state, first, set, sets, advised);
     if (why === null) return [];
     return {
       volumes: [volume, other],

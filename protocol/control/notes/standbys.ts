@@ -10,6 +10,7 @@ import { isOperator } from '../../model/objects/readers.ts';
 import { failoverCommand } from '../../model/volumes/failover-name.ts';
 import { homeOf } from '../../model/volumes/home.ts';
 import { planOf } from '../../model/volumes/standbys.ts';
+import { movesIn } from '../../views/risks/scattered-data.ts';
 import type { NotedStep } from './note.ts';
 
 const serviceOf = (state: State, { result, held }: NotedStep) =>
@@ -29,7 +30,7 @@ export function standbyNotes(state: State, step: NotedStep): string[] {
   const service = serviceOf(state, step);
   const sets = service ? setsOf(state, askedVolumes(state, service)) : [];
   if (!service || sets.length === 0) return [];
-  const moments = momentNotes(state, service.stack).map(({ text }) => text);
+  const moments = momentNotes(state, service.stack, movesIn(state, [service])).map(({ text }) => text);
   return [...sets.flatMap((set) => notesOf(state, set)), ...moments];
 }
 

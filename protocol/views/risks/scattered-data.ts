@@ -1,18 +1,14 @@
 /** The protected volumes of a stack are on several hosts, and a move would bring them together (rule D33). */
 
 import { whyNoRoom } from '../../auction/placement/volume-users.ts';
+import type { Move } from '../../auction/standby/together.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { hostWord, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import { hostOfSet, matesOf, type Protected, protectedSets, twinsOf } from '../backups/mates.ts';
 
-interface Move {
-  volume: string;
-  to: HostId;
-}
-
-function movesIn(state: State, services: readonly Service[]): Move[] {
+export function movesIn(state: State, services: readonly Service[]): Move[] {
   const stacks = new Set(services.flatMap(({ stack }) => stack ?? []));
   return [...stacks].flatMap((stack) => {
     const sets = protectedSets(state, stack);

@@ -130,3 +130,14 @@ it('keeps the joint pause when another stack reads a volume', () => {
   deployed([report], mesh, 'rep');
   expect(allCopiedWith(stateOf(mesh.hosts[0]!), 'db').volumes).toEqual(['cache', 'db', 'out', 'uploads']);
 });
+
+it.each(NAMES)('a deploy advises the same moves as `status`, if %s cannot move', (fixed) => {
+  const mesh = deployed(NAMES.map(plain));
+  const [host = ''] = hostsOf(mesh, [fixed]);
+  const services = NAMES.map((name) => (name === fixed ? pinned(copied(name), host) : copied(name)));
+  const answer = commandOk(mesh, mesh.hosts[0]!, { command: 'deploy', stack: 'shop', services });
+  runFor(mesh, 20_000);
+  const movesIn = (said: unknown) => new Set(JSON.stringify(said).match(/volume move \w+ --to \w+/g));
+  expect(movesIn(answer).size).toBe(2);
+  expect(movesIn(answer)).toEqual(movesIn(risks(mesh)));
+});
