@@ -125,8 +125,11 @@ export function openTables(again: () => void): Tables {
         return false;
       }
       const skipped = skippedChain(chains, range);
-      veto = skipped ? `the fast path would bypass the chain ${skipped.table} ${skipped.name}` : null;
-      if (hasLegacyTables()) veto = 'the fast path would bypass the rules of iptables-legacy';
+      veto = skipped
+        ? `this host has its own firewall rules, which the fast path would skip (see \`nft list chain ${skipped.table} ${skipped.name}\`)`
+        : null;
+      if (hasLegacyTables())
+        veto = 'this host uses iptables-legacy, whose firewall rules the fast path would skip';
       const has = (family: string): boolean => chains.some(({ table }) => table === `${family} ${TABLE}`);
       const hadShortcut = hasShortcut;
       hasShortcut = has('netdev');
