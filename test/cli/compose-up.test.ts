@@ -286,7 +286,7 @@ it('the agent gets the labels that the client adds', async () => {
 it("`compose ls --format json` prints Compose's keys", async () => {
   agent.answers['GET /services'] = () => [
     service({ name: 'shop_web', stack: 'shop', running: 2 }),
-    service({ name: 'blog_web', stack: 'blog', running: 0, stopped: true }),
+    service({ name: 'blog_web', stack: 'blog', running: 0, stopped: 'stopped' }),
   ];
   expect(JSON.parse((await run('compose ls -a --format json')).out)).toEqual([
     { Name: 'blog', Status: 'exited(1)', ConfigFiles: '' },

@@ -5,12 +5,13 @@ import type { DeployResult } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { slotService } from '../../../protocol/base/slot.ts';
 import { makesVersion } from '../../../protocol/base/wait/standing.ts';
-import { anonymousNote, filledNote } from '../../../protocol/base/words/anonymous-note.ts';
+import { anonymousNote, filledNote, unmountedDataNote } from '../../../protocol/base/words/anonymous-note.ts';
 import { addNotes } from '../../../protocol/control/notes/findings.ts';
 import { containerOptions } from '../../../protocol/model/services/options/index.ts';
 import { joinsOf } from '../../../protocol/model/services/options/joins.ts';
 import { isJob } from '../../../protocol/model/services/read.ts';
 import { allAnonymous, isScratchPath } from '../../../protocol/model/volumes/anonymous.ts';
+import { savesWithoutMount } from '../../../protocol/model/volumes/persistence.ts';
 import { settledWithin } from '../../base/waiting.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { Core } from '../../loop/core.ts';
@@ -39,6 +40,9 @@ export async function withAnonymousNotes<R extends DeployResult>(
       else if (isRenewed && mayHoldData(path))
         addNotes(copy, 'renewed-volume', [filledNote(result.service, path)]);
     }
+    const declared = [...paths].map(([path]) => path);
+    if (isRenewed && savesWithoutMount(spec.TaskTemplate, declared))
+      addNotes(copy, 'unmounted-data', [unmountedDataNote(result.service)]);
     return copy;
   };
   return Promise.all(

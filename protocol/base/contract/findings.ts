@@ -125,6 +125,7 @@ export type NoteKind =
   | 'unknown-setting'
   | 'unlikely-port'
   | 'unmet-constraint'
+  | 'unmounted-data'
   | 'unreadable-secret'
   | 'unresolved-tag'
   | 'unstored-file'

@@ -18,3 +18,7 @@ export const filledNote = (service: string, path: string): string =>
 /** The same note for Docker's clients, which may have no compose file. */
 export const anonymousWarning = (service: string, path: string): string =>
   `${fact(service, path)}. For a new, empty named volume mount \`source=${keyOf(service, path)},target=${path}\``;
+
+/** The agent's host may lack the image, so the note must also be true of an older Redis. */
+export const unmountedDataNote = (service: string): string =>
+  `${service} saves its data to disk, but has no mount for it. Redis 8 and Valkey declare no volume, so they start empty after a crash or an update: mount a named volume at the data folder, which is /data by default`;

@@ -122,6 +122,7 @@ export const NOTES: Record<NoteKind, [Level] | [Level, Origin[], Moment, Find]> 
   'beside-compose':      [NOTE],
   'anonymous-volume':    [NOTE],
   'renewed-volume':      [NOTE],
+  'unmounted-data':      [NOTE],
   'next-run':            [INFO],
   'no-run':              [NOTE],
   'unstored-file':       [NOTE],

@@ -1,6 +1,6 @@
 /** Finds the anonymous volumes that a container has, and hands them to the next container (rule D18). */
 
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { posix } from 'node:path';
 import type {
   AnonymousPlan,
@@ -11,6 +11,8 @@ import type {
 import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import { ANONYMOUS_LABEL, BORROWS_LABEL, CLAIM_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { isAnonymous, type Mount } from '../../../../protocol/model/services/options/mounts.ts';
+import { isDatabasePath } from '../../../../protocol/model/volumes/anonymous.ts';
+import { DIR_OPTION, ONLY_ARGUMENTS, REDIS_SERVER } from '../../../../protocol/model/volumes/persistence.ts';
 import { StartBlocked } from '../contract.ts';
 import { emptiness } from '../folders.ts';
 import type { Labels, Owner } from '../owner.ts';
@@ -99,20 +101,17 @@ async function takenPaths(lookup: Lookup, options: MountOptions): Promise<string
 const folderOf = ({ Mounts }: WithMounts, volume: string): string | undefined =>
   Mounts?.find(({ Name }) => Name === volume)?.Source;
 
-const REDIS = /\b(?:redis|valkey)-server\b/;
 /** A variable of the official images, which start the server if the command begins with an option or a config file. */
 const OF_REDIS_IMAGE = /^(?:REDIS|VALKEY)_(?:VERSION|DOWNLOAD_URL)=/;
-const ONLY_ARGUMENTS = /^-|\.conf$/;
 /** Only the command can rule out snapshots. A config file is not read, so it counts as having Redis's defaults. */
 const NO_SNAPSHOTS = /--sentinel\b|--save(?!\s+['"]?\d)/;
-const DIR_OPTION = /--dir\s+['"]?([^\s'"]+)/;
 
 /** By default, Redis writes its first snapshot only after an hour, or when it stops. So a drain must not wait to see the file. */
 function rdbOf(found: WithMounts, path: string, volume: string): Pick<AnonymousVolume, 'hasRdb'> {
   const { Entrypoint, Cmd, Env, WorkingDir = '' } = found.Config;
   const command = [...(Entrypoint ?? []), ...(Cmd ?? [])].join(' ');
   const isServer =
-    REDIS.test(command) ||
+    REDIS_SERVER.test(command) ||
     (ONLY_ARGUMENTS.test(Cmd?.[0] ?? '') && Env?.some((one) => OF_REDIS_IMAGE.test(one)));
   const dir = posix.resolve('/', WorkingDir, DIR_OPTION.exec(command)?.[1] ?? '.');
   const willSave = dir === path && isServer && !NO_SNAPSHOTS.test(command);
@@ -120,18 +119,33 @@ function rdbOf(found: WithMounts, path: string, volume: string): Pick<AnonymousV
   return willSave || (folder && existsSync(`${folder}/dump.rdb`)) ? { hasRdb: true } : {};
 }
 
-function holdsOf(found: WithMounts, volume: string): Pick<AnonymousVolume, 'holds'> {
+const HISTORY_FILE = /^\.\w+_history$/;
+
+/** A database's volume may be its user's home, where shells and clients leave their history while the data is in a mount below. */
+function hasOnlyHistory(folder: string): boolean {
+  const entries = readdirSync(folder, { withFileTypes: true });
+  return entries.every((entry) =>
+    entry.isDirectory() ? emptiness(`${folder}/${entry.name}`).isEmpty : HISTORY_FILE.test(entry.name),
+  );
+}
+
+function holdsOf(found: WithMounts, path: string, volume: string): Pick<AnonymousVolume, 'holds'> {
   const folder = folderOf(found, volume);
   if (!folder || !existsSync(folder)) return {};
   if (['appendonlydir', 'appendonly.aof'].some((name) => existsSync(`${folder}/${name}`)))
     return { holds: 'aof' };
+  if (isDatabasePath(path) && tryOr(false, () => hasOnlyHistory(folder))) return { holds: 'nothing' };
   return { holds: emptiness(folder).isEmpty ? 'nothing' : 'files' };
 }
 
 /** Lists the anonymous volumes of one of our containers. Containers of older agents have no label, so their image is asked. */
 export async function anonymousIn(lookup: Lookup, found: WithMounts): Promise<AnonymousVolume[]> {
   const volumes = generated(found.Mounts)
-    .map((one) => ({ ...one, ...holdsOf(found, one.volume), ...rdbOf(found, one.path, one.volume) }))
+    .map((one) => ({
+      ...one,
+      ...holdsOf(found, one.path, one.volume),
+      ...rdbOf(found, one.path, one.volume),
+    }))
     .sort((a, b) => (a.path < b.path ? -1 : 1));
   if (volumes.length === 0) return [];
   const labelled = pathsIn(found.Config.Labels?.[ANONYMOUS_LABEL]);
