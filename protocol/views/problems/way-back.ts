@@ -11,6 +11,7 @@ import { isSameMade, lastWorking, type Version, versionsOf } from '../../model/s
 import type { Service } from '../../model/services/read.ts';
 import { isUndone } from '../queries/stacks.ts';
 import { hasFailedUpdate } from '../queries/update-outcome.ts';
+import { hasFailedRun } from '../trial/withdrawn.ts';
 import { shoal } from './finding.ts';
 
 type Rollback = NonNullable<Problem['rollback']>;
@@ -68,6 +69,21 @@ export function withWayBack(
   return { done: done === null ? offer : `${done}; ${offer}`, rollback };
 }
 
+export function stackRollbackCommand(state: State, stack: string): string {
+  const isAmbiguous = [...state.services.values()].some(({ name }) => name === stack);
+  return shoal('rollback', `${isAmbiguous ? 'stack:' : ''}${stack}`);
+}
+
+/** True for a failed job of its stack's last deploy, while other services of the stack wait with their release. */
+export function holdsUpDeploy(state: State, job: Service): boolean {
+  const { id, stack } = job;
+  if (stack === null || !runsToEnd(state, job) || !hasFailedRun(state, job)) return false;
+  const touched = read(state, stackDeploys, stack)?.at(-1)?.services ?? [];
+  const version = versionsOf(state, id).at(-1)?.number;
+  if (!touched.some((one) => one.id === id && one.versions?.[1] === version)) return false;
+  return [...state.services.values()].some((one) => one.stack === stack && one.id !== id && one.next?.spec);
+}
+
 /** Returns a clause for the problem of a failed update, if other services of its deploy have kept the new version. */
 export function twoReleasesText(state: State, { id, stack }: Service): string {
   const touched = (stack !== null && read(state, stackDeploys, stack)?.at(-1)?.services) || [];
@@ -79,9 +95,8 @@ export function twoReleasesText(state: State, { id, stack }: Service): string {
     if (hasFailedUpdate(state, other)) return false;
     return one.versions !== undefined && versionsOf(state, one.id).at(-1)?.number === one.versions[1];
   });
-  if (ahead.length === 0) return '';
-  const isAmbiguous = [...state.services.values()].some(({ name }) => name === stack);
-  const command = shoal('rollback', `${isAmbiguous ? 'stack:' : ''}${stack}`);
+  if (stack === null || ahead.length === 0) return '';
+  const command = stackRollbackCommand(state, stack);
   return `; the stack has two releases, since ${fewOf(
     ahead.map((one) => one.service),
     3,

@@ -23,5 +23,8 @@ export function undoneChange(state: State, { id, stack, back }: Service) {
 export function isWithdrawn(state: State, job: Service): boolean {
   const change = undoneChange(state, job);
   if (!change || (change.result !== 'created' && !runsToEnd(state, job))) return false;
-  return job.slots.some((slot) => wantedClaims(state, job, slot).some(({ body }) => hasEndedBadly(body)));
+  return hasFailedRun(state, job);
 }
+
+export const hasFailedRun = (state: State, job: Service): boolean =>
+  job.slots.some((slot) => wantedClaims(state, job, slot).some(({ body }) => hasEndedBadly(body)));

@@ -35,6 +35,9 @@ it.concurrent('the failure of a migration ends with the rollback of its stack', 
   });
   await run('deploy', shop(0));
   expect(await run('deploy', shop(3))).toMatchObject({ code: 1 });
+  const { out } = await run('status shop');
+  expect(out).toContain('`shoal rollback shop`');
+  expect(out).not.toContain('shoal rollback shop_migrate');
   for (const line of ['rollback shop', 'status shop', 'compose stop', 'compose start', 'compose restart'])
     expect(await run(line), line).toMatchObject({ code: 0 });
   expect(await run('deploy')).toMatchObject({ code: 1 });
