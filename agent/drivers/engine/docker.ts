@@ -51,6 +51,13 @@ function connect(target: DockerTarget, { owner, timing }: EngineSetup) {
   return { connection, observer, logLimit, owner, timing, target };
 }
 
+const measurements = ({ connection, observer }: ReturnType<typeof connect>, log: EngineSetup['log']) => ({
+  usage: usageReader(),
+  containerUsage: () => dockerUsage(connection, observer),
+  listening: dockerListening(connection, observer),
+  counters: dockerCounters(connection, log),
+});
+
 /** Opens a Docker engine that listens on a socket. */
 export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   const { owner, log, timing, pausedFile, logins } = setup;
@@ -139,10 +146,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     copy: async (name, options) =>
       dockerCopy(connection, (await observer.ours(name)).id, options, timing.callMs),
     ...imageData(connection, timing),
-    usage: usageReader(),
-    containerUsage: () => dockerUsage(connection, observer),
-    listening: dockerListening(connection, observer),
-    counters: dockerCounters(connection, log),
+    ...measurements(base, log),
     volumes: (names, isMeasured, keys) => listVolumes(starter, names, isMeasured, keys),
     unnamedPaths: (image, options) =>
       pathsOfImage({ connection, owner, callMs: timing.callMs }, image, options),
