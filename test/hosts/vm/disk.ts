@@ -77,3 +77,21 @@ export async function makeDisk(
   });
   await must(['debugfs', '-w', '-f', '-', diskOf(host)], { input: commands.join('') });
 }
+
+/** Writes new files and their folders to the disk of a machine that is off. `files` has the text of each absolute path. */
+export async function addFiles(host: Host, files: Readonly<Record<string, string>>): Promise<void> {
+  const debugfs = (command: string) => must(['debugfs', '-w', '-R', command, diskOf(host)]);
+  const source = join(host.dir, 'added');
+  for (const [path, text] of Object.entries(files)) {
+    let folder = '';
+    for (const part of path.split('/').slice(1, -1)) {
+      folder += `/${part}`;
+      if (!(await debugfs(`stat ${folder}`))) await debugfs(`mkdir ${folder}`);
+    }
+    writeFileSync(source, text);
+    await debugfs(`write ${source} ${path}`);
+    // debugfs exits with 0 after a failure too.
+    if ((await debugfs(`cat ${path}`)) !== text.trim())
+      throw new Error(`cannot write ${path} to the disk of ${host.name}`);
+  }
+}

@@ -12,7 +12,7 @@ import { type Layout, nextHopOf } from '../sites/layout.ts';
 import { wireSites } from '../sites/wiring.ts';
 import * as states from '../state.ts';
 import { tearDown } from '../teardown.ts';
-import { buildSystem, makeDisk } from './disk.ts';
+import { addFiles, buildSystem, makeDisk } from './disk.ts';
 import { connect, hangUp, laptopDirOf, onMachine } from './line.ts';
 import { consoleOf, QEMU, startQemu } from './qemu.ts';
 
@@ -68,6 +68,27 @@ export async function raiseMachines(
     await machines.down();
     throw new Error(`bed ${name} did not come up: ${messageOf(error)}`, { cause: error });
   }
+  return machines;
+}
+
+/**
+ * Adds a machine to a bed of ordinary hosts, with `files` on its disk before its first boot, and waits until it answers.
+ * It is the bed's last host, and the result operates only that one.
+ */
+export async function addMachine(
+  name: string,
+  packages: readonly string[],
+  files: Readonly<Record<string, string>>,
+): Promise<Machines> {
+  const state = states.load(name);
+  const index = state.hosts.length + 1;
+  state.hosts.push({ index, address: network.firstAddress(state.subnet, index), cut: false, loss: 0 });
+  states.save(state);
+  const machines = attachMachines(name);
+  const laptop = await createLaptop(machines.laptop.dir);
+  await makeDisk(machines.host(index), nextHopOf(state, index), laptop, packages);
+  await addFiles(machines.host(index), files);
+  await machines.raise(index);
   return machines;
 }
 
