@@ -74,6 +74,8 @@ type Order =
       keptDefaults?: Record<string, KeptDefaults>;
       /** names of services that each service succeeds, for a restore */
       succeeds?: Record<string, string[]>;
+      /** when each job with `runs: once` has succeeded, for a restore or a clone */
+      succeededAt?: Record<string, number>;
       /** digests that the automatic updates of each service refuse, for a restore */
       refused?: Record<string, string[]>;
       /** set by Docker's clients, which give one service at a time */

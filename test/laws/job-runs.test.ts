@@ -2,9 +2,12 @@
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { deployStored } from '../../agent/data/mesh-backup/carry-out.ts';
+import { backupShape } from '../../agent/data/mesh-backup/request.ts';
 import type { Command } from '../../protocol/base/input.ts';
+import { backupServices } from '../../protocol/views/queries/backup.ts';
 import { boot, cutPower } from '../../sim/machine/host.ts';
-import { runFor } from '../../sim/mesh/mesh.ts';
+import { runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { imagesOf } from '../unit/mesh/releases.ts';
 import { deploying, spec, usersMesh, volume } from '../unit/mesh/users.ts';
 import { draw, openProject, PLAIN, SEEDS } from './projects.ts';
@@ -25,6 +28,7 @@ function shop(seed: number, container = {}) {
   function deploy(Image = 'job:ok-1', more = {}, ms?: number): void {
     release += 1;
     const job = spec('job', { Image, Env: [`RELEASE=${release}`], ...container }, { Labels: ONCE });
+    job.Mode = { Replicated: { Replicas: 1 } };
     job.TaskTemplate.RestartPolicy = { Condition: 'none' };
     const Labels = { 'shoal.depends-on': 'job:service_completed_successfully' };
     must(deploying('shop', [job, spec('web', { Image: `web:${release}` }, { Labels })], more), ms);
@@ -38,16 +42,27 @@ function shop(seed: number, container = {}) {
     boot(mesh.hosts[at]!);
     runFor(mesh, 30_000);
   }
+  function removeAndRestore(): void {
+    const services = backupServices(stateOf(mesh.hosts[0]!));
+    const stored = backupShape.parse({ mesh: '', host: '', at: '', shoal: '', hosts: [], services });
+    must({ command: 'removeStack', stack: 'shop' });
+    const call = (_: string, { body }: { body: object }) => must(deploying(null, [], body));
+    void deployStored(
+      { call } as never,
+      stored,
+      services.map((one) => one.spec),
+    );
+  }
   function expectRuns(runs: number, after: string): void {
     const starts = startsOn.reduce((sum, count) => sum + count(), 0);
     expect([starts, imagesOf(mesh, 'web')], after).toEqual([runs, [`web:${release}`]]);
   }
-  return { must, deploy, deployWithoutItsHost, expectRuns };
+  return { must, deploy, deployWithoutItsHost, removeAndRestore, expectRuns };
 }
 
 describe.each(SEEDS)('with seed %i', (seed) => {
   it('only `update --force` and the removal of its stack repeat a job with `runs: once`', () => {
-    const { must, deploy, deployWithoutItsHost, expectRuns } = shop(
+    const { must, deploy, deployWithoutItsHost, removeAndRestore, expectRuns } = shop(
       seed,
       seed % 2 ? {} : { Mounts: [volume('data')] },
     );
@@ -61,6 +76,8 @@ describe.each(SEEDS)('with seed %i', (seed) => {
       ['update', 0, () => must({ command: 'update', service: 'job', change: { envAdd: ['A=b'] } })],
       ['stop', 0, () => deployAfter({ command: 'stop', names: ['stack:shop'] })],
       ['host down', 0, deployWithoutItsHost],
+      ['scale to 0', 0, () => deployAfter({ command: 'scale', service: 'job', replicas: 0 })],
+      ['restore', 0, removeAndRestore],
       ['force', 1, () => must({ command: 'update', service: 'job', change: { force: true } })],
       ['removal', 1, () => deployAfter({ command: 'removeStack', stack: 'shop' })],
     ];
@@ -72,6 +89,9 @@ describe.each(SEEDS)('with seed %i', (seed) => {
       expected += runs;
       expectRuns(expected, name);
     }
+    removeAndRestore();
+    must({ command: 'update', service: 'job', change: { force: true } });
+    expectRuns(expected + 1, 'force after a restore');
   });
 
   it.each([

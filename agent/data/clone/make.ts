@@ -3,7 +3,6 @@
 import type { Clone, CloneChoice, ClonedVolume } from '../../../protocol/base/contract/clones.ts';
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
-import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { isoText } from '../../../protocol/base/time.ts';
 import { wantedOf } from '../../../protocol/base/wait/standing.ts';
@@ -109,9 +108,10 @@ async function copyOnHost(
   }
 }
 
-async function deploy({ member, caller, signal }: Work, stack: string, services: ServiceSpec[]) {
+async function deploy({ member, caller, signal }: Work, stack: string, plan: ClonePlan) {
+  const { specs: services, succeededAt } = plan;
   // `exact` keeps the digests of the original's images.
-  const wanted = { command: 'deploy', stack, services, exact: true } as const;
+  const wanted = { command: 'deploy', stack, services, succeededAt, exact: true } as const;
   const [volumes, platforms] = await Promise.all([
     findVolumes(member, wanted),
     findPlatforms(member, wanted, {}),
@@ -145,7 +145,7 @@ export async function makeClone(
       for (const together of Map.groupBy(copies, ({ host }) => host).values())
         await copyOnHost(work, from, together, volumes);
     await fillFromBackups(work, backup, volumes);
-    const answer = await deploy(work, stack, plan.specs);
+    const answer = await deploy(work, stack, plan);
     const isApart = new Set(live.map(({ host }) => host)).size > 1;
     const notes = [
       ...plan.notes,

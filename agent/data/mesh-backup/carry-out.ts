@@ -30,8 +30,12 @@ export const deployStored = (routes: OwnRoutes, stored: StoredBackup, services: 
     keptDefaults && names.includes(Name) ? [[Name, keptDefaults] as const] : [],
   );
   const keptDefaults = kept.length > 0 ? Object.fromEntries(kept) : undefined;
+  const ends = stored.services.flatMap(({ spec: { Name }, succeededAt }) =>
+    succeededAt !== undefined && names.includes(Name) ? [[Name, succeededAt] as const] : [],
+  );
+  const successes = ends.length > 0 && { succeededAt: Object.fromEntries(ends) };
   return routes.call('POST /deploy', {
-    body: { services, exact: true, keptDefaults, ...succeeds, ...refused },
+    body: { services, exact: true, keptDefaults, ...succeeds, ...refused, ...successes },
   });
 };
 

@@ -29,6 +29,7 @@ export const backupShape = z.object({
       ),
       keptDefaults: keptDefaults.optional(),
       succeeds: z.array(z.string()).optional(),
+      succeededAt: stamp.optional(),
       unnamed: z.array(z.string()).optional(),
       refused: z.array(z.string()).optional(),
       stamp,

@@ -50,6 +50,7 @@ export const deployBody = z.strictObject({
   pull: z.enum(PULL_CHOICES).optional(),
   keptDefaults: z.record(z.string(), keptDefaults).optional(),
   succeeds: z.record(z.string(), z.array(z.string()).max(100)).optional(),
+  succeededAt: z.record(z.string(), z.number().int().nonnegative()).optional(),
   refused: z.record(z.string(), z.array(z.string().max(140)).max(MAX_REFUSED)).optional(),
   files: z.array(fileBody).optional(),
 });

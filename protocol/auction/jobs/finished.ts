@@ -12,13 +12,13 @@ import { responsibleFor } from '../../membership/verdict/responsible.ts';
 import { hostBody, hostName, isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import { joinsOf } from '../../model/services/options/joins.ts';
 import { isAtStop, type Service } from '../../model/services/read.ts';
-import { NO_CONTAINER } from '../../rows/records/claim.ts';
+import { NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { writeClaim } from '../claims/write.ts';
 import { isWantedIn, wantedClaims } from '../slots/rollout-rows.ts';
 import { isDesired, isSpecified, type SlotView, viewSlot } from '../slots/slots.ts';
 import { formerRunOf } from './former-runs.ts';
-import { saysOnce, successIn } from './once.ts';
+import { saysOnce, storedSuccess, successIn } from './once.ts';
 
 /**
  * Returns the best record of a finished job on this slot. Records of older versions do not count, since a changed service
@@ -56,18 +56,56 @@ export function lastingRecord(state: State, service: Service, slot: Slot): Claim
  */
 export function keepFinished(state: State, service: Service, view: SlotView): boolean {
   const finished = lastingRecord(state, service, view.slot);
-  if (!finished) return awaitsFormerRun(state, service);
+  if (!finished) return keepStoredSuccess(state, service, view.slot) || awaitsFormerRun(state, service);
   const { origin, group } = finished.row;
   const isWanted = isWantedIn(state, service, view.slot, group);
   // A drained host keeps its own record, which counts again once it is active.
   if (isDrained(state, state.self) || (isWanted && origin === state.self)) return true;
-  const until = (state.openSlots.get(view.slot)?.since ?? state.now) + fallbackMs(state);
   // The host of an earlier success has the job's volumes, so the record stays there if it can.
   const heir = isWanted ? recordHeirOf(state, view.slot) : origin;
-  if (heir === state.self || state.now >= until)
+  if (takesTurn(state, view.slot, heir))
     takeOverRecord(state, view, finished, isWanted ? group : service.generation);
-  else lookAgainAt(state, service.id, until);
   return true;
+}
+
+/** True if this host is to write the slot's record now: it is the heir, or has waited for the heir in vain. */
+function takesTurn(state: State, slot: Slot, heir: HostId | undefined): boolean {
+  const until = (state.openSlots.get(slot)?.since ?? state.now) + fallbackMs(state);
+  if (heir === state.self || state.now >= until) return true;
+  lookAgainAt(state, slotService(slot), until);
+  return false;
+}
+
+/** Returns true if a success is stored with the job. Writes its record if it is this host's turn. */
+function keepStoredSuccess(state: State, job: Service, slot: Slot): boolean {
+  const stored = storedSuccess(state, job);
+  if (!stored) return false;
+  if (!isDrained(state, state.self) && takesTurn(state, slot, stored.host))
+    writeSuccess(state, job, slot, stored.endedAt);
+  return true;
+}
+
+/** Records that the present version of a job has succeeded in this slot, and starts nothing. */
+export function writeSuccess(state: State, job: Service, slot: Slot, endedAt: number | undefined): void {
+  writeClaim(state, slot, job.generation, {
+    ...NO_CONTAINER,
+    run: RUN.healthy,
+    ran: true,
+    finished: true,
+    exitCode: 0,
+    endedAt,
+    ranOn: undefined,
+    term: viewSlot(state, job, slot).nextTerm,
+    score: 0,
+    boot: state.facts.boot,
+    engineStart: hostBody(state, state.self)?.engineStart ?? '',
+    memoryBytes: 0,
+    nanoCpus: 0,
+    image: job.spec.TaskTemplate.ContainerSpec.Image,
+    since: Math.floor(state.wall),
+    attempts: undefined,
+    why: undefined,
+  });
 }
 
 /**

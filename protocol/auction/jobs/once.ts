@@ -5,15 +5,18 @@ import { RUNS_LABEL } from '../../base/formats/labels.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { stampedAt } from '../../base/time.ts';
-import type { Service } from '../../model/services/read.ts';
+import { isGlobal, type Service } from '../../model/services/read.ts';
 import { groupRow } from '../../model/services/rows.ts';
-import { hasSucceeded } from '../../model/volumes/repeat.ts';
+import { writeGroup } from '../../model/services/write.ts';
+import { endOf, hasSucceeded } from '../../model/volumes/repeat.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { specifiedSlots } from '../slots/slots.ts';
 
 /** The generation that `update --force` has replaced. A group of the past makes neither a release nor an event. */
-export const FORCED_GROUP = 'Former.forced';
+const FORCED_GROUP = 'Former.forced';
+/** The end of a success, in Unix ms, that no claim may show: the job was restored, cloned or scaled since. */
+const SUCCEEDED_GROUP = 'Former.succeeded';
 
 export const saysOnce = ({ Labels }: ServiceSpec): boolean => Labels?.[RUNS_LABEL] === 'once';
 
@@ -26,9 +29,32 @@ export function successIn({ table }: State, job: Service, slot: Slot): ClaimEntr
     .sort(compareClaims)[0];
 }
 
-/** True if the job would not run in a new version with this specification. */
-export function hasSucceededOnce(state: State, job: Service, spec = job.spec): boolean {
-  if (!saysOnce(spec)) return false;
+/** Returns the success that is stored with the service, and the host that has stored it. Each host of a global job needs its own. */
+export function storedSuccess({ table }: State, job: Service, spec = job.spec) {
+  if (!saysOnce(spec) || isGlobal(spec)) return undefined;
+  const entry = groupRow(table, job.id, SUCCEEDED_GROUP);
+  const endedAt = entry?.body.value;
+  return entry && typeof endedAt === 'number' ? { endedAt, host: entry.row.origin } : undefined;
+}
+
+/** Returns the end of the job's success, unless it would run in a new version with this specification. */
+export function succeededAt(state: State, job: Service, spec = job.spec): number | undefined {
+  if (!saysOnce(spec)) return undefined;
   const slots = specifiedSlots(state, job);
-  return slots.length > 0 && slots.every((slot) => successIn(state, job, slot));
+  const successes = slots.flatMap((slot) => successIn(state, job, slot) ?? []);
+  if (slots.length === 0 || successes.length < slots.length) return storedSuccess(state, job, spec)?.endedAt;
+  return Math.floor(Math.max(...successes.map(({ body }) => endOf(body))));
+}
+
+export const hasSucceededOnce = (state: State, job: Service, spec = job.spec): boolean =>
+  succeededAt(state, job, spec) !== undefined;
+
+export function storeSuccess(state: State, id: string, endedAt: number | undefined): void {
+  if (endedAt !== undefined) writeGroup(state, id, SUCCEEDED_GROUP, endedAt);
+}
+
+/** Lets the next version of the job run. */
+export function forgetSuccess(state: State, job: Service): void {
+  writeGroup(state, job.id, FORCED_GROUP, job.generation);
+  writeGroup(state, job.id, SUCCEEDED_GROUP, null);
 }

@@ -160,6 +160,7 @@ export interface Routes
       exact?: boolean;
       keptDefaults?: Record<string, KeptDefaults>;
       succeeds?: Record<string, string[]>;
+      succeededAt?: Record<string, number>;
       refused?: Record<string, string[]>;
       stackFile?: string;
       files?: FileInput[];

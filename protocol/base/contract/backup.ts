@@ -34,6 +34,8 @@ export interface BackupService {
   spec: ServiceSpec;
   /** services that have left the compose file and write its volumes, so that the two never run together */
   succeeds?: string[];
+  /** when this job with `runs: once` has succeeded, in Unix ms */
+  succeededAt?: number;
   /** absent if the service still has all defaults of 0.5 */
   keptDefaults?: KeptDefaults;
   /** paths at which its tasks keep files in anonymous volumes, which no restore brings back */

@@ -1,6 +1,6 @@
 /** Writes what a change does to one service. */
 
-import { FORCED_GROUP, saysOnce } from '../../auction/jobs/once.ts';
+import { forgetSuccess, saysOnce, storeSuccess, succeededAt } from '../../auction/jobs/once.ts';
 import { isStopped } from '../../auction/slots/rollout-rows.ts';
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { DeployResult } from '../../base/contract/api.ts';
@@ -11,7 +11,7 @@ import { makesVersion } from '../../base/wait/standing.ts';
 import { listChanges, listing } from '../../model/services/changes.ts';
 import { NEXT_GROUP } from '../../model/services/next-release.ts';
 import { ACCESS_GROUP } from '../../model/services/private.ts';
-import { GROUPS, type Service, STOPPED_GROUP } from '../../model/services/read.ts';
+import { GROUPS, replicasOf, type Service, STOPPED_GROUP } from '../../model/services/read.ts';
 import { writeGroup } from '../../model/services/write.ts';
 import { namesOtherPorts } from '../../reconcile/containers/listening.ts';
 import { writingAsOf } from '../../rows/records/write.ts';
@@ -36,6 +36,9 @@ export function writeStep(state: State, change: Change, step: Step, renewal: Ren
     if (awaits.length > 0) writeGroup(state, id, NEXT_GROUP, { awaits });
     return { service: spec.Name, id, result: 'created', changed: [], changes: [], notes: [] };
   }
+  // Scaling releases the claims that record a success.
+  if (replicasOf(spec) !== replicasOf(held.spec))
+    storeSuccess(state, held.id, succeededAt(state, held, spec));
   const write = (): Written =>
     step.part ? writePart(state, held, spec, step.part) : writeAll(state, change, held, { ...step, awaits });
   const { changed, ...listed } = stamp === undefined ? write() : writingAsOf(state, stamp, write);
@@ -50,8 +53,7 @@ const isForced = ({ origin }: Change, held: Service, spec: ServiceSpec): boolean
 
 function writeAll(state: State, change: Change, held: Service, { spec, pin, awaits = [] }: Step): Written {
   const changes = listChanges(held.spec, spec);
-  if (saysOnce(spec) && isForced(change, held, spec))
-    writeGroup(state, held.id, FORCED_GROUP, held.generation);
+  if (saysOnce(spec) && isForced(change, held, spec)) forgetSuccess(state, held);
   const changed = writeRelease(state, held, spec, awaits, change.facts?.volumes?.found);
   if (pin) writePin(state, held.id, pin);
   // A file that asks for the present containers takes back the release that waits.

@@ -6,7 +6,7 @@
 import { mayAppear } from '../../auction/candidates/feasible.ts';
 import { isLost } from '../../auction/claims/status.ts';
 import { reasonText } from '../../auction/claims/texts.ts';
-import { saysOnce, successIn } from '../../auction/jobs/once.ts';
+import { saysOnce, storedSuccess, successIn } from '../../auction/jobs/once.ts';
 import { type Nomination, nominate } from '../../auction/placement/nominate.ts';
 import { waitFor } from '../../auction/slots/dependencies.ts';
 import { desiredSlots, type SlotView, viewSlot } from '../../auction/slots/slots.ts';
@@ -130,7 +130,7 @@ function plannedTask(
   const name = (host: HostId | null | undefined): string | null => (host ? hostName(state, host) : null);
   const task = taskName(state, slot);
   const kept = holder ?? (saysOnce(service.spec) ? successIn(state, service, slot) : undefined);
-  if (kept || !nomination)
+  if (kept || !nomination || storedSuccess(state, service))
     return { task, action: 'keep', from: name(kept?.row.origin), to: name(kept?.row.origin), why: null };
   const former = older[0] ?? leaving[0];
   return {

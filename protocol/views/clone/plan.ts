@@ -1,6 +1,8 @@
 /** Plans a clone: its services, the source of each volume, and all refusals that the records allow. */
 
+import { succeededAt } from '../../auction/jobs/once.ts';
 import { isOneOff } from '../../auction/slots/one-off.ts';
+import { worksOn } from '../../auction/standby/repeat-jobs.ts';
 import type { CloneChoice } from '../../base/contract/clones.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
@@ -29,6 +31,8 @@ export interface ClonePlan {
   copies: Copy[];
   /** all volumes of the clone, also those that start empty */
   volumes: string[];
+  /** the jobs with `runs: once` whose work is in the copies, with the end of that work */
+  succeededAt: Record<string, number>;
   notes: string[];
 }
 
@@ -125,6 +129,20 @@ function mountNotes({ services, stores }: Cloning): string[] {
   });
 }
 
+/** A job runs again only if all its data starts empty. One without known data may have written to any volume. */
+function successesIn(state: State, { as, services, stores }: Cloning, copies: readonly Copy[]) {
+  const volumes = stores.flatMap((store) => store.volumes.map(({ name }) => name));
+  const successes: ClonePlan['succeededAt'] = {};
+  for (const job of services) {
+    const endedAt = succeededAt(state, job);
+    if (endedAt === undefined) continue;
+    const own = volumes.filter((volume) => worksOn(state, job, volume));
+    const isCopied = copies.some(({ volume }) => own.length === 0 || own.includes(volume));
+    if (isCopied) successes[nameInClone(as, job)] = endedAt;
+  }
+  return successes;
+}
+
 /** `choice.from` is absent for a drill without a preference. */
 export function planClone(state: State, stack: string, as: string, choice: CloneChoice): ClonePlan | Failure {
   const { without = [], empty = [], from } = choice;
@@ -174,6 +192,7 @@ export function planClone(state: State, stack: string, as: string, choice: Clone
     refuseVolumes(state, stores) ?? {
       specs,
       copies: data.copies,
+      succeededAt: successesIn(state, cloning, data.copies),
       volumes: stores.flatMap(({ volumes }) => volumes.map((one) => one.as)),
       notes: [...new Set([...jobs, ...data.notes, ...mountNotes(cloning)])],
     }

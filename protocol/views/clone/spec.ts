@@ -13,6 +13,7 @@ import {
   JOINS_LABEL,
   NETWORK_LABEL,
   PULL_POLICY_LABEL,
+  RUNS_LABEL,
   SAME_HOST_LABEL,
   SHM_SIZE_LABEL,
 } from '../../base/formats/labels.ts';
@@ -35,7 +36,7 @@ export interface Cloning {
   stores: readonly Store[];
 }
 
-const OF_SERVICES = [IMAGE_LABEL, PULL_POLICY_LABEL];
+const OF_SERVICES = [IMAGE_LABEL, PULL_POLICY_LABEL, RUNS_LABEL];
 const OF_CONTAINERS = [NETWORK_LABEL, IPC_LABEL, SHM_SIZE_LABEL, CREATE_LABEL, BUILT_ID_LABEL];
 
 const picked = (labels: Record<string, string> = {}, keys: readonly string[]): Record<string, string> =>

@@ -1,5 +1,6 @@
 /** Lists the desired state as objects that commands can create again: the main part of a backup. */
 
+import { succeededAt } from '../../auction/jobs/once.ts';
 import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { BackupHost, BackupService, BackupVolume, NetworkInput } from '../../base/contract/api.ts';
 import { slotService } from '../../base/slot.ts';
@@ -37,11 +38,13 @@ export function backupServices(state: State): BackupService[] {
       const anonymous = [
         ...new Set(inUse.flatMap(({ slot, path }) => (slotService(slot) === id ? path : []))),
       ];
+      const endedAt = succeededAt(state, service);
       return {
         name,
         spec,
         keptDefaults: state.services.get(id)?.kept,
         ...(succeeds.length > 0 && { succeeds }),
+        ...(endedAt !== undefined && { succeededAt: endedAt }),
         ...(anonymous.length > 0 && { unnamed: anonymous }),
         ...(refused.length > 0 && { refused }),
         stamp: stampOf(serviceRows(state.table, id)),

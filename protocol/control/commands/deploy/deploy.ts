@@ -1,5 +1,6 @@
 /** Deploys the services of a stack: creates new ones, changes those that differ, and removes others if `prune` is set. */
 
+import { saysOnce, storeSuccess } from '../../../auction/jobs/once.ts';
 import { isOneOff } from '../../../auction/slots/one-off.ts';
 import type { DeployResult } from '../../../base/contract/api.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
@@ -169,6 +170,7 @@ function recordDeploy(state: State, command: Deploy, change: Change, results: re
   for (const [at, step] of change.services.entries()) {
     const { id } = results[at]!;
     storeKept(state, command, step.held, command.services[at]!, results[at]!);
+    if (command.exact && saysOnce(step.spec)) storeSuccess(state, id, command.succeededAt?.[step.spec.Name]);
     restoreRefused(state, id, step.spec, command);
     if (stack !== null) noteReplacedService(state, id, step.spec, step.held?.spec, left);
     storePlatforms(state, id, step, platforms);

@@ -1,13 +1,12 @@
 /** Writes what a backup knows beside specifications: lost volumes (rule D22), successions (rule D16), and finished jobs (rule D36). */
 
-import { writeClaim } from '../../../auction/claims/write.ts';
+import { writeSuccess } from '../../../auction/jobs/finished.ts';
 import { wantedClaims } from '../../../auction/slots/rollout-rows.ts';
-import { specifiedSlots, viewSlot } from '../../../auction/slots/slots.ts';
+import { specifiedSlots } from '../../../auction/slots/slots.ts';
 import { noteOlderData } from '../../../auction/standby/older-data.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { hostBody } from '../../../membership/verdict/view.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { idOfName, isAtStop, type Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
@@ -16,7 +15,6 @@ import { writeHome, writeSharing } from '../../../model/volumes/home.ts';
 import { lostHome } from '../../../model/volumes/lost.ts';
 import { writeLostWork } from '../../../model/volumes/lost-work.ts';
 import { SUCCEEDS_GROUP } from '../../../model/volumes/writers.ts';
-import { NO_CONTAINER, RUN } from '../../../rows/records/claim.ts';
 import { membersOf } from '../../../views/queries/stacks.ts';
 import { applyChange } from '../../change/apply.ts';
 
@@ -63,24 +61,6 @@ function recordFinished(state: State, job: Service, endedAt: number | undefined)
   writeLostWork(state, job, []);
   for (const slot of specifiedSlots(state, job)) {
     if (wantedClaims(state, job, slot).some(({ body }) => body.finished)) continue;
-    writeClaim(state, slot, job.generation, {
-      ...NO_CONTAINER,
-      run: RUN.healthy,
-      ran: true,
-      finished: true,
-      exitCode: 0,
-      endedAt,
-      ranOn: undefined,
-      term: viewSlot(state, job, slot).nextTerm,
-      score: 0,
-      boot: state.facts.boot,
-      engineStart: hostBody(state, state.self)?.engineStart ?? '',
-      memoryBytes: 0,
-      nanoCpus: 0,
-      image: job.spec.TaskTemplate.ContainerSpec.Image,
-      since: Math.floor(state.wall),
-      attempts: undefined,
-      why: undefined,
-    });
+    writeSuccess(state, job, slot, endedAt);
   }
 }

@@ -45,7 +45,8 @@ const APP = service(
 );
 
 function shop(services: ServiceSpec[]) {
-  const mesh = readyMesh(2, { range: parseRange('10.200.0.0/16')! });
+  const image = (name: string) => (name === 'seed' ? { exitMs: 500, exitCode: 0 } : {});
+  const mesh = readyMesh(2, { image, range: parseRange('10.200.0.0/16')! });
   const state = () => stateOf(alive(mesh)[0]!);
   const give = (order: Command) => commandOk(mesh, alive(mesh)[0]!, order);
   const refusalOf = (order: Command): string | undefined => {
@@ -61,6 +62,19 @@ function shop(services: ServiceSpec[]) {
 }
 
 const refusal = (text: string) => ({ message: expect.stringContaining(text) });
+
+it.each([
+  [[], 0],
+  [['data'], 1],
+])('a clone with the empty volumes %j runs a seed with `runs: once` %i times', (empty, runs) => {
+  const Labels = { 'shoal.runs': 'once', 'shoal.depends-on': 'shop_db:service_started' };
+  const { mesh, give, plan } = shop([DB, service('seed', {}, { Labels })]);
+  const { specs, succeededAt } = plan({ from: 'live', empty }) as ClonePlan;
+  give({ command: 'deploy', stack: 'try', services: specs, succeededAt, exact: true });
+  runFor(mesh, 30_000);
+  const started = mesh.hosts.flatMap(({ engine }) => engine.started);
+  expect(started.filter(({ name }) => name.includes('try_seed'))).toHaveLength(runs);
+});
 
 describe('a clone', () => {
   it('has new volumes and networks, inherits nothing that leads out, and stays so', () => {
