@@ -1,6 +1,7 @@
 /** `shoal host ls|ps|add|upgrade|volumes|inspect|logs|drain|pause|activate|label|remove`: commands for single hosts. */
 
 import { type Command, Option } from 'commander';
+import { requireRelease } from '../actions/deploy/old-agent.ts';
 import { type LogOptions, printLogs } from '../actions/tasks/logs.ts';
 import { UsageError } from '../base/failure.ts';
 import { tree } from '../base/output/output.ts';
@@ -44,24 +45,13 @@ interface RemoveOptions {
   keepInvite?: boolean;
 }
 
-const LEVEL_OF_0_7 = 12;
-
-/** An older agent would ignore the flag, and revoke the invite for good. */
-async function checkKeepsInvites(context: Context): Promise<void> {
-  const { data } = await context.call('GET /hosts', {});
-  const older = data.find(({ self, level = 0 }) => self && level < LEVEL_OF_0_7);
-  if (older)
-    throw new UsageError(
-      `--keep-invite needs shoal 0.7 on ${older.name}: run \`shoal host upgrade ${older.name}\` first`,
-    );
-}
-
 const remove = async (
   context: Context,
   [host = '', ...others]: string[],
   { force, keepInvite }: RemoveOptions,
 ): Promise<void> => {
-  if (keepInvite) await checkKeepsInvites(context);
+  // An older agent would ignore the flag, and revoke the invite for good.
+  if (keepInvite) await requireRelease(context, '0.7', '--keep-invite');
   const query = {
     ...(others.length > 0 && { others: others.join(',') }),
     ...(force && { force }),

@@ -46,7 +46,7 @@ function whyUnbuilt(wanted: ImageBuild, held: Found, deployed: ServiceDetail[]):
 }
 
 /** True if a service runs a build of earlier sources. The registry's `latest` may be older than that build. */
-function followsSources(wanted: ImageBuild, deployed: ServiceDetail[]): boolean {
+export function followsSources(wanted: ImageBuild, deployed: ServiceDetail[]): boolean {
   if (!wanted.image.endsWith(':latest') || missingSource(wanted)) return false;
   return deployed.some((service) => builtIdOf(service) && service.spec.Labels?.[SOURCES_LABEL]);
 }

@@ -12,7 +12,14 @@ import { CommandError } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { exactName, type ImageBuild } from '../../compose/resolve/builds.ts';
 import type { Context } from '../../connection/context.ts';
-import { builtIdOf, judgeSources, sourcesLabel, storedChecksum, type Verdict } from './changed.ts';
+import {
+  builtIdOf,
+  followsSources,
+  judgeSources,
+  sourcesLabel,
+  storedChecksum,
+  type Verdict,
+} from './changed.ts';
 import { checksumOf, UNKNOWN } from './checksum.ts';
 import { NoDocker, runDocker } from './docker.ts';
 import { build, type Found, find, unbuilt } from './local.ts';
@@ -103,7 +110,9 @@ const provide = async (
   const { image, isNamed, isAlways } = wanted;
   const isForced = mode === 'always' || (isAlways && mode !== 'never');
   const held = await find(context, wanted);
-  const compared = mode === 'changed' && !isForced ? await checksumOf(context.io, wanted) : undefined;
+  const mayPullOlder = mode === 'missing' && isNamed && !held && followsSources(wanted, deployed);
+  const compared =
+    (mode === 'changed' || mayPullOlder) && !isForced ? await checksumOf(context.io, wanted) : undefined;
   const verdict: Verdict = compared ? await judgeSources(context, wanted, held, deployed, compared) : {};
   const { kept, why, mustBuild = isForced } = verdict;
   const tellUnbuilt = (reason: string): void =>

@@ -1,6 +1,6 @@
 import { isOlder, PREVIOUS_RELEASE } from '../../../protocol/base/formats/releases.ts';
 import { shellWord } from '../../../protocol/base/text/shell-word.ts';
-import { CommandError } from '../../base/failure.ts';
+import { CommandError, UsageError } from '../../base/failure.ts';
 import { versionText } from '../../base/process/own-version.ts';
 import type { Context } from '../../connection/context.ts';
 
@@ -12,4 +12,13 @@ export async function checkAgent(context: Context): Promise<void> {
     `the agent of ${agent.host} runs ${versionText(agent)}, and this program deploys only to ${PREVIOUS_RELEASE} or later: ` +
     `upgrade it with \`shoal host upgrade ${shellWord(agent.host)}\`, or use another host with -H`;
   throw new CommandError({ code: 'NOT_ALLOWED', message });
+}
+
+/** Refuses a feature that an agent before `release` would ignore. */
+export async function requireRelease(context: Context, release: string, feature: string): Promise<void> {
+  const { data: agent } = await context.call('GET /ping', {});
+  if (!isOlder(agent.version, release)) return;
+  throw new UsageError(
+    `${feature} needs shoal ${release} on ${agent.host}: run \`shoal host upgrade ${shellWord(agent.host)}\` first`,
+  );
 }

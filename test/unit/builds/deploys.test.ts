@@ -322,3 +322,26 @@ it('says in one line that Docker has not described an image', async () => {
     err: expect.stringMatching(/^shoal: .*inspect.*\n$/),
   });
 });
+
+it("`compose up` on a fresh machine does not replace a build with the registry's old image", async () => {
+  await publish();
+  write({ 'web/code': 'two' });
+  await run('compose up --build');
+  for (const code of ['two', 'three']) {
+    write({ 'web/code': code });
+    await prune();
+    await run('compose up');
+    expect(running().code).toBe(code);
+  }
+});
+
+it.each(['deploy', 'compose up'])(
+  '`%s` builds and sends nothing if the agent would ignore `runs`',
+  async (line) => {
+    write({ 'compose.yaml': 'services: {web: {build: web, x-shoal: {runs: once}}}' });
+    expect((await run(line)).err).toContain('shoal host upgrade alpha');
+    expect([stored, docker.builds]).toEqual([undefined, []]);
+    agent.answers['GET /ping'] = () => ({ host: 'alpha', mesh: 'm', version: '0.7.0' });
+    expect(await run(line)).toMatchObject({ code: 0 });
+  },
+);
