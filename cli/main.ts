@@ -6,6 +6,7 @@ import { wordHint } from '../protocol/base/text/nearest.ts';
 import { agentTooOld, CommandError, EXIT, isUnknownRoute, messageOf, UsageError } from './base/failure.ts';
 import type { Io } from './base/io.ts';
 import { escaped } from './base/output/harmless.ts';
+import { watchSilence } from './base/output/progress.ts';
 import { endNow } from './base/process/ending.ts';
 import { warnOnInterrupt } from './base/process/interrupt.ts';
 import { OWN, versionText } from './base/process/own-version.ts';
@@ -206,6 +207,7 @@ if (import.meta.main) {
       return process.stdin;
     },
   };
+  io.onBusy = watchSilence(io);
   const args = process.argv.slice(2);
   // An agent's log keeps the stack trace.
   if (args[0] !== 'agent') process.once('uncaughtException', (error) => endUnexpectedly(io, args, error));

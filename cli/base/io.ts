@@ -29,6 +29,8 @@ export interface Io {
   cwd: string;
   /** runs before each request that may change something */
   onChange?: () => void;
+  /** runs before work that may be slow and silent, and returns the function to call at its end */
+  onBusy?: (() => () => void) | undefined;
 }
 
 /**

@@ -111,7 +111,7 @@ export const createContext = (io: Io, options: GlobalOptions, reach: Reach = 'me
     // `void`: a command that ends with `return say(...)` would otherwise return the result of `write` as its exit code.
     say: (text) => void io.stdout.write(`${style.safe(text)}\n`),
     tell,
-    ...createClient(asCaller(way, { name: userOf(io.env), right: 'admin' }), io.onChange),
+    ...createClient(asCaller(way, { name: userOf(io.env), right: 'admin' }), io.onChange, io.onBusy),
   };
 };
 

@@ -1,16 +1,20 @@
 /** An update waits for no first health check (rule C89), a rollback takes the requests at once, and a wait is never silent. */
 
+import { PassThrough } from 'node:stream';
 import fc from 'fast-check';
 import { afterEach, expect, it, vi } from 'vitest';
 import type { Connection } from '../../agent/drivers/engine/docker/connection.ts';
 import { givenCheck, withEarlyChecks } from '../../agent/drivers/engine/docker/early-checks.ts';
-import { createProgress, showTransfer } from '../../cli/base/output/progress.ts';
+import { joinCopy } from '../../cli/actions/copy/there.ts';
+import { createProgress, showTransfer, watchSilence } from '../../cli/base/output/progress.ts';
+import { createContext } from '../../cli/connection/context.ts';
 import { publishedClaim } from '../../protocol/auction/slots/slots.ts';
 import type { Healthcheck } from '../../protocol/base/contract/spec.ts';
 import type { ContainerPlan } from '../../protocol/base/engine.ts';
 import { slotOf } from '../../protocol/base/slot.ts';
 import { running } from '../../sim/engine/engine.ts';
 import { commandOk, runFor, stateOf } from '../../sim/mesh/mesh.ts';
+import { startFakeAgent } from '../cli/fake-agent.ts';
 import { answering } from '../engine/requests.ts';
 import { imagesOf, infoOf, release, releaseMesh, service } from '../unit/mesh/releases.ts';
 import { draw, SEEDS } from './projects.ts';
@@ -108,4 +112,41 @@ it('a transfer shows its bytes and its rate', async () => {
   });
   expect(written).toContain('db: copied 4.0 KiB, 2.0 KiB/s\n');
   expect(vi.getTimerCount()).toBe(0);
+});
+
+it('slow work gets a clock, which gives way to other output and spares a prompt', () => {
+  const { io, written } = terminal();
+  const done = watchSilence(io)!();
+  vi.advanceTimersByTime(9_000);
+  expect(written.at(-1)).toContain('still working (9 s)');
+  io.stdout.write('Continue? ');
+  vi.advanceTimersByTime(20_000);
+  done();
+  expect(written.slice(-2)).toEqual(['\r\x1b[2K', 'Continue? ']);
+  expect(vi.getTimerCount()).toBe(0);
+});
+
+it('a command is busy while the agent works on its request', async () => {
+  const { io } = terminal();
+  vi.useRealTimers();
+  const steps: string[] = [];
+  const agent = await startFakeAgent({ 'GET /ping': () => steps.push('asked') });
+  const onBusy = () => {
+    steps.push('busy');
+    return () => steps.push('done');
+  };
+  await createContext({ ...io, onBusy }, { socket: agent.socket })
+    .call('GET /ping', {})
+    .finally(agent.close);
+  expect(steps).toEqual(['busy', 'asked', 'done']);
+});
+
+it.each([false, true])('a copy shows its progress unless its caller does (%s)', async (hasOwnProgress) => {
+  const { io, written } = terminal();
+  const connection = new PassThrough();
+  const copied = joinCopy({ io } as never, connection, 'app', { hasOwnProgress });
+  vi.advanceTimersByTime(2_000);
+  expect(written).toHaveLength(hasOwnProgress ? 0 : 1);
+  connection.end();
+  await expect(copied).rejects.toThrow();
 });

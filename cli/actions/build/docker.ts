@@ -46,7 +46,7 @@ export const runDocker = async (
   const code = await new Promise<number>((resolve, reject) => {
     child.once('error', () => reject(new NoDocker('the program `docker` cannot be started')));
     child.once('close', (ended) => resolve(ended ?? 1));
-  });
+  }).finally(io.onBusy?.());
   return { code, ...texts };
 };
 

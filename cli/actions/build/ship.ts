@@ -69,7 +69,7 @@ async function send(context: Context, local: Local, name: string, shared: number
   // Print the cause here: the agent only sees that the upload broke off.
   stdin.once('error', (error) => context.tell(`docker save: ${oneLine(error.message)}`));
   try {
-    await joinCopy(context, await context.imageData({ image: name }), shown, { stdin });
+    await joinCopy(context, await context.imageData({ image: name }), shown, { stdin, hasOwnProgress: true });
   } finally {
     // This ends the progress line and `docker save` if the agent has stopped reading.
     stdin.destroy();

@@ -27,6 +27,8 @@ export const collect = (): Sink & { text(): string } => {
 interface Ends {
   stdin?: Source;
   stdout?: Sink;
+  /** the caller shows the progress, and two displays would erase each other's lines */
+  hasOwnProgress?: boolean;
 }
 
 export const copyThere = async (context: Context, request: CopyRequest, ends: Ends): Promise<void> =>
@@ -44,9 +46,9 @@ export const joinCopy = async (
 ): Promise<void> => {
   const stderr = collect();
   const io = { ...context.io, stdin: ends.stdin, stdout: ends.stdout ?? collect(), stderr };
-  const code = await showTransfer(context.io, subject, (count) =>
-    joinExec(connection, io, { tty: false, input: ends.stdin !== undefined, checksInput: true, count }),
-  );
+  const join = (count?: (size: number) => void) =>
+    joinExec(connection, io, { tty: false, input: ends.stdin !== undefined, checksInput: true, count });
+  const code = await (ends.hasOwnProgress ? join() : showTransfer(context.io, subject, join));
   const [why] = stderr.text().split('\n');
   if (code === 0) return why ? context.tell(`note: ${why}`) : undefined;
   throw badRequest(`${subject}: ${why || `the copy exited with code ${code}`}`);

@@ -22,6 +22,7 @@ import type { ForwardRequest } from '../../../protocol/base/contract/sessions.ts
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { EXEC_PROTOCOL } from '../../../protocol/base/formats/exec-frames.ts';
 import { badRequest, CommandError, ConnectionFault, unreachable } from '../../base/failure.ts';
+import type { Io } from '../../base/io.ts';
 import { howToStart, reasonsAt } from './no-agent.ts';
 import { createTurns } from './turns.ts';
 import { bySocket, type Way } from './way.ts';
@@ -330,8 +331,9 @@ async function* streamLines<T>(
 /** timeout for reaching the task's host and for its engine to start the command */
 const EXEC_DEADLINE_MS = 30_000;
 
-const startExec = async (way: Way, route: Route, input: LooseInput): Promise<Duplex> => {
+const startExec = async (way: Way, route: Route, input: LooseInput, onBusy?: Io['onBusy']) => {
   await way.ready();
+  const done = onBusy?.();
   const deadline = createDeadline(input.deadlineMs ?? EXEC_DEADLINE_MS);
   try {
     const answer = await openUpgrade(way, route, input, endOf(deadline, input));
@@ -341,12 +343,13 @@ const startExec = async (way: Way, route: Route, input: LooseInput): Promise<Dup
   } catch (error) {
     throw connectionError(error, way, route, deadline);
   } finally {
+    done?.();
     deadline.stop();
   }
 };
 
 /** `agent`: path of the agent's socket on this machine, or another transport, such as ssh. */
-export const createClient = (agent: string | Way, onChange?: () => void): Client => {
+export const createClient = (agent: string | Way, onChange?: () => void, onBusy?: Io['onBusy']): Client => {
   const way = typeof agent === 'string' ? bySocket(agent) : agent;
   const inTurn = createTurns(way.maxCalls);
   async function call<R extends Route>(route: R, input: CallInput<R>): Promise<Envelope<Routes[R]['out']>>;
@@ -356,6 +359,7 @@ export const createClient = (agent: string | Way, onChange?: () => void): Client
     const deadline = createDeadline(
       input.deadlineMs ?? (isQuestion(route) ? DEADLINE_MS : CHANGE_DEADLINE_MS),
     );
+    const done = onBusy?.();
     try {
       // The timeout begins anew whenever a slow agent says that it is still at work.
       const response = await open(way, route, input, endOf(deadline, input), () =>
@@ -365,12 +369,13 @@ export const createClient = (agent: string | Way, onChange?: () => void): Client
     } catch (error) {
       throw connectionError(error, way, route, deadline);
     } finally {
+      done?.();
       deadline.stop();
     }
   }
   const startFiles = (route: Route, body: CopyRequest | VolumeDataRequest): Promise<Duplex> => {
     if (body.action === 'write') onChange?.();
-    return startExec(way, route, { body });
+    return startExec(way, route, { body }, onBusy);
   };
   return {
     call: (route, input) => inTurn(() => call(route, input)),
@@ -381,12 +386,12 @@ export const createClient = (agent: string | Way, onChange?: () => void): Client
       if (isChange(route)) onChange?.();
       return streamLines(way, route, input as LooseInput, (line): line is never => isObject(line));
     },
-    exec: (body) => startExec(way, 'POST /exec', { body }),
+    exec: (body) => startExec(way, 'POST /exec', { body }, onBusy),
     attach: (input) => startExec(way, 'POST /run/:service/attach', input),
     forward: (body) => startExec(way, 'POST /forward', { body }),
     copy: (body) => startFiles('POST /copy', body),
     volumeData: (body) => startFiles('POST /volume-data', body),
-    imageData: (body) => startExec(way, 'POST /image-data', { body }),
+    imageData: (body) => startExec(way, 'POST /image-data', { body }, onBusy),
     close: way.close,
   };
 };
