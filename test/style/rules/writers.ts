@@ -20,7 +20,8 @@ const WRITERS = [
 /** Objects are stored in rows of the same kind, so their code removes them by the same function. */
 const REMOVERS = /\/objects\/|\/new-files\.ts$/;
 /** A write of one field group of a specification. The monitoring period is no part of it. */
-const GROUP_WRITE = /writeGroup\([^;]*?(GROUPS\.(?!monitor|downtime)\w+|NEXT_GROUP|STOPPED_GROUP|labelGroup)/g;
+const GROUP_WRITE =
+  /writeGroup\([^;]*?(GROUPS\.(?!monitor|downtime)\w+|NEXT_GROUP|STOPPED_GROUP|labelGroup)/g;
 
 function faultsOf({ path, text, code, imports }: Source): string[] {
   const isForbidden = (name: string): boolean =>

@@ -229,9 +229,9 @@ it('a single host stops dependants first, and starts all again', () => {
   deploy(mesh, host, agent, service('db:1', 1), service('web:1', 1, 'db:service_started'));
   runFor(mesh, 10_000);
   beginShutdown(mesh, host);
-  runUntilTrue(mesh, MINUTE, () => servicesOn(host).join() === 'db');
+  runUntilTrue(mesh, MINUTE, () => servicesOn(host).join() === 'agent,db');
   runFor(mesh, 2_000);
-  expect(servicesOn(host)).toEqual(['db']);
+  expect(servicesOn(host)).toEqual(['agent', 'db']);
   shutDown(mesh, host);
   boot(host);
   runFor(mesh, 20_000);
