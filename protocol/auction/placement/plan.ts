@@ -5,7 +5,7 @@
 
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
-import { lookAgainAt, type State } from '../../base/state.ts';
+import { lookAgainAt, type State, startTimer } from '../../base/state.ts';
 import { fallbackMs } from '../../gossip/bid-delay.ts';
 import { isEverybodyHeard } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
@@ -15,7 +15,7 @@ import type { ClaimEntry } from '../claims/order.ts';
 import { viewSlot } from '../slots/slots.ts';
 import { bidIfPlanned } from './bid.ts';
 import { nominateAmong, reserveExpected } from './nominate.ts';
-import { awaitPlan, createPlan, passedOverIn } from './progress.ts';
+import { awaitPlan, createPlan, isPlanDue, PLAN_TIMER, passedOverIn } from './progress.ts';
 import { preferredSite } from './stack-site.ts';
 import type { Plan } from './state.ts';
 
@@ -31,9 +31,6 @@ interface Draft {
   sites: Map<Service, string | null>;
 }
 
-export const isPlanDue = ({ auction, now }: State): boolean =>
-  auction.queue.size > 0 && now >= auction.resumeAt;
-
 /** Plans the slots in the queue, and bids for those of this host. Returns their services. */
 export function planQueue(state: State): Service[] {
   const { auction } = state;
@@ -44,7 +41,8 @@ export function planQueue(state: State): Service[] {
     const service = state.services.get(slotService(slot));
     if (service) planSlot(state, draft, service, slot);
   }
-  if (auction.queue.size > 0) auction.resumeAt = state.now + 1;
+  // A timer queues up behind the unread messages, so the bids of other hosts are read before the next plan.
+  if (auction.queue.size > 0) startTimer(state, PLAN_TIMER, 1);
   awaitPlan(state, draft.plan);
   return [...draft.sites.keys()];
 }

@@ -22,6 +22,11 @@ const PER_SLOT_MS = 100;
 const MAX_READING_MS = 20_000;
 const REVIEW_MS = 1_000;
 
+export const PLAN_TIMER = 'plan';
+
+export const isPlanDue = ({ auction, timers }: State): boolean =>
+  auction.queue.size > 0 && !timers.has(PLAN_TIMER);
+
 export const createPlan = ({ now }: State): Plan => ({
   winners: new Map(),
   bidders: new Set(),
@@ -83,10 +88,10 @@ export function isUnderWay({ auction, openSlots, now, config }: State, slot: Slo
 /** Returns the earliest time at which a plan is to be made or reviewed. */
 export function auctionDueAt(state: State): Millis {
   if (state.commands.readOnly !== null) return Number.POSITIVE_INFINITY;
-  const { queue, resumeAt, plans } = state.auction;
-  const first = queue.size > 0 ? resumeAt : Number.POSITIVE_INFINITY;
+  const { queue, plans } = state.auction;
+  if (queue.size > 0) return isPlanDue(state) ? state.now : Number.POSITIVE_INFINITY;
   const waitMs = plans.length > 0 ? fallbackMs(state) : 0;
-  return plans.reduce((at, plan) => Math.min(at, dueAt(state, plan, waitMs)), first);
+  return plans.reduce((at, plan) => Math.min(at, dueAt(state, plan, waitMs)), Number.POSITIVE_INFINITY);
 }
 
 /** Unless a plan is in doubt, it allows for its size, and waits as long again as its bids have taken. */
@@ -118,7 +123,8 @@ const awaitedWinners = ({ openSlots }: State, plan: Plan): HostId[] =>
 /** Handles the plans that have timed out, and forgets those whose slots are all decided. */
 export function reviewPlans(state: State): void {
   const { auction, now, config } = state;
-  if (auction.plans.length === 0) return;
+  // While this host is still planning, so are the others. A time-out would only lengthen the queue.
+  if (auction.plans.length === 0 || auction.queue.size > 0) return;
   const waitMs = fallbackMs(state);
   for (const plan of auction.plans) {
     const lateMs = now - dueAt(state, plan, waitMs);

@@ -45,10 +45,8 @@ export interface Plan {
 export interface AuctionState {
   /** slots that wait for a plan, in the order in which all hosts place them */
   queue: Set<Slot>;
-  /** the rest of a long queue is planned in a later step, from this time on */
-  resumeAt: Millis;
   /** oldest first */
   plans: Plan[];
 }
 
-export const createAuction = (): AuctionState => ({ queue: new Set(), resumeAt: 0, plans: [] });
+export const createAuction = (): AuctionState => ({ queue: new Set(), plans: [] });
