@@ -50,7 +50,7 @@ describe.each(OPTIONS.filter(({ reach }) => reach !== 'named').map(({ key }) => 
 it('only these labels of shoal count as root, and so does a later one', () => {
   const all = Object.values(LABELS).filter((label) => reachOfLabel(label) === 'host');
   expect(all.map((label) => label.replace('shoal.', '')).sort()).toEqual(
-    words(`borrows-data claim confirmed. container demo engine-socket extra-args folders image ingress internal joined mesh name needs node proxy public-address restic
+    words(`borrows-data claim confirmed. container demo engine-socket extra-args folders given-start-period image ingress internal joined mesh name needs node proxy public-address restic
       role rotated. run-by-admin same-host service service.id shared task unnamed`)
       .concat('')
       .sort(),
