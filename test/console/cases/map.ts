@@ -42,7 +42,7 @@ export function cases(bed: () => Bed): void {
       ['Drain', 'h3 has no tasks left'],
       ['Activate', 'alive'],
     ] as const) {
-      await page.getByRole('button', { name: verb }).click();
+      await page.getByRole('button', { name: verb, exact: true }).click();
       const dialog = page.getByRole('dialog');
       await dialog.getByText(`shoal host ${verb.toLowerCase()} h3`).waitFor();
       await dialog.getByRole('button', { name: verb }).click();

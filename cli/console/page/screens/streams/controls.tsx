@@ -11,7 +11,7 @@ export function ReadingStatus({ reading, isPaused }: { reading: Reading; isPause
 }
 
 export const PauseButton = ({ isPaused, onClick }: { isPaused: boolean; onClick(): void }) => (
-  <Button onClick={onClick}>{isPaused ? 'Follow' : 'Pause'}</Button>
+  <Button onClick={onClick}>{isPaused ? 'Follow' : 'Pause output'}</Button>
 );
 
 interface ChoiceProps {
