@@ -212,7 +212,6 @@ export const COMMANDS = {
   },
   forward: {
     summary: 'open a port of a private service on this machine',
-    shown: 'name',
     load: () => import('./forward.ts'),
   },
   events: {

@@ -9,11 +9,12 @@ export const tellResults = (context: Context, results: readonly Noted[]): void =
   tellFindings(context, findingsOf(results), true);
 
 export const resultTable = (context: Context, results: readonly DeployResult[]): string => {
+  const hasEffects = results.some(({ effect }) => effect);
   const rows = results.map(({ service, result, changed, changes, effect }) => [
     service,
     result,
     changes?.join('; ') ?? changed.join(', '),
-    effect?.text ?? '',
+    ...(hasEffects ? [effect?.text ?? ''] : []),
   ]);
-  return table(['service', 'result', 'changed', 'effect'], rows, context.style);
+  return table(['service', 'result', 'changed', ...(hasEffects ? ['effect'] : [])], rows, context.style);
 };

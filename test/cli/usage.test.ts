@@ -25,7 +25,7 @@ describe('a wrong command line gives one line and exit code 2', () => {
     [['host', 'drian', 'a'], 'host has no command drian; did you mean drain?'],
     [
       ['host', 'eat', 'a'],
-      'host has no command eat; it has ls, ps, add, upgrade, volumes, inspect, drain, pause, activate, label, rm',
+      'host has no command eat; it has ls, ps, add, upgrade, volumes, inspect, logs, drain, pause, activate, label, rm',
     ],
     [['ps', '--jsno'], 'ps has no flag --jsno; did you mean --json?'],
     [['update', 'a', '--env-set=A=secret'], 'update has no flag --env-set; did you mean --env-add?'],
