@@ -6,7 +6,7 @@ import { wordHint } from '../protocol/base/text/nearest.ts';
 import { agentTooOld, CommandError, EXIT, isUnknownRoute, messageOf, UsageError } from './base/failure.ts';
 import type { Io } from './base/io.ts';
 import { escaped } from './base/output/harmless.ts';
-import { watchSilence } from './base/output/progress.ts';
+import { watchSilence } from './base/output/silence.ts';
 import { endNow } from './base/process/ending.ts';
 import { warnOnInterrupt } from './base/process/interrupt.ts';
 import { OWN, versionText } from './base/process/own-version.ts';

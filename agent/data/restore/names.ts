@@ -1,5 +1,7 @@
 /** Finds out whether the old mesh still serves its domains, and points them to this one (rules D38, D39). */
+
 import type { StackItem } from '../../../protocol/base/contract/recover.ts';
+import { sampleName } from '../../../protocol/base/formats/route.ts';
 import { shellWord } from '../../../protocol/base/text/shell-word.ts';
 import { decode } from '../../../protocol/base/wire/codec.ts';
 import type { ObjectType } from '../../../protocol/model/objects/type.ts';
@@ -76,7 +78,7 @@ export function lookAtNames(
     const zone =
       member.loop.read((state) => openZoneOf(state, name)) ?? zones.find((one) => isBelow(name, one.name));
     const [records, written] = await readZone(zone, name, oldMeshes, member.identity.mesh);
-    const visited = name.replace('*', 'any-name');
+    const visited = sampleName(name);
     const addresses = new Set([...written, ...((await addressesOf(visited, ASK_MS)) ?? [])]);
     const asked = await Promise.all([...addresses].map((address) => askForMesh(address, visited, ASK_MS)));
     const answers = asked

@@ -2,6 +2,7 @@
 
 import { once } from 'node:events';
 import { connect } from 'node:tls';
+import { sampleName } from '../../../protocol/base/formats/route.ts';
 import { mayServeHttp } from '../../../protocol/base/formats/web-port.ts';
 import type { EntryTargets } from '../../../protocol/views/queries/entry.ts';
 import { directTarget } from '../../../protocol/views/queries/front-pages.ts';
@@ -73,7 +74,7 @@ async function tryCertificate(
   const wrong = `port 443 of ${host.name} does not serve the certificate that the mesh has for ${name}`;
   const slow = `port 443 of ${host.name} did not finish a TLS handshake within ${TRY_MS / 1000} s: check the host's load and the network's MTU`;
   const signal = AbortSignal.timeout(TRY_MS);
-  const servername = name.replace('*', 'any-name');
+  const servername = sampleName(name);
   const socket = connect({ host: host.address, port: 443, servername, rejectUnauthorized: false });
   try {
     await once(socket, 'secureConnect', { signal });

@@ -1,6 +1,8 @@
 /** Resolves a domain in public DNS, and finds addresses that do not lead to this mesh. */
+
 import { Resolver } from 'node:dns/promises';
 import { isIPv4 } from 'node:net';
+import { sampleName } from '../../../protocol/base/formats/route.ts';
 import { type FormerAddress, formerFault } from '../../../protocol/network/domains/retired.ts';
 import { type Findings, judgeAnswers, reachesMesh, type Visited } from './in-front.ts';
 import { MESH_PATH } from './proxy/config.ts';
@@ -24,7 +26,7 @@ export async function lookUpName(
   domain: Visited,
   around: Surroundings,
 ): Promise<Findings & { addresses: string[]; pointsHere?: boolean; isAbandoned?: boolean }> {
-  const name = domain.name.replace('*', 'any-name');
+  const name = sampleName(domain.name);
   const startedAt = performance.now();
   const addresses = await addressesOf(name);
   if (addresses === null)

@@ -1,5 +1,6 @@
 /** Looks up which domains go offline with some hosts (rule E27). */
 
+import { sampleName } from '../../../protocol/base/formats/route.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { fewOf } from '../../../protocol/base/text/few-of.ts';
@@ -26,7 +27,7 @@ export async function domainsWithout(
   going: readonly HostId[],
 ): Promise<{ offline: string[]; warnings: string[] }> {
   const names = loop.read((state) => namesToCheck(state, going));
-  const records = await Promise.all(names.map((name) => addressesOf(name.replace('*', 'any-name'))));
+  const records = await Promise.all(names.map((name) => addressesOf(sampleName(name))));
   const offline = loop.read((state) =>
     names.flatMap((name, at) => offlineWarning(state, going, name, records[at] ?? []) ?? []),
   );

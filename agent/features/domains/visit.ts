@@ -2,6 +2,7 @@
 
 import { isIP } from 'node:net';
 import { isPublic } from '../../../protocol/base/formats/public-address.ts';
+import { sampleName } from '../../../protocol/base/formats/route.ts';
 import { fewOf } from '../../../protocol/base/text/few-of.ts';
 import type { VisitAction, VisitResult } from '../../../protocol/control/duties/types/visit.ts';
 import { formerFault } from '../../../protocol/network/domains/retired.ts';
@@ -33,7 +34,7 @@ export async function trySignIn({ ask, endpoints, names, paths }: SignInTarget):
     const headers = {
       host: askedHost(ask),
       'x-forwarded-for': MADE_UP_VISITOR,
-      'x-forwarded-host': name.replace('*', 'any-name'),
+      'x-forwarded-host': sampleName(name),
       'x-forwarded-method': 'GET',
       'x-forwarded-proto': 'https',
       'x-forwarded-uri': uri,
@@ -122,7 +123,7 @@ export function timeoutsIn(
 const everReached = new Set<string>();
 
 async function tryName(target: NameTarget, vantage: Vantage): Promise<Finding> {
-  const name = target.name.replace('*', 'any-name');
+  const name = sampleName(target.name);
   const addresses = await addressesOf(name, VISIT_MS);
   if (addresses === null) return { fault: undefined };
   // Only the visitors' own DNS may know the name.

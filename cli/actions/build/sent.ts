@@ -1,6 +1,6 @@
 /** Shows how much of an image has gone to the agent, and how fast. */
 
-import { bytes } from '../../../protocol/base/text/bytes.ts';
+import { averageRate, bytes } from '../../../protocol/base/text/bytes.ts';
 import { createProgress } from '../../base/output/progress.ts';
 import type { Context } from '../../connection/context.ts';
 import { createWaitDisplay } from '../../follow/wait/wait-display.ts';
@@ -17,8 +17,8 @@ export async function* shownAsSent(
   let sent = 0;
   let firstAt: number | undefined;
   function show(): void {
-    const ms = Math.max(SHOW_MS, performance.now() - (firstAt ?? 0));
-    const detail = sent === 0 ? 'waiting for docker save' : `${bytes(sent)}, ${bytes((sent * 1000) / ms)}/s`;
+    const ms = performance.now() - (firstAt ?? 0);
+    const detail = sent === 0 ? 'waiting for docker save' : `${bytes(sent)}, ${averageRate(sent, ms)}`;
     display.show([{ name, host: null, state: 'sending', message: null, detail, kind: 'wait' }]);
   }
   // A timer also shows an upload that has stalled or not yet begun.

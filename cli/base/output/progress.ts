@@ -12,7 +12,7 @@ export interface Progress {
 }
 
 /** clears a line, including the `^C` that the terminal shows after Ctrl-C */
-const ERASE = '\r\x1b[2K';
+export const ERASE = '\r\x1b[2K';
 const UP_AND_ERASE = `\x1b[1A${ERASE}`;
 
 /** Cuts lines to the size of the terminal. A line that wraps or scrolls away could not be redrawn. */
@@ -54,12 +54,10 @@ const createScreen = (io: Io): Progress => {
   return { show, clear };
 };
 
-const TICK_MS = 1_000;
+export const TICK_MS = 1_000;
 const STILL_MS = 5_000;
-/** Longer than `STILL_MS`, so that no second clock appears below lines that have their own. */
-const SILENT_MS = 7_000;
 
-const clockLine = (ms: number): string => `still working (${Math.floor(ms / 1_000)} s)`;
+export const clockLine = (ms: number): string => `still working (${Math.floor(ms / 1_000)} s)`;
 
 /** From `show` until `clear`, lines that stand still get a clock below them, so that the command does not seem to hang. */
 export const createProgress = (io: Io): Progress => {
@@ -109,45 +107,4 @@ export async function showTransfer<T>(
     clearInterval(timer);
     progress.clear();
   }
-}
-
-const endsLine = (data: string | Uint8Array): boolean =>
-  typeof data === 'string' ? data.endsWith('\n') || data.endsWith(ERASE) : data.at(-1) === 0x0a;
-
-/**
- * Watches all output to the terminal, and returns `Io.onBusy`. Slow work then gets a clock while nothing else is printed.
- * Any output erases the clock first, and it never overwrites a line that has begun, such as a prompt.
- */
-export function watchSilence(io: Io): Io['onBusy'] {
-  if (!isLive(io)) return undefined;
-  const draw = io.stderr.write.bind(io.stderr);
-  let writtenAt = performance.now();
-  let isLineFree = true;
-  let isShown = false;
-  function erase(): void {
-    if (isShown) draw(ERASE);
-    isShown = false;
-  }
-  function tick(): void {
-    const silentMs = performance.now() - writtenAt;
-    if (silentMs < SILENT_MS || !isLineFree) return;
-    draw(ERASE + clockLine(silentMs));
-    isShown = true;
-  }
-  for (const sink of [io.stdout, io.stderr].filter(({ isTTY }) => isTTY)) {
-    const write = sink.write.bind(sink);
-    sink.write = (...args) => {
-      erase();
-      writtenAt = performance.now();
-      if (args[0].length > 0) isLineFree = endsLine(args[0]);
-      return write(...args);
-    };
-  }
-  return () => {
-    const timer = setInterval(tick, TICK_MS).unref();
-    return () => {
-      clearInterval(timer);
-      erase();
-    };
-  };
 }

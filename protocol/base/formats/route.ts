@@ -24,6 +24,9 @@ const FORM = /^(?:(https?):\/\/)?([^:/]*)(?::([^/]*))?(.*)$/is;
 
 export const isWildcard = (name: string): boolean => name.startsWith('*.');
 
+/** Returns a name that can be looked up or visited, also for a wildcard domain. */
+export const sampleName = (name: string): string => name.replace('*', 'any-name');
+
 /** The form in which names are compared. */
 export const cleanName = (written: string): string => written.trim().toLowerCase().replace(/\.$/, '');
 

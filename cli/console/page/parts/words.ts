@@ -11,6 +11,8 @@ export function duration(ms: number): string {
 export const count = (amount: number, noun: string): string =>
   `${amount.toLocaleString('en')} ${noun}${amount === 1 ? '' : 's'}`;
 
+export const percent = (mille: number): string => `${Math.round(mille / 10)} %`;
+
 /** Writes "a, b and c", or "a, b and 5 more". */
 export function listed(names: readonly string[], most = 3): string {
   const parts =

@@ -1,12 +1,11 @@
 /** The load of a host beside what its tasks have reserved, and its last sign of life. */
+
 import type { HostInfo } from '../../../../../protocol/base/contract/api.ts';
 import { bytes } from '../../../../../protocol/base/text/bytes.ts';
 import { freshness, heardAtMs } from '../../connection/index.ts';
-import { Age, Bar, count } from '../../parts/index.ts';
+import { Age, Bar, count, percent } from '../../parts/index.ts';
 
 export const cores = (nanoCpus: number): string => count(Math.round(nanoCpus / 1e7) / 100, 'core');
-
-const percent = (mille: number): string => `${Math.round(mille / 10)} %`;
 
 export function LoadBars({ host, isBrief }: { host: HostInfo; isBrief?: boolean }) {
   const { load, nanoCpus, memoryBytes, reserved = { nanoCpus: 0, memoryBytes: 0 } } = host;

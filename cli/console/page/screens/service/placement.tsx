@@ -13,6 +13,7 @@ import {
   Loading,
   links,
   listed,
+  percent,
   replaceAddress,
   Section,
   Sentence,
@@ -99,8 +100,6 @@ function Why({ why }: { why: WhyInfo }) {
     </Section>
   );
 }
-
-const percent = (mille: number): string => `${Math.round(mille / 10)} %`;
 
 function Compared({ host, isChosen, tasks, load, strain }: ReturnType<typeof comparedHosts>[number]) {
   const facts = [
