@@ -53,7 +53,7 @@ export async function adviseLeave(context: Context, names: string[], error: unkn
   const login = (await loginOf(context, [remote, ...logins], [host])) ?? likelyLogin(remote, host);
   const advice = `run \`shoal -H ${shellWord(login)} leave\``;
   const message = host.self
-    ? `${host.name} takes your commands, and cannot remove itself: ${advice}`
+    ? `you are connected to ${host.name}, which cannot remove itself: ${advice}`
     : `host ${host.name} is alive: ${advice}, or add --force to remove it anyway`;
   throw new CommandError({ code: error.code, kind: error.kind, message });
 }

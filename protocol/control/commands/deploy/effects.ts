@@ -46,7 +46,7 @@ function whyRenewed(state: State, command: Deploy, held: Service, { spec }: Step
   if (needsRemount(state, command, held, spec)) return 'a path that it mounts was replaced';
   if (command.rerun && command.named?.includes(spec.Name)) return 'the command names it';
   if (repeatFor(state, command, held, spec) !== 'yes') return undefined;
-  return spec.Labels?.[RUNS_LABEL] ? 'it has `runs: always`' : 'its bind mount may hold new work';
+  return spec.Labels?.[RUNS_LABEL] ? 'it has `runs: always`' : 'the files in its bind mount may have changed';
 }
 
 /** True if `pull_policy: missing` would have kept the containers. */
@@ -78,7 +78,7 @@ export function prepareEffects(state: State, command: Deploy, steps: readonly St
       result.effect = { kind, text: own?.why ? `${WORDS[kind]}, since ${own.why}` : WORDS[kind] };
       if (!own?.movedTag) continue;
       addNotes(result, 'moved-tag', [
-        `${result.service} has data, and restarts only because the tag ${own.movedTag} has moved: write \`pull_policy: missing\` to keep its image until you deploy with \`--pull always\``,
+        `${result.service} has data, and restarts only because the tag ${own.movedTag} points to a new image: write \`pull_policy: missing\` to keep its image until you deploy with \`--pull always\``,
       ]);
     }
   };
