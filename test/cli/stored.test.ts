@@ -205,7 +205,8 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
     const { services } = JSON.parse((await on(ant, 'backup', '-')).out).backup;
     expect(services).not.toHaveLength(0);
     for (const { name, keptDefaults } of services) expect(keptDefaults, name).toEqual({});
-    expect(tasksOf(await json(ant, 'ps batch_import'))).toMatchObject([{ state: 'finished' }]);
+    // The task's host has not come back, so the task counts as lost until ant takes over its record.
+    expect(tasksOf(await json(ant, 'ps batch_import'))).toMatchObject([{ exitCode: 0, restarts: 0 }]);
   });
 
   describe.runIf(hasGrants)('what release 0.5.0 added', () => {
