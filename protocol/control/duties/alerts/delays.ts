@@ -45,13 +45,17 @@ export function isRemoved(state: State, member: Member): boolean {
   );
 }
 
-const seesMajority = (state: State): boolean => liveHosts(state).length * 2 > presentHosts(state).length;
+/** True if only a majority of the hosts may end this problem. Fewer may be cut off together with the failed host, which the others then still miss. */
+export const needsMajority = (state: State, incident: Incident, member: Member): boolean =>
+  member.kind === 'host-failed' && !incident.isOfMinority && !isRemoved(state, member);
+
+export const seesMajority = (state: State): boolean =>
+  liveHosts(state).length * 2 > presentHosts(state).length;
 
 /** True if a problem that is not listed any more may only be hidden: its host is away, or its service is trying again. */
 export function isHidden(state: State, incident: Incident, member: Member): boolean {
   if (isRemoved(state, member)) return false;
-  // This host may be cut off together with the failed one, which the others then still miss.
-  if (member.kind === 'host-failed' && !incident.isOfMinority && !seesMajority(state)) return true;
+  if (needsMajority(state, incident, member) && !seesMajority(state)) return true;
   const id = subjectId(member);
   if (member.subject.type === 'host') return hostState(state, id) !== 'alive';
   const service = state.services.get(id);

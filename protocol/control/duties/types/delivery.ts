@@ -16,6 +16,7 @@ import { readDuty, type Subject } from '../../../rows/records/duty.ts';
 import { listProblems } from '../../../views/problems/index.ts';
 import { DELIVERY, MESH } from '../../../views/problems/targets.ts';
 import { JOURNAL, type Journal, messageId, type Told } from '../alerts/journal.ts';
+import { isRecoveryInDoubt } from '../alerts/recoveries.ts';
 import type { Duty } from '../duty.ts';
 
 type Target = ValueOf<typeof target>;
@@ -117,7 +118,7 @@ const signOfLife = (state: State): AlertMessage => ({
  * wrong. It gets the end of an incident only after its beginning, and nothing about its own failures.
  */
 function waitingFor(state: State, { id, name, stamp }: Receiver, sent: Sent | null): Told[] {
-  const { messages } = journalOf(state);
+  const { incidents, messages } = journalOf(state);
   const listensSince = Math.max(pastTime(state, hlcWall(stamp)), pauseEndOf(state, name));
   const got = new Map(sent?.receipts.map((one) => [one.incident, one]));
   let wrong: Set<string> | undefined;
@@ -132,8 +133,9 @@ function waitingFor(state: State, { id, name, stamp }: Receiver, sent: Sent | nu
     if (told.number <= (last?.number ?? 0) || told.troubles.every(({ key }) => key === `target:${id}`))
       return false;
     const isDue = told.state === 'resolved' ? last?.isFiring : told.at >= listensSince || isStillTrue(told);
-    if (isDue) got.set(told.incident, receiptOf(told));
-    return isDue;
+    if (!isDue || isRecoveryInDoubt(state, incidents, told)) return false;
+    got.set(told.incident, receiptOf(told));
+    return true;
   });
 }
 

@@ -1,0 +1,23 @@
+/** Holds back the message that a host is back, until the other hosts can know that its incident is over (rule U6). */
+import type { State } from '../../../base/state.ts';
+import { neighboursOf } from '../../../membership/verdict/observers.ts';
+import { isHeard } from '../../../membership/verdict/verdict.ts';
+import { liveHosts } from '../../../membership/verdict/view.ts';
+import { needsMajority, seesMajority } from './delays.ts';
+import type { Incident, Told } from './journal.ts';
+
+/** Time for the journal to reach the neighbours. */
+const SPREAD_MS = 500;
+
+/** True if this host may have been cut off when the message was written. The others would then keep the incident open, and send nothing more. */
+export function isRecoveryInDoubt(state: State, incidents: Incident[], told: Told): boolean {
+  const incident = told.state === 'resolved' ? incidents.find(({ id }) => id === told.incident) : undefined;
+  if (!incident?.members.some((member) => needsMajority(state, incident, member))) return false;
+  // The distance counts in both directions, since the writer's clock may be ahead.
+  const sinceSpreadMs = Math.abs(state.wall - told.at) - SPREAD_MS;
+  const neighbours = neighboursOf(state).observed.filter((host) => liveHosts(state).includes(host));
+  const unheard = neighbours.filter(
+    (host) => !isHeard(state, state.membership.peers.get(host), sinceSpreadMs),
+  );
+  return unheard.length * 2 > neighbours.length || !seesMajority(state);
+}
