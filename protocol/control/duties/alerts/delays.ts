@@ -36,8 +36,10 @@ export function waitOf(state: State, problem: Problem): Millis {
 /** Each return of this problem is the failure of another version, so it is told each time and never counts as flapping. */
 export const isNewEachTime = ({ kind }: Problem): boolean => kind === 'rolled-back';
 
+type About = Pick<Member, 'key' | 'kind' | 'subject'>;
+
 /** True if the host or service of the problem was removed. */
-export function isRemoved(state: State, member: Member): boolean {
+export function isRemoved(state: State, member: About): boolean {
   const id = subjectId(member);
   if (member.subject.type === 'service') return !state.services.has(id);
   return (
@@ -46,8 +48,8 @@ export function isRemoved(state: State, member: Member): boolean {
 }
 
 /** True if only a majority of the hosts may end this problem. Fewer may be cut off together with the failed host, which the others then still miss. */
-export const needsMajority = (state: State, incident: Incident, member: Member): boolean =>
-  member.kind === 'host-failed' && !incident.isOfMinority && !isRemoved(state, member);
+export const needsMajority = (state: State, incident: Incident | undefined, member: About): boolean =>
+  member.kind === 'host-failed' && !incident?.isOfMinority && !isRemoved(state, member);
 
 export const seesMajority = (state: State): boolean =>
   liveHosts(state).length * 2 > presentHosts(state).length;

@@ -11,8 +11,10 @@ const SPREAD_MS = 500;
 
 /** True if this host may have been cut off when the message was written. The others would then keep the incident open, and send nothing more. */
 export function isRecoveryInDoubt(state: State, incidents: Incident[], told: Told): boolean {
-  const incident = told.state === 'resolved' ? incidents.find(({ id }) => id === told.incident) : undefined;
-  if (!incident?.members.some((member) => needsMajority(state, incident, member))) return false;
+  if (told.state !== 'resolved') return false;
+  // A message may outlast its incident.
+  const incident = incidents.find(({ id }) => id === told.incident);
+  if (!told.troubles.some((problem) => needsMajority(state, incident, problem))) return false;
   // The distance counts in both directions, since the writer's clock may be ahead.
   const sinceSpreadMs = Math.abs(state.wall - told.at) - SPREAD_MS;
   const neighbours = neighboursOf(state).observed.filter((host) => liveHosts(state).includes(host));

@@ -47,7 +47,8 @@ it.each([1, 2, 3])(
       heal(mesh);
       runFor(mesh, healedMs);
       split(mesh, [lost], others);
-      runFor(mesh, 30_000);
+      // The first cut outlasts the memory of an ended incident.
+      runFor(mesh, healedMs === 18_000 ? 16 * 60_000 : 30_000);
       expect(statesOf(mesh, lost.name).at(-1), `after ${healedMs} ms`).toBe('firing');
     }
   },
