@@ -1,6 +1,6 @@
 // Which images a deploy sends. Host 1 stands for a laptop, which deploys through host 2.
 
-import { mkdtempSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { shoal } from '../../cli/run.ts';
@@ -40,12 +40,17 @@ describe.skipIf(!ready.ok)('a deploy', () => {
   afterAll(() => bed?.down());
 
   it('builds and sends equal builds once, and all their names can be pruned', async () => {
-    const err = await deploy('same', { a: SERVICE, b: SERVICE, c: SERVICE });
+    const services = { a: SERVICE, b: SERVICE, c: SERVICE };
+    // Host 2 has the base image only in compressed form, so it needs the laptop's form of it once.
+    expect(await deploy('same', services)).not.toMatch(/^sending same-[bc]/m);
+    appendFileSync(join(cwd, 'Dockerfile'), '# changed\n');
+    const err = await deploy('same', services);
     expect(err.match(/^Successfully built /gm), err).toHaveLength(1);
-    expect(err.match(/^sending /gm), err).toHaveLength(1);
+    expect(err.match(/^sending .*/gm), err).toEqual([expect.stringContaining('(1 of 2 layers)')]);
     const namesOn = async (host: number) =>
       ok(await bed.docker(host, 'images', '--format', '{{.Repository}}')).match(/^same-.*/gm) ?? [];
-    for (const host of [2, 3]) expect((await namesOn(host)).sort()).toEqual(['same-a', 'same-b', 'same-c']);
+    for (const host of [2, 3])
+      expect(new Set(await namesOn(host))).toEqual(new Set(['same-a', 'same-b', 'same-c']));
     expect(await cli(bed.host(2), 'rm', '--stack', 'same')).toMatchObject({ code: 0 });
     await until('no such image is left', HEAL_MS, async () => {
       await cli(bed.host(2), 'image', 'prune');
