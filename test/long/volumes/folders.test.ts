@@ -238,27 +238,27 @@ describe.skipIf(!available().ok)('the folders of hosts', () => {
   });
 
   it('move with their task, replace no files, and become a named volume', async () => {
-    const project = folder('moved');
+    const project = folder('carried');
     const data = `${project}/data`;
-    for (const index of [1, 2]) await sh(`mount --bind ${folder(`moved-${index}`)} ${project}`, index);
-    await scene.deploy(bed, 1, 'moved', file({ deploy: {}, volumes: [`${data}:/data`] }));
+    for (const index of [1, 2]) await sh(`mount --bind ${folder(`carried-${index}`)} ${project}`, index);
+    await scene.deploy(bed, 1, 'carried', file({ deploy: {}, volumes: [`${data}:/data`] }));
     await sh(`echo customers >${data}/id; mkdir ${data}/disk; mount -t tmpfs none ${data}/disk`);
     const moveTo = (host: string) => ['volume', 'move', data, '--to', host];
-    const before = await ids('moved');
+    const before = await ids('carried');
     expect((await failureOf(bed.host(1), ...moveTo('h2'))).message).toContain('is a mount point');
-    expect(await ids('moved')).toEqual(before);
+    expect(await ids('carried')).toEqual(before);
     await sh(`umount ${data}/disk`);
     await tell(bed.host(1), ...moveTo('h2'));
-    expect(await running(bed, 'moved_app')).toMatchObject([{ host: 2 }]);
+    expect(await running(bed, 'carried_app')).toMatchObject([{ host: 2 }]);
     expect((await sh(`echo orders >>${data}/id; ls -A ${project}`, 2)).trim()).toBe('data');
     expect((await failureOf(bed.host(1), ...moveTo('h1'))).message).toContain('already has files');
     await sh(`grep customers ${data}/id; mv ${data} ${data}.old`);
     await tell(bed.host(1), ...moveTo('h1'));
 
-    await sh(`cd ${project}; shoal stop moved; shoal volume backup ${data} >data.tar`);
-    await sh(`shoal volume restore moved_files --host h1 <${project}/data.tar`);
-    await scene.deploy(bed, 1, 'moved', file({ deploy: {}, volumes: ['files:/data'] }, { files: {} }));
-    await expect.poll(() => inTask('moved'), POLL).toMatch(/customers\s+orders/);
+    await sh(`cd ${project}; shoal stop carried; shoal volume backup ${data} >data.tar`);
+    await sh(`shoal volume restore carried_files --host h1 <${project}/data.tar`);
+    await scene.deploy(bed, 1, 'carried', file({ deploy: {}, volumes: ['files:/data'] }, { files: {} }));
+    await expect.poll(() => inTask('carried'), POLL).toMatch(/customers\s+orders/);
   });
 
   it('move the tasks of a shared folder to another host, once that has it mounted', async () => {
