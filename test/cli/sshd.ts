@@ -94,7 +94,8 @@ export const startSshd = async (
       const exited = once(process, 'exit');
       process.kill();
       await exited;
-      rmSync(dir, { recursive: true });
+      // A client that is just starting may still add to the count in this folder.
+      rmSync(dir, { recursive: true, maxRetries: 10 });
     },
   };
 };

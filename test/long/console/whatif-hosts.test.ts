@@ -64,7 +64,9 @@ describe.skipIf(!available().ok)('whatif on three hosts', () => {
     expect(await runningTasks(), 'the question changes nothing').toEqual(before);
     expect(dark).toContainEqual({ type: 'port', name: '5432/tcp', service: 'shop_db', isBrief: false });
     // A drained host cannot know that the others lack an image, so it keeps that task (rule C12).
-    const staying = tasks.filter(({ service }) => flag === '--drain' && service === 'shop_own');
+    // Its global task stops last, and so stays too (rule V38).
+    const kept = flag === '--drain' ? ['shop_own', 'shop_probe'] : [];
+    const staying = tasks.filter(({ service }) => kept.includes(service));
     const gone = tasks.filter((task) => task.to === null && !staying.includes(task)).map(({ task }) => task);
     const foreseen = before.filter((name) => !gone.includes(name));
     await change();
