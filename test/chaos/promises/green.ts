@@ -14,7 +14,7 @@ const FAILING_MS = 60_000;
 const PROBLEMS_END_MS = 120_000;
 /** The commands that only read. */
 const READING =
-  /`shoal (ps|why|logs|events|history|inspect|hosts|top|status|doctor|domains|\w+ (ls|inspect))\b[^`]*`/g;
+  /`shoal (ps|why|logs|events|history|inspect|hosts|top|status|doctor|domains|\w+ (ls|inspect|logs))\b[^`]*`/g;
 /** A command, a setting or a time. */
 const ENDING = /`[a-z]+ [^`]+`|\braise `|\b(until|ends|clears) [^;]*\d:\d\d/;
 
