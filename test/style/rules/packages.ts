@@ -2,6 +2,7 @@ import type { Rule } from '../rule.ts';
 import type { Tree } from '../tree.ts';
 
 const RUNTIME = 'cli/install/runtime/package.json';
+const NESTED = 'cli/install/runtime/node_modules/';
 const MANIFESTS = ['package.json', RUNTIME, 'site/package.json'];
 const LOCK = /(?:^|\/)(?:package-lock|npm-shrinkwrap)\.json$/;
 const GROUPS = ['dependencies', 'devDependencies', 'optionalDependencies', 'peerDependencies'];
@@ -25,6 +26,7 @@ export const packages: Rule = {
           ({ path, name, version }) => `${path}: ${name} is "${version}": pin one version exactly`,
         ),
         ...shipped.map((name) => `package.json: ${name} belongs to ${RUNTIME}: npm would install it twice`),
+        ...nestedLibraries(tree),
         ...[...locks].flatMap((lock) => lockFaults(tree, lock)),
       ],
       seen: pins.length,
@@ -52,6 +54,11 @@ export const packages: Rule = {
       },
       fault: /package-lock\.json: node_modules\/yaml names its source/,
     })),
+    {
+      what: 'a library that the agent cannot import',
+      files: { 'package-lock.json': JSON.stringify({ packages: { [`${NESTED}yaml`]: {} } }) },
+      fault: /package-lock\.json: the sources would import another version of yaml/,
+    },
     { what: 'no lock file', files: { 'package-lock.json': '' }, fault: /package-lock\.json: is missing/ },
   ],
 };
@@ -67,6 +74,16 @@ function lockFaults(tree: Tree, lock: string): string[] {
       // Links are folders of this project.
       .filter(([, entry]) => Object.hasOwn(Object(entry), 'resolved') && !Object.hasOwn(entry, 'link'))
       .map(([name]) => `${lock}: ${name} names its source: install with omit-lockfile-registry-resolved`)
+  );
+}
+
+/** The sources import from the root's `node_modules`, where `npm update` may put the version that a test tool needs. */
+function nestedLibraries(tree: Tree): string[] {
+  const paths = Object.keys(objectAt(manifest(tree, 'package-lock.json'), 'packages'));
+  const names = paths.filter((path) => path.startsWith(NESTED)).map((path) => path.slice(NESTED.length));
+  return names.map(
+    (name) =>
+      `package-lock.json: the sources would import another version of ${name}: restore the file, and update the other packages by name`,
   );
 }
 
