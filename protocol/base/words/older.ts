@@ -118,12 +118,5 @@ export const isCleanExit = ({
   cleanEnds?: number | undefined;
 }): boolean => (cleanEnds === undefined ? text.startsWith('exited with code 0') : cleanEnds > 0);
 
-/** Takes the short pause after the loss of a host out of a task's message. */
-export const olderObstacle = (message: string): string =>
-  message
-    .split('; ')
-    .filter((part) => !part.includes('lost a moment ago'))
-    .join('; ');
-
 /** True if the reason of a standby host says that it only has to wait. */
 export const onlyWaits = (reason: string): boolean => / yet$|is checking the images$/.test(reason);

@@ -6,7 +6,6 @@ import type { TaskInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { Problem } from '../../../../../protocol/base/contract/problems.ts';
 import type { MeshState } from '../../../../../protocol/base/contract/state.ts';
 import { nextStepOf, type ProblemGroup } from '../../../../../protocol/base/formats/problem-groups.ts';
-import { olderObstacle } from '../../../../../protocol/base/words/older.ts';
 import { link } from '../../connection/index.ts';
 import { isChangingHost } from '../../frame/view.ts';
 import {
@@ -52,7 +51,7 @@ const Since = ({ at }: { at: number }) => <span aria-hidden="true"> · {duration
 
 /** Returns why a task does not start; empty if it is on its way. The short pause after every loss is no obstacle. */
 const obstacleOf = ({ state, message, obstacle }: TaskInfo): string =>
-  TASK_TONES[state] === 'busy' ? '' : (obstacle ?? olderObstacle(message ?? ''));
+  TASK_TONES[state] === 'busy' ? '' : (obstacle ?? message ?? '');
 
 function ofStory({ hosts, startAt, tasks, waiting, took }: Story, mesh: MeshState): Said {
   const away = mesh.hosts.find(({ name, state }) => name === hosts[0] && state !== 'alive');
