@@ -23,6 +23,7 @@ import { applyChange, withRestarted } from '../../change/apply.ts';
 import type { Step } from '../../guards/change.ts';
 import { withPending } from '../services/downtime.ts';
 import { keyOf, type Prepared, prepareFiles } from './new-files.ts';
+import { refuseSplitContent } from './shared-file.ts';
 
 /**
  * Returns the specification with a version id for each config and secret: the new version if the command
@@ -70,6 +71,8 @@ export function setFile(
   const spares = (service: Service): boolean => isSpared(state, service);
   const users = [...state.services.values()].filter((service) => !isOneOff(service));
   const services = users.flatMap((service) => stepTo(state, service, choose) ?? []);
+  const refusal = refuseSplitContent(state, file, services);
+  if (refusal) return refusal;
   const applied = applyChange(state, { origin: 'secret', services, files: prepared, spares });
   if (isFailure(applied)) return applied;
   const { ends } = FILE_TYPES[file.kind];
