@@ -122,6 +122,8 @@ describe.skipIf(without)(`a Docker volume that is copied${without ? `: ${without
     const input = Buffer.concat(saved);
     const rows = execFileSync('tar', ['-xOf', '-', './rows'], { input, maxBuffer: 2 ** 30 });
     expect(readFileSync(join(await engine.volumeFolder('data'), 'rows')).equals(rows)).toBe(true);
-    await expect(writeVolume(writer, 'data', false)).rejects.toThrow(/another volume data/);
+    await expect(writeVolume(writer, 'data', false)).rejects.toThrow(
+      /another volume data.*shoal volume backup data/,
+    );
   });
 });

@@ -3,6 +3,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { isFolder } from '../../../protocol/base/formats/folder.ts';
+import { saveFirstText } from '../../../protocol/base/words/volume-info.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Carrier } from '../../between/bulk/session.ts';
 import { resultOf } from '../../drivers/engine/copy.ts';
@@ -94,7 +95,7 @@ export async function beginArrival(
     }
     refuseMounts(real);
     if (!mayReplace && readdirSync(folder).length > 0 && !isSpare(folder))
-      throw new Error(`this host has another volume ${volume} with files: delete it first`);
+      throw new Error(`this host has another volume ${volume}, which ${saveFirstText(volume)}`);
     return arrival;
   } catch (error) {
     await arrival.end(false);

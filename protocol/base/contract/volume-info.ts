@@ -58,6 +58,8 @@ export interface VolumeInfo {
     unusedSince?: string;
     /** only for the copy of a previous primary: it alone has the writes that the failover has lost */
     hasLostWrites?: true;
+    /** only for a copy that tasks do not use: no move is known to have taken its writes along */
+    mayHaveOwnWrites?: true;
     /** its host has just answered that the volume is not there */
     isMissing?: boolean;
     /** null: not measured */

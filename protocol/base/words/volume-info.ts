@@ -2,6 +2,7 @@
 
 import type { StandbyLine, VolumeCopy, VolumeInfo } from '../contract/volume-info.ts';
 import { isSetAside } from '../formats/standby.ts';
+import { shellWord } from '../text/shell-word.ts';
 import { isoText } from '../time.ts';
 
 /** Describes the standbys of a volume. `ageOf` turns an ISO time into a span such as `40 s`. */
@@ -49,9 +50,18 @@ const ASIDE = {
   restore: (of: string) => `${of} before the restore of`,
 };
 
-function unusedText({ hasLostWrites, unusedSince }: VolumeCopy): string {
+const OWN_WRITES = 'may have writes that no other copy has';
+
+/** Words how to delete a copy that may have writes of its own (rule D20). The caller supplies the subject. */
+export function saveFirstText(volume: string, host = 'HOST'): string {
+  const copy = `${shellWord(volume)} --host ${host}`;
+  return `${OWN_WRITES}: save it with \`shoal volume backup ${copy} > FILE\` before you delete it with \`shoal volume rm ${copy}\``;
+}
+
+function unusedText({ hasLostWrites, mayHaveOwnWrites, unusedSince }: VolumeCopy): string {
   if (hasLostWrites) return 'previous primary, with the writes that the failover lost';
-  return unusedSince ? `other copy, without the writes since ${secondText(unusedSince)}` : 'other copy';
+  const what = mayHaveOwnWrites ? `other copy, ${OWN_WRITES}` : 'other copy';
+  return unusedSince ? `${what}, without the writes since ${secondText(unusedSince)}` : what;
 }
 
 /**

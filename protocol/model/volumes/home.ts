@@ -76,12 +76,22 @@ export const homeSince = (state: State, volume: string): Millis => homeRow(state
 /** Returns from when on another host's copy lacks the writes. The row of its own move tells that, also after the volume has moved on. */
 export function leftBehindAt(state: State, volume: string, host: HostId): Millis {
   const noted = homeRow(state, volume)?.left?.find(([one]) => one === host);
-  if (noted) return noted[1];
+  return noted?.[1] ?? movedAwayAt(state, volume, host) ?? homeSince(state, volume);
+}
+
+/** Returns when the host moved its data away, if the rows show only moves since then. */
+function movedAwayAt(state: State, volume: string, host: HostId): Millis | undefined {
   const last = homeRows(state.table, volume).find(
     ({ body }) => body.movedFrom === host || body.host === host || !body.movedFrom,
   );
-  return last?.body.movedFrom === host ? last.body.since : homeSince(state, volume);
+  return last?.body.movedFrom === host ? last.body.since : undefined;
 }
+
+/** True for an unused copy, unless the rows show that a move has taken all its writes along (rule D20). */
+export const mayHaveOwnWrites = (state: State, volume: string, host: HostId): boolean =>
+  host !== homeOf(state, volume) &&
+  copiesOf(state, volume).some(({ row }) => row.group === host) &&
+  movedAwayAt(state, volume, host) !== leftBehindAt(state, volume, host);
 
 /** Returns when the volume's data began. A move, a failover or a restore makes a new copy of the same data. */
 export function dataSince(state: State, volume: string): Millis | undefined {

@@ -4,6 +4,7 @@ import { isFolder } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
+import { saveFirstText } from '../../base/words/volume-info.ts';
 import { fullDiskOf } from '../../membership/verdict/full-disk.ts';
 import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts';
 import { volumesAt } from '../../model/volumes/advice.ts';
@@ -23,9 +24,7 @@ function asideAdvice(state: State, host: HostId): string[] {
     .filter((one) => one.host === host && !one.isGone && !isFolder(one.name))
     .sort((a, b) => a.at - b.at);
   if (!oldest) return [];
-  return [
-    `if you no longer need its oldest set-aside data, \`${shoal('volume', 'rm', oldest.name)}\` deletes that`,
-  ];
+  return [`its oldest set-aside volume ${saveFirstText(oldest.name, hostName(state, host))}`];
 }
 
 export const diskFull: Check<HostId> = (state, host) => {

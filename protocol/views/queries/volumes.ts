@@ -12,7 +12,14 @@ import { slotsWith } from '../../model/services/groups.ts';
 import { isGlobal } from '../../model/services/read.ts';
 import { databasesOf, keptInDrain } from '../../model/volumes/anonymous.ts';
 import { asideOf, hasLostWrites, type SetAside } from '../../model/volumes/aside.ts';
-import { copiesOf, filledHome, homeOf, homeSince, leftBehindAt } from '../../model/volumes/home.ts';
+import {
+  copiesOf,
+  filledHome,
+  homeOf,
+  homeSince,
+  leftBehindAt,
+  mayHaveOwnWrites,
+} from '../../model/volumes/home.ts';
 import { isOnEachHost, namesOfVolumes } from '../../model/volumes/known.ts';
 import { lostOn } from '../../model/volumes/lost.ts';
 import {
@@ -89,6 +96,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
         home !== null &&
         host !== home && { unusedSince: isoText(Math.max(since, leftBehindAt(state, name, host))) }),
       ...(hasLostWrites(state, name, host) && { hasLostWrites: true as const }),
+      ...(home !== null && mayHaveOwnWrites(state, name, host) && { mayHaveOwnWrites: true as const }),
       bytes: null,
     })),
     ...(standby && { standby: describeStandby(standby) }),

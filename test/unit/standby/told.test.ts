@@ -60,7 +60,7 @@ it('names the data on a full disk, and what can be deleted there', () => {
   expect(problemOf(standbyHost)?.cause).toMatch(/ of data$/);
   expect(problemOf(primary)).toMatchObject({
     cause: null,
-    done: expect.stringContaining('shoal volume rm data-aside-'),
+    done: expect.stringMatching(/may have writes.*volume backup data-aside-.*volume rm data-aside-/),
   });
 });
 

@@ -7,7 +7,7 @@ import { setOf } from '../../../auction/standby/sets.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { State } from '../../../base/state.ts';
-import { secondText } from '../../../base/words/volume-info.ts';
+import { saveFirstText, secondText } from '../../../base/words/volume-info.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
 import { hostName, hostState, hostWord, liveHosts, presentHosts } from '../../../membership/verdict/view.ts';
 import {
@@ -43,7 +43,7 @@ export function acceptFailover(state: State, name: string): { notes: string[] } 
   closeFailovers(state, open);
   const notes = open.map(({ aside, from }) =>
     aside
-      ? `${aside.name} uses disk space on ${from} until \`shoal volume rm ${aside.name}\` deletes it`
+      ? `${aside.name} uses disk space on ${from}, and ${saveFirstText(aside.name, from)}`
       : `if ${from} returns, its data is set aside, and you get an alert if it has later writes`,
   );
   return { notes };

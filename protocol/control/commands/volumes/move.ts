@@ -16,7 +16,7 @@ import { hostName, hostState, liveHosts } from '../../../membership/verdict/view
 import { isFailure } from '../../../model/services/find.ts';
 import { keptInDrain } from '../../../model/volumes/anonymous.ts';
 import { closeFailoversOf } from '../../../model/volumes/aside.ts';
-import { homeOf, isCreated, isSuperseded, writeHome } from '../../../model/volumes/home.ts';
+import { homeOf, isCreated, isSuperseded, mayHaveOwnWrites, writeHome } from '../../../model/volumes/home.ts';
 import { refuseFolders } from '../../../model/volumes/movable.ts';
 import { mustInstall } from '../../../model/volumes/volume-failover.ts';
 import { refuseAnonymous } from './volumes.ts';
@@ -78,7 +78,11 @@ export function bestHostFor(state: State, volume: string): HostId | Failure {
   const able = hosts.filter(({ host }) => !isFailure(planMove(state, volume, host)));
   // The whole stack would follow its data to another site (rule C61).
   const near = able.filter(({ site }) => site === confirmedSiteOf(state, state.self));
-  const takers = near.length > 0 ? near : able;
+  const allowed = near.length > 0 ? near : able;
+  // A host refuses to replace a copy with writes of its own (rule D20).
+  const volumes = [volume, ...movingWith(state, volume).flatMap(({ names }) => names)];
+  const free = allowed.filter(({ host }) => !volumes.some((name) => mayHaveOwnWrites(state, name, host)));
+  const takers = free.length > 0 ? free : allowed;
   const best = user ? bestOf(takers, itemOf(user.service, user.slot), hosts) : takers[0];
   if (best) return best.host;
   const others = liveHosts(state).filter((host) => host !== state.self);

@@ -8,6 +8,7 @@ import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
+import { saveFirstText } from '../../../base/words/volume-info.ts';
 import { hostName, liveHosts } from '../../../membership/verdict/view.ts';
 import { parseConstraint, unmetConstraint } from '../../../model/services/constraints/parse.ts';
 import { isFailure } from '../../../model/services/find.ts';
@@ -185,7 +186,7 @@ function place(
 function whyNowhere(state: State, volume: string): string {
   const suiting = allowedHosts(state, volume).map((host) => hostName(state, host));
   if (suiting.length > 0)
-    return `${volume} can only be restored on ${suiting.sort().join(' or ')}, which either cannot read the backup or has an older copy: delete such a copy with \`shoal volume rm ${volume} --host HOST\``;
+    return `${volume} can only be restored on ${suiting.sort().join(' or ')}, which either cannot read the backup or has another copy. Such a copy ${saveFirstText(volume)}`;
   const constraints = usersOf(state, volume).flatMap(
     ({ spec }) => spec.TaskTemplate.Placement?.Constraints ?? [],
   );

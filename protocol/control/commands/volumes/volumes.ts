@@ -7,6 +7,7 @@ import { failure } from '../../../base/failures/errors.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
+import { saveFirstText } from '../../../base/words/volume-info.ts';
 import { hostName, hostState } from '../../../membership/verdict/view.ts';
 import { findHost, isFailure, notFound } from '../../../model/services/find.ts';
 import { isOut } from '../../../model/volumes/advice.ts';
@@ -16,6 +17,7 @@ import {
   filledHome,
   giveUpCopy,
   homeOf,
+  mayHaveOwnWrites,
   writeHome,
   writeSharing,
 } from '../../../model/volumes/home.ts';
@@ -93,10 +95,10 @@ export function forgetVolume(
   const standing = hostState(state, host);
   if (!isRemovedHost(state.table, host) && standing !== 'failed' && standing !== 'left') {
     const known = hostName(state, host);
-    return failure(
-      'BAD_REQUEST',
-      `${known} is ${standing}, so its copy is not lost: \`shoal volume rm ${volume} --host ${known}\` deletes it`,
-    );
+    const advice = mayHaveOwnWrites(state, volume, host)
+      ? `, and ${saveFirstText(volume, known)}`
+      : `: \`shoal volume rm ${volume} --host ${known}\` deletes it`;
+    return failure('BAD_REQUEST', `${known} is ${standing}, so its copy is not lost${advice}`);
   }
   const advice = host === homeOf(state, volume) ? failoverAdvice(state, volume) : null;
   if (advice !== null) return failure('BUSY', `${volume} does not need to start empty: ${advice}`);

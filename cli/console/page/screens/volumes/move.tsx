@@ -1,6 +1,7 @@
 /** Asks before a volume moves, and shows how far its move is. */
 import { useState } from 'preact/hooks';
 import type { VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
+import { saveFirstText } from '../../../../../protocol/base/words/volume-info.ts';
 import { call, mesh } from '../../connection/index.ts';
 import { Button, Confirm, Field, listed, messageOf, Notice, Sentence } from '../../parts/index.ts';
 import { BandwidthField, limitFlags } from './bandwidth.tsx';
@@ -14,6 +15,7 @@ export function MoveDialog({ volume, onClose }: { volume: VolumeInfo; onClose: (
   );
   const [to, setTo] = useState(hosts[0]?.name ?? '');
   const [limit, setLimit] = useState(0);
+  const other = copies.find((copy) => copy.host === to);
   const isReady = hosts.some((one) => one.name === to);
   return (
     <Confirm
@@ -48,9 +50,14 @@ export function MoveDialog({ volume, onClose }: { volume: VolumeInfo; onClose: (
           The files on {host} are not deleted. They stay as another copy, which no task uses.
         </p>
       )}
-      {!isRemote && copies.some((copy) => copy.host === to) && (
+      {!isRemote && other && (
         <Notice tone="warn">
-          {to} has another copy of {name}. The move replaces its files.
+          {to} has another copy of {name}.{' '}
+          {other.mayHaveOwnWrites ? (
+            <Sentence text={`It ${saveFirstText(name, to)}.`} />
+          ) : (
+            'The move replaces its files.'
+          )}
         </Notice>
       )}
     </Confirm>
