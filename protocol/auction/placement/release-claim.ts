@@ -12,6 +12,7 @@ import { hostState, isDrained, isEverybodyHeard } from '../../membership/verdict
 import { ownRun } from '../../model/schedules/runs.ts';
 import { isRollback } from '../../model/services/history.ts';
 import { isAtStop, isGlobal, type Service } from '../../model/services/read.ts';
+import { writesAbandonedCopy } from '../../model/volumes/home.ts';
 import { isUndone } from '../../model/volumes/repeat.ts';
 import { isOnGivenUpData } from '../../model/volumes/volume-failover.ts';
 import { hasWon, isBidding, isHealthy, isStarting } from '../../rows/records/claim.ts';
@@ -23,7 +24,7 @@ import { hasTurnedUnhealthy } from '../claims/unhealthy.ts';
 import type { Work } from '../claims/work.ts';
 import { endsFormerRuns, runsToEnd } from '../jobs/former-runs.ts';
 import { isAtWork, isOneOff } from '../slots/one-off.ts';
-import { isWantedIn, mayStartIn } from '../slots/rollout-rows.ts';
+import { isWantedIn, mayStartIn, serviceAt } from '../slots/rollout-rows.ts';
 import type { SlotView } from '../slots/slots.ts';
 import { isWithLeader } from '../slots/together.ts';
 import { staysInDrain } from '../start-order/leaving-host.ts';
@@ -41,8 +42,10 @@ export function reasonToRelease(
   own: ClaimEntry,
   desired: boolean,
 ): Reason | null {
-  // Each further write would be set aside with the rest, so this task waits for no successor (rule F5).
+  // Each further write to data that was given up would be lost, so such a task waits for no successor (rule F5).
   if (!own.body.finished && isOnGivenUpData(state, service, view.slot)) return { kind: 'taken-over' };
+  const version = own.row.group === service.generation ? service : serviceAt(state, service, own.row.group);
+  if (!own.body.finished && writesAbandonedCopy(state, version, view.slot)) return { kind: 'unsuitable' };
   // A scheduled task that has begun runs to its end: on a drained host, in an older version, and beside its twin from a partition.
   const run = hasWon(own.body) ? ownRun(state, service, view.slot) : undefined;
   if (run && (run.result === undefined || !isAtStop(service))) return null;

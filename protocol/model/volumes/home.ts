@@ -16,7 +16,7 @@ import { isRemote } from '../services/options/mounts.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import { followedFoldersOf } from '../services/read-folders.ts';
 import { failoverIn, homeRows, latestHome } from './home-row.ts';
-import { foldersReadBy, hasVolumes, volumesOf } from './of-slot.ts';
+import { foldersReadBy, hasVolumes, volumesOf, writtenVolumesOf } from './of-slot.ts';
 
 /** The latest record counts, but a mere choice, as by a host that was cut off, never replaces a home that has the data (rule D23). */
 function homeRow(state: State, volume: string): VolumeBody | undefined {
@@ -26,7 +26,9 @@ function homeRow(state: State, volume: string): VolumeBody | undefined {
   const hasCopy = (host: HostId | null): boolean =>
     copiesOf(state, volume).some((copy) => copy.row.group === host && !isForgotten(last, copy));
   const filled = rows.find(({ body }) => body.filled && hasCopy(body.host));
-  return filled ? { ...last, host: filled.body.host, since: filled.body.since, filled: true } : last;
+  if (!filled) return last;
+  const { host, since, isByOperator } = filled.body;
+  return { ...last, host, since, isByOperator, filled: true };
 }
 
 /** Copies of a volume, the oldest first. */
@@ -114,7 +116,7 @@ export function writeHome(
   volume: string,
   host: HostId | null,
   filled: boolean,
-  how: Pick<VolumeBody, 'movedFrom'> = {},
+  how: Pick<VolumeBody, 'movedFrom' | 'isByOperator'> = {},
 ): void {
   const forgotten = (homeRow(state, volume)?.forgotten ?? []).filter(([other]) => !filled || other !== host);
   const isShared = homeRow(state, volume)?.isShared ?? null;
@@ -147,7 +149,9 @@ export function giveUpCopy(state: State, volume: string, lost: HostId): void {
   const others = holdersOf(state, volume).filter((holder) => holder !== lost);
   const isHome = home?.host === undefined || home.host === null || home.host === lost;
   writeAt(state, 'volume', volumeId(volume), 'home', {
-    ...(isHome ? others[0] !== undefined && datesFor(state, volume, others[0]) : home),
+    ...(isHome
+      ? others[0] !== undefined && { ...datesFor(state, volume, others[0]), isByOperator: true }
+      : home),
     host: isHome ? (others[0] ?? null) : home.host,
     // The time tells how old the other copies are, so it changes only with the home.
     since: isHome ? state.wall : home.since,
@@ -231,6 +235,14 @@ export function isSuperseded(state: State, volume: string, host: HostId): boolea
   if (!copy || copy.gone || (copy.takeover ?? 0) >= lastFailover(state, volume)) return false;
   return homeOf(state, volume) !== host;
 }
+
+/** True if the task writes to a volume on this host, although an operator has chosen another host's copy (rule F5). */
+export const writesAbandonedCopy = (state: State, service: Service, slot: Slot): boolean =>
+  !isGlobal(service.spec) &&
+  writtenVolumesOf(state, service, slot).some((name) => {
+    const home = homeRow(state, name);
+    return home?.isByOperator === true && home.host !== state.self;
+  });
 
 /** Records a new copy on this host. Its time differs from that of the copy before, whatever the clock does (rule F6). */
 export function writeCopy(

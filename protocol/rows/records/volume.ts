@@ -37,7 +37,8 @@ export const MAX_LEFT = 16;
  * host and `since` of the copy; `isShared`: all tasks share this volume, else each replica has its own; null:
  * not settled yet; `isStandby`: the volume has failed over to the host's standby, or to the volume `fromAside`; `awaitsLease`: it has done so by `failover: fenced`;
  * `movedFrom`: the host whose data it has got by a move; `dataSince`: when its data began, on whichever host;
- * `left`: copies that were out of use before this choice, as host and the time from which they lack the writes
+ * `left`: copies that were out of use before this choice, as host and the time from which they lack the writes;
+ * `isByOperator`: an operator has put this host's copy in the place of all others (rule F5)
  */
 const parse = object({
   host: nullable(text(40)),
@@ -46,6 +47,7 @@ const parse = object({
   forgotten: list(pair(text(40), integer()), MAX_FORGOTTEN),
   isShared: nullable(flag),
   isStandby: optional(flag),
+  isByOperator: optional(flag),
   awaitsLease: optional(flag),
   fromAside: optional(text(200)),
   movedFrom: optional(text(40)),
@@ -55,7 +57,7 @@ const parse = object({
 type Parsed = ReturnType<typeof parse>;
 export type VolumeBody = Omit<
   Parsed,
-  'isStandby' | 'awaitsLease' | 'fromAside' | 'movedFrom' | 'dataSince' | 'left'
+  'isStandby' | 'isByOperator' | 'awaitsLease' | 'fromAside' | 'movedFrom' | 'dataSince' | 'left'
 > &
   Partial<Parsed>;
 

@@ -66,7 +66,7 @@ export function useVolume(
       `${hostName(state, host)} does not answer, and is not known to have ${volume}`,
     );
   if (homeOf(state, volume) !== host) closeFailoversOf(state, [volume]);
-  writeHome(state, volume, host, true);
+  writeHome(state, volume, host, true, { isByOperator: true });
   if (isShared !== undefined) writeSharing(state, volume, isShared);
   return null;
 }
