@@ -1,7 +1,7 @@
 import { candidatesOf, placementRequest } from '../../protocol/auction/candidates/candidates.ts';
 import { firstRefusal } from '../../protocol/auction/candidates/filters/index.ts';
 import { claimText } from '../../protocol/auction/claims/texts.ts';
-import { isWantedIn } from '../../protocol/auction/slots/rollout-rows.ts';
+import { isWantedIn, serviceAt } from '../../protocol/auction/slots/rollout-rows.ts';
 import { isDesired } from '../../protocol/auction/slots/slots.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
@@ -11,6 +11,7 @@ import { decode } from '../../protocol/base/wire/codec.ts';
 import { addressOf, hostBody, hostState, isDrained } from '../../protocol/membership/verdict/view.ts';
 import { ownRun } from '../../protocol/model/schedules/runs.ts';
 import { GROUPS, replicasOf, type Service } from '../../protocol/model/services/read.ts';
+import { writesAbandonedCopy } from '../../protocol/model/volumes/home.ts';
 import { isExclusive } from '../../protocol/model/volumes/replacement.ts';
 import { isOnGivenUpData } from '../../protocol/model/volumes/volume-failover.ts';
 import { type ClaimBody, RUN } from '../../protocol/rows/records/claim.ts';
@@ -35,7 +36,7 @@ const recall = remembering(() => new Set<string>());
 
 /**
  * A host gives up a slot that is wanted and served only if another host serves it, at an endpoint that was
- * reached. A task whose data a failover has given up waits for nobody (rule F5).
+ * reached. A task whose data a failover or an operator has given up waits for nobody (rule F5).
  */
 export const servedUntilReplaced: Check = {
   name: 'a task is not stopped before its replacement serves',
@@ -53,6 +54,7 @@ export const servedUntilReplaced: Check = {
         const service = state.services.get(slotService(own.row.id));
         if (!service || hostBody(state, host.id)?.left || !isDesired(state, service, own.row.id)) return [];
         if (isOnGivenUpData(state, service, own.row.id)) return [];
+        if (writesAbandonedCopy(state, serviceAt(state, service, own.row.group), own.row.id)) return [];
         if (service.schedule) {
           const run = ownRun(state, service, own.row.id);
           const isCutOff = run?.container === own.body.container && run.result === undefined;
