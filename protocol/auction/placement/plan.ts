@@ -20,7 +20,7 @@ import { preferredSite } from './stack-site.ts';
 import type { Plan } from './state.ts';
 
 /** Bounds the work of one step. Further slots get the next plan, which goes on where this one ends. */
-const MAX_SLOTS = 200;
+const MAX_SLOTS = 500;
 
 interface Draft {
   plan: Plan;
