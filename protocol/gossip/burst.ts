@@ -6,6 +6,8 @@ import type { PeerGossip } from './state.ts';
 
 /** Each flooded row counts for this long, so only more than ten rows a second add up. */
 const ROW_MS = 100;
+/** During a burst two rows a second are enough, or it would end on the slowest hosts first. */
+const BURST_ROW_MS = 500;
 /** A burst lasts while more than this has added up. */
 const MIN_BURST_MS = 5_000;
 const MAX_BURST_MS = 15_000;
@@ -19,8 +21,9 @@ export function noteFlooded(state: State, rows: number): void {
   if (rows === 0) return;
   const { now } = state;
   const { burst } = state.gossip;
+  const rowMs = isInBurst(state) ? BURST_ROW_MS : ROW_MS;
   burst.movedAt = now;
-  burst.countsUntil = Math.min(now + MAX_BURST_MS, Math.max(now, burst.countsUntil) + rows * ROW_MS);
+  burst.countsUntil = Math.min(now + MAX_BURST_MS, Math.max(now, burst.countsUntil) + rows * rowMs);
 }
 
 /** True if a queue on either side may explain why this neighbour's digest differs. */

@@ -1,15 +1,18 @@
 /** A busy agent stays a good member, and a new one does not wait needlessly (rules R21, R22, V23). All times are virtual. */
+
 import { describe, expect, it } from 'vitest';
 import { createRandom, hash32, nextBelow } from '../../protocol/base/random.ts';
-import { hostState } from '../../protocol/membership/verdict/view.ts';
+import { hostBody, hostState } from '../../protocol/membership/verdict/view.ts';
 import { statusOf } from '../../protocol/views/overview/status.ts';
 import { running } from '../../sim/engine/engine.ts';
 import { cutPower, type Host } from '../../sim/machine/host.ts';
+import { measureLoads } from '../../sim/mesh/loads.ts';
 import {
   addHost,
   command,
   createMesh,
   deploy,
+  type Mesh,
   runFor,
   runUntilTrue,
   serviceSpec,
@@ -33,6 +36,16 @@ function loseFloods(host: Host, run: () => void): void {
   };
   run();
   loop.post = post;
+}
+
+/** The first host changes so many services twice a second. */
+function churn(mesh: Mesh, ms: number, count = 10): void {
+  for (let spent = 0; spent < ms; spent += 500) {
+    const Labels = { at: `${mesh.world.now}` };
+    const services = Array.from({ length: count }, (_, at) => ({ ...specOf(`s${at}`, 0), Labels }));
+    command(mesh, mesh.hosts[0]!, { command: 'deploy', stack: null, services });
+    runFor(mesh, 500);
+  }
 }
 
 describe.each(SEEDS)('with seed %i', (seed) => {
@@ -70,22 +83,29 @@ describe.each(SEEDS)('with seed %i', (seed) => {
     { floods: 'never pause', withinMs: 18_000 },
   ])('a flood that is lost in a burst is repaired if the floods $floods', ({ floods, withinMs }) => {
     const { mesh, first, second } = meshOf(draw(2, 3));
-    const churn = (ms: number): void => {
-      for (let spent = 0; spent < ms; spent += 500) {
-        const Labels = { at: `${mesh.world.now}` };
-        const services = Array.from({ length: 10 }, (_, at) => ({ ...specOf(`s${at}`, 0), Labels }));
-        command(mesh, first, { command: 'deploy', stack: null, services });
-        runFor(mesh, 500);
-      }
-    };
-    churn(6_000);
+    churn(mesh, 6_000);
     loseFloods(second, () => deploy(mesh, first, specOf('lost', 0)));
-    churn(draw(4_000, 6_000));
+    churn(mesh, draw(4_000, 6_000));
     // So far, the loss looks like a queue.
     expect(knows(second, 'lost')).toBe(false);
     if (floods === 'pause') runFor(mesh, withinMs);
-    else churn(withinMs - 4_000);
+    else churn(mesh, withinMs - 4_000);
     expect(knows(second, 'lost')).toBe(true);
+  });
+
+  it.each([
+    { pace: 'stays fast', count: 10 },
+    { pace: 'slows down', count: 2 },
+  ])('the load of a burst that $pace is recorded only if it outlasts the burst', ({ count }) => {
+    const { mesh, first, second } = meshOf(2);
+    const recorded = (): number => hostBody(stateOf(first), second.id)?.load?.cpuMille ?? 0;
+    measureLoads(mesh, { ofHost: () => ({ cpuMille: 1_000 }), bytesOf: () => 0 });
+    churn(mesh, 6_000);
+    churn(mesh, draw(35_000, 45_000), count);
+    runFor(mesh, 25_000);
+    expect(recorded()).toBe(0);
+    runFor(mesh, 25_000);
+    expect(recorded()).toBe(1_000);
   });
 
   it('a new member of a large mesh soon knows who is alive, and never takes a failed host for alive', () => {
