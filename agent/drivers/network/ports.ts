@@ -113,9 +113,9 @@ const nameOf = ({ protocol, port }: Entry): string => `${protocol}_${port}`;
 const leadOf = (entry: Entry): string => `${entry.protocol} . ${entry.port} : jump ${nameOf(entry)}`;
 
 function chainOf(entry: Entry): string {
-  const { protocol, target, to } = entry;
+  const { protocol, to } = entry;
   if (to.length === 0) return `chain ${nameOf(entry)} { }`;
-  return `chain ${nameOf(entry)} { ${handOver(protocol, { target, to }, 'random')}; }`;
+  return `chain ${nameOf(entry)} { ${handOver(protocol, entry, 'random')}; }`;
 }
 
 /** Ends the connections that the proxy has opened before a service got its access rule, such as WebSockets. */
@@ -140,10 +140,10 @@ const backendRule = ({ prefix, ...tasks }: LocalBackend): string[] =>
 
 function handOver(
   protocol: string,
-  { target, to }: Pick<Entry, 'target' | 'to'>,
+  { target, targets, to }: Pick<Entry, 'target' | 'targets' | 'to'>,
   order: 'random' | 'inc',
 ): string {
-  const tasks = to.map((address, at) => `${at} : ${address} . ${target}`).join(', ');
+  const tasks = to.map((address, at) => `${at} : ${address} . ${targets?.[address] ?? target}`).join(', ');
   return `ct mark set ${PORT_MARK} meta l4proto ${protocol} dnat ip addr . port to numgen ${order} mod ${to.length} map { ${tasks} }`;
 }
 

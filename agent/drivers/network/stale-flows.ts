@@ -58,8 +58,8 @@ function deleteStaleFlows(udp: readonly Entry[], living: readonly string[]): Pro
   const entryAt = ({ destination, destinationPort }: Tuple): Entry | undefined =>
     own.has(destination) || destination.startsWith('127.') ? entries.get(destinationPort) : undefined;
   // A task that is about to stop keeps its clients until another one can take them.
-  const serves = ({ to, target }: Entry, { source, sourcePort }: Tuple): boolean =>
-    sourcePort === target && (to.length > 0 ? to : living).includes(source);
+  const serves = ({ to, target, targets }: Entry, { source, sourcePort }: Tuple): boolean =>
+    sourcePort === (targets?.[source] ?? target) && (to.length > 0 ? to : living).includes(source);
   return deleteFlows({ protocol: 'udp' }, ({ original, reply, mark }) => {
     const asked = entryAt(original);
     if (asked) return !serves(asked, reply);

@@ -29,6 +29,7 @@ import {
 } from '../../model/services/read.ts';
 import { releaseSettings } from '../../model/services/release-settings.ts';
 import { configGroupOf } from '../../model/services/update-policy.ts';
+import { specWithOwnPorts } from '../../model/services/version-ports.ts';
 import { groupsOf, newId, writeGroup } from '../../model/services/write.ts';
 import { isLabelGroup } from '../../rows/records/label.ts';
 import { isComplete, returnFrom } from '../../rows/records/rollout.ts';
@@ -80,7 +81,7 @@ function endingOf(state: State, id: string): Ending {
     ...updateOutcome(state, service),
     wasFailing: isFailing(state, id),
     hadFinished: !schedule && (isJob(spec) || hasEnded),
-    settings: releaseSettings(spec),
+    settings: releaseSettings(specWithOwnPorts(state, service, service.generation)),
     accessRule: accessRuleText(spec),
   };
 }

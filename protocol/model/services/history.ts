@@ -144,7 +144,7 @@ export function readMade(task: unknown, hostPorts: unknown, shared?: unknown): M
 export const madeOf = (table: Table, id: string): Made | null => wantedForms(table, id)[0] ?? null;
 
 export interface GoneBack extends Return {
-  version: Made;
+  version: Version;
 }
 
 /**
@@ -171,7 +171,7 @@ export function mayWorkerRollBack(table: Table, id: string, to: Generation): boo
 export const asksRollback = (updateConfig: unknown): boolean =>
   Object(updateConfig).FailureAction === 'rollback';
 
-const versionOf = (table: Table, id: string, generation: Generation): Made | undefined =>
+const versionOf = (table: Table, id: string, generation: Generation): Version | undefined =>
   formerVersions(table, id).find(({ generations }) => generations.includes(generation));
 
 /** Generations of former versions that are still kept, the latest version last. */

@@ -7,10 +7,11 @@ import { latest, type Table } from '../../rows/records/table.ts';
 type Labels = Readonly<Record<string, string>>;
 
 export const ACCESS_GROUP = 'Access';
+export const PRIVATE_DOMAINS_GROUP = 'PrivateDomains';
 
 const GROUPS = {
   [ACCESS_RULE_LABEL]: ACCESS_GROUP,
-  [DOMAINS_LABEL]: 'PrivateDomains',
+  [DOMAINS_LABEL]: PRIVATE_DOMAINS_GROUP,
   [EXPOSED_LABEL]: 'PrivateExposed',
 };
 

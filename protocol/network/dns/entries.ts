@@ -12,7 +12,7 @@ import { type Service, sharedPortsOf } from '../../model/services/read.ts';
 import { isPrivate } from '../domains/access/names.ts';
 import { optionsOf, routedPorts, routesOf } from '../domains/routes.ts';
 import type { Backend } from '../overlay/backends.ts';
-import type { Entry } from '../overlay/entries.ts';
+import { type Entry, noteTarget } from '../overlay/entries.ts';
 import { atThisSite } from './leads.ts';
 import type { ZoneService, ZoneTask } from './zone-view.ts';
 
@@ -26,12 +26,16 @@ function servingTasks({ tasks }: ZoneService): ZoneTask[] {
 export function entriesIn({ spec }: Service, zone: ZoneService): Entry[] {
   const ports = sharedPortsOf(spec);
   if (ports.length === 0) return [];
-  const to = atThisSite(servingTasks(zone).filter(({ flat }) => flat))
-    .map(({ containerAddress }) => canonicalIpv4(containerAddress))
-    .sort();
-  return ports.flatMap(({ Protocol = 'tcp', TargetPort: target, PublishedPort: port = 0 }) =>
-    port > 0 ? [{ protocol: Protocol, port, target, to }] : [],
-  );
+  const tasks = atThisSite(servingTasks(zone).filter(({ flat }) => flat));
+  const to = tasks.map(({ containerAddress }) => canonicalIpv4(containerAddress)).sort();
+  return ports.flatMap(({ Protocol: protocol = 'tcp', TargetPort: target, PublishedPort: port = 0 }) => {
+    const entry: Entry = { protocol, port, target, to };
+    for (const task of tasks) {
+      const own = task.ports.find((one) => one.published === port && one.protocol === protocol);
+      if (own && own.target !== target) noteTarget(entry, canonicalIpv4(task.containerAddress), own.target);
+    }
+    return port > 0 ? [entry] : [];
+  });
 }
 
 /** `more` are ports that no route or rule has yet. */
@@ -45,14 +49,17 @@ export function backendsIn(
   const asked = list(state, access).flatMap(({ value }) =>
     value?.ask?.service === name ? value.ask.port : [],
   );
-  return [...new Set([...routedPorts(spec), ...asked, ...more])].map((port) => {
+  // A proxy uses the backend of the former port until it has loaded its new configuration.
+  const former = zone.tasks.flatMap(({ routed }) => (routed ? Object.values(routed) : []));
+  return [...new Set([...routedPorts(spec), ...former, ...asked, ...more])].map((port) => {
     const tasks = servingTasks(zone);
     const endpointOf = (task: ZoneTask): string[] => {
-      if (isOnHostNetwork(spec)) return endpoint(hostEnd(state, task), port);
+      const own = task.routed?.[port] ?? port;
+      if (isOnHostNetwork(spec)) return endpoint(hostEnd(state, task), own);
       const isReached = (isHostFlat && task.flat) || task.host === state.self;
-      if (isReached && task.containerAddress) return endpoint(task.containerAddress, port);
+      if (isReached && task.containerAddress) return endpoint(task.containerAddress, own);
       if (task.overlayOnly) return [];
-      const open = task.ports.find(({ protocol, target }) => protocol === 'tcp' && target === port);
+      const open = task.ports.find(({ protocol, target }) => protocol === 'tcp' && target === own);
       return open?.published ? endpoint(task.hostAddress, open.published) : [];
     };
     const isFlat = isHostFlat && isOnMeshNetwork(spec) && tasks.every(({ flat }) => flat);

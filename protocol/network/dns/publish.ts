@@ -40,6 +40,7 @@ import { addressesOf, hasVolumePerReplica, translationOf } from './addresses.ts'
 import { backendsIn, entriesIn } from './entries.ts';
 import { zoneGuest } from './guests.ts';
 import { namedAddress } from './host-address.ts';
+import { type OwnPorts, ownPorts } from './own-ports.ts';
 import type { SlotTask } from './state.ts';
 import { dockerNames } from './task-names.ts';
 import type { ZoneDelta, ZoneHost, ZonePort, ZoneService, ZoneTask } from './zone-view.ts';
@@ -217,12 +218,14 @@ const slotName = (state: State, { spec }: Service, slot: Slot): string =>
 
 function zoneTask(state: State, service: Service, claim: ClaimEntry): ZoneTask {
   const host = claim.row.origin;
+  const { ports, routed } = ownPorts(state, service, claim);
   const task: ZoneTask = {
     slot: isGlobal(service.spec) ? hostName(state, host) : slotIndex(claim.row.id),
     host,
     hostName: hostName(state, host),
     hostAddress: namedAddress(state, host),
-    ports: zonePorts(service, claim),
+    ports: zonePorts(ports, claim),
+    ...(routed && { routed }),
     suspect:
       hostState(state, host) === 'suspect' || isLastResort(state, claim) || isOutOfService(state, claim),
     ...(claim.body.isNotListening && { isNotListening: true }),
@@ -261,8 +264,8 @@ function isStranded(state: State, address: string): boolean {
   return range !== null && isInRange(range, blockWith(address) ?? 0);
 }
 
-function zonePorts(service: Service, claim: ClaimEntry): ZonePort[] {
-  return portsOf(service.spec).map((port) => {
+function zonePorts(ports: OwnPorts['ports'], claim: ClaimEntry): ZonePort[] {
+  return ports.map((port) => {
     const protocol = port.Protocol ?? 'tcp';
     const real = claim.body.ports.find((p) => p.target === port.TargetPort && p.protocol === protocol);
     const published = (port.PublishMode === 'host' ? real?.published : port.PublishedPort) ?? 0;

@@ -26,6 +26,8 @@ export interface ZoneTask {
   /** the names that Docker would give its container, in lower case (rule N28) */
   names?: string[];
   ports: ZonePort[];
+  /** its own port for each port of the service's domains, where they differ (rule E3) */
+  routed?: Record<number, number>;
   /** left out of answers while other tasks remain (rule V4) */
   suspect: boolean;
   /** left out of ports and domains while other tasks remain (rule C32) */

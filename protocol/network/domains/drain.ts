@@ -1,9 +1,12 @@
 /** Decides whether a task that is to stop may first finish the requests that proxies have sent it (rule E5). */
-import { slotService } from '../../base/slot.ts';
+import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { specWithOwnPorts } from '../../model/services/version-ports.ts';
+import { routedPorts } from './routes.ts';
 
 /** The container's id, and each `address:port` at which it may have requests. Null: it is stopped at once. */
-export function drainOf({ local, network }: State, name: string): { id: string; endpoints: string[] } | null {
+export function drainOf(state: State, name: string): { id: string; endpoints: string[] } | null {
+  const { local, network, services } = state;
   const container = local.containers.get(name);
   if (container?.state !== 'running' || !container.address || !local.ending.has(name)) return null;
   // Proxies would go on sending it gRPC calls while it waits (rule E26).
@@ -11,5 +14,8 @@ export function drainOf({ local, network }: State, name: string): { id: string; 
   // With no other task the service is down anyway, and its next task may be waiting for this one to end.
   const served = (network.backends.get(slotService(container.claim)) ?? []).filter(({ to }) => to.length > 0);
   if (served.length === 0) return null;
-  return { id: container.id, endpoints: served.map(({ port }) => `${container.address}:${port}`) };
+  const service = services.get(slotService(container.claim));
+  const own = service && specWithOwnPorts(state, service, splitClaimId(container.claim).generation);
+  const ports = new Set([...served.map(({ port }) => port), ...(own ? routedPorts(own) : [])]);
+  return { id: container.id, endpoints: [...ports].map((port) => `${container.address}:${port}`) };
 }

@@ -5,6 +5,7 @@
 import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
+import { type Entry, noteTarget } from './entries.ts';
 
 /** One port of a service that has domains. */
 export interface Backend {
@@ -20,7 +21,7 @@ export interface Backend {
 }
 
 /** A backend as the kernel has it. */
-export interface LocalBackend {
+export interface LocalBackend extends Pick<Entry, 'targets'> {
   /** the beginning of ten local addresses: `127.130.7.12` stands for 127.130.7.120 to 127.130.7.129 */
   prefix: string;
   /** port of the containers, and their addresses */
@@ -67,19 +68,27 @@ export function localBackends({ network }: State): Map<string, LocalBackend> {
     for (const { port, to: all, slots, isLocked } of backends.filter(({ isFlat }) => isFlat)) {
       const inService = [...all, ...Object.values(slots ?? {}).flat()];
       const turned = network.placed.get(id)?.unhealthy ?? [];
-      const unhealthy = turned.filter((address) => !inService.includes(`${address}:${port}`));
+      const unhealthy = turned.filter((address) => !inService.some((one) => one.startsWith(`${address}:`)));
       for (const [slot, endpoints] of Object.entries({ '': all, ...slots })) {
         const key = backendKey(id, port, slot);
-        const to = endpoints.map((endpoint) => endpoint.slice(0, endpoint.indexOf(':')));
         if (isLocked) add(`${key} shut`, key, { target: port, to: [], isShut: true });
         add(key, isLocked ? `${key} locked` : key, {
-          target: port,
-          to,
+          ...tasksAt(endpoints, port),
           ...(unhealthy.length > 0 && { unhealthy }),
         });
       }
     }
   return local;
+}
+
+function tasksAt(endpoints: string[], target: number): Omit<LocalBackend, 'prefix'> {
+  const tasks: Omit<LocalBackend, 'prefix'> = { target, to: [] };
+  for (const endpoint of endpoints) {
+    const [address = '', port] = endpoint.split(':');
+    tasks.to.push(address);
+    if (Number(port) !== target) noteTarget(tasks, address, Number(port));
+  }
+  return tasks;
 }
 
 const prefixOf = (number: number): string =>

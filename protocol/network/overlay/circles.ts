@@ -11,6 +11,7 @@ import { fromNanos, type Millis } from '../../base/time.ts';
 import { isOnOverlay } from '../../model/leases.ts';
 import { attachmentsOf, isEnclosed } from '../../model/services/attachments.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
+import { specWithOwnPorts } from '../../model/services/version-ports.ts';
 import { hasWon } from '../../rows/records/claim.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import { startingHere } from './address.ts';
@@ -72,14 +73,14 @@ export const aliasesOf = (service: Pick<Service, 'spec'>): string[] => [
  */
 export function placeService(state: State, service: Service): Placed {
   const slots = new Set(entriesOfService(state.table, service.id).map(({ row }) => row.id));
-  const claimed = [...slots]
+  const won = [...slots]
     .flatMap((slot) => entriesOf(state.table, 'claim', slot))
-    .filter(({ body }) => hasWon(body))
-    .map(({ row, body }) => ({
-      host: row.origin,
-      address: body.address,
-      isUnhealthy: hasTurnedUnhealthy(body),
-    }));
+    .filter(({ body }) => hasWon(body));
+  const claimed = won.map(({ row, body }) => ({
+    host: row.origin,
+    address: body.address,
+    isUnhealthy: hasTurnedUnhealthy(body),
+  }));
   const here = [...state.local.containers.values()]
     .filter((seen) => seen.state === 'running' && seen.claim.startsWith(`${service.id}.`))
     .map(({ address = null }) => ({ host: state.self, address }));
@@ -90,12 +91,15 @@ export function placeService(state: State, service: Service): Placed {
   const unhealthy = claimed.flatMap(({ host, address, isUnhealthy }) =>
     isUnhealthy && isOnOverlay(state, host, address) ? [canonicalIpv4(address)] : [],
   );
+  const generations = new Set(won.map(({ row }) => row.group));
+  const specs = [...generations].sort().map((generation) => specWithOwnPorts(state, service, generation));
+  const ports = [service.spec, ...specs].flatMap(portsOf);
   const { StopGracePeriod } = service.spec.TaskTemplate.ContainerSpec;
   return {
     networks: networksOf(service),
     addresses: [...new Set(addresses)].sort(),
     ...(unhealthy.length > 0 && { unhealthy: unhealthy.sort() }),
-    targets: portsOf(service.spec).map(({ TargetPort }) => TargetPort),
+    targets: [...new Set(ports.map(({ TargetPort }) => TargetPort))],
     graceMs: StopGracePeriod === undefined ? state.config.tunables.stopGraceMs : fromNanos(StopGracePeriod),
     ...(isEnclosed(service.spec) && { isEnclosed: true }),
     ...(service.block !== null && { isAddressed: true }),

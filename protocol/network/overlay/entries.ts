@@ -13,6 +13,13 @@ export interface Entry {
   target: number;
   /** addresses of the containers, on all hosts */
   to: string[];
+  /** the ports of those containers whose version has another one, by address */
+  targets?: Record<string, number>;
+}
+
+export function noteTarget(entry: Pick<Entry, 'targets'>, address: string, port: number): void {
+  entry.targets ??= {};
+  entry.targets[address] = port;
 }
 
 /** The ports of one service on every host. */

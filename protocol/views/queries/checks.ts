@@ -13,6 +13,7 @@ import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { isOnHostNetwork } from '../../model/services/options/network-mode.ts';
 import { type Service, sharedPortsOf } from '../../model/services/read.ts';
+import { specWithOwnPorts } from '../../model/services/version-ports.ts';
 import { routedPorts } from '../../network/domains/routes.ts';
 import { namedPorts } from '../../reconcile/containers/listening.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
@@ -38,7 +39,8 @@ export interface Checked {
 
 /** Returns null if this host does not know the container's service. */
 export function checkedOf(state: State, container: ObservedContainer): Checked | null {
-  const spec = state.services.get(slotService(container.claim))?.spec;
+  const service = state.services.get(slotService(container.claim));
+  const spec = service && specWithOwnPorts(state, service, splitClaimId(container.claim).generation);
   const held = ownClaim(state, splitClaimId(container.claim))?.body;
   const body = held?.container === container.name ? held : undefined;
   if (!spec) return null;

@@ -23,6 +23,7 @@ import { jobTime } from '../../model/schedules/ticks.ts';
 import { versionNumbers } from '../../model/services/history.ts';
 import { isGlobal, type Service, sharedPortsOf } from '../../model/services/read.ts';
 import { isUndone } from '../../model/volumes/repeat.ts';
+import { ownPorts } from '../../network/dns/own-ports.ts';
 import {
   type ClaimBody,
   hasWon,
@@ -124,7 +125,8 @@ function taskInfo(state: State, service: Service, entry: ClaimEntry): TaskInfo {
   const ports = body.ports
     .filter((p) => takenPort(p) > 0)
     .map((p) => `${p.bound ?? p.published}->${p.target}/${p.protocol}`);
-  const shared = sharedPortsOf(service.spec).map(
+  const Ports = [...ownPorts(state, service, entry).ports];
+  const shared = sharedPortsOf({ EndpointSpec: { Ports } }).map(
     (p) => `${p.PublishedPort}->${p.TargetPort}/${p.Protocol ?? 'tcp'}`,
   );
   return {

@@ -179,6 +179,18 @@ describe.skipIf(!ready.ok)('a published port', () => {
     expect(failed).toEqual([]);
   });
 
+  it('loses no request in a failed and a good release that change the container port', async () => {
+    const moved = SHOP('red, PORT: 8000', 2).replace('"80:80"]', '"80:8000"]');
+    const crashing = moved.replace('8000"]', '8000"]\n    entrypoint: [sh, -c, "exit 1"]');
+    const asking = startAsking(bed.hosts());
+    onTestFinished(async () => void (await asking.stop()));
+    await expect(scene.deploy(bed, 1, 'shop', crashing)).rejects.toThrow(/shop_web/);
+    await scene.deploy(bed, 1, 'shop', moved);
+    const { asked, failed } = await asking.stop();
+    expect(asked).toBeGreaterThan(30);
+    expect(failed).toEqual([]);
+  });
+
   it('is not taken from another program, which every host names', async () => {
     const compose = 'services:\n  late: { image: shoal/web:test, ports: ["8081:80"] }\n';
     const listen = 'busybox nc -l -p 8081 >/dev/null 2>&1 & echo $!';

@@ -1,0 +1,94 @@
+/** Each task gets its requests on the container port of its own version (rule E3). */
+
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { portRulesOf } from '../../agent/drivers/network/ports.ts';
+import { parseRange } from '../../protocol/base/addresses/range.ts';
+import { CHECK_LABEL, DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';
+import { running } from '../../sim/engine/engine.ts';
+import { cutPower } from '../../sim/machine/host.ts';
+import { alive, type Mesh, runFor } from '../../sim/mesh/mesh.ts';
+import { imagesOf, release, releaseMesh } from '../unit/mesh/releases.ts';
+import { spec } from '../unit/mesh/users.ts';
+import { draw, SEEDS } from './projects.ts';
+
+const FLAT = { range: parseRange('10.208.0.0/12')! };
+
+/** `web:good-80` serves on port 80, and `web:bad-80` crashes first. Both also open port 9000. */
+const portOf = (name: string): number => Number(name.split('-')[1]);
+const image = (name: string) => ({
+  listens: { ports: [portOf(name), 9000], afterMs: 500 },
+  ...(name.includes('bad') && { exitMs: 200, exitCode: 1 }),
+});
+
+function deploy(mesh: Mesh, Image: string, port: number, FailureAction = 'pause'): void {
+  const rest = {
+    Labels: { [DOMAINS_LABEL]: `http://a.test:${port}` },
+    Mode: { Replicated: { Replicas: 3 } },
+    UpdateConfig: { Order: 'start-first', FailureAction },
+    EndpointSpec: { Ports: [{ PublishedPort: 8080, TargetPort: port }] },
+  };
+  release(mesh, mesh.hosts[0]!, [spec('web', { Image, Labels: { [CHECK_LABEL]: '/' } }, rest)]);
+}
+
+/** Compares the kernel's rules on each host with the containers that they lead to. */
+function expectPorts(mesh: Mesh, wanted = portOf): void {
+  const containers = alive(mesh).flatMap(({ engine }) =>
+    running(engine).map(({ name }) => engine.containers.get(name)!),
+  );
+  for (const { net } of alive(mesh)) {
+    const { entries = [], backends = [], circles } = net.plan!;
+    const rules = portRulesOf({ ...net.plan!, backends: backends.slice(0, 1) }, entries);
+    expect(rules.match(/dnat ip addr/g)).toHaveLength(2);
+    for (const [, address, port] of rules.matchAll(/\d : ([\d.]+) \. (\d+)/g)) {
+      const container = containers.find(({ seen }) => seen.address === address);
+      if (container) expect(Number(port)).toBe(wanted(container.plan.image));
+      for (const { targets } of circles) expect(targets).toContain(Number(port));
+    }
+  }
+}
+
+function watch(mesh: Mesh, ms: number): void {
+  for (let passedMs = 0; passedMs < ms; passedMs += 500) {
+    runFor(mesh, 500);
+    expectPorts(mesh);
+  }
+}
+
+it.each(SEEDS.flatMap((seed) => ['pause', 'rollback'].map((action) => [action, seed] as const)))(
+  'requests reach the port of each version, with failure action %s and seed %i',
+  (action, seed) => {
+    const names = ['web:bad-8000', 'web:bad-9000', 'web:good-3000'];
+    const releases = draw(fc.shuffledSubarray(names, { minLength: 3 }), seed);
+    const lostAfter = draw(fc.constantFrom(...names.slice(0, 2)), seed);
+    const mesh = releaseMesh(3, { ...FLAT, image, seed });
+    let good = 'web:good-80';
+    deploy(mesh, good, 80, action);
+    runFor(mesh, 60_000);
+    for (const name of releases) {
+      deploy(mesh, name, portOf(name), action);
+      watch(mesh, 90_000);
+      if (name.includes('good')) good = name;
+      if (name === lostAfter) cutPower(mesh.hosts[2]!);
+      watch(mesh, 60_000);
+      expect(imagesOf(mesh, 'web').filter((one) => one === good)).toHaveLength(3);
+      for (const { plan } of alive(mesh).flatMap(({ engine }) => [...engine.containers.values()]))
+        expect(JSON.stringify(plan)).toContain(`"${CHECK_LABEL}":"${portOf(plan.image)}/"`);
+    }
+  },
+);
+
+it.each([
+  ['alone', [], 'web:good-80', 9000],
+  ['after an automatic rollback', ['web:bad-8000'], 'web:good-80', 9000],
+  ['with a release that fails', [], 'web:bad-80', 80],
+])('a port that is corrected %s applies to the running tasks', (_, earlier, last, port) => {
+  const mesh = releaseMesh(2, { ...FLAT, image });
+  deploy(mesh, 'web:good-80', 81);
+  runFor(mesh, 60_000);
+  for (const name of earlier) deploy(mesh, name, portOf(name), 'rollback');
+  runFor(mesh, 60_000);
+  deploy(mesh, last, port);
+  runFor(mesh, 2_000);
+  expectPorts(mesh, () => port);
+});
