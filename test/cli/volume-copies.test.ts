@@ -62,7 +62,7 @@ it('the copy in use is not deleted beside an older one', async () => {
 
 it('the last copy of a lost volume is kept, and the advice says how old it is', async () => {
   const advice = await lose(second, 'shop');
-  expect(advice).toMatch(/`shoal volume use shop_data first` goes back to the older copy on first, .* UTC/);
+  expect(advice).toMatch(/`shoal volume use shop_data first` goes back to the copy on first, .* UTC/);
   expect(advice).not.toContain('volume rm');
   expect(await shoal('volume', 'ls')).toMatch(/shop_data +second .*missing on its host/);
   for (const flags of [[], ['--host', 'first']])

@@ -97,7 +97,10 @@ it('a volume can be written on another host, where its task then runs', async ()
 
 it('a volume moves with its task, and back again, but never over other data', async () => {
   const occupied = await on(first, 'volume', 'move', 'shop_db', '--to', 'second');
-  expect(occupied).toMatchObject({ code: 1, err: expect.stringContaining('second: this host has another') });
+  expect(occupied).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('shoal volume rm shop_db --host second'),
+  });
   expect(await on(first, 'volume', 'rm', 'shop_db', '--host', 'second')).toMatchObject({ code: 0 });
   for (const [host, other] of [
     [second, 'second'],

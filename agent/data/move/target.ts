@@ -28,7 +28,8 @@ export async function serveTakeVolumes(member: Mover, request: unknown, stream: 
   const arrivals = new Map<string, Arrival>();
   const endAll = () => Promise.all([...arrivals.values()].map((arrival) => arrival.end(false)));
   try {
-    for (const volume of volumes) arrivals.set(volume, await beginArrival(member.engine, volume, false));
+    for (const volume of volumes)
+      arrivals.set(volume, await beginArrival(member.engine, volume, false, member.loop));
   } catch (error) {
     await endAll();
     return refuse(stream, 'NOT_RUNNING', firstLineOf(error));

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { isFolder } from '../../../protocol/base/formats/folder.ts';
 import { saveFirstText } from '../../../protocol/base/words/volume-info.ts';
+import { hostOfCopy, mustKeepFiles } from '../../../protocol/model/volumes/advice.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Carrier } from '../../between/bulk/session.ts';
 import { resultOf } from '../../drivers/engine/copy.ts';
@@ -38,7 +39,7 @@ export async function writeVolume(
   keeper?: Keeper,
 ): Promise<ExecSession> {
   let note: string | undefined;
-  const arrival = await beginArrival(engine, volume, mayReplace);
+  const arrival = await beginArrival(engine, volume, mayReplace, keeper?.loop);
   const { real } = arrival;
   await makeFresh(real).catch(async (error) => {
     await arrival.end(false);
@@ -85,17 +86,21 @@ export async function beginArrival(
   engine: Engine & Arrivals,
   volume: string,
   mayReplace: boolean,
+  loop?: Keeper['loop'],
 ): Promise<Arrival> {
   const arrival = await engine.arrive(volume);
   const { folder, real } = arrival;
+  const host = loop?.read((state) => hostOfCopy(state, volume, state.self));
   try {
+    // A restore or a choice since the move makes the spare mark untrue (rule D20).
+    const mustKeep = loop?.read((state) => mustKeepFiles(state, volume));
     if (!mayReplace && isFolder(volume)) {
       await expectOnHost(engine, volume);
-      await expectReplaceable(volume, arrival);
+      await expectReplaceable(volume, arrival, mustKeep);
     }
     refuseMounts(real);
-    if (!mayReplace && readdirSync(folder).length > 0 && !isSpare(folder))
-      throw new Error(`this host has another volume ${volume}, which ${saveFirstText(volume)}`);
+    if (!mayReplace && readdirSync(folder).length > 0 && (mustKeep || !isSpare(folder)))
+      throw new Error(`this host has another volume ${volume}, which ${saveFirstText(volume, host)}`);
     return arrival;
   } catch (error) {
     await arrival.end(false);

@@ -55,9 +55,9 @@ async function isOwnCopy({ folder, real }: Arrival): Promise<boolean> {
 }
 
 /** Throws unless the target's folder is empty, or is the copy of an earlier move that nobody has used or changed. */
-export async function expectReplaceable(volume: string, arrival: Arrival): Promise<void> {
+export async function expectReplaceable(volume: string, arrival: Arrival, mustKeep = false): Promise<void> {
   expectPlainFolder(volume, arrival.real);
-  if (readdirSync(arrival.real).length === 0 || (await isOwnCopy(arrival))) return;
+  if (readdirSync(arrival.real).length === 0 || (!mustKeep && (await isOwnCopy(arrival)))) return;
   throw new Error(
     `${volume} already has files on this host, and a move never replaces them: rename that folder, then try again`,
   );

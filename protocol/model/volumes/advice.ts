@@ -15,7 +15,7 @@ import { meshBackupOf } from '../objects/mesh-backup.ts';
 import { backupSettingsOf } from '../services/backups.ts';
 import { allAside } from './aside.ts';
 import { refuseHandover } from './handover.ts';
-import { copiesOf, holdersOf, homeOf, isCreated, leftBehindAt } from './home.ts';
+import { copiesOf, holdersOf, homeOf, isCreated, isNoted, leftBehindAt, mayHaveOwnWrites } from './home.ts';
 import { isOnEachHost, namesOfVolumes } from './known.ts';
 import { isOfSource, isRemoteVolume, madeOf, usersOf } from './of-slot.ts';
 import { hasKnownBackup } from './saved.ts';
@@ -41,7 +41,7 @@ export function olderCopies(state: State, volume: string, lost: HostId): string 
   const ways = others.map((host) => {
     const name = hostName(state, host);
     const since = unusedSince(state, volume, host);
-    return `\`shoal volume use ${volume} ${name}\` goes back to the older copy on ${name}, which is missing all writes since ${since}`;
+    return `\`shoal volume use ${volume} ${name}\` goes back to the copy on ${name}, which is missing all writes since ${since}`;
   });
   return ways.length > 0 ? ways.join('; ') : null;
 }
@@ -110,7 +110,9 @@ function withRestore(
   if (!isKnown && other !== null && bestStandby(state, volume)) return other;
   const line = command ?? `shoal volume restore ${volume}${hostFlag} < FILE`;
   const restore = `\`${line}\` restores a backup${isKnown ? '' : ' if you have made one'}`;
-  return other === null ? restore : `${restore}, or ${other}`;
+  if (other === null) return restore;
+  const isCopy = other === olderCopies(state, volume, lost);
+  return `${restore}, or ${other}${isCopy ? ' but may be newer than the backup' : ''}`;
 }
 
 /** Names the restore for a volume whose host has failed, but may still return. Null: there is no backup, or a better way. */
@@ -152,6 +154,13 @@ export function rejoinAdvice(state: State, volume: string, lost: HostId): string
   if (again === undefined || !isOut(state, lost)) return null;
   return `${name} has joined again, and \`shoal volume use ${volume} ${hostWord(state, again)}\` continues with its data`;
 }
+
+/** True if this host's files may have writes of their own. If it has joined again, they are listed under its former id. */
+export const mustKeepFiles = (state: State, volume: string): boolean =>
+  copiesOf(state, volume)
+    .map(({ row }) => row.group)
+    .filter((host) => (isNoted(state, volume) ? host === state.self : isOut(state, host)))
+    .some((host) => mayHaveOwnWrites(state, volume, host));
 
 /** Returns the word by which commands find the copy of this host: its name, unless another copy has that too. */
 export function hostOfCopy(state: State, volume: string, host: HostId): string {

@@ -1,6 +1,7 @@
 /** Records the copy that a move or a restore has written on this host. */
 import type { State } from '../../base/state.ts';
-import { copiesOf, holdersOf, lastFailover, writeCopy } from './home.ts';
+import { mustKeepFiles } from './advice.ts';
+import { copiesOf, holdersOf, lastFailover, lineageOf, writeCopy } from './home.ts';
 
 /**
  * Lists the copy before any task uses it, so that `volume rm` finds it if the command breaks off (rule D21). The copy
@@ -9,6 +10,8 @@ import { copiesOf, holdersOf, lastFailover, writeCopy } from './home.ts';
 export function noteArrived(state: State, volume: string): null {
   if (holdersOf(state, volume).includes(state.self)) return null;
   const since = Math.max(state.wall, ...copiesOf(state, volume).map(({ body }) => body.since + 1));
-  writeCopy(state, volume, lastFailover(state, volume), since);
+  // A refused move also lists the files that it has found.
+  const lineage = mustKeepFiles(state, volume) ? undefined : lineageOf(state, volume);
+  writeCopy(state, volume, lastFailover(state, volume), since, lineage);
   return null;
 }

@@ -17,6 +17,7 @@ import { isGlobal, type Service } from '../services/read.ts';
 import { followedFoldersOf } from '../services/read-folders.ts';
 import { failoverIn, homeRows, latestHome } from './home-row.ts';
 import { foldersReadBy, hasVolumes, volumesOf, writtenVolumesOf } from './of-slot.ts';
+import { lastReturnAt } from './returns.ts';
 
 /** The latest record counts, but a mere choice, as by a host that was cut off, never replaces a home that has the data (rule D23). */
 function homeRow(state: State, volume: string): VolumeBody | undefined {
@@ -76,24 +77,38 @@ export const isCreated = (state: State, volume: string): boolean =>
 export const homeSince = (state: State, volume: string): Millis => homeRow(state, volume)?.since ?? 0;
 
 /** Returns from when on another host's copy lacks the writes. The row of its own move tells that, also after the volume has moved on. */
-export function leftBehindAt(state: State, volume: string, host: HostId): Millis {
-  const noted = homeRow(state, volume)?.left?.find(([one]) => one === host);
-  return noted?.[1] ?? movedAwayAt(state, volume, host) ?? homeSince(state, volume);
-}
+export const leftBehindAt = (state: State, volume: string, host: HostId): Millis =>
+  recordedLeftAt(state, volume, host) ?? homeSince(state, volume);
 
-/** Returns when the host moved its data away, if the rows show only moves since then. */
-function movedAwayAt(state: State, volume: string, host: HostId): Millis | undefined {
+function recordedLeftAt(state: State, volume: string, host: HostId): Millis | undefined {
+  const noted = homeRow(state, volume)?.left?.find(([one]) => one === host);
+  if (noted) return noted[1];
   const last = homeRows(state.table, volume).find(
     ({ body }) => body.movedFrom === host || body.host === host || !body.movedFrom,
   );
   return last?.body.movedFrom === host ? last.body.since : undefined;
 }
 
-/** True for an unused copy, unless the rows show that a move has taken all its writes along (rule D20). */
-export const mayHaveOwnWrites = (state: State, volume: string, host: HostId): boolean =>
-  host !== homeOf(state, volume) &&
-  copiesOf(state, volume).some(({ row }) => row.group === host) &&
-  movedAwayAt(state, volume, host) !== leftBehindAt(state, volume, host);
+/** Returns the time since which only tasks and moves have changed the data in use. A move by 0.6 does not pass it on. */
+export function lineageOf(state: State, volume: string): Millis {
+  const bodies = homeRows(state.table, volume).map(({ body }) => body);
+  const {
+    lineage,
+    since = 0,
+    left = [],
+  } = bodies.find((one) => !one.movedFrom || one.lineage !== undefined) ?? {};
+  // A choice comes after all that it leaves behind, whatever the clocks say.
+  const chosenAt = lineage ?? Math.max(since, ...left.map(([, at]) => at));
+  return Math.max(chosenAt, lastReturnAt(state, volume));
+}
+
+/** True for an unused copy, unless the data in use descends from it: a move has brought or left it in this lineage (rule D20). */
+export function mayHaveOwnWrites(state: State, volume: string, host: HostId): boolean {
+  const copy = copiesOf(state, volume).find(({ row }) => row.group === host);
+  if (!copy || host === homeOf(state, volume)) return false;
+  const lineage = lineageOf(state, volume);
+  return copy.body.lineage !== lineage && (recordedLeftAt(state, volume, host) ?? 0) <= lineage;
+}
 
 /** Returns when the volume's data began. A move, a failover or a restore makes a new copy of the same data. */
 export function dataSince(state: State, volume: string): Millis | undefined {
@@ -103,10 +118,13 @@ export function dataSince(state: State, volume: string): Millis | undefined {
 
 /** Returns the dates that must outlast the choice of `next` as the home. */
 function datesFor(state: State, volume: string, next: HostId | null): Pick<VolumeBody, 'dataSince' | 'left'> {
+  // A date within the lineage would let a move replace the copy.
+  const limitOf = (host: HostId): Millis =>
+    mayHaveOwnWrites(state, volume, host) ? lineageOf(state, volume) : Number.POSITIVE_INFINITY;
   const left = holdersOf(state, volume)
     .filter((host) => host !== next && host !== homeOf(state, volume))
     .slice(0, MAX_LEFT)
-    .map((host): [HostId, Millis] => [host, leftBehindAt(state, volume, host)]);
+    .map((host): [HostId, Millis] => [host, Math.min(leftBehindAt(state, volume, host), limitOf(host))]);
   return { dataSince: dataSince(state, volume), ...(left.length > 0 && { left }) };
 }
 
@@ -127,6 +145,7 @@ export function writeHome(
     forgotten,
     isShared,
     ...(filled && datesFor(state, volume, host)),
+    ...(how.movedFrom && { lineage: lineageOf(state, volume) }),
     ...how,
   });
 }
@@ -224,7 +243,7 @@ export function hasData(state: State, volume: string): boolean {
 export const ownCopy = ({ table, self }: State, volume: string): CopyBody | undefined =>
   ownerBody(table, 'copy', volumeId(volume), self, self);
 
-const isNoted = (state: State, volume: string): boolean => ownCopy(state, volume)?.gone === false;
+export const isNoted = (state: State, volume: string): boolean => ownCopy(state, volume)?.gone === false;
 
 /** Returns the stamp of the volume's last failover, or 0. */
 export const lastFailover = ({ table }: State, volume: string): Hlc => failoverIn(latestHome(table, volume));
@@ -250,12 +269,14 @@ export function writeCopy(
   volume: string,
   failover = lastFailover(state, volume),
   at = state.wall,
+  lineage?: Millis,
 ): void {
   const since = Math.max(at, (ownCopy(state, volume)?.since ?? 0) + 1);
   writeRow(state, 'copy', volumeId(volume), state.self, {
     since,
     gone: false,
     takeover: failover || undefined,
+    lineage,
   });
 }
 

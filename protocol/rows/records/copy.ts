@@ -40,11 +40,14 @@ const parse = object({
   unnamed: optional(anonymous),
   takeover: optional(integer()),
   aside: optional(aside),
+  /** that of the data in use when the copy arrived, so that a move that broke off can be repeated (rule D20) */
+  lineage: optional(integer()),
 });
 type Parsed = ReturnType<typeof parse>;
 export interface CopyBody extends Pick<Parsed, 'since' | 'gone'> {
   unnamed?: AnonymousUse | undefined;
   takeover?: number | undefined;
+  lineage?: number | undefined;
   aside?: Aside | undefined;
 }
 

@@ -38,6 +38,7 @@ export const MAX_LEFT = 16;
  * not settled yet; `isStandby`: the volume has failed over to the host's standby, or to the volume `fromAside`; `awaitsLease`: it has done so by `failover: fenced`;
  * `movedFrom`: the host whose data it has got by a move; `dataSince`: when its data began, on whichever host;
  * `left`: copies that were out of use before this choice, as host and the time from which they lack the writes;
+ * `lineage`: only after a move, the time of the last restore or choice before it (rule D20);
  * `isByOperator`: an operator has put this host's copy in the place of all others (rule F5)
  */
 const parse = object({
@@ -51,13 +52,14 @@ const parse = object({
   awaitsLease: optional(flag),
   fromAside: optional(text(200)),
   movedFrom: optional(text(40)),
+  lineage: optional(integer()),
   dataSince: optional(integer()),
   left: optional(list(pair(text(40), integer(0, LAST_DATE_MS)), MAX_LEFT)),
 });
 type Parsed = ReturnType<typeof parse>;
 export type VolumeBody = Omit<
   Parsed,
-  'isStandby' | 'isByOperator' | 'awaitsLease' | 'fromAside' | 'movedFrom' | 'dataSince' | 'left'
+  'isStandby' | 'isByOperator' | 'awaitsLease' | 'fromAside' | 'movedFrom' | 'lineage' | 'dataSince' | 'left'
 > &
   Partial<Parsed>;
 

@@ -90,6 +90,8 @@ describe.skipIf(!ready.ok)('beside a host of the previous release', () => {
       write(to);
       await tell(bed.host(from), 'volume', 'restore', VOLUME, '--at', 'latest', '--overwrite');
       expect(read(rowsIn(to))).toBe(rows);
+      // After a restore, no move replaces the copy that was left behind.
+      await tell(bed.host(from), 'volume', 'rm', VOLUME, '--host', `h${from}`);
     },
   );
 

@@ -181,6 +181,8 @@ describe.skipIf(!ready.ok)('a server at home', () => {
         await sh(to, 'shoal volume backup files_data >/run/saved.tar');
         await inBox(to, 'rm /data/note');
         await sh(to, 'shoal volume restore files_data </run/saved.tar');
+        // After a restore, no move replaces the copy that the first move has left.
+        if (to === HOME) await at(from, 'volume', 'rm', 'files_data', '--host', `h${to}`);
         await at(from, 'volume', 'move', 'files_data', '--to', `h${to}`);
         await expect.poll(() => inBox(from, 'cat /data/note'), POLL).toBe(NOTE);
         expect(await running(bed, 'files_box')).toMatchObject([{ host: to }]);

@@ -10,10 +10,12 @@ import { isFolder } from '../../../base/formats/folder.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
+import { saveFirstText } from '../../../base/words/volume-info.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
 import { confirmedSiteOf } from '../../../membership/verdict/sites.ts';
 import { hostName, hostState, liveHosts } from '../../../membership/verdict/view.ts';
 import { isFailure } from '../../../model/services/find.ts';
+import { hostOfCopy } from '../../../model/volumes/advice.ts';
 import { keptInDrain } from '../../../model/volumes/anonymous.ts';
 import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 import { homeOf, isCreated, isSuperseded, mayHaveOwnWrites, writeHome } from '../../../model/volumes/home.ts';
@@ -68,6 +70,13 @@ export function planMove(state: State, volume: string, to: HostId): Move | Failu
   if (candidate.paused) return failure('BAD_REQUEST', `${target} is paused`);
   const why = whyNoRoom(state, to, users, folders);
   if (why !== null) return failure('BAD_REQUEST', why);
+  // Only the target can tell whether a folder has been renamed to make room.
+  const kept = volumes.find((name) => !isFolder(name) && mayHaveOwnWrites(state, name, to));
+  if (kept !== undefined)
+    return failure(
+      'BAD_REQUEST',
+      `${target} has another copy of ${kept}, which ${saveFirstText(kept, hostOfCopy(state, kept, to))}`,
+    );
   return { volumes, filled: volumes.filter((name) => isCreated(state, name)) };
 }
 
@@ -79,7 +88,7 @@ export function bestHostFor(state: State, volume: string): HostId | Failure {
   // The whole stack would follow its data to another site (rule C61).
   const near = able.filter(({ site }) => site === confirmedSiteOf(state, state.self));
   const allowed = near.length > 0 ? near : able;
-  // A host refuses to replace a copy with writes of its own (rule D20).
+  // A host refuses to replace a folder with writes of its own (rule D20).
   const volumes = [volume, ...movingWith(state, volume).flatMap(({ names }) => names)];
   const free = allowed.filter(({ host }) => !volumes.some((name) => mayHaveOwnWrites(state, name, host)));
   const takers = free.length > 0 ? free : allowed;

@@ -186,7 +186,7 @@ function place(
 function whyNowhere(state: State, volume: string): string {
   const suiting = allowedHosts(state, volume).map((host) => hostName(state, host));
   if (suiting.length > 0)
-    return `${volume} can only be restored on ${suiting.sort().join(' or ')}, which either cannot read the backup or has another copy. Such a copy ${saveFirstText(volume)}`;
+    return `${volume} can only be restored on ${suiting.sort().join(' or ')}, which either cannot read the backup or has another copy. Such a copy ${saveFirstText(volume, suiting.length === 1 ? suiting[0] : 'HOST')}`;
   const constraints = usersOf(state, volume).flatMap(
     ({ spec }) => spec.TaskTemplate.Placement?.Constraints ?? [],
   );

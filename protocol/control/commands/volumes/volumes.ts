@@ -10,7 +10,7 @@ import type { State } from '../../../base/state.ts';
 import { saveFirstText } from '../../../base/words/volume-info.ts';
 import { hostName, hostState } from '../../../membership/verdict/view.ts';
 import { findHost, isFailure, notFound } from '../../../model/services/find.ts';
-import { isOut } from '../../../model/volumes/advice.ts';
+import { hostOfCopy, isOut } from '../../../model/volumes/advice.ts';
 import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 import {
   copiesOf,
@@ -96,7 +96,7 @@ export function forgetVolume(
   if (!isRemovedHost(state.table, host) && standing !== 'failed' && standing !== 'left') {
     const known = hostName(state, host);
     const advice = mayHaveOwnWrites(state, volume, host)
-      ? `, and ${saveFirstText(volume, known)}`
+      ? `, and ${saveFirstText(volume, hostOfCopy(state, volume, host))}`
       : `: \`shoal volume rm ${volume} --host ${known}\` deletes it`;
     return failure('BAD_REQUEST', `${known} is ${standing}, so its copy is not lost${advice}`);
   }
