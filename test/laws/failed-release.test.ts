@@ -163,6 +163,27 @@ it('neither a reboot nor a rollback skips a version that has written the data', 
   expect(infoOf(mesh, 'app')?.image).toBe('app:slow.1');
 });
 
+it.each([
+  ['app:exits', false, 'app:good'],
+  ['app:exits', true, 'app:good'],
+  ['app:slow', true, 'app:slow'],
+])('a stop says which version will start after %s (volume: %s)', (failed, hasVolume, started) => {
+  const mesh = releaseMesh(1, { image: (name) => (name === 'app:slow' ? { healthyMs: null } : image(name)) });
+  for (const spec of [service('app:good'), service(failed)]) {
+    if (hasVolume)
+      spec.TaskTemplate.ContainerSpec.Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
+    deploy(mesh, spec, 200_000);
+  }
+  const { result } = commandOk(mesh, operator(mesh), { command: 'stop', names: ['app'] });
+  runFor(mesh, 20_000);
+  commandOk(mesh, operator(mesh), { command: 'start', names: ['app'] });
+  runFor(mesh, 60_000);
+  expect(imagesOf(mesh, 'app')).toContain(started);
+  expect(JSON.stringify(result)).toContain(
+    started === failed ? 'only the new version' : 'the old version will run',
+  );
+});
+
 it('a version stays failed when its service is stopped', () => {
   const mesh = releaseMesh(1, { image });
   for (const name of ['app:good', 'app:exits.1']) deploy(mesh, service(name));

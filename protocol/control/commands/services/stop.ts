@@ -1,6 +1,7 @@
 /** Stops and starts services. A stop is a label, so backups hold it and a deploy removes it (rule C50). */
 
 import { isOneOff } from '../../../auction/slots/one-off.ts';
+import { isStopped } from '../../../auction/slots/rollout-rows.ts';
 import { dataOf } from '../../../auction/slots/stopped-data.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Wanted } from '../../../base/contract/results.ts';
@@ -9,6 +10,7 @@ import { STOPPED_LABEL } from '../../../base/formats/labels.ts';
 import { STOP } from '../../../base/formats/stop.ts';
 import type { State } from '../../../base/state.ts';
 import { fewOf } from '../../../base/text/few-of.ts';
+import { meshLevel, SINCE_0_7 } from '../../../membership/verdict/level.ts';
 import { hostState, presentHosts, sortedNames } from '../../../membership/verdict/view.ts';
 import { listing, stopChange } from '../../../model/services/changes.ts';
 import { findServices, isFailure } from '../../../model/services/find.ts';
@@ -17,6 +19,7 @@ import { withLabels } from '../../../model/services/write.ts';
 import { holdersOf } from '../../../model/volumes/home.ts';
 import { madeOf, usersOf } from '../../../model/volumes/of-slot.ts';
 import { serviceInfo } from '../../../views/queries/services.ts';
+import { updateOutcome } from '../../../views/queries/update-outcome.ts';
 import { applyChange } from '../../change/apply.ts';
 import { addNotes } from '../../notes/findings.ts';
 
@@ -109,9 +112,17 @@ const updateNotes = (state: State, services: readonly Service[]): string[] =>
   services
     .filter((one) => !one.next?.spec && serviceInfo(state, one).update !== null)
     .map(
-      ({ name }) =>
-        `the update of ${name} is not complete, and only the new version will run when you start the service again: \`shoal rollback ${name}\` undoes the update`,
+      (one) =>
+        `the update of ${one.name} ${startsOldVersion(state, one) ? 'has failed, so the old' : 'is not complete, and only the new'} version will run when you start the service again: \`shoal rollback ${one.name}\` undoes the update`,
     );
+
+/** True if a task has gone back already (rule D8), or the last version that worked takes the place of a failed one (rule C75). */
+function startsOldVersion(state: State, service: Service): boolean {
+  if (isStopped(state, service)) return true;
+  const { updateFailure, hasData } = updateOutcome(state, service);
+  if (updateFailure === undefined || hasData || service.fallback?.isUnproven) return false;
+  return meshLevel(state) >= SINCE_0_7.level;
+}
 
 /** Docker prunes a volume without options once no container has it, and `system prune` removes ended containers first. */
 function pruneNotes(state: State, services: readonly Service[]): string[] {
