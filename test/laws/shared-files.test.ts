@@ -1,6 +1,6 @@
 /**
  * Setting a shared secret or config during a failed update leaves all running services with one content, and the advice of
- * a refusal works (rule C75). The oracle reads the files of the engines' containers.
+ * a refusal works (rule C75). So does a rollback of the stack (rule C51). The oracle reads the files of the engines' containers.
  */
 
 import fc from 'fast-check';
@@ -9,7 +9,7 @@ import type { Command } from '../../protocol/base/input.ts';
 import { newestOf } from '../../protocol/model/objects/files/versions.ts';
 import { running } from '../../sim/engine/engine.ts';
 import { command, commandOk, runFor, stateOf } from '../../sim/mesh/mesh.ts';
-import { infoOf, release, releaseMesh, service } from '../unit/mesh/releases.ts';
+import { imagesOf, infoOf, releaseMesh, service } from '../unit/mesh/releases.ts';
 import { draw, SEEDS } from './projects.ts';
 
 const story = fc.record({
@@ -20,38 +20,48 @@ const story = fc.record({
   releases: fc.subarray(['bad.1', 'bad.2'], { minLength: 1 }),
 });
 
-function sharing(seed: number) {
-  const { hosts, replicas, Order, failing, releases } = draw(story, seed);
+/** The broker has a volume, so it stops first. */
+function sharing(seed: number, side = 'clients') {
+  const { hosts, replicas, Order, releases, ...drawn } = draw(story, seed);
+  const failing = side === 'broker' ? ['broker'] : drawn.failing;
   const kind = seed % 2 === 0 ? 'config' : 'secret';
   const broken = new Set<string>();
   const image = (name: string) =>
     name.includes('bad') || broken.has(name) ? { exitMs: 300, exitCode: 1 } : {};
   const mesh = releaseMesh(hosts, { image, seed });
   const host = mesh.hosts[0]!;
-  function ship(images: string[]): void {
+  const fileOf = (text: string) =>
+    ({ kind, name: 'key', bytes: new TextEncoder().encode(text), isFolder: false }) as const;
+  function specOf(name: string) {
+    if (!name.startsWith('broker')) return { ...service(name, replicas), UpdateConfig: { Order } };
+    const spec = service(name);
+    spec.TaskTemplate.ContainerSpec.Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
+    return spec;
+  }
+  function ship(images: string[], text?: string): void {
     const File = { Name: 'key' };
     const uses =
       kind === 'secret'
         ? { Secrets: [{ File, SecretName: 'key' }] }
         : { Configs: [{ File, ConfigName: 'key' }] };
-    const specs = images.map((name) => ({ ...service(name, replicas), UpdateConfig: { Order } }));
+    const specs = images.map(specOf);
     for (const spec of specs) Object.assign(spec.TaskTemplate.ContainerSpec, uses);
-    release(mesh, host, specs);
+    must({ command: 'deploy', stack: 'iot', services: specs, files: text ? [fileOf(text)] : [] });
     runFor(mesh, 70_000);
   }
   /** Returns the refusal, or an empty string. */
   function set(text: string): string {
-    const file = { kind, name: 'key', bytes: new TextEncoder().encode(text), isFolder: false } as const;
-    const answer = command(mesh, host, { command: 'setFile', file, stack: null });
+    const answer = command(mesh, host, { command: 'setFile', file: fileOf(text), stack: null });
     runFor(mesh, 70_000);
     return answer.result?.ok === false ? answer.result.failure.message : '';
   }
-  function expectOneContent(): void {
+  const newest = () => newestOf(stateOf(host).table, kind, 'key')?.id;
+  function expectOneContent(id = newest()): void {
     const mounted = mesh.hosts
       .flatMap(({ engine }) => running(engine).map(({ name }) => engine.containers.get(name)!))
       .flatMap(({ plan }) => plan.files ?? [])
       .map(({ version }) => version);
-    expect([...new Set(mounted)]).toEqual([newestOf(stateOf(host).table, kind, 'key')?.id]);
+    expect([...new Set(mounted)]).toEqual([id]);
   }
   function failReleases(): void {
     for (const tag of releases) ship(failing.map((name) => `${name}:${tag}`));
@@ -59,12 +69,17 @@ function sharing(seed: number) {
   const must = (order: Command) => commandOk(mesh, host, order);
   set('first');
   ship(['broker:good', 'web:good', 'api:good']);
-  return { mesh, failing, broken, set, must, failReleases, expectOneContent };
+  return { mesh, failing, broken, ship, newest, set, must, failReleases, expectOneContent };
 }
 
 describe.each(SEEDS)('a shared file, with seed %i', (seed) => {
-  it.each(['rollback', 'stop'])('changes for nobody until the advised %s', (way) => {
-    const { set, must, failReleases, expectOneContent } = sharing(seed);
+  it.each([
+    ['rollback', 'clients'],
+    ['stop', 'clients'],
+    ['rollback', 'broker'],
+    ['stop', 'broker'],
+  ])('changes for nobody until the advised %s of the %s', (way, side) => {
+    const { set, must, failReleases, expectOneContent } = sharing(seed, side);
     failReleases();
     expect(set('first')).toBe('');
     const refusal = set('second');
@@ -75,6 +90,23 @@ describe.each(SEEDS)('a shared file, with seed %i', (seed) => {
         must({ command: 'rollback', service: name!, to: Number(to) });
     expect(set('second')).toBe('');
     expectOneContent();
+  });
+
+  it.each([
+    ['stays', 'broker:bad web:good api:good', 'broker:fixed web:bad api:good'],
+    ['stays', 'broker:good web:bad api:bad', 'broker:good web:fixed api:fixed'],
+    ['goes back', 'broker:bad web:bad api:bad', 'broker:fixed web:fixed api:bad.2'],
+    ['goes back', 'broker:good web:bad api:good', ''],
+  ])('%s for all in a rollback of the stack, if it came with %s', (fate, first, second) => {
+    const { mesh, ship, newest, must, expectOneContent } = sharing(seed);
+    const original = newest();
+    ship(first.split(' '), 'second');
+    if (second) ship(second.split(' '));
+    must({ command: 'rollbackStack', stack: 'iot', force: true });
+    runFor(mesh, 70_000);
+    expectOneContent(fate === 'stays' ? newest() : original);
+    for (const name of ['broker', 'web', 'api'])
+      expect([...new Set(imagesOf(mesh, name))]).toEqual([`${name}:good`]);
   });
 
   it('can be corrected when its own change has failed', () => {

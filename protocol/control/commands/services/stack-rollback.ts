@@ -34,7 +34,8 @@ import { applyChange, withRestarted } from '../../change/apply.ts';
 import { DROPPED } from '../../change/release.ts';
 import { refuseLostFiles } from '../../guards/lost-files.ts';
 import { withPending } from './downtime.ts';
-import { type Earlier, earlierReleases } from './earlier-release.ts';
+import { earlierReleases } from './earlier-release.ts';
+import { filesAfter, keepSharedFiles, type Returning } from './kept-files.ts';
 import { lastTries, numberOf, recordRollback } from './stack-records.ts';
 import { tellRollback } from './update.ts';
 
@@ -47,10 +48,10 @@ interface Step {
   spec: ServiceSpec | null;
 }
 
-/** What becomes of one service. `why`: the reason that its containers stay, although the deploy has changed them. */
+/** What becomes of one service. `why`: the reason that its containers or files do not go back. */
 interface Fate {
   why?: string | undefined;
-  earlier?: Earlier & { to: number };
+  earlier?: Returning;
   dropped?: Service;
 }
 
@@ -119,8 +120,25 @@ function fateOf(state: State, { id, result, versions, earlier }: Touched, all: S
   const back = returning(spec, made.number);
   // The deploy's record has the settings of the version that is skipped.
   return {
-    earlier: made === previous ? back : { ...back, settings: made.settings, accessRule: made.accessRule },
+    earlier:
+      made === previous
+        ? back
+        : { ...back, skipped: previous ?? undefined, settings: made.settings, accessRule: made.accessRule },
   };
+}
+
+function fatesOf(
+  state: State,
+  tries: readonly StoredDeploy[],
+  all: Service[],
+): (Fate & { touched: Touched })[] {
+  const fates = touchedBy(tries).map((touched) => ({ touched, ...fateOf(state, touched, all) }));
+  // Jobs and new services never go back, so they must not keep the others from it.
+  const created = fates.flatMap(({ touched }) => (touched.result === 'created' ? touched.id : []));
+  const lasting = all.filter((one) => !created.includes(one.id) && !runsOnce(state, one, all));
+  const returning = fates.flatMap(({ earlier }) => earlier ?? []);
+  const staying = filesAfter(state, lasting, returning);
+  return fates.map((fate) => ({ ...fate, ...keepSharedFiles(state, fate.earlier, staying) }));
 }
 
 /** True if the release that waits comes from a rollback of the stack. */
@@ -176,7 +194,7 @@ function planOf(state: State, stack: string, user?: User): { steps: Step[]; plan
     );
   const all = membersOf(state, stack);
   const steps: Step[] = [];
-  const fates = touchedBy(deploys).map((touched) => ({ touched, ...fateOf(state, touched, all) }));
+  const fates = fatesOf(state, deploys, all);
   const releases = earlierReleases(
     state,
     fates.flatMap(({ earlier }) => earlier ?? []),

@@ -1,0 +1,42 @@
+/** Keeps a stack's rollback from giving its services different contents of a shared secret or config (rule C51). */
+
+import type { State } from '../../../base/state.ts';
+import { type Use, usesOf, withVersions } from '../../../model/files/uses.ts';
+import type { Version } from '../../../model/services/history.ts';
+import type { Service } from '../../../model/services/read.ts';
+import { hasFailedUpdate } from '../../../views/queries/update-outcome.ts';
+import { keyOf } from '../objects/new-files.ts';
+import type { Earlier } from './earlier-release.ts';
+
+/** `skipped`: the version before the deploy, if its update had failed. */
+export type Returning = Earlier & { to: number; skipped?: Version | undefined };
+
+/** Lists the files that these services run with after the rollback. */
+export const filesAfter = (
+  state: State,
+  services: readonly Service[],
+  returning: readonly Earlier[],
+): Use[] =>
+  services.flatMap((service) => {
+    const earlier = returning.find(({ held }) => held.id === service.id);
+    if (earlier) return usesOf(earlier.spec);
+    return hasFailedUpdate(state, service) ? [] : usesOf(service.spec);
+  });
+
+/** A service that works keeps each file that the deploy has not changed, if that is among the `staying` ones. */
+export function keepSharedFiles(
+  state: State,
+  earlier: Returning | undefined,
+  staying: readonly Use[],
+): { earlier: Returning; why: string } | null {
+  if (!earlier?.skipped || hasFailedUpdate(state, earlier.held)) return null;
+  const { held, skipped, to } = earlier;
+  const before = usesOf({ TaskTemplate: skipped.task });
+  const kept = usesOf(held.spec)
+    .filter(({ id }) => before.some((use) => use.id === id) && staying.some((use) => use.id === id))
+    .filter((now) => usesOf(earlier.spec).some((use) => keyOf(use) === keyOf(now) && use.id !== now.id));
+  if (kept.length === 0) return null;
+  const spec = withVersions(earlier.spec, (use) => (kept.find((now) => keyOf(now) === keyOf(use)) ?? use).id);
+  const why = `it keeps the present ${kept.map(keyOf).join(', ')}, as other services do: \`shoal rollback ${held.name} --to ${to}\` also brings back the earlier content`;
+  return { earlier: { ...earlier, spec }, why };
+}
