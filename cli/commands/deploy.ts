@@ -146,7 +146,7 @@ export const define: CommandModule['define'] = (command, act) => {
         'replaceCompose',
       ]),
     )
-    .option('-y, --yes', 'do not ask before a service loses the mount of a volume or folder')
+    .option('-y, --yes', 'do not ask before a service is removed or loses the mount of a volume or folder')
     .option('--dry-run', 'show what would happen, and change nothing')
     .option(
       '--show-values',

@@ -93,7 +93,7 @@ export const NOTES: Record<NoteKind, [Level] | [Level, Origin[], Moment, Find]> 
   'no-metrics':          [NOTE, DEPLOYS,   'before',  ofAll(metricsNotes)],
   'no-virtual-ip':       [INFO, DEPLOYS,   'written', ofAll(addressNotes)],
   'kept-data':           [INFO],
-  'early-prune':         [NOTE],
+  'early-prune':         [ASK],
   'repeated-job':        [ONCE, AUTHORED,  'before',  ofStep(repeatedJobNotes)],
   'skipped-job':         [NOTE],
   'kept-default':        [NOTE],

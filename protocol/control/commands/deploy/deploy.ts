@@ -29,6 +29,7 @@ import { renewed } from '../../change/renewal.ts';
 import type { Change, Step } from '../../guards/change.ts';
 import type { Source } from '../../guards/folders.ts';
 import { openedPaths } from '../../guards/opened-paths.ts';
+import { earlyPruneNotes } from '../../notes/early-prune.ts';
 import { addFindings, addNotes } from '../../notes/findings.ts';
 import { openedPathNotes } from '../../users/opened-path-notes.ts';
 import { chooseVersions } from '../objects/files.ts';
@@ -94,6 +95,7 @@ export function deploy(
   const ofFolders = services.map((step) => liveFolderNotes(state, command, step));
   const opened = openedPathNotes(state, openedPaths(state, change), Boolean(limited(command.user)));
   const ended = removalResults(state, removed);
+  const early = earlyPruneNotes(state, change);
   const addEffects = source.origin === 'file' ? prepareEffects(state, command, services) : null;
   const since = state.meta.hlc;
   const applied = applyChange(state, change);
@@ -107,7 +109,7 @@ export function deploy(
   }
   if (results[0]) addFindings(results[0], opened);
   if (source.origin === 'file')
-    addNotes(ended[0], 'early-prune', pruneNotes(state, results, since), { stack });
+    addNotes(ended[0], 'early-prune', [...early, ...pruneNotes(state, results, since)], { stack });
   const all = withRestarted({ results: [...results, ...ended], restarted });
   if (source.origin === 'file') noteSkippedJobs(state, command, services, all);
   addEffects?.(all);

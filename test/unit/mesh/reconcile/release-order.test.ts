@@ -288,8 +288,28 @@ it('a deploy says that --prune does not wait for a successor', () => {
     return JSON.stringify(result);
   };
   prune('ok-1', 'app');
-  expect(prune('ok-1', 'web')).not.toContain('--prune');
+  expect(prune('ok-1', 'web')).toMatch(/removes app immediately, before web .* no rollback/);
   expect(prune('ok-2', 'site')).toContain('while site is still waiting');
+});
+
+it.each([
+  [true, ['web:1'], 'api:fail-0.1'],
+  [true, ['web:1', 'api:slow-900'], 'api:slow-900'],
+  [false, ['web:1', 'api:1'], 'api:1'],
+  [false, ['web:slow-900'], 'api:1'],
+  [false, ['web:1', 'migrate:ok-1'], 'migrate:ok-1'],
+])('--prune asks first (%s) if %j gives way to %s', (asks, before, after) => {
+  const mesh = releaseMesh(1);
+  const prune = (images: string[]) =>
+    commandOk(mesh, hostOf(mesh, 1), {
+      command: 'deploy',
+      stack: 's',
+      prune: true,
+      services: images.map((name) => service(name)),
+    });
+  prune(before);
+  runFor(mesh, 20_000);
+  expect(JSON.stringify(prune([after]).result).includes('"level":"ask"')).toBe(asks);
 });
 
 it('a release is paused if the release that it waits for is dropped', () => {

@@ -1,0 +1,29 @@
+/** Says when a deploy removes a working service before another one, which may be its successor, works. */
+
+import { viewsOf } from '../../auction/updates/watch.ts';
+import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import type { Service } from '../../model/services/read.ts';
+import { isHealthy } from '../../rows/records/claim.ts';
+import type { Change } from '../guards/change.ts';
+
+/** Call this before the change is written. */
+export function earlyPruneNotes(state: State, { services, removed = [] }: Change): string[] {
+  const serving = removed.filter((one) => serves(state, one)).map(({ name }) => name);
+  if (serving.length === 0) return [];
+  const unproven = services.find(({ held }) => !held || isDown(state, held));
+  if (!unproven) return [];
+  return [
+    `this deploy removes ${fewOf(serving, 5)} immediately, before ${unproven.spec.Name} is known to work, and no rollback brings a removed service back: for a rename, deploy your other changes under the old name first`,
+  ];
+}
+
+const serves = (state: State, service: Service): boolean =>
+  viewsOf(state, service).some(({ holder, older }) =>
+    [holder, ...older].some((claim) => isHealthy(claim?.body) && !claim?.body.finished),
+  );
+
+const isDown = (state: State, service: Service): boolean =>
+  !service.schedule &&
+  !serves(state, service) &&
+  viewsOf(state, service).some(({ holder }) => !holder?.body.finished);
