@@ -2,12 +2,14 @@
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { desiredStateOf } from '../../agent/data/backups/desired-state.ts';
 import { portRulesOf } from '../../agent/drivers/network/ports.ts';
 import { parseRange } from '../../protocol/base/addresses/range.ts';
-import { CHECK_LABEL, DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';
+import { CHECK_LABEL, DEPENDS_ON_LABEL, DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';
+import type { Command } from '../../protocol/base/input.ts';
 import { running } from '../../sim/engine/engine.ts';
 import { cutPower } from '../../sim/machine/host.ts';
-import { alive, type Mesh, runFor } from '../../sim/mesh/mesh.ts';
+import { alive, commandOk, type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { imagesOf, release, releaseMesh } from '../unit/mesh/releases.ts';
 import { spec } from '../unit/mesh/users.ts';
 import { draw, SEEDS } from './projects.ts';
@@ -21,14 +23,18 @@ const image = (name: string) => ({
   ...(name.includes('bad') && { exitMs: 200, exitCode: 1 }),
 });
 
-function deploy(mesh: Mesh, Image: string, port: number, FailureAction = 'pause'): void {
+function webSpec(Image: string, port: number, FailureAction: string) {
   const rest = {
     Labels: { [DOMAINS_LABEL]: `http://a.test:${port}` },
     Mode: { Replicated: { Replicas: 3 } },
     UpdateConfig: { Order: 'start-first', FailureAction },
     EndpointSpec: { Ports: [{ PublishedPort: 8080, TargetPort: port }] },
   };
-  release(mesh, mesh.hosts[0]!, [spec('web', { Image, Labels: { [CHECK_LABEL]: '/' } }, rest)]);
+  return spec('web', { Image, Labels: { [CHECK_LABEL]: '/' } }, rest);
+}
+
+function deploy(mesh: Mesh, Image: string, port: number, action = 'pause'): void {
+  release(mesh, mesh.hosts[0]!, [webSpec(Image, port, action)]);
 }
 
 /** Compares the kernel's rules on each host with the containers that they lead to. */
@@ -46,6 +52,14 @@ function expectPorts(mesh: Mesh, wanted = portOf): void {
       for (const { targets } of circles) expect(targets).toContain(Number(port));
     }
   }
+}
+
+function expectSaved(mesh: Mesh, Image: string, port = portOf(Image)): void {
+  expect(desiredStateOf(stateOf(mesh.hosts[0]!), false).services[0]?.spec).toMatchObject({
+    TaskTemplate: { ContainerSpec: { Image } },
+    Labels: { [DOMAINS_LABEL]: `http://a.test:${port}` },
+    EndpointSpec: { Ports: [{ PublishedPort: 8080, TargetPort: port }] },
+  });
 }
 
 function watch(mesh: Mesh, ms: number): void {
@@ -72,6 +86,7 @@ it.each(SEEDS.flatMap((seed) => ['pause', 'rollback'].map((action) => [action, s
       if (name === lostAfter) cutPower(mesh.hosts[2]!);
       watch(mesh, 60_000);
       expect(imagesOf(mesh, 'web').filter((one) => one === good)).toHaveLength(3);
+      expectSaved(mesh, good);
       for (const { plan } of alive(mesh).flatMap(({ engine }) => [...engine.containers.values()]))
         expect(JSON.stringify(plan)).toContain(`"${CHECK_LABEL}":"${portOf(plan.image)}/"`);
     }
@@ -91,4 +106,36 @@ it.each([
   deploy(mesh, last, port);
   runFor(mesh, 2_000);
   expectPorts(mesh, () => port);
+  runFor(mesh, 90_000);
+  expectSaved(mesh, 'web:good-80', port);
+});
+
+const config = (byte: number) => ({
+  kind: 'config' as const,
+  name: 'conf',
+  bytes: Uint8Array.of(byte),
+  isFolder: false,
+});
+
+it.each<[string, Command]>([
+  ['a forced update', { command: 'update', service: 'web', change: { force: true } }],
+  ['a restart after a dependency', { command: 'update', service: 'db', change: { force: true } }],
+  ['a new config', { command: 'setFile', file: config(2), stack: null }],
+])('%s after an automatic rollback keeps the ports of the running version', (_, edit) => {
+  const mesh = releaseMesh(2, { ...FLAT, image });
+  const host = mesh.hosts[0]!;
+  const generation = () =>
+    [...stateOf(host).services.values()].find(({ name }) => name === 'web')!.generation;
+  commandOk(mesh, host, { command: 'setFile', file: config(1), stack: null });
+  for (const name of ['web:good-80', 'web:bad-8000']) {
+    const web = webSpec(name, portOf(name), 'rollback');
+    web.Labels = { ...web.Labels, [DEPENDS_ON_LABEL]: 'db:service_started:restart' };
+    web.TaskTemplate.ContainerSpec['Configs'] = [{ File: { Name: 'conf' }, ConfigName: 'conf' }];
+    release(mesh, host, [spec('db', { Image: 'db:good-5432' }), web]);
+    runFor(mesh, 60_000);
+  }
+  const before = generation();
+  commandOk(mesh, host, edit);
+  watch(mesh, 60_000);
+  expect(generation()).not.toBe(before);
 });

@@ -12,6 +12,7 @@ import { makesVersion } from '../../base/wait/standing.ts';
 import { listing } from '../../model/services/changes.ts';
 import { nextReleaseOf } from '../../model/services/next-release.ts';
 import { idOfName, readService, type Service } from '../../model/services/read.ts';
+import { runningSpec } from '../../network/dns/own-ports.ts';
 import { awaitedBy, isWaitingFor, writeRelease } from './release.ts';
 
 /** Restarts dependants transitively: a restarted service counts as replaced for its own dependants. */
@@ -55,7 +56,8 @@ export function forced({ ownName, spec }: Service): ServiceSpec {
 
 function restart(state: State, follower: Service, after: string): DeployResult {
   const { id, name } = follower;
-  const spec = forNextRun(state, follower, forced(follower));
+  const running = { ...follower, spec: runningSpec(state, follower) };
+  const spec = forNextRun(state, follower, forced(running));
   // The restart must not come before a release that still waits.
   const next = nextReleaseOf(state.table, idOfName(state.table, after) ?? '');
   const awaits = next?.spec

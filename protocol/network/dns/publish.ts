@@ -218,7 +218,7 @@ const slotName = (state: State, { spec }: Service, slot: Slot): string =>
 
 function zoneTask(state: State, service: Service, claim: ClaimEntry): ZoneTask {
   const host = claim.row.origin;
-  const { ports, routed } = ownPorts(state, service, claim);
+  const { ports, routed } = ownPorts(state, service, claim.row.group, claim.body.listening);
   const task: ZoneTask = {
     slot: isGlobal(service.spec) ? hostName(state, host) : slotIndex(claim.row.id),
     host,

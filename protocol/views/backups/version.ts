@@ -8,15 +8,21 @@ import { withMade } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
 import { withSettings } from '../../model/services/release-settings.ts';
 import { withLabels } from '../../model/services/write.ts';
+import { runningSpec, withContainerPorts } from '../../network/dns/own-ports.ts';
 import { updateOutcome } from '../queries/update-outcome.ts';
 
-/** Returns the service with the containers from before its stopped update. Null: the wanted version is to be saved. */
+/** Returns the service with the containers and their ports from before its failed update. Null: it is saved as it is. */
 export function specBeforeStop(state: State, service: Service): ServiceSpec | null {
+  const spec = formerSpec(state, service) ?? runningSpec(state, service);
+  return spec === service.spec ? null : spec;
+}
+
+function formerSpec(state: State, service: Service): ServiceSpec | null {
   const version = service.fallback;
   const { updateFailure, hasData } = updateOutcome(state, service);
   // A new version that still has a volume may have converted its files (rule C53).
   if (!version || updateFailure === undefined || hasData) return null;
-  const { spec } = service;
+  const spec = withContainerPorts(state, service, version.generations);
   // The backup has the volumes of the wanted version.
   const mounts = spec.TaskTemplate.ContainerSpec.Mounts ?? [];
   if (!sameValue(version.task.ContainerSpec.Mounts ?? [], mounts)) return null;

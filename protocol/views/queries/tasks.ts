@@ -125,7 +125,7 @@ function taskInfo(state: State, service: Service, entry: ClaimEntry): TaskInfo {
   const ports = body.ports
     .filter((p) => takenPort(p) > 0)
     .map((p) => `${p.bound ?? p.published}->${p.target}/${p.protocol}`);
-  const Ports = [...ownPorts(state, service, entry).ports];
+  const Ports = [...ownPorts(state, service, entry.row.group, body.listening).ports];
   const shared = sharedPortsOf({ EndpointSpec: { Ports } }).map(
     (p) => `${p.PublishedPort}->${p.TargetPort}/${p.Protocol ?? 'tcp'}`,
   );

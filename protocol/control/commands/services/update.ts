@@ -18,6 +18,7 @@ import { makesVersion } from '../../../base/wait/standing.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
 import { findService, isFailure } from '../../../model/services/find.ts';
 import { isGlobal, readService, type Service, scaledTo } from '../../../model/services/read.ts';
+import { runningSpec } from '../../../network/dns/own-ports.ts';
 import { writeUpdate } from '../../../reconcile/containers/rollout.ts';
 import { serviceInfo } from '../../../views/queries/services.ts';
 import { tagUsesIn } from '../../../views/queries/tags.ts';
@@ -40,8 +41,9 @@ export function updateService(
   const refusal =
     staleRefusal(held, change.version) ?? (change.replicas === undefined ? null : scalingRefusal(held));
   if (refusal) return refusal;
-  const given = changedSpec(held.spec, change);
   const hasImage = change.image !== undefined;
+  // A new image may be the fix for a failed release, so it gets the ports of that release.
+  const given = changedSpec(hasImage ? held.spec : runningSpec(state, held), change);
   const { spec, pin, note } = hasImage
     ? settleTag(state, held, given, tags)
     : { spec: given, pin: null, note: null };
