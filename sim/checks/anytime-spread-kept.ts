@@ -46,17 +46,17 @@ export function sureTakers(state: State, service: Service, slot: Slot): HostId[]
   // Other tasks that are being placed may take the room of a host.
   const needsRoom = item.memoryBytes + item.nanoCpus + item.ports.length > 0;
   if (needsRoom && state.openSlots.size > 1) return [];
-  return takersOf(candidatesOf(state), item).takers.map(({ host }) => host);
+  // A host may have become known after the bid, in the same turn.
+  const known = state.local.work.get(claimId(slot, service.generation))?.bidders;
+  const { takers } = takersOf(candidatesOf(state), item);
+  return takers.map(({ host }) => host).filter((host) => known?.includes(host) ?? true);
 }
 
 /** Memory comes before the spread, so a host that may have less room than this one does not count. */
 function emptierHosts(state: State, service: Service, slot: Slot): HostId[] {
   const places = service.slots.filter((other) => other !== slot).map((other) => placesOf(state, other));
   const surelyHere = places.filter((hosts) => hosts.size === 1 && hosts.has(state.self)).length;
-  // A host may have become known after the bid, in the same turn.
-  const known = state.local.work.get(claimId(slot, service.generation))?.bidders;
   return sureTakers(state, service, slot)
-    .filter((host) => known?.includes(host) ?? true)
     .filter((host) => places.filter((hosts) => hosts.has(host)).length < surelyHere)
     .filter((host) => surelyHasRoom(state, host) || surelyLacksRoom(state, slot));
 }
