@@ -9,6 +9,7 @@ import type { Slot } from '../../base/slot.ts';
 import { lookAgainAt, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { sameValue } from '../../base/wire/same.ts';
+import { isEngineGone } from '../../membership/verdict/endpoints.ts';
 import type { Service } from '../../model/services/read.ts';
 import { updatePolicyOf, type WatchTimes, watchTimesOf } from '../../model/services/update-policy.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
@@ -135,7 +136,16 @@ export function isRecent(state: State, service: Service, watch: Watch, slot: Slo
 
 /** Returns true if the new task of a slot has failed, and has not recovered. */
 export const isShaky = (state: State, service: Service, { slots }: Watch, slot: Slot): boolean =>
-  (slots.get(slot)?.recoveryMs ?? 0) > 0 && !awaitsTurn(state, service, slot);
+  (slots.get(slot)?.recoveryMs ?? 0) > 0 &&
+  !awaitsTurn(state, service, slot) &&
+  !awaitsEngine(state, service, slot);
+
+/** A call to a hung engine may time out before the engine is known to be down. */
+function awaitsEngine(state: State, { generation }: Service, slot: Slot): boolean {
+  const tries = entriesOf(state.table, 'claim', slot).filter(({ row }) => row.group === generation);
+  const failures = tries.map(failedIn);
+  return failures.length > 0 && failures.every((failed) => failed && isOfLostEngine(state, failed));
+}
 
 /** Returns true if a new task has failed and not recovered, unless the service's update settings tolerate that. */
 export function isAnyShaky(state: State, service: Service, watch: Watch): boolean {
@@ -200,10 +210,14 @@ function triesOf(
     .filter((entry) => entry.row.group === service.generation && claimStatus(state, entry).counts)
     .flatMap((entry) => {
       const failed = failedIn(entry);
-      return failed ? [{ host: entry.row.origin, failed }] : [];
+      return failed && !isOfLostEngine(state, failed) ? [{ host: entry.row.origin, failed }] : [];
     });
   return { hosts: tries.map(({ host }) => host), failed: tries[0]?.failed };
 }
+
+/** A pull or start that has failed on a host without an engine says nothing about the release. */
+const isOfLostEngine = (state: State, { host, reason }: Failed): boolean =>
+  (reason.kind === 'image-failed' || reason.kind === 'start-failed') && isEngineGone(state, host);
 
 /** The failure that a claim shows, unless its task has become healthy since. */
 function failedIn({ row, body }: ClaimEntry): Failed | undefined {
