@@ -2,7 +2,7 @@
 
 import type { ClaimEntry } from '../../protocol/auction/claims/order.ts';
 import { nominate } from '../../protocol/auction/placement/nominate.ts';
-import { fallsBack, isStopped } from '../../protocol/auction/slots/rollout-rows.ts';
+import { fallsBack, isStopped, rolloutAllows } from '../../protocol/auction/slots/rollout-rows.ts';
 import { desiredSlots, publishedClaim, viewSlot } from '../../protocol/auction/slots/slots.ts';
 import { isLeftBehind } from '../../protocol/auction/slots/together.ts';
 import type { Load } from '../../protocol/base/load.ts';
@@ -12,8 +12,9 @@ import { isUnattended } from '../../protocol/membership/verdict/endpoints.ts';
 import { isDrained, viewOf } from '../../protocol/membership/verdict/view.ts';
 import { isGlobal, type Service } from '../../protocol/model/services/read.ts';
 import { isAwayFromData } from '../../protocol/model/volumes/home.ts';
+import { replacementOf } from '../../protocol/model/volumes/replacement.ts';
 import { RUN } from '../../protocol/rows/records/claim.ts';
-import { entriesOfService } from '../../protocol/rows/records/table.ts';
+import { entriesOf, entriesOfService } from '../../protocol/rows/records/table.ts';
 import type { Mesh } from '../mesh/mesh.ts';
 import { withStrain } from './room.ts';
 import { isHalfBroken } from './truth.ts';
@@ -70,9 +71,20 @@ const hasReturned = (state: State, service: Service): boolean =>
   isStopped(state, service) ||
   service.slots.some((slot) => fallsBack(state, service, slot) && viewSlot(state, service, slot).holder);
 
-/** True if some live host could take the slot. No host takes it once an update was stopped and the old version still runs. */
+/** True if the slot's old task serves, and would have to stop first while another replica is down (rule C80). */
+export function isHeldBack(state: State, service: Service, slot: Slot): boolean {
+  const { older, holder } = viewSlot(state, service, slot);
+  if (holder || older.length === 0 || !publishedClaim(state, slot)) return false;
+  if (rolloutAllows(state, service, slot) || !replacementOf(service).isStopFirst) return false;
+  return desiredSlots(state, service).some(
+    (other) => !publishedClaim(state, other) && entriesOf(state.table, 'claim', other).length > 0,
+  );
+}
+
+/** True if some live host could take the slot. No host takes it from the old version while the update is stopped or held back. */
 export const isAdmitted = (state: State, service: Service, slot: Slot): boolean =>
   !(hasReturned(state, service) && viewSlot(state, service, slot).older.length > 0) &&
+  !isHeldBack(state, service, slot) &&
   Object.keys(nominate(withIdleHosts(state), service, [slot])[0]?.loads ?? {}).length > 0;
 
 /** No load excuses an open slot (rule C66), so the checks ask which hosts could take it if all were idle and well. */

@@ -1,5 +1,7 @@
+import { desiredSlots } from '../../protocol/auction/slots/slots.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
+import { isHeldBack } from './admitted.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell, steadyMs } from './steady.ts';
 import { begun } from './truth.ts';
@@ -19,6 +21,13 @@ interface Ticks {
 const recall = remembering(() => new WeakMap<State, Ticks>());
 const CALM_MS = 6_000;
 const STEADY_MS = 3_000;
+
+/** The steward of an update that is held back asks again at intervals (rule C80). */
+const pollsBudget = (state: State): boolean =>
+  [...state.fallbackTimers.keys()].some((id) => {
+    const service = state.services.get(id);
+    return service && desiredSlots(state, service).some((slot) => isHeldBack(state, service, slot));
+  });
 
 /** A core has one tick timer. While little happens it starts no other timers. */
 export const clockTicksOnce: Check = {
@@ -43,6 +52,7 @@ export const clockTicksOnce: Check = {
         isWell(host) &&
         isIdle &&
         !awaitsBids &&
+        !pollsBudget(state) &&
         steadyMs(mesh, memory) > STEADY_MS &&
         anew.seq === before?.seq;
       if (!before || !isCalm) {
