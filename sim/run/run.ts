@@ -156,12 +156,8 @@ function conclude(session: Session): Outcome {
 /** Waits for the last moves, and then runs for `QUIET_MS`. Returns the counts of messages before that. */
 function runQuietly(mesh: Mesh): Map<string, number> {
   for (let ms = 0; ; ms += QUIET_MS) {
-    const isAnyDue =
-      endsQuarantineSoon(mesh) ||
-      givesUpSoon(mesh) ||
-      refutesSoon(mesh) ||
-      hasOffers(mesh) ||
-      hasUnsent(mesh);
+    const awaited = [endsQuarantineSoon, givesUpSoon, refutesSoon, repairsSoon, hasOffers, hasUnsent];
+    const isAnyDue = awaited.some((isDue) => isDue(mesh));
     const before = new Map(mesh.net.sent);
     const [files, data, measured] = [filesHeld(mesh), dataRows(mesh), measuredRows(mesh)];
     runFor(mesh, QUIET_MS);
@@ -303,6 +299,14 @@ const givesUpSoon = (mesh: Mesh): boolean =>
       .flatMap((other) => claimsOfHost(state, other))
       .map((claim) => claimStatus(state, claim).opensAt - state.now)
       .some((inMs) => inMs > -QUIET_MS && inMs < 2 * QUIET_MS);
+  });
+
+/** True if the last rows have just made digests differ, which may still start a repair (rule R6). */
+const repairsSoon = (mesh: Mesh): boolean =>
+  alive(mesh).some((host) => {
+    const { gossip, now, config } = stateOf(host);
+    const since = now - config.tunables.repairAfterMs;
+    return [...gossip.peers.values()].some(({ differsSince }) => (differsSince ?? since) > since);
   });
 
 /** True if a host is about to refute an accusation after its backoff (rule V15). */
