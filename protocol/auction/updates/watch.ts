@@ -140,11 +140,12 @@ export const isShaky = (state: State, service: Service, { slots }: Watch, slot: 
   !awaitsTurn(state, service, slot) &&
   !awaitsEngine(state, service, slot);
 
-/** A call to a hung engine may time out before the engine is known to be down. */
+/** A pull that has failed on a host whose engine is down says nothing about the release. A failed start might. */
 function awaitsEngine(state: State, { generation }: Service, slot: Slot): boolean {
   const tries = entriesOf(state.table, 'claim', slot).filter(({ row }) => row.group === generation);
-  const failures = tries.map(failedIn);
-  return failures.length > 0 && failures.every((failed) => failed && isOfLostEngine(state, failed));
+  const isOfEngine = ({ row, body }: ClaimEntry): boolean =>
+    body.lastFailure?.reason.kind === 'image-failed' && !body.attempts && isEngineGone(state, row.origin);
+  return tries.length > 0 && tries.every(isOfEngine);
 }
 
 /** Returns true if a new task has failed and not recovered, unless the service's update settings tolerate that. */
@@ -210,14 +211,10 @@ function triesOf(
     .filter((entry) => entry.row.group === service.generation && claimStatus(state, entry).counts)
     .flatMap((entry) => {
       const failed = failedIn(entry);
-      return failed && !isOfLostEngine(state, failed) ? [{ host: entry.row.origin, failed }] : [];
+      return failed ? [{ host: entry.row.origin, failed }] : [];
     });
   return { hosts: tries.map(({ host }) => host), failed: tries[0]?.failed };
 }
-
-/** A pull or start that has failed on a host without an engine says nothing about the release. */
-const isOfLostEngine = (state: State, { host, reason }: Failed): boolean =>
-  (reason.kind === 'image-failed' || reason.kind === 'start-failed') && isEngineGone(state, host);
 
 /** The failure that a claim shows, unless its task has become healthy since. */
 function failedIn({ row, body }: ClaimEntry): Failed | undefined {
