@@ -49,15 +49,15 @@ const isReplaced = ({ result, changed }: DeployResult): boolean =>
   result === 'updated' && makesVersion(changed);
 
 /** Returns the specification that replaces all tasks of a service, and changes nothing else. */
-export function forced({ ownName, spec }: Service): ServiceSpec {
+export function forced(state: State, service: Service): ServiceSpec {
+  const spec = runningSpec(state, service);
   const ForceUpdate = (spec.TaskTemplate.ForceUpdate ?? 0) + 1;
-  return { ...spec, Name: ownName, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate } };
+  return { ...spec, Name: service.ownName, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate } };
 }
 
 function restart(state: State, follower: Service, after: string): DeployResult {
   const { id, name } = follower;
-  const running = { ...follower, spec: runningSpec(state, follower) };
-  const spec = forNextRun(state, follower, forced(running));
+  const spec = forNextRun(state, follower, forced(state, follower));
   // The restart must not come before a release that still waits.
   const next = nextReleaseOf(state.table, idOfName(state.table, after) ?? '');
   const awaits = next?.spec

@@ -52,7 +52,7 @@ export function releaseImage(state: State, services: readonly Service[], found: 
   const stamps = new Map(all.map((one) => [one.name, lastStamp(state, one) + 1]));
   const stampOf = (name: string): Hlc => stamps.get(name) ?? 0;
   const steps = all.map((held): Step => {
-    const spec = services.includes(held) ? withImage(held.spec, image) : forced(held);
+    const spec = services.includes(held) ? withImage(held.spec, image) : forced(state, held);
     const awaits = dependenciesAmong(state, held, new Set(stamps.keys())).map(
       ({ service, condition, required }) => ({ service, condition, required, since: stampOf(service) }),
     );
