@@ -2,15 +2,18 @@
 
 import type { ClaimEntry } from '../../protocol/auction/claims/order.ts';
 import { nominate } from '../../protocol/auction/placement/nominate.ts';
+import { isOfNoRun } from '../../protocol/auction/slots/dependencies.ts';
 import { fallsBack, isStopped, rolloutAllows } from '../../protocol/auction/slots/rollout-rows.ts';
 import { desiredSlots, publishedClaim, viewSlot } from '../../protocol/auction/slots/slots.ts';
 import { isLeftBehind } from '../../protocol/auction/slots/together.ts';
+import { hasBudget } from '../../protocol/auction/updates/disruption-budget.ts';
 import type { Load } from '../../protocol/base/load.ts';
 import type { Slot } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { isUnattended } from '../../protocol/membership/verdict/endpoints.ts';
 import { isDrained, viewOf } from '../../protocol/membership/verdict/view.ts';
 import { isGlobal, type Service } from '../../protocol/model/services/read.ts';
+import { configGroupOf, updatePolicyOf } from '../../protocol/model/services/update-policy.ts';
 import { isAwayFromData } from '../../protocol/model/volumes/home.ts';
 import { replacementOf } from '../../protocol/model/volumes/replacement.ts';
 import { RUN } from '../../protocol/rows/records/claim.ts';
@@ -76,9 +79,12 @@ export function isHeldBack(state: State, service: Service, slot: Slot): boolean 
   const { older, holder } = viewSlot(state, service, slot);
   if (holder || older.length === 0 || !publishedClaim(state, slot)) return false;
   if (rolloutAllows(state, service, slot) || !replacementOf(service).isStopFirst) return false;
-  return desiredSlots(state, service).some(
-    (other) => !publishedClaim(state, other) && entriesOf(state.table, 'claim', other).length > 0,
-  );
+  // These do not wait for lost hosts, and nothing else keeps a replica down once the faults have ended.
+  if (isGlobal(service.spec) || configGroupOf(service) === 'RollbackConfig') return false;
+  const hasRun = (other: Slot): boolean =>
+    entriesOf(state.table, 'claim', other).some(({ body }) => !isOfNoRun(body));
+  const down = service.slots.filter((other) => !publishedClaim(state, other) && hasRun(other));
+  return hasBudget(state, service) && down.length >= updatePolicyOf(service).parallelism;
 }
 
 /** True if some live host could take the slot. No host takes it from the old version while the update is stopped or held back. */
