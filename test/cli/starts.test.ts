@@ -20,11 +20,15 @@ it('tells a restart, a kill, a reboot and a power cut apart', { timeout: 300_000
     ['SIGTERM', true, 'the host has booted after an orderly shutdown'],
     ['SIGKILL', true, 'the host has booted after a power cut or a crash'],
   ] as const;
-  for (const [at, [signal, isBoot]] of starts.entries()) {
+  for (const [at, [signal, isBoot, cause]] of starts.entries()) {
     await endAgent(agent, signal);
     if (isBoot) rmSync(join(host.dir, 'run'), { recursive: true });
     agent = await startAgent(host);
     await expect.poll(causes, { timeout: 60_000 }).toEqual(starts.slice(0, at + 1).map((start) => start[2]));
+    // Events are written in the background, so the next kill could lose this one.
+    await expect
+      .poll(() => readFileSync(join(host.dir, 'data/events/events.jsonl'), 'utf8'))
+      .toContain(cause);
   }
   expect((await deploy(host, 'score', 'global', 'cat /proc/self/oom_score_adj; sleep 99')).code).toBe(0);
   await expect
