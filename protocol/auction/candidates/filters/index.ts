@@ -33,19 +33,22 @@ export function firstRefusal(candidate: Candidate, item: Item, ...ignored: strin
     if (reason !== null) return { filter: filter.name, reason };
   }
   if (ignored.includes('followers')) return null;
-  const reason = item.followers && refuseFollowers(candidate, item, item.followers);
+  const reason = refuseFollowers(candidate, item, ignored);
   return reason ? { filter: 'followers', reason } : null;
 }
 
-function refuseFollowers(host: Candidate, item: Item, followers: readonly Item[]): string | null {
+function refuseFollowers(host: Candidate, item: Item, ignored: readonly string[]): string | null {
+  const { followers } = item;
+  if (!followers) return null;
   const coming = followers.filter(({ slot }) => !host.slots.has(slot));
   for (const one of followers) {
     const filters: Filter[] = item.required?.includes(one) ? [...PERMANENT, files] : [];
     if (coming.includes(one)) filters.push(expression, cores, ports);
-    const [reason = null] = filters.flatMap((filter) => filter.refuse(host, one) ?? []);
+    const asked = filters.filter(({ name }) => !ignored.includes(name));
+    const [reason = null] = asked.flatMap((filter) => filter.refuse(host, one) ?? []);
     if (reason !== null) return `${host.taskName(one.slot)} has to run there too: ${reason}`;
   }
-  if (coming.length === 0) return null;
+  if (coming.length === 0 || ignored.includes(room.name)) return null;
   const sum = (part: 'memoryBytes' | 'nanoCpus'): number =>
     coming.reduce((total, one) => total + one[part], item[part]);
   return room.refuse(host, { ...item, memoryBytes: sum('memoryBytes'), nanoCpus: sum('nanoCpus') });
