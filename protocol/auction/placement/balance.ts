@@ -53,9 +53,12 @@ export function gainOf(
   if (entry === 'zones') return 2 + lead + 1 / (1 + replicas(to));
   // Compare only with hosts of the two zones involved, since zones may differ in size.
   const zones = [from, to].map((host) => zoneOf(host, item.spreadOver));
+  // A host with more replicas can give one away, even if it could not take another.
+  const takesPart = (host: Candidate): boolean =>
+    isWelcome(host, item) || (!host.paused && replicas(host) > replicas(from));
   const others = (): Candidate[] =>
     hosts.filter(
-      (host) => host === from || (zones.includes(zoneOf(host, item.spreadOver)) && isWelcome(host, item)),
+      (host) => host === from || (zones.includes(zoneOf(host, item.spreadOver)) && takesPart(host)),
     );
   if (lead > 0) {
     const [high, low] = [replicas(from), replicas(to)];

@@ -61,6 +61,23 @@ it('one replica moves once the other host has room', () => {
   expect([counts(mesh), starts(mesh), riskOf(mesh)]).toEqual([[1, 1], 3, undefined]);
 });
 
+it.each([1, 2, 3, 4])(
+  'only the host with the most replicas gives one, also if it is full (seed %i)',
+  (seed) => {
+    const mesh = readyMesh(3, { tunables: { rebalanceForMs: 0 }, seed });
+    const first = hostOf(mesh, 1);
+    commandOk(mesh, first, { command: 'setAvailability', host: 'h3', availability: 'pause' });
+    deploy(mesh, first, serviceSpec('web', 5));
+    runFor(mesh, 5_000);
+    const fullest = mesh.hosts.find((host) => runningOn(host).length === 3)!;
+    reportLastingLoad(fullest, { cpuMille: 0, memoryMille: 950 });
+    runFor(mesh, 5_000);
+    commandOk(mesh, first, { command: 'setAvailability', host: 'h3', availability: 'active' });
+    runFor(mesh, MINUTE);
+    expect([counts(mesh), starts(mesh)]).toEqual([[2, 2, 1], 6]);
+  },
+);
+
 it('zones are evened out although no host has two replicas', () => {
   const mesh = unevenMesh(overZones, { hosts: 3, labels: (index) => ({ zone: index === 2 ? 'b' : 'a' }) });
   expect([counts(mesh), riskOf(mesh)?.subjects]).toEqual([[1, 0, 1], ['web']]);
