@@ -3,7 +3,7 @@ import type { HeldCopy } from '../../base/contract/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { LAST_DATE_MS, type Millis } from '../../base/time.ts';
-import { clockOffset } from '../../membership/verdict/clocks.ts';
+import { clockOffset, heardClocks } from '../../membership/verdict/clocks.ts';
 import { hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
 import { copiesOf, homeOf } from '../../model/volumes/home.ts';
 import { latestHome } from '../../model/volumes/home-row.ts';
@@ -82,7 +82,10 @@ export function whyNotAccepted(
 /** Returns the age of a copy by the clock that has dated it, if this host hears that clock. */
 export function ageOf(state: State, { from, takenAt }: Pick<HeldCopy, 'from' | 'takenAt'>): Millis {
   const peer = state.membership.peers.get(from);
-  return Math.abs(state.wall + ((peer && clockOffset(state, peer)) ?? 0) - takenAt);
+  const ageMs = Math.abs(state.wall + ((peer && clockOffset(state, peer)) ?? 0) - takenAt);
+  if (peer?.state !== 'alive' || heardClocks(state).some(({ host }) => host === from)) return ageMs;
+  // The primary is no neighbour any more, so its clock may have been corrected since it was last heard.
+  return Math.min(ageMs, Math.abs(state.wall - takenAt));
 }
 
 /** Returns the time from the copy to the loss of its primary. While this host was cut off, the primary may have served on (rule F7). */
