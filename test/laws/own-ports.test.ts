@@ -5,11 +5,16 @@ import { expect, it } from 'vitest';
 import { desiredStateOf } from '../../agent/data/backups/desired-state.ts';
 import { portRulesOf } from '../../agent/drivers/network/ports.ts';
 import { parseRange } from '../../protocol/base/addresses/range.ts';
+import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { CHECK_LABEL, DEPENDS_ON_LABEL, DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { Command } from '../../protocol/base/input.ts';
+import type { State } from '../../protocol/base/state.ts';
+import type { Service } from '../../protocol/model/services/read.ts';
+import { swarmService } from '../../protocol/views/swarm/services.ts';
 import { running } from '../../sim/engine/engine.ts';
 import { cutPower } from '../../sim/machine/host.ts';
 import { alive, commandOk, type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
+import { app, shop } from '../unit/mesh/following.ts';
 import { imagesOf, release, releaseMesh } from '../unit/mesh/releases.ts';
 import { spec } from '../unit/mesh/users.ts';
 import { draw, SEEDS } from './projects.ts';
@@ -117,15 +122,23 @@ const config = (byte: number) => ({
   isFolder: false,
 });
 
-it.each<[string, Command]>([
+/** As `docker service update` does, this reads the service and writes it back. */
+function editOfDocker(state: State, web: Service): Command {
+  const { Spec } = structuredClone(swarmService(state, web));
+  Spec.TaskTemplate.ContainerSpec.Env = ['A=1'];
+  return { command: 'deploy', stack: null, services: [Spec] };
+}
+
+it.each<[string, Command | typeof editOfDocker]>([
+  ['a new image', { command: 'update', service: 'web', change: { image: 'web:patched-80' } }],
+  ['an edit by Docker', editOfDocker],
   ['a forced update', { command: 'update', service: 'web', change: { force: true } }],
   ['a restart after a dependency', { command: 'update', service: 'db', change: { force: true } }],
   ['a new config', { command: 'setFile', file: config(2), stack: null }],
 ])('%s after an automatic rollback keeps the ports of the running version', (_, edit) => {
   const mesh = releaseMesh(2, { ...FLAT, image });
   const host = mesh.hosts[0]!;
-  const generation = () =>
-    [...stateOf(host).services.values()].find(({ name }) => name === 'web')!.generation;
+  const held = () => [...stateOf(host).services.values()].find(({ name }) => name === 'web')!;
   commandOk(mesh, host, { command: 'setFile', file: config(1), stack: null });
   for (const name of ['web:good-80', 'web:bad-8000']) {
     const web = webSpec(name, portOf(name), 'rollback');
@@ -134,8 +147,24 @@ it.each<[string, Command]>([
     release(mesh, host, [spec('db', { Image: 'db:good-5432' }), web]);
     runFor(mesh, 60_000);
   }
-  const before = generation();
-  commandOk(mesh, host, edit);
+  const before = held().generation;
+  commandOk(mesh, host, typeof edit === 'function' ? edit(stateOf(host), held()) : edit);
   watch(mesh, 60_000);
-  expect(generation()).not.toBe(before);
+  expect(held().generation).not.toBe(before);
+});
+
+it('an automatic update after an automatic rollback keeps the ports of the running version', () => {
+  const appOn = (TargetPort: number): ServiceSpec => ({
+    ...app(),
+    UpdateConfig: { Order: 'start-first', FailureAction: 'rollback' },
+    EndpointSpec: { Ports: [{ PublishedPort: 8080, TargetPort }] },
+  });
+  const story = shop([appOn(80)], 2, FLAT);
+  const held = () => [...story.state().services.values()][0]!;
+  story.registry.isDown = true;
+  story.deploy([appOn(8000)], 'b');
+  story.until(() => held().back !== undefined, 600_000);
+  Object.assign(story.registry, { has: '2', isDown: false });
+  story.until(() => story.runs('app') === '22', 600_000);
+  expect(held().spec.EndpointSpec?.Ports).toMatchObject([{ TargetPort: 80 }]);
 });

@@ -9,7 +9,7 @@ import { listServices } from '../../../protocol/views/queries/services.ts';
 import { type ImageModel, running } from '../../../sim/engine/engine.ts';
 import { end } from '../../../sim/engine/life.ts';
 import type { Host } from '../../../sim/machine/host.ts';
-import { alive, commandOk, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
+import { alive, commandOk, type MeshOptions, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { readyMesh, starts } from './scenario.ts';
 
 export const TAG = 'reg.test/shop:stable';
@@ -49,9 +49,9 @@ export const deployOf = (
 });
 
 /** Digests are named by one character. With `b` the health check never passes. */
-export function shop(services: ServiceSpec[], hosts = 3) {
+export function shop(services: ServiceSpec[], hosts = 3, more: Partial<MeshOptions> = {}) {
   const image = (name: string): Partial<ImageModel> => (name.endsWith('b') ? { healthyMs: null } : {});
-  const mesh = readyMesh(hosts, { image });
+  const mesh = readyMesh(hosts, { image, ...more });
   const registry = {
     has: '1',
     platforms: undefined as string[] | undefined,

@@ -42,8 +42,7 @@ export function updateService(
     staleRefusal(held, change.version) ?? (change.replicas === undefined ? null : scalingRefusal(held));
   if (refusal) return refusal;
   const hasImage = change.image !== undefined;
-  // A new image may be the fix for a failed release, so it gets the ports of that release.
-  const given = changedSpec(hasImage ? held.spec : runningSpec(state, held), change);
+  const given = changedSpec(runningSpec(state, held), change);
   const { spec, pin, note } = hasImage
     ? settleTag(state, held, given, tags)
     : { spec: given, pin: null, note: null };
