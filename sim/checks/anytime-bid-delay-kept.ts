@@ -45,7 +45,7 @@ export const bidDelayKept: Check = {
       if (claim.body.run === RUN.bidding) noteBid(bids, key, { at, term: claim.body.term });
       if (claim.body.run === RUN.released) bids.delete(key);
       const bid = bids.get(key);
-      if (bid === 'won' || !isWon(host, claim)) return [];
+      if (bid === 'won' || !isWon(host, claim, bid)) return [];
       bids.set(key, 'won');
       const fault = faultOf(host, state, claim, bid?.at);
       return fault === null ? [] : [`${host.name} takes ${claim.row.id} ${fault}`];
@@ -60,8 +60,10 @@ function noteBid(bids: Bids, key: string, bid: Bid): void {
 }
 
 /** True if a bid has just won the slot. Resumed, adopted, restarted and offered tasks do not count. */
-function isWon(host: Host, { row, body }: Entry<ClaimBody>): boolean {
-  if (body.run !== RUN.started || body.container !== null || body.reason !== undefined) return false;
+function isWon(host: Host, { row, body }: Entry<ClaimBody>, bid: Bid | undefined): boolean {
+  if (body.run !== RUN.started || body.container !== null) return false;
+  // A winner may say at once what its start waits for.
+  if (body.reason !== undefined && bid === undefined) return false;
   const work = host.agent?.loop.read((state) => state.local.work.get(claimId(row.id, row.group)));
   return work?.reasons !== null && work?.reasons !== undefined && work.reasons.movedFrom === undefined;
 }
