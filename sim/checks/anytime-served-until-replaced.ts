@@ -41,7 +41,7 @@ const recall = remembering(() => new Set<string>());
 export const servedUntilReplaced: Check = {
   name: 'a task is not stopped before its replacement serves',
   when: 'anytime',
-  source: 'rules P7, C1, C2, C10',
+  source: 'rules P7, C1, C2, C10, C58',
   look: () => [],
   probed: (_mesh, memory, { host, address, port, outcome }) => {
     if (outcome === 'open') recall(memory).add(`${host.id} ${address} ${port}`);
@@ -210,8 +210,14 @@ const rivalsOf = (
 const isJudgedNow = ({ membership, now }: State, host: HostId): boolean =>
   membership.peers.get(host)?.stateSince === now;
 
+/** True if the task moves, and its successor has won the slot and waits only for its end (rules C47, C58). */
+const stopsFirstInMove = ({ table }: State, { row, body }: Claim): boolean =>
+  body.placed === 'leaves' &&
+  body.reason?.kind === 'gives-way' &&
+  entriesOf(table, 'claim', row.id).some((other) => other.body.reason?.kind === 'awaits-end');
+
 function faultOfGivingUp(state: State, service: Service, own: Claim, isReached: IsReached): string | null {
-  if (own.body.reason?.kind === 'left-to-others') return null;
+  if (own.body.reason?.kind === 'left-to-others' || stopsFirstInMove(state, own)) return null;
   if (isDrained(state, state.self) && !isAdmittedElsewhere(state, service, own)) return null;
   // After a rollback, two generations are wanted that have the same containers.
   const isAlike = (generation: Generation): boolean =>
