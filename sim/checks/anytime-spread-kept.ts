@@ -7,6 +7,7 @@ import type { State } from '../../protocol/base/state.ts';
 import { hostName } from '../../protocol/membership/verdict/view.ts';
 import type { Service } from '../../protocol/model/services/read.ts';
 import { RUN } from '../../protocol/rows/records/claim.ts';
+import type { Row } from '../../protocol/rows/records/row.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
 import type { Check } from './check.ts';
 import { hasNewerLoad, surelyHasRoom, surelyLacksRoom } from './room.ts';
@@ -20,11 +21,11 @@ export const spreadKept: Check = {
   when: 'anytime',
   source: 'rule C64',
   look: () => [],
-  wrote: (_mesh, _memory, { host, state, claims }) =>
+  wrote: (_mesh, _memory, { host, state, rows, claims }) =>
     claims.flatMap(({ row, body }) => {
       const service = state.services.get(slotService(row.id));
       if (!service || body.run !== RUN.bidding || !isPrompt(state, row.id)) return [];
-      return emptierHosts(state, service, row.id).map(
+      return emptierHosts(state, service, row.id, rows).map(
         (other) =>
           `${host.name} bids for ${service.name}, though ${hostName(state, other)} has fewer replicas`,
       );
@@ -53,18 +54,21 @@ export function sureTakers(state: State, service: Service, slot: Slot): HostId[]
 }
 
 /** Memory comes before the spread, so a host that may have less room than this one does not count. */
-function emptierHosts(state: State, service: Service, slot: Slot): HostId[] {
-  const places = service.slots.filter((other) => other !== slot).map((other) => placesOf(state, other));
+function emptierHosts(state: State, service: Service, slot: Slot, news: Row[]): HostId[] {
+  const places = service.slots.filter((other) => other !== slot).map((other) => placesOf(state, other, news));
   const surelyHere = places.filter((hosts) => hosts.size === 1 && hosts.has(state.self)).length;
   return sureTakers(state, service, slot)
     .filter((host) => places.filter((hosts) => hosts.has(host)).length < surelyHere)
     .filter((host) => surelyHasRoom(state, host) || surelyLacksRoom(state, slot));
 }
 
-/** Returns the hosts that run a slot, or are about to. */
-function placesOf(state: State, slot: Slot): Set<HostId> {
+/** Returns the hosts that run a slot, or are about to. A release among the `news` of this turn may have come after the bid. */
+function placesOf(state: State, slot: Slot, news: Row[]): Set<HostId> {
   const claims = entriesOf(state.table, 'claim', slot).filter((claim) => takesRoom(state, claim));
   const hosts = new Set(claims.map(({ row }) => row.origin));
+  for (const { kind, id, origin } of news) {
+    if (kind === 'claim' && id === slot && origin !== state.self) hosts.add(origin);
+  }
   const expected = state.openSlots.get(slot)?.expected;
   const hasBid = [...state.local.work.values()].some(
     (work) => work.slot === slot && work.phase === 'delaying',
