@@ -1,7 +1,7 @@
 /** Moves a volume to another host, in the steps of `agent/data/move/move.ts` (rule D14). */
 
 import type { Millis } from '../../protocol/base/time.ts';
-import { planMove } from '../../protocol/control/commands/volumes/move.ts';
+import { isStartingInVain, planMove } from '../../protocol/control/commands/volumes/move.ts';
 import { isFailure } from '../../protocol/model/services/find.ts';
 import { writtenBy } from '../../protocol/model/volumes/written.ts';
 import { halt } from '../engine/engine.ts';
@@ -15,6 +15,9 @@ import { countRare } from '../run/counters.ts';
 import { type Action, pick } from '../run/event.ts';
 import { after } from '../world/world.ts';
 import { reachable } from './command.ts';
+
+const LOOK_MS = 50;
+const STARTING_MS = 60_000;
 
 /** `text`: the volume; `ms`: how long the copy takes */
 export const moveVolume: Action = {
@@ -63,6 +66,10 @@ function copy(mesh: Mesh, move: Move, ms: Millis): void {
   const release = (): void => {
     if (from.agent === agent) for (const name of filled) engine.frozen.delete(name);
   };
+  const releaseAfterStarts = (leftMs: Millis): void => {
+    if (from.agent !== agent || leftMs <= 0 || !isStartingInVain(stateOf(from))) release();
+    else after(mesh.world, LOOK_MS, () => releaseAfterStarts(leftMs - LOOK_MS));
+  };
   for (const name of filled) engine.frozen.add(name);
   for (const name of writersOf(move)) halt(engine, name);
   after(mesh.world, ms, () => {
@@ -78,8 +85,8 @@ function copy(mesh: Mesh, move: Move, ms: Millis): void {
       to.engine.spare.delete(name);
     }
     command(mesh, from, { command: 'moveVolumes', moved: volumes, filled, host: to.id }, ({ ok }) => {
-      release();
-      if (!ok) return;
+      if (!ok) return release();
+      after(mesh.world, 0, () => releaseAfterStarts(STARTING_MS));
       countRare(mesh.world, 'volume moved');
       for (const name of filled) engine.spare.add(name);
     });

@@ -1,13 +1,17 @@
 /** Moves volumes from this host to another host, with the tasks that need them. */
 import { PassThrough } from 'node:stream';
-import { dataElsewhere } from '../../../protocol/auction/candidates/candidates.ts';
 import { pullOf } from '../../../protocol/auction/images/pull.ts';
 import { movingWith } from '../../../protocol/auction/placement/volume-users.ts';
 import { isFolder } from '../../../protocol/base/formats/folder.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { bytes } from '../../../protocol/base/text/bytes.ts';
-import { bestHostFor, type Move, planMove } from '../../../protocol/control/commands/volumes/move.ts';
+import {
+  bestHostFor,
+  isStartingInVain,
+  type Move,
+  planMove,
+} from '../../../protocol/control/commands/volumes/move.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { findHost, isFailure } from '../../../protocol/model/services/find.ts';
 import { until, within } from '../../base/waiting.ts';
@@ -190,8 +194,3 @@ async function handOver(moving: Moving, way: Way, { volumes, filled }: Move, ask
     await Promise.all(freezes.map((freeze) => freeze.release()));
   }
 }
-
-const isStartingInVain = (state: State): boolean =>
-  [...state.local.work.values()].some(
-    ({ phase, slot }) => phase === 'starting' && dataElsewhere(state, state.self, slot) !== null,
-  );

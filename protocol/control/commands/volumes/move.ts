@@ -1,6 +1,11 @@
 /** Moves the home of volumes to a host that has just got a copy of their files. */
 
-import { bareCandidate, candidatesOf, itemOf } from '../../../auction/candidates/candidates.ts';
+import {
+  bareCandidate,
+  candidatesOf,
+  dataElsewhere,
+  itemOf,
+} from '../../../auction/candidates/candidates.ts';
 import { bestOf } from '../../../auction/placement/rank.ts';
 import { movingWith, usersWith, whyNoRoom } from '../../../auction/placement/volume-users.ts';
 import { whyNoLease } from '../../../auction/standby/fence.ts';
@@ -128,3 +133,9 @@ export function moveVolumes(
   }
   return null;
 }
+
+/** True while this host starts a container whose data has moved away. The source of a move keeps its volumes frozen until then. */
+export const isStartingInVain = (state: State): boolean =>
+  [...state.local.work.values()].some(
+    ({ phase, slot }) => phase === 'starting' && dataElsewhere(state, state.self, slot) !== null,
+  );
