@@ -1,7 +1,5 @@
-import { desiredSlots } from '../../protocol/auction/slots/slots.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
-import { isHeldBack } from './admitted.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell, steadyMs } from './steady.ts';
 import { begun } from './truth.ts';
@@ -22,13 +20,6 @@ const recall = remembering(() => new WeakMap<State, Ticks>());
 const CALM_MS = 6_000;
 const STEADY_MS = 3_000;
 
-/** The steward of an update that is held back asks again at intervals (rule C80). */
-const pollsBudget = (state: State): boolean =>
-  [...state.fallbackTimers.keys()].some((id) => {
-    const service = state.services.get(id);
-    return service && desiredSlots(state, service).some((slot) => isHeldBack(state, service, slot));
-  });
-
 /** A core has one tick timer. While little happens it starts no other timers. */
 export const clockTicksOnce: Check = {
   name: 'a core has one tick timer',
@@ -48,14 +39,13 @@ export const clockTicksOnce: Check = {
       const awaitsBids = state.auction.plans.some(
         ({ madeAt }) => state.now - madeAt < state.config.tunables.bidExpiryMs,
       );
-      const isCalm =
-        isWell(host) &&
-        isIdle &&
-        !awaitsBids &&
-        !pollsBudget(state) &&
-        steadyMs(mesh, memory) > STEADY_MS &&
-        anew.seq === before?.seq;
-      if (!before || !isCalm) {
+      // A held-back update and a kept surplus replica are reviewed at intervals (rules C80, C85).
+      const reviewsService = state.fallbackTimers.size > 0;
+      if (!isWell(host) || !isIdle || awaitsBids || reviewsService) {
+        recall(memory).delete(state);
+        return [];
+      }
+      if (!before || steadyMs(mesh, memory) <= STEADY_MS || anew.seq !== before.seq) {
         recall(memory).set(state, { ...anew, calmSince: at, fewest: Number.POSITIVE_INFINITY });
         return [];
       }
