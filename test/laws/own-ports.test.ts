@@ -14,7 +14,7 @@ import { swarmService } from '../../protocol/views/swarm/services.ts';
 import { running } from '../../sim/engine/engine.ts';
 import { cutPower } from '../../sim/machine/host.ts';
 import { alive, commandOk, type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
-import { app, shop } from '../unit/mesh/following.ts';
+import { app, deployOf, digest, shop, TAG } from '../unit/mesh/following.ts';
 import { imagesOf, release, releaseMesh } from '../unit/mesh/releases.ts';
 import { spec } from '../unit/mesh/users.ts';
 import { draw, SEEDS } from './projects.ts';
@@ -126,11 +126,15 @@ const config = (byte: number) => ({
 function editOfDocker(state: State, web: Service): Command {
   const { Spec } = structuredClone(swarmService(state, web));
   Spec.TaskTemplate.ContainerSpec.Env = ['A=1'];
-  return { command: 'deploy', stack: null, services: [Spec] };
+  return {
+    command: 'deploy',
+    stack: null,
+    services: [Spec],
+    edit: { id: web.id, version: web.version, isRollback: false },
+  };
 }
 
 it.each<[string, Command | typeof editOfDocker]>([
-  ['a new image', { command: 'update', service: 'web', change: { image: 'web:patched-80' } }],
   ['an edit by Docker', editOfDocker],
   ['a forced update', { command: 'update', service: 'web', change: { force: true } }],
   ['a restart after a dependency', { command: 'update', service: 'db', change: { force: true } }],
@@ -151,20 +155,28 @@ it.each<[string, Command | typeof editOfDocker]>([
   commandOk(mesh, host, typeof edit === 'function' ? edit(stateOf(host), held()) : edit);
   watch(mesh, 60_000);
   expect(held().generation).not.toBe(before);
+  if (edit === editOfDocker)
+    expect(swarmService(stateOf(host), held()).PreviousSpec?.EndpointSpec?.Ports).toMatchObject([
+      { TargetPort: 80 },
+    ]);
 });
 
-it('an automatic update after an automatic rollback keeps the ports of the running version', () => {
-  const appOn = (TargetPort: number): ServiceSpec => ({
-    ...app(),
+it.each([
+  ['another tag', 'reg.test/shop:next', 80],
+  ['the same tag', TAG, 8000],
+])('an automatic update after a failed release of %s (%s) gets port %i', (_, failed, port) => {
+  const appOn = (TargetPort: number, Image = TAG): ServiceSpec => ({
+    ...app(undefined, {}, { Image }),
     UpdateConfig: { Order: 'start-first', FailureAction: 'rollback' },
     EndpointSpec: { Ports: [{ PublishedPort: 8080, TargetPort }] },
   });
   const story = shop([appOn(80)], 2, FLAT);
   const held = () => [...story.state().services.values()][0]!;
   story.registry.isDown = true;
-  story.deploy([appOn(8000)], 'b');
+  const tags = { [failed]: { digest: digest('b') } };
+  commandOk(story.mesh, story.mesh.hosts[0]!, { ...deployOf([appOn(8000, failed)], 'b'), tags });
   story.until(() => held().back !== undefined, 600_000);
   Object.assign(story.registry, { has: '2', isDown: false });
   story.until(() => story.runs('app') === '22', 600_000);
-  expect(held().spec.EndpointSpec?.Ports).toMatchObject([{ TargetPort: 80 }]);
+  expect(held().spec.EndpointSpec?.Ports).toMatchObject([{ TargetPort: port }]);
 });

@@ -2,10 +2,13 @@
 
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { PortConfig, ServiceSpec } from '../../base/contract/spec.ts';
+import { withoutDigest } from '../../base/formats/image-name.ts';
 import { DEFAULT_PORT_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
 import { routeKey, routeText } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
+import { versionsOf } from '../../model/services/history.ts';
+import { imageIn, isOfTag } from '../../model/services/image.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
 import { specWithOwnPorts } from '../../model/services/version-ports.ts';
 import { withLabels } from '../../model/services/write.ts';
@@ -86,3 +89,12 @@ export function withContainerPorts(
 /** Returns the specification without the container ports that a failed release has left in it after an automatic rollback. */
 export const runningSpec = (state: State, service: Service): ServiceSpec =>
   service.back ? withContainerPorts(state, service, [service.generation, ...service.alike]) : service.spec;
+
+/** A new image may be the fix for a failed release, so it gets that release's ports, unless only the running version has its tag. */
+export function specForImage(state: State, service: Service, image: string): ServiceSpec {
+  if (!service.back) return service.spec;
+  const failed = versionsOf(state, service.id).findLast((version) => version.failed !== undefined);
+  const tag = withoutDigest(image);
+  const isOfFailed = failed !== undefined && isOfTag(failed.task.ContainerSpec.Image, tag);
+  return isOfTag(imageIn(service.spec), tag) && !isOfFailed ? runningSpec(state, service) : service.spec;
+}

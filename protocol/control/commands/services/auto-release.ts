@@ -12,7 +12,7 @@ import { NEXT_GROUP } from '../../../model/services/next-release.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { groupRow } from '../../../model/services/rows.ts';
 import { beginCommand, writeGroup } from '../../../model/services/write.ts';
-import { runningSpec } from '../../../network/dns/own-ports.ts';
+import { specForImage } from '../../../network/dns/own-ports.ts';
 import { HOST_PORTS_GROUP, TASK_GROUP } from '../../../rows/records/generation.ts';
 import { writingAsOf } from '../../../rows/records/write.ts';
 import { applyChange } from '../../change/apply.ts';
@@ -36,7 +36,7 @@ export const lastStamp = ({ table }: State, { id }: Service): Hlc =>
 
 const stepTo = (state: State, held: Service, image: string): Step => ({
   held,
-  spec: withImage(runningSpec(state, held), image),
+  spec: withImage(specForImage(state, held, image), image),
 });
 
 const factsOf = ({ image, platforms }: NewImage): Facts => ({
