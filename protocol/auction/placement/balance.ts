@@ -54,11 +54,11 @@ export function gainOf(
   // Compare only with hosts of the two zones involved, since zones may differ in size.
   const zones = [from, to].map((host) => zoneOf(host, item.spreadOver));
   // A host with more replicas can give one away, even if it could not take another.
-  const takesPart = (host: Candidate): boolean =>
+  const isCompared = (host: Candidate): boolean =>
     isWelcome(host, item) || (!host.paused && replicas(host) > replicas(from));
   const others = (): Candidate[] =>
     hosts.filter(
-      (host) => host === from || (zones.includes(zoneOf(host, item.spreadOver)) && takesPart(host)),
+      (host) => host === from || (zones.includes(zoneOf(host, item.spreadOver)) && isCompared(host)),
     );
   if (lead > 0) {
     const [high, low] = [replicas(from), replicas(to)];
