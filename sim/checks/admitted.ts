@@ -75,7 +75,7 @@ const hasReturned = (state: State, service: Service): boolean =>
   service.slots.some((slot) => fallsBack(state, service, slot) && viewSlot(state, service, slot).holder);
 
 /** True if the slot's old task serves, and would have to stop first while another replica is down (rule C80). */
-function isHeldBack(state: State, service: Service, slot: Slot): boolean {
+export function isHeldBack(state: State, service: Service, slot: Slot): boolean {
   const { older, holder } = viewSlot(state, service, slot);
   if (holder || older.length === 0 || !publishedClaim(state, slot)) return false;
   if (rolloutAllows(state, service, slot) || !replacementOf(service).isStopFirst) return false;

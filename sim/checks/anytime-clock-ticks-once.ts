@@ -1,5 +1,8 @@
+import { keptSurplus } from '../../protocol/auction/placement/surplus.ts';
+import { desiredSlots } from '../../protocol/auction/slots/slots.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
+import { isHeldBack } from './admitted.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell, steadyMs } from './steady.ts';
 import { begun } from './truth.ts';
@@ -20,6 +23,15 @@ const recall = remembering(() => new WeakMap<State, Ticks>());
 const CALM_MS = 6_000;
 const STEADY_MS = 3_000;
 
+/** A held-back update and a kept surplus replica are reviewed at intervals (rules C80, C85). */
+const reviewsService = (state: State): boolean =>
+  [...state.fallbackTimers.keys()].some((id) => {
+    const service = state.services.get(id);
+    if (!service) return false;
+    if (keptSurplus(state, service).length > 0) return true;
+    return desiredSlots(state, service).some((slot) => isHeldBack(state, service, slot));
+  });
+
 /** A core has one tick timer. While little happens it starts no other timers. */
 export const clockTicksOnce: Check = {
   name: 'a core has one tick timer',
@@ -39,9 +51,7 @@ export const clockTicksOnce: Check = {
       const awaitsBids = state.auction.plans.some(
         ({ madeAt }) => state.now - madeAt < state.config.tunables.bidExpiryMs,
       );
-      // A held-back update and a kept surplus replica are reviewed at intervals (rules C80, C85).
-      const reviewsService = state.fallbackTimers.size > 0;
-      if (!isWell(host) || !isIdle || awaitsBids || reviewsService) {
+      if (!isWell(host) || !isIdle || awaitsBids || reviewsService(state)) {
         recall(memory).delete(state);
         return [];
       }

@@ -10,9 +10,9 @@ import type { State } from '../../protocol/base/state.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
 import { addressOf, hostBody, hostState, isDrained } from '../../protocol/membership/verdict/view.ts';
 import { ownRun } from '../../protocol/model/schedules/runs.ts';
-import { GROUPS, replicasOf, type Service } from '../../protocol/model/services/read.ts';
+import { GROUPS, portsOf, replicasOf, type Service } from '../../protocol/model/services/read.ts';
 import { writesAbandonedCopy } from '../../protocol/model/volumes/home.ts';
-import { isExclusive } from '../../protocol/model/volumes/replacement.ts';
+import { isExclusive, replacementOf } from '../../protocol/model/volumes/replacement.ts';
 import { isOnGivenUpData } from '../../protocol/model/volumes/volume-failover.ts';
 import { type ClaimBody, RUN } from '../../protocol/rows/records/claim.ts';
 import type { Generation } from '../../protocol/rows/records/generation.ts';
@@ -210,14 +210,15 @@ const rivalsOf = (
 const isJudgedNow = ({ membership, now }: State, host: HostId): boolean =>
   membership.peers.get(host)?.stateSince === now;
 
-/** True if the task moves, and its successor has won the slot and waits only for its end (rules C47, C58). */
-const stopsFirstInMove = ({ table }: State, { row, body }: Claim): boolean =>
+/** True if a task that stops first moves, and its successor has won the slot and waits only for its end (rules C47, C58). */
+const stopsFirstInMove = ({ table }: State, service: Service, { row, body }: Claim): boolean =>
+  (portsOf(service.spec).length === 0 || replacementOf(service).isStopFirst) &&
   body.placed === 'leaves' &&
   body.reason?.kind === 'gives-way' &&
   entriesOf(table, 'claim', row.id).some((other) => other.body.reason?.kind === 'awaits-end');
 
 function faultOfGivingUp(state: State, service: Service, own: Claim, isReached: IsReached): string | null {
-  if (own.body.reason?.kind === 'left-to-others' || stopsFirstInMove(state, own)) return null;
+  if (own.body.reason?.kind === 'left-to-others' || stopsFirstInMove(state, service, own)) return null;
   if (isDrained(state, state.self) && !isAdmittedElsewhere(state, service, own)) return null;
   // After a rollback, two generations are wanted that have the same containers.
   const isAlike = (generation: Generation): boolean =>
