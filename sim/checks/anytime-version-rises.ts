@@ -1,5 +1,8 @@
 import type { State } from '../../protocol/base/state.ts';
+import { isUnlistedRow } from '../../protocol/membership/verdict/revoked.ts';
 import type { Service } from '../../protocol/model/services/read.ts';
+import type { Row } from '../../protocol/rows/records/row.ts';
+import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { type Check, remembering } from './check.ts';
 import { begun, isCountedAnew } from './truth.ts';
 
@@ -7,13 +10,14 @@ import { begun, isCountedAnew } from './truth.ts';
 interface Seen {
   service: Service;
   version: number;
+  rows: Row[];
 }
 
 const recall = remembering(() => new WeakMap<State, Map<string, Seen>>());
 
 /**
  * On one host, the version of a service never falls, and it changes with the content. Left out are services
- * whose writes are counted twice, because a store has lost them.
+ * whose writes are counted twice, because a store has lost them, and those whose rows a revocation has just voided (rule T8).
  */
 export const versionRises: Check = {
   name: 'service versions only rise',
@@ -27,8 +31,9 @@ export const versionRises: Check = {
         const { id, name, version } = service;
         const was = seen.get(id);
         if (was?.service === service && was.version === version) return [];
-        seen.set(id, { service, version });
+        seen.set(id, { service, version, rows: entriesOf(state.table, 'service', id).map(({ row }) => row) });
         if (!was || version > was.version || isCountedAnew(mesh, state, id)) return [];
+        if (version < was.version && was.rows.some((row) => isUnlistedRow(state, row))) return [];
         if (version < was.version)
           return [`${host.name}: ${name} went from version ${was.version} to ${version}`];
         return textOf(service) === textOf(was.service)
