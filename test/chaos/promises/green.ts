@@ -11,6 +11,8 @@ import {
 } from '../history.ts';
 
 const FAILING_MS = 60_000;
+const STARTING_MS = 60_000;
+const LATEST_ORDERS = 3;
 const PROBLEMS_END_MS = 120_000;
 /** The commands that only read. */
 const READING =
@@ -36,6 +38,12 @@ const wasUpdating = ({ commands }: History, stack: string, span: Span): boolean 
       `release:${stack}` in claims && code === 0 && at < span.end && end > span.at,
   );
 
+/** True if a release broke the domain, and its tasks, which have no health check, may still be starting. */
+const mayBeStarting = ({ commands }: History, stack: string, earlier: Order[], now: number): boolean =>
+  commands
+    .filter(({ claims, code, end }) => `release:${stack}` in claims && code === 0 && end > now - STARTING_MS)
+    .some(({ at }) => earlier.findLast((order) => order.at < at)?.outcome === 'acknowledged');
+
 /** Each third of the span counts by itself, so that a short failure with many orders is not taken for a long one. */
 const failedThroughout = (orders: Order[], { at }: Span): boolean =>
   [0, 1, 2].every((third) => {
@@ -43,14 +51,15 @@ const failedThroughout = (orders: Order[], { at }: Span): boolean =>
     return 2 * sent.filter(({ outcome }) => outcome !== 'acknowledged').length > sent.length;
   });
 
-/** A domain that has just recovered has also failed for most of the last minute, so the next order decides. */
-function stillFails(orders: Order[], since: number): boolean {
-  const [next] = orders.filter(({ at }) => at >= since).toSorted((a, b) => a.at - b.at);
-  return next !== undefined && next.outcome !== 'acknowledged';
+/** A domain that has just recovered has also failed for most of the last minute, so the latest orders and the next one decide. */
+function stillFails(orders: Order[], earlier: Order[], since: number): boolean {
+  const next = orders.find(({ at }) => at >= since);
+  if (!next) return false;
+  return [...earlier.slice(-LATEST_ORDERS), next].every(({ outcome }) => outcome !== 'acknowledged');
 }
 
 export function trueGreen(history: History): string[] {
-  const byDomain = history.orders.filter(({ way }) => way === 'domain');
+  const byDomain = history.orders.filter(({ way }) => way === 'domain').sort((a, b) => a.at - b.at);
   const ordersOf = Map.groupBy(byDomain, ({ client, stack }) => `${client} ${stack}`);
   const greens = history.verdicts.filter(({ code }) => code === 0);
   return STACKS.flatMap((stack) => {
@@ -58,8 +67,9 @@ export function trueGreen(history: History): string[] {
       const span = { at: at - FAILING_MS, end: at };
       const orders = ordersOf.get(`${host} ${stack}`) ?? [];
       const earlier = orders.filter((order) => order.end <= at);
-      const isExcused = wasStopped(history, stack, span) || wasUpdating(history, stack, { at, end });
-      return failedThroughout(earlier, span) && stillFails(orders, end) && !isExcused;
+      if (!failedThroughout(earlier, span) || !stillFails(orders, earlier, end)) return false;
+      if (wasStopped(history, stack, span) || wasUpdating(history, stack, { at, end })) return false;
+      return !mayBeStarting(history, stack, earlier, at);
     });
     return wrong
       ? [`status ended with 0 on ${wrong.host} at ${clockOf(wrong.at)}, after a minute without ${stack}.test`]

@@ -128,6 +128,13 @@ describe('green', () => {
     ['during an update', updated(100, 0), []],
     ['during an update that fails', updated(100, 1), [4]],
     ['after an update', updated(90, 0), [4]],
+    ['while the tasks of a new release may be starting', { ...updated(45, 0), orders: failing(45) }, []],
+    ['once they have had their minute', updated(30, 0), [4]],
+    [
+      'when a second outage has just begun',
+      { orders: [...failing(30, 95).slice(0, 99), ...failing(99).slice(99)], verdicts: verdicts(0) },
+      [],
+    ],
     ['after a minute of failures', { orders: failing(30), verdicts: verdicts(0) }, [4]],
     ['after 40 s of failures', { orders: failing(60), verdicts: verdicts(0) }, []],
     ['once the failures have ended', { orders: failing(30, 95), verdicts: verdicts(0) }, []],
