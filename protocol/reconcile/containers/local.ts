@@ -180,7 +180,7 @@ export interface LocalState {
   rebalancing: Rebalancing;
   /** when each host was last failed or out of reach, in a mesh with sites (rule C63) */
   downAt: Map<HostId, Millis>;
-  /** by scheduled job: its latest tick and its wanted slots at the last look */
+  /** by scheduled job: its latest tick and its wanted tasks at the last look */
   schedules: Map<string, { tick: Millis; wanted: string }>;
 }
 

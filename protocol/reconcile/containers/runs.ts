@@ -4,7 +4,7 @@ import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { reasonText } from '../../auction/claims/texts.ts';
 import type { Work } from '../../auction/claims/work.ts';
 import { release } from '../../auction/placement/auction.ts';
-import { desiredSlots, dueTaskIn } from '../../auction/slots/slots.ts';
+import { dueTaskIn, specifiedSlots } from '../../auction/slots/slots.ts';
 import { ofTask } from '../../auction/slots/task-name.ts';
 import type { Failure } from '../../base/reasons/reason.ts';
 import { claimId, type Slot, slotIndex, slotOf, splitClaimId } from '../../base/slot.ts';
@@ -14,6 +14,7 @@ import { isoText, type Millis } from '../../base/time.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { happened } from '../../membership/verdict/happened.ts';
 import { pastTime } from '../../membership/verdict/past.ts';
+import { dueTasks } from '../../model/schedules/due.ts';
 import { oldestKept, ownRun, ownRuns, runsOf } from '../../model/schedules/runs.ts';
 import { jobTime, ticksAround } from '../../model/schedules/ticks.ts';
 import { isAtStop, type Service } from '../../model/services/read.ts';
@@ -86,7 +87,9 @@ export function reviewRuns(state: State): void {
     if (before && tick > before.tick && !isAtStop(service)) tellSkipped(state, service, tick);
     for (const run of hasInventory ? ownRuns(state, service) : [])
       if (run.endedAt === undefined) watchRun(state, service, schedule, run, now);
-    const wanted = desiredSlots(state, service).join();
+    // A lost run may give way to a due one in the same slot, by time alone.
+    const due = dueTasks(state, service, specifiedSlots(state, service));
+    const wanted = due.map(({ slot, stage }) => `${slot} ${stage}`).join();
     schedules.set(id, { tick, wanted });
     const isNear = next - now < NEAR_MS;
     if (isNear) lookAgainAt(state, id, state.now + next - now + state.config.tunables.batchMs);

@@ -10,6 +10,7 @@ import {
 } from '../../../../protocol/base/formats/labels.ts';
 import { addRunNote } from '../../../../protocol/control/notes/next-run.ts';
 import { serviceInfo } from '../../../../protocol/views/queries/services.ts';
+import { hang } from '../../../../sim/engine/engine.ts';
 import { boot, cutPower, freeze, type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import {
   command,
@@ -65,6 +66,19 @@ describe('ticks', () => {
     expect(ticksOn(mesh.hosts)).toEqual([20, 40, 60, 80, 100]);
     expect(resultsOn(other)).toEqual(['succeeded', 'lost', 'succeeded', 'succeeded', 'succeeded']);
     expect(problemsOn(other)).toEqual([]);
+  });
+
+  test('one that passed during a lost run begins once that run is given up', () => {
+    const [mesh] = withJob(3, jobSpec('0,20 17 0 * * *', 'job:300'));
+    until(mesh, 25);
+    const runner = runnerOf(mesh);
+    cutPower(runner);
+    until(mesh, 35);
+    boot(runner);
+    hang(runner.engine);
+    startAgent(runner);
+    until(mesh, 150);
+    expect(ticksOn(mesh.hosts)).toEqual([20, 40]);
   });
 
   test('of those missed while all hosts are off only the last one runs', () => {
