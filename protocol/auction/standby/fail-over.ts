@@ -24,6 +24,7 @@ import { whyNoRoom } from '../placement/volume-users.ts';
 import { isClear } from './lease.ts';
 import { planRepeats } from './repeat-jobs.ts';
 import { isWellOn, setOf, sourceOf, type VolumeSet } from './sets.ts';
+import { isOfFormerData } from './standby-host.ts';
 import { mergeSets, setsInSamePause } from './together.ts';
 
 /** True if `shoal volume use` with this host means its standby. */
@@ -198,6 +199,11 @@ export function refuseFailover(state: State, set: VolumeSet, volume: string, hos
     return failure(
       'BUSY',
       `${hostName(state, primary)} is alive and has ${volume}, so a failover would lose writes: \`shoal volume move ${volume} --to ${hostWord(state, host)}\` loses none`,
+    );
+  if (primary && liveHosts(state).includes(primary) && isOfFormerData(state, volume, host))
+    return failure(
+      'BUSY',
+      `the standby copy on ${target} was not made from the present data of ${volume}: try again when \`shoal volume ls\` shows a current one`,
     );
   const why = whyNotThere(state, set, volume, host);
   return why === null ? null : failure('BAD_REQUEST', why);

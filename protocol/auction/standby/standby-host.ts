@@ -16,8 +16,8 @@ import { writeOwn } from './write.ts';
 /** A loss that differs by less is the same one, measured again. */
 const SAME_LOSS_MS = 2_000;
 
-const isPlanned = (state: State, volume: string): boolean =>
-  planOf(state, volume)?.keepers.includes(state.self) === true;
+const isPlanned = (state: State, volume: string, host = state.self): boolean =>
+  planOf(state, volume)?.keepers.includes(host) === true;
 
 /** True if the data in use has all that this standby has: it is the same copy, or was moved from it (rule F6). */
 function isCovered(state: State, { volume, from, line, newFolder }: HeldCopy): boolean {
@@ -28,6 +28,14 @@ function isCovered(state: State, { volume, from, line, newFolder }: HeldCopy): b
   const left = copiesOf(state, volume).find(({ row }) => row.group === from);
   const isMoved = source !== null && latestHome(state.table, volume)?.movedFrom === from;
   return isMoved && left !== undefined && left.body.since <= line;
+}
+
+/** True for a standby of former data that its host is about to set aside, or that an undo has given up (rule F6). */
+export function isOfFormerData(state: State, volume: string, host: HostId): boolean {
+  const held = standbyRow(state, volume, host)?.held;
+  if (!held || isCovered(state, { volume, ...held })) return false;
+  if (latestHome(state.table, volume)?.fromAside !== undefined) return true;
+  return sourceOf(state, volume) !== null && isPlanned(state, volume, host);
 }
 
 /** True if tasks work with the data, and it has the copies that it should have without this host's. */

@@ -19,6 +19,15 @@ export function cases(bed: () => Bed): void {
   const volume = async (): Promise<VolumeInfo> =>
     JSON.parse(await bed().shoal('volume', 'inspect', 'till_rows', '--json')).data;
 
+  const setAside = async (): Promise<string[]> => [
+    ...new Set((await bed().shoal('volume', 'ls')).match(/till_rows-aside-[\d-]+/g)),
+  ];
+
+  async function leftAfterDelete(): Promise<string[]> {
+    await bed().shoal('failover', 'till', '--keep', '--delete', '--yes');
+    return setAside();
+  }
+
   async function failOverAnd(verb: string, cost: RegExp): Promise<void> {
     await expect
       .poll(() => bed().shoal('failover', 'till', '--force', '--yes', '--detach'), POLL)
@@ -41,11 +50,9 @@ export function cases(bed: () => Bed): void {
     expect((await volume()).host).toBe(host);
     await failOverAnd('Keep', /till keeps its present data, without the writes from/);
     expect((await volume()).host).not.toBe(host);
-    await bed().shoal('failover', 'till', '--keep', '--delete', '--yes');
-    // Only the data that the undo has set aside is left.
-    const left = new Set((await bed().shoal('volume', 'ls')).match(/till_rows-aside-[\d-]+/g));
-    expect(left.size).toBe(1);
-    await bed().shoal('volume', 'rm', ...left);
+    // Only the data that the undo has set aside is left. A host may set its old standby aside a moment later.
+    await expect.poll(leftAfterDelete, POLL).toHaveLength(1);
+    await bed().shoal('volume', 'rm', ...(await setAside()));
     await bed().shoal('rm', '--stack', 'till');
   });
 }
