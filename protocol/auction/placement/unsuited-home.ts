@@ -10,6 +10,7 @@ import { hostFactsOf } from '../candidates/feasible.ts';
 import type { Item } from '../candidates/filters/filter.ts';
 import { whyInfeasible } from '../candidates/filters/index.ts';
 import { meetsRequirements } from './requirements.ts';
+import { usersWith } from './volume-users.ts';
 
 /** A group that has data on this host stays. For a follower's sake, the host gives up only if another host can take the whole group. */
 export function declineUnsuitedHomes(state: State, service: Service, slot: Slot): void {
@@ -25,6 +26,10 @@ export function declineUnsuitedHomes(state: State, service: Service, slot: Slot)
   const needsOf = (one: Item): Item =>
     one === item || item.required?.includes(one) ? one : { ...one, requirements: [] };
   if (whyInfeasible(host, group.map(needsOf)) === null) return;
+  // Tasks outside the group would bid by themselves, and each might create the volume.
+  const users = volumes.flatMap(({ name }) => usersWith(state, name));
+  const isShared = users.some((user) => !group.some((one) => one.service === user.service.id));
+  if (isShared && meetsRequirements(state, item)) return;
   const suitsLeader = whyInfeasible(host, [item]) === null;
   if (suitsLeader && !hasHostForGroup(state, item, 'data')) return;
   for (const one of group) declineHomes(state, userOf(one), one.slot);

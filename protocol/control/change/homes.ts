@@ -183,7 +183,7 @@ function suitingHost(
   return hostWithMates(state, slot, best, sets, found, lacking) ?? best[0] ?? null;
 }
 
-/** Prefers the hosts with the other data of the tasks that share these volumes. A task with data on two hosts could never start. */
+/** Prefers the hosts that suit all tasks that share these volumes, and have their other data. A task with data on two hosts could never start. */
 function nearTiedData(
   state: State,
   hosts: HostId[],
@@ -195,9 +195,11 @@ function nearTiedData(
   // A global service runs on every host, so it ties nothing together.
   if (users.some(({ service }) => isGlobal(service.spec))) return hosts;
   const tied = users.flatMap(({ names }) => names).filter((name) => !volumes.includes(name));
-  if (tied.length === 0) return hosts;
+  const services = [...new Set(users.map(({ service }) => service))];
+  const suitAll = (some: HostId[]): HostId[] => preferring(some, (host) => canRun(state, host, services));
+  if (tied.length === 0) return suitAll(hosts);
   const holders = tied.flatMap((name) => homeOf(state, name) ?? found[name] ?? []);
-  const near = preferring(hosts, (host) => holders.includes(host));
+  const near = suitAll(preferring(hosts, (host) => holders.includes(host)));
   const roomy = preferring(near, (host) => whyNoRoom(state, host, users) === null);
   return tied.some(isFolder) ? preferring(roomy, (host) => host === state.self) : roomy;
 }
