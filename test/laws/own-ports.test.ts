@@ -180,3 +180,22 @@ it.each([
   story.until(() => story.runs('app') === '22', 600_000);
   expect(held().spec.EndpointSpec?.Ports).toMatchObject([{ TargetPort: port }]);
 });
+
+it('an automatic update keeps the running port if the failed release had the same image', () => {
+  const appOn = (TargetPort: number): ServiceSpec => ({
+    ...app(undefined, {}, { Env: [`PORT=${TargetPort}`] }),
+    UpdateConfig: { Order: 'start-first', FailureAction: 'rollback' },
+    EndpointSpec: { Ports: [{ PublishedPort: 8080, TargetPort }] },
+  });
+  let isFailing = false;
+  const story = shop([appOn(80)], 2, { ...FLAT, image: () => (isFailing ? { healthyMs: null } : {}) });
+  const held = () => [...story.state().services.values()][0]!;
+  story.registry.isDown = true;
+  isFailing = true;
+  story.deploy([appOn(8000)], '1');
+  story.until(() => held().back !== undefined, 600_000);
+  isFailing = false;
+  Object.assign(story.registry, { has: '2', isDown: false });
+  story.until(() => story.runs('app') === '22', 600_000);
+  expect(held().spec.EndpointSpec?.Ports).toMatchObject([{ TargetPort: 80 }]);
+});

@@ -94,7 +94,10 @@ export const runningSpec = (state: State, service: Service): ServiceSpec =>
 export function specForImage(state: State, service: Service, image: string): ServiceSpec {
   if (!service.back) return service.spec;
   const failed = versionsOf(state, service.id).findLast((version) => version.failed !== undefined);
+  const failedImage = failed?.task.ContainerSpec.Image;
+  // The failed release has not changed the image, so its ports belong to its other settings.
+  if (failedImage === imageIn(service.spec)) return runningSpec(state, service);
   const tag = withoutDigest(image);
-  const isOfFailed = failed !== undefined && isOfTag(failed.task.ContainerSpec.Image, tag);
+  const isOfFailed = failedImage !== undefined && isOfTag(failedImage, tag);
   return isOfTag(imageIn(service.spec), tag) && !isOfFailed ? runningSpec(state, service) : service.spec;
 }
