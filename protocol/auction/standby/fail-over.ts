@@ -200,10 +200,11 @@ export function refuseFailover(state: State, set: VolumeSet, volume: string, hos
       'BUSY',
       `${hostName(state, primary)} is alive and has ${volume}, so a failover would lose writes: \`shoal volume move ${volume} --to ${hostWord(state, host)}\` loses none`,
     );
-  if (primary && liveHosts(state).includes(primary) && isOfFormerData(state, volume, host))
+  const outdated = set.volumes.find((one) => isOfFormerData(state, one, host));
+  if (outdated !== undefined && primary && liveHosts(state).includes(primary))
     return failure(
       'BUSY',
-      `the standby copy on ${target} was not made from the present data of ${volume}: try again when \`shoal volume ls\` shows a current one`,
+      `the standby copy on ${target} was not made from the present data of ${outdated}: try again when \`shoal volume ls\` shows a current one`,
     );
   const why = whyNotThere(state, set, volume, host);
   return why === null ? null : failure('BAD_REQUEST', why);

@@ -34,8 +34,10 @@ function isCovered(state: State, { volume, from, line, newFolder }: HeldCopy): b
 export function isOfFormerData(state: State, volume: string, host: HostId): boolean {
   const held = standbyRow(state, volume, host)?.held;
   if (!held || isCovered(state, { volume, ...held })) return false;
-  if (latestHome(state.table, volume)?.fromAside !== undefined) return true;
-  return sourceOf(state, volume) !== null && isPlanned(state, volume, host);
+  const isUndone = latestHome(state.table, volume)?.fromAside !== undefined;
+  // Until the undo is carried out, this may be the only copy that is within reach.
+  if (sourceOf(state, volume) === null) return isUndone && liveHosts(state).includes(held.from);
+  return isUndone || isPlanned(state, volume, host);
 }
 
 /** True if tasks work with the data, and it has the copies that it should have without this host's. */

@@ -1,9 +1,10 @@
 /** A failover never takes a standby that is being set aside, nor one of the data that an undo has given up (rule F6). */
 import { expect, it } from 'vitest';
 import type { Command } from '../../../protocol/base/input.ts';
+import { allAside } from '../../../protocol/model/volumes/aside.ts';
 import { bestStandby } from '../../../protocol/model/volumes/standbys.ts';
 import { writesIn } from '../../../sim/engine/writes.ts';
-import type { Host } from '../../../sim/machine/host.ts';
+import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import { command, commandOk, type Mesh, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { asideOn, story, writers } from './story.ts';
 
@@ -44,4 +45,32 @@ it.each(SEEDS)('does not bring back the data that an undo has just given up (see
   const [writer, ...more] = writers(mesh);
   expect([writer === primary, more]).toEqual([false, []]);
   expect(containersIn(writer!).filter((one) => undone.includes(one))).toEqual([]);
+});
+
+it('is refused if one volume of the set has just been reverted', () => {
+  const { mesh, primary, standbyHosts } = story(3, MANUAL, { image: neverHealthy });
+  const [second, third] = standbyHosts as [Host, Host];
+  for (const { name } of [second, third]) {
+    commandOk(mesh, primary, failOver(name));
+    runFor(mesh, 20_000);
+  }
+  const logs = allAside(stateOf(primary)).find(({ of, host }) => of === 'logs' && host === third.id);
+  commandOk(mesh, primary, { command: 'revertVolume', volume: logs!.name });
+  expect(() => commandOk(mesh, primary, failOver(second.name))).toThrow('the present data of logs');
+});
+
+it('takes the last standby if an undo cannot be carried out and the other primary is lost', () => {
+  const { mesh, primary, standbyHosts } = story(3, MANUAL, { image: neverHealthy });
+  const [second, third] = standbyHosts as [Host, Host];
+  commandOk(mesh, primary, failOver(second.name));
+  runFor(mesh, 30_000);
+  cutPower(second);
+  runFor(mesh, 40_000);
+  for (const name of asideOn(primary)) primary.engine.volumes.delete(name);
+  primary.engine.standbys.clear();
+  commandOk(mesh, primary, { command: 'undoFailover', stack: 'db', isForced: true });
+  runFor(mesh, 20_000);
+  commandOk(mesh, primary, failOver(third.name));
+  runFor(mesh, 30_000);
+  expect(writers(mesh).map(({ name }) => name)).toEqual([third.name]);
 });
