@@ -1,7 +1,9 @@
 import { keptSurplus } from '../../protocol/auction/placement/surplus.ts';
 import { desiredSlots } from '../../protocol/auction/slots/slots.ts';
+import { type Running, runningHere, stopsLater } from '../../protocol/auction/start-order/leaving-host.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
+import { isDrained } from '../../protocol/membership/verdict/view.ts';
 import { isHeldBack } from './admitted.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell, steadyMs } from './steady.ts';
@@ -23,12 +25,16 @@ const recall = remembering(() => new WeakMap<State, Ticks>());
 const CALM_MS = 6_000;
 const STEADY_MS = 3_000;
 
-/** A held-back update and a kept surplus replica are reviewed at intervals (rules C80, C85). */
+const waitsInDrain = (state: State, { service, slot }: Running): boolean =>
+  isDrained(state, state.self) && stopsLater(state, service, slot);
+
+/** A held-back update, a kept surplus replica and a global task that stops last are reviewed at intervals (rules C80, C85, V38). */
 const reviewsService = (state: State): boolean =>
   [...state.fallbackTimers.keys()].some((id) => {
     const service = state.services.get(id);
     if (!service) return false;
     if (keptSurplus(state, service).length > 0) return true;
+    if (runningHere(state).some((one) => one.service === service && waitsInDrain(state, one))) return true;
     return desiredSlots(state, service).some((slot) => isHeldBack(state, service, slot));
   });
 
