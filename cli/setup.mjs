@@ -31,7 +31,7 @@ export async function ensureDependencies(say) {
 }
 
 /** Path of the Node that runs the project: the installed one, else this one if it is new enough. */
-export function projectNode() {
+function projectNode() {
   const installed = join(ROOT, 'node_modules', '.bin', 'node');
   if (existsSync(installed)) return installed;
   if (major(process.versions.node) >= NEEDED_NODE) return process.execPath;

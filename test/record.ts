@@ -31,7 +31,7 @@ function parsed(line: string): Result[] {
 }
 
 /** Lists all recorded results, the oldest first. */
-export function resultsIn(root: string): Result[] {
+function resultsIn(root: string): Result[] {
   if (!existsSync(recordOf(root))) return [];
   return readFileSync(recordOf(root), 'utf8').split('\n').flatMap(parsed);
 }

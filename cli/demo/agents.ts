@@ -116,7 +116,7 @@ export const formMesh = async (run: Run, signal: AbortSignal): Promise<void> => 
   );
 };
 
-export const logOf = (host: Host): string => join(host.dir, 'agent.log');
+const logOf = (host: Host): string => join(host.dir, 'agent.log');
 
 /** Last warnings in an agent's log, which may explain a failure. */
 export const lastWarnings = (host: Host, count: number): string[] => {

@@ -179,7 +179,7 @@ const hasLeft = (host: Host): boolean =>
   host.agent !== null && hostBody(stateOf(host), host.id)?.left === true;
 
 /** True if the host knows the other one's present address. */
-export function knows(host: Host, { id, address, port }: Host): boolean {
+function knows(host: Host, { id, address, port }: Host): boolean {
   const at = addressOf(stateOf(host), id);
   return at?.address === address && at.port === port;
 }

@@ -32,7 +32,7 @@ export const secondsSince = (from: number): number => (performance.now() - from)
  * Returns the median. Of an even number it takes the lower middle value, which was really measured. `never` counts as
  * highest.
  */
-export function median(values: readonly (number | 'never')[]): number | 'never' {
+function median(values: readonly (number | 'never')[]): number | 'never' {
   const sorted = values.toSorted((a, b) => order(a) - order(b));
   return sorted[Math.ceil(sorted.length / 2) - 1] ?? 'never';
 }

@@ -72,7 +72,7 @@ async function startAgent(name: string, listen: string): Promise<Agent> {
   return { host, client, pid: child.pid ?? 0, dns, http, log: () => log };
 }
 
-export async function statesOf({ client }: Agent): Promise<HostState[]> {
+async function statesOf({ client }: Agent): Promise<HostState[]> {
   const { data } = await client.call('GET /hosts', { deadlineMs: DEADLINE_MS });
   return data.map(({ state }) => state);
 }

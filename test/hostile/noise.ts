@@ -3,7 +3,7 @@ import { createRandom, nextBelow } from '../../protocol/base/random.ts';
 
 const random = createRandom(20);
 
-export const below = (limit: number): number => nextBelow(random, limit);
+const below = (limit: number): number => nextBelow(random, limit);
 
 export function garbage(longest: number): Buffer {
   const out = Buffer.alloc(1 + below(longest));

@@ -6,7 +6,7 @@ import { nextBelow, type Random } from '../../protocol/base/random.ts';
 import { pick } from '../../sim/run/event.ts';
 
 export const tarOf = (...files: Buffer[]): Buffer => Buffer.concat([...files, Buffer.alloc(1024)]);
-export const layerOf = (text: string): Buffer => tarOf(fileOf(text, Buffer.from(text)));
+const layerOf = (text: string): Buffer => tarOf(fileOf(text, Buffer.from(text)));
 export const OWN_LAYER = layerOf('own');
 export const FOREIGN_LAYER = layerOf('foreign');
 export const FOREIGN_TAG = 'postgres:17';

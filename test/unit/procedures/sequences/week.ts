@@ -37,7 +37,7 @@ export interface Week {
 export const machinesOf = ({ bed, removed }: Week): Machine[] =>
   [...bed.machines.values()].filter(({ host }) => !removed.has(host.name));
 export const isWell = ({ life, host }: Machine): boolean => !life.isDead && !host.disk.isFull;
-export const askerOf = (week: Week): Machine => machinesOf(week).find(isWell)!;
+const askerOf = (week: Week): Machine => machinesOf(week).find(isWell)!;
 export const stateIn = (week: Week) => stateOf(askerOf(week).host);
 export const specIn = (week: Week): ServiceSpec => [...stateIn(week).services.values()][0]!.spec;
 export const problemsIn = (week: Week): string => JSON.stringify(statusOf(stateIn(week)).troubles);
