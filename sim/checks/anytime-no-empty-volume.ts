@@ -1,6 +1,5 @@
 import { writtenBy } from '../../protocol/model/volumes/written.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
-import { runningPlans } from '../engine/writers.ts';
 import type { Host } from '../machine/host.ts';
 import type { Mesh } from '../mesh/mesh.ts';
 import { type Check, type Memory, remembering } from './check.ts';
@@ -50,12 +49,17 @@ export const noEmptyVolume: Check = {
   },
 };
 
-const onSpareCopies = ({ name, engine }: Host): string[] =>
-  (engine.spare.size > 0 ? runningPlans(engine) : []).flatMap((plan) =>
-    writtenBy(plan)
-      .filter((volume) => engine.spare.has(volume))
-      .map((volume) => `${name} runs ${plan.name} on ${volume}, which has moved away`),
-  );
+/** No rule keeps a person from starting an old container. The check of containers without claims sees to it that the agent stops that one. */
+function onSpareCopies({ name, engine }: Host): string[] {
+  if (engine.spare.size === 0) return [];
+  return [...engine.containers.values()]
+    .filter(({ seen, isStartedByHand }) => seen.state === 'running' && !isStartedByHand)
+    .flatMap(({ plan }) =>
+      writtenBy(plan)
+        .filter((volume) => engine.spare.has(volume))
+        .map((volume) => `${name} runs ${plan.name} on ${volume}, which has moved away`),
+    );
+}
 
 /**
  * True if the two hosts have reached each other for long enough, and the volume is no newer than that. A volume whose container never

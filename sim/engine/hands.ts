@@ -54,6 +54,7 @@ export function startByHand(engine: EngineModel, name: string): void {
   const container = engine.containers.get(name);
   if (!container || container.seen.state === 'running' || refusalOf(engine, container)) return;
   launch(engine, container);
+  container.isStartedByHand = true;
   observe(engine, name);
 }
 

@@ -98,6 +98,7 @@ const lasting = ({
 });
 
 export function launch(engine: EngineModel, container: Container): void {
+  container.isStartedByHand = false;
   const { plan } = container;
   const serial = ++engine.created;
   container.run += 1;

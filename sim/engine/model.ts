@@ -61,6 +61,8 @@ export interface Container {
   isFenced?: boolean;
   /** for checks: it ended or became unhealthy by itself, not because the engine ended */
   failedFirst: boolean;
+  /** for checks: a person has begun its present run */
+  isStartedByHand?: boolean;
 }
 
 /** The agent's side of the connection to the engine. It ends with the agent. */
