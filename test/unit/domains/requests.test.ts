@@ -47,11 +47,13 @@ it('counts as regressions only the errors of tasks at paths that have worked, al
   appendFileSync(path, `${line('/orders/77', 500)}${line('/.env', 500)}damaged\n${line('/admin', 404)}`);
   renameSync(path, `${path}.old`);
   appendFileSync(path, line('/orders/2', 502, null) + line('/orders/3', 502));
-  await expect
-    .poll(() => posted)
-    .toMatchObject([
-      { counts: { 'a.test': { '': { error: 1, gateway: 1, stray: 1, refused: 1, none: 1 } } } },
-    ]);
+  const kinds = ['error', 'gateway', 'stray', 'refused', 'none'] as const;
+  // The lines of the two files may come in separate reports.
+  const totalOf = (kind: (typeof kinds)[number]): number =>
+    posted
+      .flatMap((event) => (event.kind === 'requests' ? (event.counts['a.test']?.['']?.[kind] ?? 0) : []))
+      .reduce((sum, count) => sum + count, 0);
+  await expect.poll(() => kinds.map(totalOf)).toEqual([1, 1, 1, 1, 1]);
   expect(requests.lastMinute()).toEqual([{ domain: 'a.test', all: 5, failed: 4, ms: 18 }]);
 });
 
