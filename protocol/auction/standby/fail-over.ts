@@ -204,7 +204,7 @@ export function refuseFailover(state: State, set: VolumeSet, volume: string, hos
   if (outdated !== undefined && primary && liveHosts(state).includes(primary))
     return failure(
       'BUSY',
-      `the standby copy on ${target} was not made from the present data of ${outdated}: try again when \`shoal volume ls\` shows a current one`,
+      `the standby copy on ${target} was not made from the present data of ${outdated}: try again when \`shoal volume ls\` shows a new standby`,
     );
   const why = whyNotThere(state, set, volume, host);
   return why === null ? null : failure('BAD_REQUEST', why);
