@@ -1,6 +1,7 @@
 /** Services that share a new volume create it once, on a host that suits them all (rule D4). */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { type Mesh, runFor } from '../../../sim/mesh/mesh.ts';
 import { deploying, spec, usersMesh, volume } from './users.ts';
@@ -30,4 +31,26 @@ it.each(['h1', 'h2', 'h3'])('creates no second copy if %s suits the second servi
   expect(tell({ command: 'setHostLabels', host, set: { disk: 'fast' }, remove: [] })).toBe('');
   runFor(mesh, 40_000);
   expect(copiesIn(mesh)).toHaveLength(1);
+});
+
+it.each(['h1', 'h2', 'h3'])('starts both services on %s once it has the label that they wait for', (host) => {
+  const { mesh, tell } = usersMesh(3);
+  const dependent = { ...sharer('s_a'), Labels: { [DEPENDS_ON_LABEL]: 's_b:service_started' } };
+  expect(tell(deploying('s', [dependent, sharer('s_b', 'node.labels.disk==fast')]))).toBe('');
+  runFor(mesh, 10_000);
+  expect(tell({ command: 'setHostLabels', host, set: { disk: 'fast' }, remove: [] })).toBe('');
+  runFor(mesh, 40_000);
+  expect(copiesIn(mesh)).toEqual([{ name: host, containers: 2 }]);
+});
+
+it.each(['h1', 'h2', 'h3'])('takes a leader along to %s, where its new follower is pinned', (name) => {
+  const { mesh, tell } = usersMesh(3);
+  const vpn = spec('s_vpn', { Image: 'vpn:1' });
+  expect(tell(deploying('s', [vpn]))).toBe('');
+  runFor(mesh, 20_000);
+  const follower = sharer('s_app', `node.hostname==${name}`);
+  follower.TaskTemplate.ContainerSpec.Labels = { 'shoal.joins': 'network=s_vpn' };
+  expect(tell(deploying('s', [vpn, follower]))).toBe('');
+  runFor(mesh, 120_000);
+  expect(copiesIn(mesh)).toEqual([{ name, containers: 2 }]);
 });
