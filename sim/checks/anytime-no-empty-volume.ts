@@ -1,7 +1,9 @@
+import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
 import { writtenBy } from '../../protocol/model/volumes/written.ts';
+import { isActive } from '../../protocol/rows/records/claim.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
 import type { Host } from '../machine/host.ts';
-import type { Mesh } from '../mesh/mesh.ts';
+import { type Mesh, stateOf } from '../mesh/mesh.ts';
 import { type Check, type Memory, remembering } from './check.ts';
 import { isReachedFrom, sidesOf, steadyMs } from './steady.ts';
 
@@ -49,17 +51,23 @@ export const noEmptyVolume: Check = {
   },
 };
 
-/** No rule keeps a person from starting an old container. The check of containers without claims sees to it that the agent stops that one. */
-function onSpareCopies({ name, engine }: Host): string[] {
+/** No rule keeps a person from starting an old container. The agent must stop that one, and must not adopt it. */
+function onSpareCopies(host: Host): string[] {
+  const { name, engine } = host;
   if (engine.spare.size === 0) return [];
   return [...engine.containers.values()]
-    .filter(({ seen, isStartedByHand }) => seen.state === 'running' && !isStartedByHand)
+    .filter(({ seen }) => seen.state === 'running')
+    .filter(({ seen, isStartedByHand }) => !isStartedByHand || isClaimed(host, seen.name))
     .flatMap(({ plan }) =>
       writtenBy(plan)
         .filter((volume) => engine.spare.has(volume))
         .map((volume) => `${name} runs ${plan.name} on ${volume}, which has moved away`),
     );
 }
+
+const isClaimed = (host: Host, container: string): boolean =>
+  host.agent !== null &&
+  claimsOfHost(stateOf(host), host.id).some(({ body }) => isActive(body) && body.container === container);
 
 /**
  * True if the two hosts have reached each other for long enough, and the volume is no newer than that. A volume whose container never
