@@ -44,7 +44,7 @@ export function reportLastingLoad(host: Host, load: SteadyLoad): void {
   const recorded = loadToRecord(state) ?? IDLE;
   for (const part of ['cpuMille', 'memoryMille'] as const) {
     const direction = Math.sign(load[part] - recorded[part]);
-    state.local.steadyLoad.trends.set(part, { direction, since: Number.NEGATIVE_INFINITY });
+    state.local.steadyLoad.trends.set(part, { direction, since: Number.NEGATIVE_INFINITY, readings: [] });
   }
   host.agent?.loop.post({ kind: 'load', ...load });
 }

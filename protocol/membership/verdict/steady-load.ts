@@ -31,18 +31,24 @@ export function followLoad(state: State, reading: Reading): boolean {
     const change = reading[part] - recorded[part];
     const direction = Math.abs(change) < MIN_CHANGE_MILLE ? 0 : Math.sign(change);
     const last = watch.trends.get(part);
-    const trend = last?.direction === direction ? last : { direction, since: state.now };
+    const trend = last?.direction === direction ? last : { direction, since: state.now, readings: [] };
     watch.trends.set(part, trend);
-    if (direction === 0 || state.now - trend.since < MIN_LASTING_MS) continue;
+    if (direction === 0) continue;
+    trend.readings.push(reading[part]);
+    if (state.now - trend.since < MIN_LASTING_MS) continue;
     watch.trends.delete(part);
-    watch.load = { ...recorded, [part]: STEP_MILLE * Math.round(reading[part] / STEP_MILLE) };
+    // The last reading may be a peak, which would need another write.
+    const lasting = median(trend.readings);
+    watch.load = { ...recorded, [part]: STEP_MILLE * Math.round(lasting / STEP_MILLE) };
   }
   return watch.load !== before;
 }
+
+const median = (values: number[]): number => values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)]!;
 
 export interface LoadWatch {
   /** absent until the first change since the agent's start */
   load?: SteadyLoad;
   /** since when all readings have been above the recorded load (1), below it (-1), or near it (0) */
-  trends: Map<keyof SteadyLoad, { direction: number; since: number }>;
+  trends: Map<keyof SteadyLoad, { direction: number; since: number; readings: number[] }>;
 }
