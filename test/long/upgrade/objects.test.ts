@@ -31,7 +31,7 @@ secrets: { key: { external: true } }
 const WEBHOOK = `import { object, text } from '../../../base/wire/shape.ts';
 import { type ObjectType, OPERATORS, PLAIN_NAMES } from '../type.ts';
 
-const webhook: ObjectType<{ url: string }> = {
+export const webhook: ObjectType<{ url: string }> = {
   type: 'webhook',
   shape: object({ url: text(2_000) }),
   names: PLAIN_NAMES,
