@@ -30,7 +30,7 @@ function isCovered(state: State, { volume, from, line, newFolder }: HeldCopy): b
   return isMoved && left !== undefined && left.body.since <= line;
 }
 
-/** True for a standby of former data that its host is about to set aside, or that an undo has given up (rule F6). */
+/** True for a standby that an earlier failover has outdated, or whose data an undo has given up (rule F6). */
 export function isOfFormerData(state: State, volume: string, host: HostId): boolean {
   const held = standbyRow(state, volume, host)?.held;
   if (!held || isCovered(state, { volume, ...held })) return false;
