@@ -1,19 +1,19 @@
 /** Lets a host give up being the first home of volumes whose tasks it cannot run (rule D4). */
 
-import { type Slot, slotService } from '../../base/slot.ts';
+import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { slotsWith } from '../../model/services/groups.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { beginCommand } from '../../model/services/write.ts';
 import { declineHomes, hasData, homeOf, isCreated, writeHome } from '../../model/volumes/home.ts';
-import { volumesOf } from '../../model/volumes/of-slot.ts';
+import { foldersReadBy, volumesOf } from '../../model/volumes/of-slot.ts';
 import { groupRequest, hasHostForGroup } from '../candidates/candidates.ts';
 import { hostFactsOf } from '../candidates/feasible.ts';
 import type { Item } from '../candidates/filters/filter.ts';
 import { whyInfeasible } from '../candidates/filters/index.ts';
 import { meetsRequirements } from './requirements.ts';
-import { usersWith, type VolumeUser, whyNoRoom } from './volume-users.ts';
+import { movingWith, usersWith, whyNoRoom } from './volume-users.ts';
 
 /** A group that has data on this host stays. For a follower's sake, the host gives up only if another host can take the whole group. */
 export function declineUnsuitedHomes(state: State, service: Service, slot: Slot): void {
@@ -21,35 +21,38 @@ export function declineUnsuitedHomes(state: State, service: Service, slot: Slot)
   if (isGlobal(service.spec) || meetsRequirements(state, item) === null) return;
   const group = [item, ...(item.followers ?? [])];
   const userOf = (one: Item): Service => state.services.get(one.service) ?? service;
-  const volumes = group.flatMap((one) => volumesOf(state, userOf(one), one.slot));
-  if (!volumes.some(({ name }) => homeOf(state, name) === state.self)) return;
-  if (volumes.some(({ name }) => hasData(state, name))) return;
+  const own = group.flatMap((one) => volumesOf(state, userOf(one), one.slot).map(({ name }) => name));
+  const volumes = [...own, ...foldersReadBy(state, service)];
+  const homed = volumes.find((name) => homeOf(state, name) === state.self);
+  if (homed === undefined || volumes.some((name) => hasData(state, name))) return;
   const host = hostFactsOf(state, state.self);
   // Other followers hold their leader only to their constraints and cores (rule C71).
   const needsOf = (one: Item): Item =>
     one === item || item.required?.includes(one) ? one : { ...one, requirements: [] };
   if (whyInfeasible(host, group.map(needsOf)) === null) return;
   // Tasks outside the group would bid by themselves, and each might create the volume.
-  const users = volumes.flatMap(({ name }) => usersWith(state, name));
-  const colocated = slotsWith(state, slot).map(slotService);
-  const isShared = users.some((user) => !colocated.includes(user.service.id));
-  if (isShared && meetsRequirements(state, item)) return nameSuccessor(state, users);
+  const users = volumes.flatMap((name) => usersWith(state, name));
+  const colocated = slotsWith(state, slot);
+  const isShared = users.some((user) => !colocated.includes(user.slot));
+  if (isShared && meetsRequirements(state, item)) return nameSuccessor(state, homed);
   const suitsLeader = whyInfeasible(host, [item]) === null;
   if (suitsLeader && !hasHostForGroup(state, item, 'data')) return;
   for (const one of group) declineHomes(state, userOf(one), one.slot);
 }
 
-/** Names a host that can run all these tasks as the home of their volumes. Only the present home knows that none is being created. */
-function nameSuccessor(state: State, users: readonly VolumeUser[]): void {
+/** Names a host that can run all tasks that are tied to the volume as the home of their volumes. Only the present home knows that none is being created. */
+function nameSuccessor(state: State, volume: string): void {
   if (state.identity.role !== 'operator') return;
+  const users = movingWith(state, volume);
   const volumes = new Set(users.flatMap(({ names }) => names));
-  if ([...volumes].some((name) => homeOf(state, name) !== state.self || isCreated(state, name))) return;
+  const homed = [...volumes].filter((name) => homeOf(state, name) !== null);
+  if (homed.some((name) => homeOf(state, name) !== state.self || isCreated(state, name))) return;
   const begun = [...state.local.work.values()].map(({ slot }) => slot);
-  if (users.some(({ slot }) => begun.includes(slot))) return;
+  if (users.some(({ slot, names }) => names.length > 0 && begun.includes(slot))) return;
   const successor = liveHosts(state).find(
     (host) => host !== state.self && whyNoRoom(state, host, users) === null,
   );
   if (successor === undefined) return;
   beginCommand(state);
-  for (const name of volumes) writeHome(state, name, successor, false);
+  for (const name of homed) writeHome(state, name, successor, false);
 }
