@@ -1,6 +1,5 @@
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { State } from '../../protocol/base/state.ts';
-import { sameValue } from '../../protocol/base/wire/same.ts';
 import { hostBody, hostName, hostState, isDrained } from '../../protocol/membership/verdict/view.ts';
 import { type ClaimBody, RUN } from '../../protocol/rows/records/claim.ts';
 import type { Entry } from '../../protocol/rows/records/kind.ts';
@@ -11,6 +10,7 @@ import type { Host } from '../machine/host.ts';
 import type { Mesh } from '../mesh/mesh.ts';
 import type { Check, Memory } from './check.ts';
 import { cutsOf, steadyMs } from './steady.ts';
+import { isRepeated } from './truth.ts';
 
 type Claim = Entry<ClaimBody>;
 
@@ -26,7 +26,7 @@ export const bidsWait: Check = {
   },
   wrote: (mesh, memory, { host, state, claims }) =>
     claims
-      .filter((claim) => claim.body.run === RUN.bidding && !isRepeated(host, claim))
+      .filter((claim) => claim.body.run === RUN.bidding && !isRepeated(host, claim.row))
       .flatMap(({ row }) =>
         entriesOf(state.table, 'claim', row.id)
           .filter((other) => other.row.origin !== host.id && other.row.group === row.group)
@@ -39,12 +39,6 @@ export const bidsWait: Check = {
           }),
       ),
 };
-
-/** True if the host only repeats a stored bid under its new epoch. */
-function isRepeated({ disk }: Host, { row }: Claim): boolean {
-  const before = disk.rows.get(rowKey(row));
-  return before !== undefined && before.epoch < row.epoch && sameValue(before.body, row.body);
-}
 
 /** True if the other claim or its host's record arrived in this turn, perhaps after the decision to bid. */
 function isNews(host: Host, { table }: State, { row }: Claim): boolean {

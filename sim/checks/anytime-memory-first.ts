@@ -5,6 +5,7 @@ import { RUN } from '../../protocol/rows/records/claim.ts';
 import { isPrompt, sureTakers } from './anytime-spread-kept.ts';
 import type { Check } from './check.ts';
 import { hasNewerFigure, surelyHasRoom, surelyLacksRoom } from './room.ts';
+import { isRepeated } from './truth.ts';
 
 /** Each bid is judged by what its host knows, so this holds during faults too. */
 export const memoryFirst: Check = {
@@ -16,7 +17,7 @@ export const memoryFirst: Check = {
     claims.flatMap(({ row, body }) => {
       const service = state.services.get(slotService(row.id));
       if (!service || isGlobal(service.spec) || body.run !== RUN.bidding) return [];
-      if (!isPrompt(state, row.id) || !surelyLacksRoom(state, row.id)) return [];
+      if (isRepeated(host, row) || !isPrompt(state, row.id) || !surelyLacksRoom(state, row.id)) return [];
       return sureTakers(state, service, row.id)
         .filter((other) => surelyHasRoom(state, other) && !hasNewerFigure(host, state, other))
         .map(

@@ -11,6 +11,7 @@ import type { Row } from '../../protocol/rows/records/row.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
 import type { Check } from './check.ts';
 import { hasNewerLoad, surelyHasRoom, surelyLacksRoom } from './room.ts';
+import { isRepeated } from './truth.ts';
 
 /**
  * An even service stays even if each task goes to a host with the fewest other replicas. Each bid is judged by
@@ -24,7 +25,8 @@ export const spreadKept: Check = {
   wrote: (_mesh, _memory, { host, state, rows, claims }) =>
     claims.flatMap(({ row, body }) => {
       const service = state.services.get(slotService(row.id));
-      if (!service || body.run !== RUN.bidding || !isPrompt(state, row.id)) return [];
+      if (!service || body.run !== RUN.bidding) return [];
+      if (isRepeated(host, row) || !isPrompt(state, row.id)) return [];
       return emptierHosts(state, service, row.id, rows).map(
         (other) =>
           `${host.name} bids for ${service.name}, though ${hostName(state, other)} has fewer replicas`,

@@ -5,10 +5,11 @@ import type { HostId } from '../../protocol/base/identity.ts';
 import { slotIndex, slotService } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
+import { sameValue } from '../../protocol/base/wire/same.ts';
 import type { ZoneService, ZoneTask } from '../../protocol/network/dns/zone-view.ts';
 import { KINDS } from '../../protocol/rows/records/index.ts';
 import type { Entry } from '../../protocol/rows/records/kind.ts';
-import type { Row } from '../../protocol/rows/records/row.ts';
+import { type Row, rowKey } from '../../protocol/rows/records/row.ts';
 import { isRemovedService, type ServiceBody } from '../../protocol/rows/records/service.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { running } from '../engine/engine.ts';
@@ -78,6 +79,12 @@ const isRecount = ({ row, body }: Entry<ServiceBody>, { row: lost, since }: Forg
 export function isWrittenNow({ disk }: Host, { meta }: State, { epoch, seq }: Row): boolean {
   const isStored = epoch === disk.meta.epoch && seq <= disk.meta.seq;
   return epoch === meta.epoch && seq <= meta.seq && !isStored;
+}
+
+/** True if the host only repeats a stored row under its new epoch (rule R5). */
+export function isRepeated({ disk }: Host, row: Row): boolean {
+  const before = disk.rows.get(rowKey(row));
+  return before !== undefined && before.epoch < row.epoch && sameValue(before.body, row.body);
 }
 
 /** True unless the host is cut off or switched off for good. */
