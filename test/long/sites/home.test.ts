@@ -249,11 +249,14 @@ describe.skipIf(!ready.ok)('a server at home', () => {
     const faults = (index: number) => problemsAt(bed.host(index), 'overlay-fault');
     const blocked = async (): Promise<void> => {
       await sites.block('udp dport 7949');
-      const fault = {
-        text: 'the tunnel between h1 and h2 is down, so h1 cannot serve notes.test',
-        cause: `a firewall probably blocks UDP port 7949 of ${sites.publicAddress(RENTED)}`,
-      };
-      await expect.poll(() => faults(RENTED), POLL).toContainEqual(expect.objectContaining(fault));
+      // Both public hosts report the tunnel, and the problem names one of them.
+      const either = [RENTED, THIRD].map((index) =>
+        expect.objectContaining({
+          text: `the tunnel between h${index} and h2 is down, so h${index} cannot serve notes.test`,
+          cause: `a firewall probably blocks UDP port 7949 of ${sites.publicAddress(index)}`,
+        }),
+      );
+      await expect.poll(() => faults(RENTED), POLL).toContainEqual(expect.toBeOneOf(either));
       await expect.poll(() => at(RENTED, 'logs', 'pair_at2'), POLL).toContain('started');
       expect(await at(RENTED, 'host', 'ls')).toContain('tunnel down');
       const fetched = scene.cli(
