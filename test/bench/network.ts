@@ -119,7 +119,19 @@ export async function routeByHand(bed: Bed, mtu: number, wayTo: (other: Host) =>
   for (const [host, other] of [hosts, hosts.toReversed() as [Host, Host]] as const) {
     const { index } = host;
     const options = ['--subnet', subnetOf(host), '--opt', `com.docker.network.driver.mtu=${mtu}`];
-    ok(await bed.docker(index, 'network', 'create', ...options, '--opt', NO_MASQUERADE, BY_HAND));
+    ok(
+      await bed.docker(
+        index,
+        'network',
+        'create',
+        ...options,
+        '--opt',
+        NO_MASQUERADE,
+        '--opt',
+        ROUTED,
+        BY_HAND,
+      ),
+    );
     ok(await bed.exec(index, ['ip', 'route', 'replace', subnetOf(other), ...wayTo(other)]));
     ok(await bed.exec(index, ['iptables', '-I', 'DOCKER-USER', '-s', '10.99.0.0/16', '-j', 'ACCEPT']));
     const container = ['--name', BY_HAND, '--network', BY_HAND, HTTPD.image, ...HTTPD.command];
@@ -135,3 +147,5 @@ async function removeByHand(bed: Bed): Promise<void> {
 }
 
 const NO_MASQUERADE = 'com.docker.network.bridge.enable_ip_masquerade=false';
+/** Without this, Docker 28 drops packets that other hosts send straight to a container. */
+const ROUTED = 'com.docker.network.bridge.gateway_mode_ipv4=nat-unprotected';
