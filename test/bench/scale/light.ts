@@ -117,15 +117,16 @@ interface Follower {
 function copyClaims(light: Light, followers: Map<Slot, Follower[]>, rows: readonly Row[]): void {
   const { standIns, core, world, distances } = light;
   const claims = rows.filter(({ kind, origin }) => kind === 'claim' && origin === core.id);
-  if (claims.length > 0 && followers.size === 0) findFollowers(light, followers);
+  const own = claims.map(({ id }) => id);
+  if (own.length > 0) addFollowers(light, followers, own);
   const copies = claims.flatMap(({ id, group, body }) => {
     const claim = KINDS.claim.parse(decode(body), '');
     return (followers.get(id) ?? []).map((follower) => ({ ...follower, group, claim }));
   });
-  for (const [host, own] of Map.groupBy(copies, (copy) => copy.host)) {
+  for (const [host, ofHost] of Map.groupBy(copies, (copy) => copy.host)) {
     const { boot, engineStart } = hostBody(standIns.shared, host.id)!;
     after(world, distances.get(host.id) ?? 0, () => {
-      const written = own.map(({ slot, group, claim }) =>
+      const written = ofHost.map(({ slot, group, claim }) =>
         write(standIns, host, ['claim', slot, group], { ...claim, boot, engineStart }),
       );
       flood(light, host, written);
@@ -133,13 +134,18 @@ function copyClaims(light: Light, followers: Map<Slot, Follower[]>, rows: readon
   }
 }
 
-function findFollowers({ core, standIns }: Light, followers: Map<Slot, Follower[]>): void {
-  const won = Map.groupBy(stateOf(core).openSlots, ([, { expected }]) => expected);
-  const own = (won.get(core.id) ?? []).map(([slot]) => slot);
-  for (const slot of own) followers.set(slot, []);
-  for (const [id, slots] of won) {
+/** A plan covers only a part of a large burst, so each flood may find further slots with a winner. */
+function addFollowers({ core, standIns }: Light, followers: Map<Slot, Follower[]>, own: Slot[]): void {
+  const known = new Set([...followers.values()].flat().map(({ slot }) => slot));
+  const further = [...stateOf(core).openSlots].filter(([slot]) => !known.has(slot));
+  for (const [id, slots] of Map.groupBy(further, ([, { expected }]) => expected)) {
     const host = standIns.byId.get(id ?? '');
-    if (host)
-      for (const [at, [slot]] of slots.entries()) followers.get(own[at % own.length]!)?.push({ host, slot });
+    if (!host) continue;
+    for (const [at, [slot]] of slots.entries()) {
+      const copied = own[at % own.length]!;
+      const list = followers.get(copied) ?? [];
+      list.push({ host, slot });
+      followers.set(copied, list);
+    }
   }
 }

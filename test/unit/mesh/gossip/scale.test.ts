@@ -88,6 +88,11 @@ describe('the benchmark of scale', () => {
       expect(Math.abs(Math.log2(light[name]! / whole[name]!)), name).toBeLessThan(1);
   });
 
+  it('lets stand-ins fill more slots than one plan covers', () => {
+    const figures = figuresOf(createLight(10), (fleet, report) => burst(fleet, report, 600));
+    expect(figures['burst_to_fill']).toBeGreaterThan(0);
+  });
+
   it('reads sizes, and names what is wrong with other flags', () => {
     expect(readSizes([])).toEqual([10, 100, 1_000, 10_000]);
     expect(readSizes(['--hosts', '100, 10,100'])).toEqual([100, 10]);
