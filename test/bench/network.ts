@@ -118,20 +118,9 @@ export async function routeByHand(bed: Bed, mtu: number, wayTo: (other: Host) =>
   const hosts = [bed.host(1), bed.host(2)] as const;
   for (const [host, other] of [hosts, hosts.toReversed() as [Host, Host]] as const) {
     const { index } = host;
-    const options = ['--subnet', subnetOf(host), '--opt', `com.docker.network.driver.mtu=${mtu}`];
-    ok(
-      await bed.docker(
-        index,
-        'network',
-        'create',
-        ...options,
-        '--opt',
-        NO_MASQUERADE,
-        '--opt',
-        ROUTED,
-        BY_HAND,
-      ),
-    );
+    const options = [`com.docker.network.driver.mtu=${mtu}`, NO_MASQUERADE, ROUTED];
+    const flags = options.flatMap((option) => ['--opt', option]);
+    ok(await bed.docker(index, 'network', 'create', '--subnet', subnetOf(host), ...flags, BY_HAND));
     ok(await bed.exec(index, ['ip', 'route', 'replace', subnetOf(other), ...wayTo(other)]));
     ok(await bed.exec(index, ['iptables', '-I', 'DOCKER-USER', '-s', '10.99.0.0/16', '-j', 'ACCEPT']));
     const container = ['--name', BY_HAND, '--network', BY_HAND, HTTPD.image, ...HTTPD.command];
