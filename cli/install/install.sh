@@ -1,7 +1,7 @@
 #!/bin/sh
 # Installs, upgrades or uninstalls shoal on this host. The package contains everything that a host needs.
 #
-#   tar -xzOf shoal-0.6.0.tgz package/cli/install/install.sh | sh -s -- shoal-0.6.0.tgz --init
+#   tar -xzOf shoal-0.8.0.tgz package/cli/install/install.sh | sh -s -- shoal-0.8.0.tgz --init
 #
 # Each package gets its own folder. The old one is deleted only after the new agent has answered; otherwise it runs again.
 set -eu

@@ -1,9 +1,8 @@
 import { slotIndex } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
-import { meshLevel, SINCE_0_7 } from '../../protocol/membership/verdict/level.ts';
 import { availabilityOf } from '../../protocol/membership/verdict/view.ts';
 import { whyUnreadable } from '../../protocol/model/objects/readers.ts';
-import { leaderOf, slotsWith } from '../../protocol/model/services/groups.ts';
+import { slotsWith } from '../../protocol/model/services/groups.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { type Check, createMemory } from './check.ts';
@@ -35,8 +34,6 @@ export const suitedGroupsRun: Check = {
       const group = wanted.filter((task) => slotsWith(state, slot).includes(task.slot));
       if (group.some((task) => stuck.includes(task.slot) || !areDependenciesMet(mesh, state, task)))
         return [];
-      // Beside hosts of 0.6, a leader is placed without regard to its followers' requirements (rule C71).
-      if (leaderOf(state, slot) !== slot && meshLevel(state) < SINCE_0_7.level) return [];
       const host = alive(mesh).find((one) => canRun(mesh, state, one, group));
       return host
         ? `${service.name}.${slotIndex(slot)} does not run, though ${host.name} suits its group`

@@ -3,7 +3,6 @@
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { availableOf, conditionOf, spareOf } from '../../membership/verdict/condition.ts';
-import { meshLevel, SINCE_0_7 } from '../../membership/verdict/level.ts';
 import { IDLE } from '../../membership/verdict/steady-load.ts';
 import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
 import type { Bid } from '../../rows/records/claim.ts';
@@ -40,25 +39,10 @@ export function usageOf(state: State, host: HostId): Usage {
 
 /** Sets the loads that count for the score: those of the records, which are the same on every host. */
 export function setScoredLoads(state: State, hosts: readonly Candidate[]): void {
-  if (meshLevel(state) < SINCE_0_7.level) return scoreAsOlderHosts(hosts);
   for (const one of hosts) {
     const { cpuMille, memoryMille } = hostBody(state, one.host)?.load ?? IDLE;
     one.cpuMille = cpuMille;
     one.memoryMille = memoryMille;
-  }
-}
-
-/**
- * Hosts of 0.6 use the loads that they have heard. If most are unknown, no host scores better than an unknown one. Otherwise each neighbourhood of a large
- * mesh would expect a winner of its own, and all of these would bid.
- */
-function scoreAsOlderHosts(hosts: readonly Candidate[]): void {
-  for (const host of hosts) host.hasOlderScore = true;
-  const known = hosts.filter(({ heard }) => heard);
-  if (known.length * 2 >= hosts.length) return;
-  for (const host of known) {
-    host.cpuMille = Math.max(host.cpuMille, UNKNOWN_MILLE);
-    host.memoryMille = Math.max(host.memoryMille, UNKNOWN_MILLE);
   }
 }
 

@@ -3,7 +3,6 @@
 import { hash32 } from '../../base/random.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { meshLevel, SINCE_0_7 } from '../../membership/verdict/level.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 import type { Entry } from '../../rows/records/kind.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
@@ -22,7 +21,7 @@ const largestUses = new WeakMap<readonly Entry[], { ofAll: number; withoutCache:
 
 /**
  * Returns the largest figure among the service's claims, of any version and host, or else the task's reservation.
- * The figures of 0.6 count only until all hosts are upgraded and one task is measured again.
+ * The figures of 0.6 count only until one task is measured again.
  */
 export function needOf(state: State, { slot, memoryBytes }: Pick<Item, 'slot' | 'memoryBytes'>): number {
   const entries = entriesOfService(state.table, slotService(slot));
@@ -37,9 +36,7 @@ export function needOf(state: State, { slot, memoryBytes }: Pick<Item, 'slot' | 
     }
     largestUses.set(entries, largest);
   }
-  const { ofAll, withoutCache } = largest;
-  const isOutdated = withoutCache > 0 && withoutCache < ofAll && meshLevel(state) >= SINCE_0_7.level;
-  return isOutdated ? withoutCache : ofAll || memoryBytes;
+  return largest.withoutCache || largest.ofAll || memoryBytes;
 }
 
 /** True if the host would keep its spare memory with this task, and with those that must run beside it. */

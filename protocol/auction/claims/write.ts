@@ -15,7 +15,7 @@ import type { ClaimEntry } from './order.ts';
 /** A claim without the lines that earlier releases have stored. */
 export type Claim = Omit<ClaimBody, keyof Lines>;
 
-/** Hosts up to 0.6 refuse a claim without `note`. */
+/** Hosts up to 0.7 refuse a claim without `note`. */
 const NO_LINES: Lines = { note: '', failure: undefined, quarantine: undefined };
 
 export const ownClaim = (

@@ -9,7 +9,6 @@ import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { fallbackMs } from '../../gossip/bid-delay.ts';
 import { wasInStep } from '../../gossip/unlinked.ts';
-import { levelOf, SINCE_0_7 } from '../../membership/verdict/level.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
 import { runsToEnd } from '../jobs/former-runs.ts';
 import { isOneOff } from '../slots/one-off.ts';
@@ -187,15 +186,15 @@ function expireBid(state: State, plan: Plan, slot: Slot, open: OpenSlot): void {
 }
 
 /**
- * A job or a task with data must not start twice. So this host has to know that the bidder has not started it behind a
- * blocked link, and that the bidder will give way, which hosts of 0.6 do not.
+ * A job or a task with data must not start twice. So this host has to know that the bidder has not started it
+ * behind a blocked link.
  */
 function mayExpire(state: State, slot: Slot, bidder: HostId): boolean {
   const service = state.services.get(slotService(slot));
   if (!service) return false;
   const isSingle = service.schedule || isOneOff(service) || runsToEnd(state, service) || hasVolumes(service);
   const isInStep = wasInStep(state, bidder, state.now - state.config.tunables.slowHostMs);
-  return !isSingle || (isInStep && levelOf(state, bidder) >= SINCE_0_7.level);
+  return !isSingle || isInStep;
 }
 
 function passOver(plan: Plan, open: OpenSlot, host: HostId): void {

@@ -60,9 +60,9 @@ export function scoreOf(candidate: Candidate, item: Item, emptiest = candidate):
 export const hasReservations = ({ memoryBytes, nanoCpus }: Item): boolean => memoryBytes + nanoCpus > 0;
 
 function byLoad(candidate: Candidate, item: Item, emptiest: Candidate): Parts {
-  const excess = candidate.hasOlderScore ? candidate.tasks : Math.max(0, candidate.tasks - emptiest.tasks);
+  const excess = Math.max(0, candidate.tasks - emptiest.tasks);
   const lead = Math.max(0, Math.min(excess, candidate.unmeasured - emptiest.unmeasured));
-  const comingLoad = candidate.hasOlderScore ? 0 : lead * NEW_TASK_LOAD;
+  const comingLoad = lead * NEW_TASK_LOAD;
   const related = relatedOn(candidate, item);
   const memoryUsed = Math.max(
     candidate.memoryMille / 1000,

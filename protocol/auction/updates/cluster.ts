@@ -2,7 +2,6 @@
 
 import { withoutDigest } from '../../base/formats/image-name.ts';
 import type { State } from '../../base/state.ts';
-import { meshLevel, SINCE_0_7 } from '../../membership/verdict/level.ts';
 import { idOfName, isGlobal, isJob, type Service } from '../../model/services/read.ts';
 import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { runsToEnd } from '../jobs/former-runs.ts';
@@ -35,7 +34,7 @@ function traitsOf(service: Service): Traits {
 /** Returns the other members of the service's cluster, or none if it is in no cluster. */
 export function otherMembers(state: State, service: Service): Service[] {
   const { images, volumes } = traitsOf(service);
-  if (volumes.length === 0 || meshLevel(state) < SINCE_0_7.level) return [];
+  if (volumes.length === 0) return [];
   const related = [...state.services.values()]
     .filter(
       (one) => one.stack === service.stack && traitsOf(one).images.some((image) => images.includes(image)),

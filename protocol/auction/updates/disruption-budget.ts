@@ -7,7 +7,6 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isOfOneCommand } from '../../base/time.ts';
 import { isUnattended } from '../../membership/verdict/endpoints.ts';
-import { meshLevel, SINCE_0_7 } from '../../membership/verdict/level.ts';
 import { pastTime } from '../../membership/verdict/past.ts';
 import { allowsDowntime } from '../../model/services/downtime.ts';
 import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
@@ -49,9 +48,9 @@ interface Budget {
   awaitedBy(slot: Slot, busy?: ReadonlySet<Slot>): Disruption[];
 }
 
-/** Jobs serve nothing, and a steward of 0.6 would not keep the budget. */
-export const hasBudget = (state: State, service: Service): boolean =>
-  !isJob(service.spec) && !service.schedule && meshLevel(state) >= SINCE_0_7.level;
+/** Jobs serve nothing. */
+export const hasBudget = (_state: State, service: Service): boolean =>
+  !isJob(service.spec) && !service.schedule;
 
 /** `isInPlace`: the task restarts in its container, so it stops first whatever the service's update order. */
 export function disruptionBudget(state: State, service: Service, isInPlace = false): Budget {

@@ -2,7 +2,6 @@
 
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { meshLevel, SINCE_0_7 } from '../../membership/verdict/level.ts';
 import type { Service } from '../../model/services/read.ts';
 import { handsOver } from '../../model/volumes/anonymous.ts';
 import { replacementOf } from '../../model/volumes/replacement.ts';
@@ -24,7 +23,7 @@ export function returnsTo(state: State, service: Service, slot: Slot): Generatio
     ({ row, body }) => row.group === service.generation && (body.returnsTo || body.ran || hasWon(body)),
   );
   const to = tries[0]?.body.returnsTo;
-  if (to === undefined || meshLevel(state) < SINCE_0_7.level) return undefined;
+  if (to === undefined) return undefined;
   // A host on which the new version has run for long enough has cleared the field.
   return tries.every(({ body }) => body.returnsTo === to) ? to : undefined;
 }

@@ -2,7 +2,6 @@
 
 import { RUNS_FORMS, readRuns } from '../../base/formats/job-runs.ts';
 import { ONCE_LABEL, RUNS_LABEL } from '../../base/formats/labels.ts';
-import { refuseUntilUpgraded, SINCE_0_7 } from '../../membership/verdict/level.ts';
 import { joinsOf } from '../../model/services/options/joins.ts';
 import { scheduleOf } from '../../model/services/schedule.ts';
 import { faultsOfEach, type Guard, specsAfterChange } from './change.ts';
@@ -17,5 +16,5 @@ export const runsSetting: Guard = (state, change) =>
     const joins = specsAfterChange(state, change).flatMap((other) => joinsOf(other));
     if (runs === 'once' && joins.some(({ part, service }) => part === 'volumes' && service === spec.Name))
       return 'a job with `runs: once` keeps no container for the `volumes_from` of another service: share a named volume instead';
-    return refuseUntilUpgraded(state, SINCE_0_7, '`x-shoal.runs`')?.message;
+    return null;
   });

@@ -9,7 +9,7 @@ import { fewOf } from '../../base/text/few-of.ts';
 import { hostBody, hostState, hostWord, presentHosts, sortedNames } from './view.ts';
 
 /** The level that this host writes into its record. No gate compares with it, since the next release would close that gate again. */
-export const LEVEL = 12;
+export const LEVEL = 13;
 
 /** The release that has brought a feature. */
 interface Since {
@@ -17,7 +17,7 @@ interface Since {
   level: number;
 }
 
-export const SINCE_0_7: Since = { release: '0.7', level: 12 };
+export const SINCE_0_8: Since = { release: '0.8', level: 13 };
 
 /** A line names at most this many hosts. */
 const MAX_NAMED = 8;

@@ -4,7 +4,6 @@ import { failure } from '../../base/failures/errors.ts';
 import { isBelow, isFolder, isSystemPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { refuseUntilUpgraded, SINCE_0_7 } from '../../membership/verdict/level.ts';
 import { foldersOf } from './folders.ts';
 import { homeOf } from './home.ts';
 import { isOnEachHost } from './known.ts';
@@ -44,5 +43,5 @@ export function refuseFolders(
     const other = written.find((path) => path !== folder && overlaps(path, folder));
     if (other !== undefined) return failure('BAD_REQUEST', overlapText(folder, other));
   }
-  return refuseUntilUpgraded(state, SINCE_0_7, 'moving a bind mount');
+  return null;
 }

@@ -52,8 +52,6 @@ export interface Candidate extends Described {
   /** the numbers of these replicas by their services' anti-affinity keys */
   tasksByKey: Map<string, number>;
   antiAffinityOf(service: string): AntiAffinity | undefined;
-  /** true while the mesh has hosts of 0.6, which must expect the same winners */
-  hasOlderScore?: boolean;
   /** undefined: its load is unknown */
   heard: { load: Load; ageMs: number } | undefined;
   strain: Strain[];

@@ -10,7 +10,6 @@ import { STOPPED_LABEL } from '../../../base/formats/labels.ts';
 import { STOP } from '../../../base/formats/stop.ts';
 import type { State } from '../../../base/state.ts';
 import { fewOf } from '../../../base/text/few-of.ts';
-import { meshLevel, SINCE_0_7 } from '../../../membership/verdict/level.ts';
 import { hostState, presentHosts, sortedNames } from '../../../membership/verdict/view.ts';
 import { listing, stopChange } from '../../../model/services/changes.ts';
 import { findServices, isFailure } from '../../../model/services/find.ts';
@@ -120,8 +119,7 @@ const updateNotes = (state: State, services: readonly Service[]): string[] =>
 function startsOldVersion(state: State, service: Service): boolean {
   if (isStopped(state, service)) return true;
   const { updateFailure, hasData } = updateOutcome(state, service);
-  if (updateFailure === undefined || hasData || service.fallback?.isUnproven) return false;
-  return meshLevel(state) >= SINCE_0_7.level;
+  return updateFailure !== undefined && !hasData && !service.fallback?.isUnproven;
 }
 
 /** Docker prunes a volume without options once no container has it, and `system prune` removes ended containers first. */

@@ -14,7 +14,7 @@ import {
   LEVEL,
   meshLevel,
   refuseUntilUpgraded,
-  SINCE_0_7,
+  SINCE_0_8,
   tooOldNotes,
 } from '../../../../protocol/membership/verdict/level.ts';
 import { hostBody } from '../../../../protocol/membership/verdict/view.ts';
@@ -74,7 +74,7 @@ it('the numbers of the releases fit the version of the package', () => {
 describe('a host of the previous release', () => {
   it('holds back only the new features, until its upgrade', () => {
     const mesh = readyMesh(3, { older: ['h2', 'h3'] });
-    const refusal = () => refuseUntilUpgraded(first(mesh), SINCE_0_7, 'a new feature')?.message;
+    const refusal = () => refuseUntilUpgraded(first(mesh), SINCE_0_8, 'a new feature')?.message;
     expect(listHosts(first(mesh)).map(({ level }) => level)).toEqual([12, 11, 11]);
     expect(meshLevel(first(mesh))).toBe(11);
     expect(refusal()).toBe('a new feature needs shoal 0.7 on every host: run `shoal host upgrade h2 h3`');
