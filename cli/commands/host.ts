@@ -1,6 +1,7 @@
 /** `shoal host ls|ps|add|upgrade|volumes|inspect|logs|drain|pause|activate|label|remove`: commands for single hosts. */
 
 import { type Command, Option } from 'commander';
+import { requireRelease } from '../actions/deploy/old-agent.ts';
 import { type LogOptions, printLogs } from '../actions/tasks/logs.ts';
 import { UsageError } from '../base/failure.ts';
 import { tree } from '../base/output/output.ts';
@@ -49,6 +50,8 @@ const remove = async (
   [host = '', ...others]: string[],
   { force, keepInvite }: RemoveOptions,
 ): Promise<void> => {
+  // An older agent would ignore the flag, and revoke the invite for good.
+  if (keepInvite) await requireRelease(context, '0.7', '--keep-invite');
   const query = {
     ...(others.length > 0 && { others: others.join(',') }),
     ...(force && { force }),
