@@ -33,9 +33,9 @@ function run(line: string, profiles: string[] = []) {
 }
 
 it.each([
-  ['compose up -d a', [], '0.6.0', ['shop_u']],
-  ['compose up -d', ['tools'], '0.6.0', ['shop_u']],
-  ['compose up -d', [], '0.6.0', undefined],
+  ['compose up -d a', [], '0.7.0', ['shop_u']],
+  ['compose up -d', ['tools'], '0.7.0', ['shop_u']],
+  ['compose up -d', [], '0.7.0', undefined],
 ])(
   '`%s` with a reader in the profiles %j tells an agent of %s to share %j',
   async (line, profiles, version, shared) => {

@@ -45,19 +45,19 @@ esac
 }
 
 const INSTALL_FIRST =
-  'shoal: h1, h2 run 0.5.0, and 0.7.0 can share a mesh only with 0.6 or later: install 0.6 first, ' +
-  'with `shoal host upgrade h1 h2 --package shoal-0.6.0-linux-arm64.tgz`\n';
+  'shoal: h1, h2 run 0.6.0, and 0.8.0 can share a mesh only with 0.7 or later: install 0.7 first, ' +
+  'with `shoal host upgrade h1 h2 --package shoal-0.7.0-linux-arm64.tgz`\n';
 
 it('host upgrade names the release to install first, and changes nothing', async () => {
-  const { socket } = await startMesh(['0.5.0', '0.5.0']);
-  const { env, otherScripts } = fakeSsh({ id: 'h2', host: 'h2', mesh: 'm', version: '0.5.0' });
+  const { socket } = await startMesh(['0.6.0', '0.6.0']);
+  const { env, otherScripts } = fakeSsh({ id: 'h2', host: 'h2', mesh: 'm', version: '0.6.0' });
   const ran = await shoal(['host', 'upgrade', 'root@127.0.0.1'], { socket, env });
   expect(ran).toEqual({ code: 1, out: '', err: INSTALL_FIRST });
   expect(otherScripts()).toBe('');
 });
 
 it('host add does the same', async () => {
-  const { socket } = await startMesh(['0.5.0', '0.5.0']);
+  const { socket } = await startMesh(['0.6.0', '0.6.0']);
   const { env, otherScripts } = fakeSsh(null);
   const ran = await shoal(['host', 'add', 'root@127.0.0.1'], { socket, env });
   expect(ran).toEqual({ code: 1, out: '', err: INSTALL_FIRST });
@@ -65,22 +65,22 @@ it('host add does the same', async () => {
 });
 
 it('host add lets no old agent join that it has not installed', async () => {
-  const { socket } = await startMesh(['0.7.0']);
-  const { env } = fakeSsh({ id: 'new', host: 'new', mesh: null, version: '0.5.0' });
+  const { socket } = await startMesh(['0.8.0']);
+  const { env } = fakeSsh({ id: 'new', host: 'new', mesh: null, version: '0.6.0' });
   const { code, err } = await shoal(['host', 'add', 'root@127.0.0.1'], { socket, env });
   expect(code).toBe(1);
   expect(err).toMatch(
-    /^shoal: h1 runs 0\.7\.0, which can share a mesh only with 0\.6 or later, and \S+ would run 0\.5\.0/,
+    /^shoal: h1 runs 0\.8\.0, which can share a mesh only with 0\.7 or later, and \S+ would run 0\.6\.0/,
   );
 });
 
-it('deploy sends nothing to an agent before 0.6, which would ignore newer settings', async () => {
-  const agent = await startMesh(['0.5.0']);
+it('deploy sends nothing to an agent before 0.7, which would ignore newer settings', async () => {
+  const agent = await startMesh(['0.6.0']);
   const cwd = newFolder();
   writeFileSync(join(cwd, 'compose.yaml'), 'services: {web: {image: nginx, labels: {shoal.access: staff}}}');
   const { code, err } = await shoal(['deploy', 'shop'], { socket: agent.socket, cwd });
   expect(code).toBe(1);
-  expect(err).toContain('the agent of h1 runs 0.5.0, and this program deploys only to 0.6 or later');
+  expect(err).toContain('the agent of h1 runs 0.6.0, and this program deploys only to 0.7 or later');
   expect(err).toContain('`shoal host upgrade h1`');
   expect(agent.asked.map(({ path }) => path)).toEqual(['/ping']);
 });

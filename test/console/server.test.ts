@@ -17,7 +17,7 @@ async function startAgent(host: string, mesh = 'm') {
   const streams = new Set<ServerResponse>();
   const line = (more = {}): string => `${JSON.stringify({ ...more, freshness: freshness({ host }) })}\n`;
   const agent = await startFakeAgent({
-    'GET /ping': () => ({ host, mesh, version: '0.6.0' }),
+    'GET /ping': () => ({ host, mesh, version: '0.7.0' }),
     'GET /state': (_, response) => {
       streams.add(response.on('close', () => streams.delete(response)));
       response.write(line({ snapshot: Object.fromEntries(STATE_LISTS.map((list) => [list, []])) }));

@@ -20,8 +20,8 @@ function wordsOf(tree: Tree, covers: Covers): number {
 const project = readTree();
 
 test.each<[string, number, Covers]>([
-  ['the pages that are not generated', 61_500, isWritten],
-  ['the guides', 34_500, isGuide],
+  ['the pages that are not generated', 62_500, isWritten],
+  ['the guides', 35_500, isGuide],
   ['the limits and edge cases', 15_000, (path) => path === pathOf('limits')],
   ['the upgrade notes', 2_500, (path) => path === pathOf('upgrades')],
 ])('%s have at most %i words', (_, most, covers) => {

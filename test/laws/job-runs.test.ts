@@ -127,8 +127,3 @@ it.each([
   const { tell, commandOf } = openProject(PLAIN);
   expect(tell(commandOf('shoal', shape, 1))).toContain(why);
 });
-
-it('`runs` is refused while a host would ignore it', () => {
-  const { tell } = usersMesh(2, { older: ['h2'] });
-  expect(tell(deploying('shop', [spec('job', {}, { Labels: ONCE })]))).toContain('shoal host upgrade h2');
-});

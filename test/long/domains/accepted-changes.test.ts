@@ -1,4 +1,4 @@
-// Every change of routes and access rules that the core of 0.6 accepts is still accepted (rule E17).
+// Every change of routes and access rules that the core of 0.7 accepts is still accepted (rule E17).
 
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { routeChanges, STAFF } from '../../unit/mesh/network/route-changes.ts';
 import { usersMesh } from '../../unit/mesh/users.ts';
 import { RELEASES } from '../upgrade/released.ts';
 
-const COMMIT = RELEASES['0.6.0'];
+const COMMIT = RELEASES['0.7.0'];
 const hasHistory = spawnSync('git', ['cat-file', '-e', COMMIT], { cwd: REPO }).status === 0;
 
 function releasedUsersMesh(): typeof usersMesh {
@@ -23,7 +23,7 @@ function releasedUsersMesh(): typeof usersMesh {
   return createRequire(import.meta.url)(join(folder, 'test/unit/mesh/users.ts')).usersMesh;
 }
 
-it.skipIf(!hasHistory)('a change that 0.6 accepts is accepted', () => {
+it.skipIf(!hasHistory)('a change that 0.7 accepts is accepted', () => {
   const releasedMesh = releasedUsersMesh();
   let accepted = 0;
   for (const seed of [1, 2, 3]) {

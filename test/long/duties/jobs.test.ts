@@ -1,4 +1,4 @@
-// Scheduled jobs on real hosts, one of which runs release 0.6. Each run reports to a server of the test, so shoal's own records prove nothing here.
+// Scheduled jobs on real hosts, one of which runs release 0.7. Each run reports to a server of the test, so shoal's own records prove nothing here.
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -90,7 +90,7 @@ describe.skipIf(!ready.ok)('scheduled jobs', () => {
 });
 
 function withOlderHost(): void {
-  it("a host of 0.6 takes part in a job of today's hosts, and they in one that it has deployed", async () => {
+  it("a host of 0.7 takes part in a job of today's hosts, and they in one that it has deployed", async () => {
     for (const deployer of [1, 3]) {
       const name = `by${deployer}`;
       const all = jobOf(report(name), { schedule: YEARLY }, { deploy: { mode: 'global' } });

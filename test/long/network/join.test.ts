@@ -97,7 +97,7 @@ describe.skipIf(!available().ok)('join', () => {
     internet.end();
   });
 
-  it('works behind 1:1 NAT with --advertise, also for a host of release 0.6', {
+  it('works behind 1:1 NAT with --advertise, also for a host of release 0.7', {
     timeout: PACK_MS,
   }, async (test) => {
     const release = await prepareRelease();

@@ -1,4 +1,4 @@
-// A mesh of release 0.6 is upgraded host by host while the last release of its shop has failed, and customers order all
+// A mesh of release 0.7 is upgraded host by host while the last release of its shop has failed, and customers order all
 // the time. Each test goes on where the last has ended.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { LEVEL } from '../../../protocol/membership/verdict/level.ts';
@@ -17,7 +17,7 @@ if (!ready.ok) console.warn(`left out: the upgrade after a failed update, becaus
 
 const REPLICAS = 3;
 
-describe.skipIf(!ready.ok)('a shop whose update has failed under 0.6', () => {
+describe.skipIf(!ready.ok)('a shop whose update has failed under 0.7', () => {
   let bed: Bed;
   let shop: Example;
   let customers: Customers;

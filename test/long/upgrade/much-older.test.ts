@@ -1,4 +1,4 @@
-// A mesh of release 0.5.0 in which one host has skipped a release. Each test goes on where the last has ended.
+// A mesh of release 0.6.0 in which one host has skipped a release. Each test goes on where the last has ended.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, ok, prepareImages, raiseBed, WEB_IMAGE } from '../../hosts/bed.ts';
 import { happeningsOf, running } from '../../hosts/containers.ts';
@@ -6,17 +6,17 @@ import { tell } from '../../hosts/mesh.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { prepareRelease, shoalOf, treeOf } from './released.ts';
 
-const ready = await prepareRelease('0.5.0');
-if (!ready.ok) console.warn(`left out: a mesh with hosts of release 0.5.0, because ${ready.why}`);
+const ready = await prepareRelease('0.6.0');
+if (!ready.ok) console.warn(`left out: a mesh with hosts of release 0.6.0, because ${ready.why}`);
 
 const STACK = `services: { web: { image: ${WEB_IMAGE}, deploy: { mode: global } } }`;
 
-describe.skipIf(!ready.ok)("today's agent beside two of release 0.5.0", () => {
+describe.skipIf(!ready.ok)("today's agent beside two of release 0.6.0", () => {
   let bed: Bed;
   let upgradedAt: number;
 
   const older = async (index: number, args: string[], input = ''): Promise<string> =>
-    ok(await bed.exec(index, [shoalOf('0.5.0'), ...args], { input }));
+    ok(await bed.exec(index, [shoalOf('0.6.0'), ...args], { input }));
   const update = () => scene.cli(bed.host(1), 'update', 'shop_web', '--env', 'A=b', '--json');
   const expectRefusal = async () => expect(JSON.parse((await update()).out).error.code).toBe('NOT_ALLOWED');
 
@@ -38,7 +38,7 @@ describe.skipIf(!ready.ok)("today's agent beside two of release 0.5.0", () => {
   beforeAll(async () => {
     bed = await raiseBed({ name: scene.freeName('much-older'), hosts: 3 });
     await prepareImages(bed);
-    await Promise.all(bed.hosts().map(({ index }) => bed.startAgent(index, { tree: treeOf('0.5.0') })));
+    await Promise.all(bed.hosts().map(({ index }) => bed.startAgent(index, { tree: treeOf('0.6.0') })));
     await older(1, ['init']);
     const invite = await older(1, ['invite']);
     for (const index of [2, 3]) await older(index, ['join', invite]);

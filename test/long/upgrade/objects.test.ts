@@ -1,4 +1,4 @@
-// Invites, secrets, networks, certificates, events and objects of a new type between today's agent and one of release 0.6
+// Invites, secrets, networks, certificates, events and objects of a new type between today's agent and one of release 0.7
 // (rules O1, T10). The agents run on loopback, and their tasks are processes. Each test goes on where the last has ended.
 import type { ChildProcess } from 'node:child_process';
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -16,7 +16,7 @@ import { must, ok } from '../../hosts/run.ts';
 import { prepareRelease, shoalOf } from './released.ts';
 
 const ready = await prepareRelease();
-if (!ready.ok) console.warn(`left out: objects in a mesh with a host of release 0.6, because ${ready.why}`);
+if (!ready.ok) console.warn(`left out: objects in a mesh with a host of release 0.7, because ${ready.why}`);
 
 const STACK = `
 services:
@@ -58,7 +58,7 @@ function shoalWithWebhooks(tree: string): string {
 const decoded = (content: string | null | undefined) =>
   content && Object(decode(Buffer.from(content, 'base64')));
 
-describe.skipIf(!ready.ok)('a mesh with a host of release 0.6', () => {
+describe.skipIf(!ready.ok)('a mesh with a host of release 0.7', () => {
   const hosts = {} as Record<'today' | 'released' | 'third', Host>;
   let agentOfToday: ChildProcess;
 
@@ -67,7 +67,7 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.6', () => {
     return ok({ code, stdout: out, stderr: err });
   }
   const json = async (host: Host, ...args: string[]) => JSON.parse(await shoal(host, ...args, '--json')).data;
-  /** Runs the command line of 0.6. */
+  /** Runs the command line of 0.7. */
   const older = ({ socket }: Host, ...args: string[]) => must([shoalOf(), '--socket', socket, ...args]);
   const docker = ({ socket }: Host, ...args: string[]) => must(['docker', '-H', `unix://${socket}`, ...args]);
   const backupOf = async ({ socket }: Host) =>
@@ -95,7 +95,7 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.6', () => {
 
   afterAll(endAll);
 
-  it("counts the use of its invite by today's host, and admits a host of 0.6 by today's invite", async () => {
+  it("counts the use of its invite by today's host, and admits a host of 0.7 by today's invite", async () => {
     const late = { ...(await createHost('late')), launcher: shoalOf() };
     const agent = await startAgent(late);
     await older(late, 'join', await shoal(hosts.today, 'invite', '--uses', '1'));
@@ -189,7 +189,7 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.6', () => {
     });
   });
 
-  it('keeps a setting of domains when the agent of 0.6 changes another', async () => {
+  it('keeps a setting of domains when the agent of 0.7 changes another', async () => {
     const settingsOn = (host: Host) => json(host, 'domain', 'set');
     const keptHeaders = ['api_key'];
     await shoal(hosts.today, 'domain', 'set', '--keep-headers', 'api_key');
@@ -220,7 +220,7 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.6', () => {
     await shoal(today, 'rm', '--stack', 'one');
   });
 
-  it("takes the command line of 0.6 on today's agent, and restores the backup of an agent of 0.6", async () => {
+  it("takes the command line of 0.7 on today's agent, and restores the backup of an agent of 0.7", async () => {
     const { today, released } = hosts;
     const backup = join(released.dir, 'backup.json');
     await older(today, 'secret', 'set', 'key', file('key', 'third'));
@@ -234,7 +234,7 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.6', () => {
     await older(today, 'rm', 'shop_web');
   });
 
-  it('has an object of a new type passed on and ended by the host of 0.6, and restores it from a backup', async () => {
+  it('has an object of a new type passed on and ended by the host of 0.7, and restores it from a backup', async () => {
     const { today, released, third } = hosts;
     const put = (url: string) =>
       createClient(today.socket).call('POST /objects', {

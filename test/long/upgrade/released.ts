@@ -8,8 +8,13 @@ import { type Availability, available } from '../../hosts/setup.ts';
 import { type AgentLaunch, BEDS_DIR } from '../../hosts/state.ts';
 
 /** The commits of earlier releases. Only the previous one mixes with today's. 0.3.0 makes the stored restic repository. */
-export const RELEASES = { '0.3.0': '8504f90f', '0.5.0': 'ce0cc843', '0.6.0': '5929ad56' };
-const PREVIOUS = '0.6.0';
+export const RELEASES = {
+  '0.3.0': '8504f90f',
+  '0.5.0': 'ce0cc843',
+  '0.6.0': '5929ad56',
+  '0.7.0': 'db129d0d',
+};
+const PREVIOUS = '0.7.0';
 export type Release = keyof typeof RELEASES;
 
 const CACHE = join(BEDS_DIR, '.releases');

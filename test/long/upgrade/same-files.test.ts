@@ -9,8 +9,8 @@ import { tell } from '../../hosts/mesh.ts';
 import { api, deploy, freeName, HEAL_MS, mesh, untilAllAlive } from '../../hosts/scenario.ts';
 import { prepareRelease, shoalOf, treeOf } from './released.ts';
 
-const previous = await prepareRelease();
-const ready = previous.ok ? await prepareRelease('0.5.0') : previous;
+let ready = await prepareRelease();
+for (const release of ['0.5.0', '0.6.0'] as const) if (ready.ok) ready = await prepareRelease(release);
 if (!ready.ok) console.warn(`left out: the same files after an upgrade, because ${ready.why}`);
 
 const COMPOSE = `
@@ -135,10 +135,9 @@ async function expectData(): Promise<void> {
 const RUNS_OF_0_5 = { deployed: ['migrate'], composed: ['migrate', 'prepare', 'reset_db'] };
 const RUNS_SINCE_0_6 = { ...RUNS_OF_0_5, deployed: ['migrate', 'prepare'] };
 
-describe.skipIf(!ready.ok).each(['0.5.0', '0.6.0'] as const)('a project that %s has deployed', (release) => {
+describe.skipIf(!ready.ok).each(['0.5.0', '0.7.0'] as const)('a project that %s has deployed', (release) => {
   const hasOldDefaults = release === '0.5.0';
   const ofToday = { extraFlags: REBALANCING };
-  const ofPrevious = { ...ofToday, tree: treeOf() };
   const ofRelease = { ...ofToday, tree: treeOf(release) };
   let before: string[];
 
@@ -184,8 +183,10 @@ describe.skipIf(!ready.ok).each(['0.5.0', '0.6.0'] as const)('a project that %s 
 
   it('repeats some of its jobs when that release deploys it again', () => expectSameDeploy(shoalOf(release)));
 
-  it.runIf(hasOldDefaults)('keeps its containers when both hosts get the previous release', async () => {
-    for (const index of [1, 2]) await expectNoStart(() => upgrade(index, ofPrevious));
+  const between = hasOldDefaults ? (['0.6.0', '0.7.0'] as const) : [];
+  it.each(between)('keeps its containers when both hosts get %s', async (next) => {
+    const ofNext = { ...ofToday, tree: treeOf(next) };
+    for (const index of [1, 2]) await expectNoStart(() => upgrade(index, ofNext));
   });
 
   it('keeps its containers and repeats only those jobs when one host is upgraded', async () => {
@@ -199,18 +200,19 @@ describe.skipIf(!ready.ok).each(['0.5.0', '0.6.0'] as const)('a project that %s 
     await expectSameDeploy('shoal');
   });
 
-  it.runIf(hasOldDefaults)('keeps its uneven replicas, while a new service is evened out', async () => {
-    await expectNoStart(async () => {
-      await label('h1', 'witness');
-      await deploy(bed, 1, 'witness', WITNESS);
-      expect(await hostsOf('witness_web')).toEqual([1, 1]);
-      await label('h2', 'witness');
-      await expect.poll(() => hostsOf('witness_web'), { timeout: HEAL_MS, interval: 500 }).toEqual([1, 2]);
+  if (hasOldDefaults)
+    it('keeps its uneven replicas, while a new service is evened out', async () => {
+      await expectNoStart(async () => {
+        await label('h1', 'witness');
+        await deploy(bed, 1, 'witness', WITNESS);
+        expect(await hostsOf('witness_web')).toEqual([1, 1]);
+        await label('h2', 'witness');
+        await expect.poll(() => hostsOf('witness_web'), { timeout: HEAL_MS, interval: 500 }).toEqual([1, 2]);
+      });
+      const { risks } = (await api(bed.host(1)).call('GET /status', {})).data;
+      const uneven = risks.find(({ kind }) => kind === 'uneven');
+      expect(uneven?.subjects.toSorted()).toEqual(['composed_web', 'deployed_web']);
     });
-    const { risks } = (await api(bed.host(1)).call('GET /status', {})).data;
-    const uneven = risks.find(({ kind }) => kind === 'uneven');
-    expect(uneven?.subjects.toSorted()).toEqual(['composed_web', 'deployed_web']);
-  });
 
   const restarting: readonly Stack[] = hasOldDefaults ? STACKS : ['deployed'];
   it.each(restarting)('still restarts %s_app, which has no `restart`, after exit code 0', async (stack) => {

@@ -1,4 +1,4 @@
-// The shop of a mesh of release 0.6 takes orders while one host after the other gets today's agent. Each test goes on
+// The shop of a mesh of release 0.7 takes orders while one host after the other gets today's agent. Each test goes on
 // where the last has ended.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,7 +16,7 @@ import { api, freeName, HEAL_MS, hostsAt, live, untilAllAlive } from '../../host
 import { prepareRelease, shoalOf, startReleasedAgent } from './released.ts';
 
 const ready = await prepareRelease();
-if (!ready.ok) console.warn(`left out: the upgrade from release 0.6, because ${ready.why}`);
+if (!ready.ok) console.warn(`left out: the upgrade from release 0.7, because ${ready.why}`);
 
 /** Each backup reads the shop's images too, and a try that meets the restart of an agent is made again. */
 const BACKUP_MS = 4 * HEAL_MS;
@@ -33,7 +33,7 @@ x-shoal:
 
 const PROBE = `services: { web: { image: ${WEB_IMAGE}, deploy: { mode: global } } }`;
 
-describe.skipIf(!ready.ok)('the shop on two hosts of 0.6', () => {
+describe.skipIf(!ready.ok)('the shop on two hosts of 0.7', () => {
   let bed: Bed;
   let store: BackupServer;
   let shop: Example;
@@ -102,7 +102,7 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.6', () => {
     await untilSynced();
     primary = Number((await volume()).host?.slice(1));
     standbyHost = 3 - primary;
-    await until('0.6 has made a backup', BACKUP_MS, async () => (await backups()).length > 0);
+    await until('0.7 has made a backup', BACKUP_MS, async () => (await backups()).length > 0);
     before = await lasting();
     expect([before.ids.length, before.file]).toEqual([7, expect.stringMatching(/^\d+ /)]);
   });
@@ -129,7 +129,7 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.6', () => {
     await tell(bed.host(primary), 'rm', 'probe_web');
   });
 
-  it('does the same when that host goes back to 0.6, and the other is upgraded', async () => {
+  it('does the same when that host goes back to 0.7, and the other is upgraded', async () => {
     await replaceAgent(primary, 'release');
     await replaceAgent(standbyHost, 'today');
   });

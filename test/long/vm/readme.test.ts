@@ -343,9 +343,9 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     await untilServed([bed.host(1)]);
   });
 
-  it('take a host of 0.6, and upgrade it without replacing a container, just before a power cut', async () => {
+  it('take a host of 0.7, and upgrade it without replacing a container, just before a power cut', async () => {
     const added = await dataOf(`shoal host add ${login(2)} --package ${packageOf()}`);
-    expect(added).toMatchObject({ version: '0.6.0' });
+    expect(added).toMatchObject({ version: '0.7.0' });
     await untilServed();
     await untilHttps();
     const containers = () =>

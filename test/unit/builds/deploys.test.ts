@@ -38,7 +38,7 @@ beforeEach(async () => {
   stored = undefined;
   agent = await startFakeAgent();
   agent.answers = {
-    'GET /ping': () => ({ host: 'alpha', mesh: 'm', version: '0.6.0' }),
+    'GET /ping': () => ({ host: 'alpha', mesh: 'm', version: '0.7.0' }),
     'GET /images/:image': () => ({ isHere: true }),
     'GET /services': () => (stored ? [service()] : []),
     'GET /services/:service': () => ({ ...stored, tasks: [{ state: 'running' }] }),
@@ -334,14 +334,3 @@ it("`compose up` on a fresh machine does not replace a build with the registry's
     expect(running().code).toBe(code);
   }
 });
-
-it.each(['deploy', 'compose up'])(
-  '`%s` builds and sends nothing if the agent would ignore `runs`',
-  async (line) => {
-    write({ 'compose.yaml': 'services: {web: {build: web, x-shoal: {runs: once}}}' });
-    expect((await run(line)).err).toContain('shoal host upgrade alpha');
-    expect([stored, docker.builds]).toEqual([undefined, []]);
-    agent.answers['GET /ping'] = () => ({ host: 'alpha', mesh: 'm', version: '0.7.0' });
-    expect(await run(line)).toMatchObject({ code: 0 });
-  },
-);

@@ -75,9 +75,9 @@ describe('a host of the previous release', () => {
   it('holds back only the new features, until its upgrade', () => {
     const mesh = readyMesh(3, { older: ['h2', 'h3'] });
     const refusal = () => refuseUntilUpgraded(first(mesh), SINCE_0_8, 'a new feature')?.message;
-    expect(listHosts(first(mesh)).map(({ level }) => level)).toEqual([12, 11, 11]);
-    expect(meshLevel(first(mesh))).toBe(11);
-    expect(refusal()).toBe('a new feature needs shoal 0.7 on every host: run `shoal host upgrade h2 h3`');
+    expect(listHosts(first(mesh)).map(({ level }) => level)).toEqual([13, 12, 12]);
+    expect(meshLevel(first(mesh))).toBe(12);
+    expect(refusal()).toBe('a new feature needs shoal 0.8 on every host: run `shoal host upgrade h2 h3`');
     deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 3));
     atRest(mesh, 15_000);
     expect(listProblems(first(mesh))).toEqual([]);
@@ -89,8 +89,8 @@ describe('a host of the previous release', () => {
 
   it('switches no feature of that release off', () => {
     const mesh = readyMesh(2, { older: ['h2'] });
-    expect(meshLevel(first(mesh))).toBe(11);
-    const Labels = { 'shoal.once': 'true', 'shoal.unhealthy': 'keep', 'shoal.reads-folders': '["/srv/a"]' };
+    expect(meshLevel(first(mesh))).toBe(12);
+    const Labels = { 'shoal.runs': 'once', 'shoal.unhealthy': 'keep', 'shoal.reads-folders': '["/srv/a"]' };
     const services = [{ ...serviceSpec('shop_web', 1), Labels }];
     const commands: Command[] = [
       {
@@ -125,7 +125,7 @@ describe('a member that is too old', () => {
       {
         kind: 'host-too-old',
         severity: 'critical',
-        text: 'h3 runs a version before 0.6, which is too old for this mesh',
+        text: 'h3 runs a version before 0.7, which is too old for this mesh',
         command: 'shoal host upgrade h3',
       },
     ]);
@@ -139,7 +139,7 @@ describe('a member that is too old', () => {
 
   it('is one below the previous release', () => {
     const mesh = readyMesh(2);
-    Object.assign(hostBody(first(mesh), hostOf(mesh, 2).id)!, { level: 10 });
+    Object.assign(hostBody(first(mesh), hostOf(mesh, 2).id)!, { level: 11 });
     expect(listProblems(first(mesh))).toMatchObject([{ kind: 'host-too-old' }]);
   });
 
@@ -159,7 +159,7 @@ describe('a member that is too old', () => {
     ];
     for (const change of changes)
       expect(refusalOf(mesh, change)).toBe(
-        'services cannot be changed while h3 runs a version before 0.6: run `shoal host upgrade h3`',
+        'services cannot be changed while h3 runs a version before 0.7: run `shoal host upgrade h3`',
       );
   });
 
@@ -208,7 +208,7 @@ describe('a member that is too old', () => {
   it('is named when another host is removed, since it may go on trusting that one', () => {
     const mesh = downgraded();
     const { result } = commandOk(mesh, hostOf(mesh, 1), { command: 'removeHost', host: 'h2', force: true });
-    expect(JSON.stringify(result)).toMatch(/h3 runs a version before 0\.6, and may ignore .*revocations/);
+    expect(JSON.stringify(result)).toMatch(/h3 runs a version before 0\.7, and may ignore .*revocations/);
   });
 
   it('is told to the targets by a host for which it is too old', () => {
@@ -219,7 +219,7 @@ describe('a member that is too old', () => {
     expect(teller()).toBe(hostOf(mesh, 1).id);
     const old = addTooOldHost(mesh);
     expect(teller()).toBe(hostOf(mesh, 1).id);
-    for (const host of mesh.hosts.slice(0, 4)) hostBody(stateOf(host), old.id)!.level = 10;
+    for (const host of mesh.hosts.slice(0, 4)) hostBody(stateOf(host), old.id)!.level = 11;
     expect(teller()).toBe(hostOf(mesh, 2).id);
     const { received } = mesh.world.outside;
     runUntilTrue(mesh, 120_000, () => received.length > 0);

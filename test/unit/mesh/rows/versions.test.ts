@@ -10,7 +10,7 @@ import { NEWER_KINDS } from '../../../../sim/mesh/older.ts';
 import * as frozen from '../../wire-fixtures/frozen-0.1.0.ts';
 import { atRest, hostOf, readyMesh } from '../scenario.ts';
 
-/** The kinds of rows that releases up to 0.6 have added to those of 0.1. */
+/** The kinds of rows that releases up to 0.7 have added to those of 0.1. */
 const ADDED = [
   'confirmation',
   'copy',
@@ -23,7 +23,7 @@ const ADDED = [
   'watermark',
 ];
 
-it('the simulator hides every kind of row that 0.6 cannot read from its older hosts', () => {
+it('the simulator hides every kind of row that 0.7 cannot read from its older hosts', () => {
   expect(new Set([...Object.keys(frozen.bodies), ...ADDED, ...NEWER_KINDS])).toEqual(
     new Set(Object.keys(KINDS)),
   );

@@ -101,7 +101,7 @@ it('a task that starts again with its host does not count as failed', () => {
   boot(hostOf(mesh, 1));
   runUntilTrue(mesh, 20_000, () => claims(mesh)[0]?.reason?.kind === 'resumed');
   expect(shown(mesh)).toEqual(['web.1 starting: starts again, since its host has restarted']);
-  // Hosts up to 0.6 refuse a claim without this field.
+  // Hosts up to 0.7 refuse a claim without this field.
   expect(claims(mesh)[0]?.note).toBe('');
   atRest(mesh, 20_000);
   expect(shown(mesh)).toEqual(['web.1 running: null']);
