@@ -4,6 +4,7 @@
  * From 0.4.0 on, it has a user, an access rule, a DNS zone, a stopped stack, a stack that expires, and a mute.
  * From 0.5.0 on, it has grants, rules on domains, a failover, and a repository for the whole mesh.
  * From 0.6.0 on, it says which defaults each service follows, and has a finished service of `shoal compose up`.
+ * From 0.7.0 on, it has a job with `runs: once`, and a version whose update has failed.
  * `stored/make.ts` has made them with agents of that release, and noted what their command line answered.
  */
 import { execFileSync } from 'node:child_process';
@@ -15,20 +16,12 @@ import type { Risk } from '../../protocol/base/contract/status.ts';
 import { aboutLossOf, type Receiver, startReceiver } from '../receivers.ts';
 import { madeUpKey } from '../unit/made-up-key.ts';
 import { createHost, endAll, type Host, on, startAgent, until, volumeFolder } from './hosts.ts';
+import { shoal } from './run.ts';
 import { json, restoreBackup, unmuteOnThatDay, untilMounted, untilReadsLedger } from './stored/ask.ts';
+import { describeIf, itIf } from './stored/cases.ts';
 import { lasting, missingIn, settings, specOf, tasksOf, without } from './stored/compare.ts';
-import { RECEIVER_PORT, RELEASES, repositoryAt } from './stored/releases.ts';
+import { type Answers, RECEIVER_PORT, RELEASES, repositoryAt, SEEDED_FILE } from './stored/releases.ts';
 import { socketOfKey, usersFlags } from './user-socket.ts';
-
-interface Answers {
-  /** ISO time, from release 0.4.0 on */
-  madeAt?: string;
-  invite: string;
-  /** the invite that admitted the removed host, and one that it made */
-  revokedInvites?: string[];
-  /** documents of `--json` for each command */
-  answers: Record<string, { data: unknown }>;
-}
 
 const hostIds: string[] = [];
 afterAll(async () => {
@@ -54,6 +47,8 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
   const hasUsers = 'user ls' in answers;
   /** Release 0.5.0 added grants. */
   const hasGrants = 'stack grants' in answers;
+  /** Release 0.7.0 added `runs`, and marks failed versions. */
+  const isSeeded = 'inspect seeded_seed' in answers;
   /** Only the previous release mixes with today's. The members of earlier ones are too old for it. */
   const isPrevious = release === RELEASES.at(-1)?.name;
   const hostNamed = async (name: string, dir = name): Promise<Host> => ({
@@ -148,16 +143,16 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
       });
     });
 
-    it.runIf(isRich)('has secrets, configs, a network, a registry login, domains and their certificate', () =>
+    itIf(isRich)('has secrets, configs, a network, a registry login, domains and their certificate', () =>
       expectNewerKinds(ant),
     );
 
-    it.runIf(isRich)('has a volume with its data', async () => {
+    itIf(isRich)('has a volume with its data', async () => {
       expect((await on(ant, 'volume', 'ls')).out).toMatch(/blog_data +ant +blog_db/);
       expect(readFileSync(join(volumeFolder(ant, 'blog_data'), 'rows'), 'utf8')).toBe('three rows');
     });
 
-    it.runIf(isRich)('has the history of services', async () => {
+    itIf(isRich)('has the history of services', async () => {
       for (const command of commandsOf('history'))
         expect((await json(ant, command)).data).toMatchObject(answers[command]!.data as object);
     });
@@ -201,7 +196,7 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
     expect((await json(host, 'domain set')).data).toMatchObject({ keptHeaders: ['api_key'] });
   }
 
-  it.runIf('inspect batch_import' in answers)('services keep the defaults that 0.6.0 added', async () => {
+  itIf('inspect batch_import' in answers)('services keep the defaults that 0.6.0 added', async () => {
     const { services } = JSON.parse((await on(ant, 'backup', '-')).out).backup;
     expect(services).not.toHaveLength(0);
     for (const { name, keptDefaults } of services) expect(keptDefaults, name).toEqual({});
@@ -209,7 +204,7 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
     expect(tasksOf(await json(ant, 'ps batch_import'))).toMatchObject([{ exitCode: 0, restarts: 0 }]);
   });
 
-  describe.runIf(hasGrants)('what release 0.5.0 added', () => {
+  describeIf(hasGrants)('what release 0.5.0 added', () => {
     it('the grants of stacks and the kept headers are there', () => expectGrantsAndHeaders(ant));
 
     it("the mesh's backups have their settings and their password, and stay paused", async () => {
@@ -229,7 +224,7 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
     });
   });
 
-  describe.runIf(hasUsers)('what release 0.4.0 added', () => {
+  describeIf(hasUsers)('what release 0.4.0 added', () => {
     const stackOf = ({ data }: { data: unknown }, name: string) =>
       (data as { name: string; expiresAt?: string }[]).find((stack) => stack.name === name);
 
@@ -262,7 +257,7 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
     });
   });
 
-  describe.runIf(hasStandby)('what release 0.3.0 added', () => {
+  describeIf(hasStandby)('what release 0.3.0 added', () => {
     async function startStored(name: string, number: number): Promise<Host> {
       const host = await hostNamed(name);
       execFileSync('tar', ['-xzf', join(folder, `${name}.tar.gz`), '-C', host.dir]);
@@ -331,38 +326,43 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, 
   });
 
   describe('changes to services', () => {
-    it.runIf(!isPrevious)(
-      'are refused until the members of that release are upgraded or removed',
-      async () => {
-        const refused = await on(ant, 'rollback', '-d', 'shop_changed');
-        expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('shoal host upgrade bee') });
-        // Where its disk is stored, cat has come back with today's agent.
-        const absent = hasStandby ? ['bee'] : ['bee', 'cat'];
-        await until('the absent members count as failed', async () => {
-          const hosts = (await json(ant, 'hosts')).data as HostInfo[];
-          return hosts.every(({ name, state }) => !absent.includes(name) || state !== 'alive');
-        });
-        // The host refuses until it has compared its rows with the member that has just joined.
-        await expect.poll(() => on(ant, 'host', 'remove', '--force', ...absent)).toMatchObject({ code: 0 });
-      },
-    );
+    itIf(!isPrevious)('are refused until the members of that release are upgraded or removed', async () => {
+      const refused = await on(ant, 'rollback', '-d', 'shop_changed');
+      expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('shoal host upgrade bee') });
+      // Where its disk is stored, cat has come back with today's agent.
+      const absent = hasStandby ? ['bee'] : ['bee', 'cat'];
+      await until('the absent members count as failed', async () => {
+        const hosts = (await json(ant, 'hosts')).data as HostInfo[];
+        return hosts.every(({ name, state }) => !absent.includes(name) || state !== 'alive');
+      });
+      // The host refuses until it has compared its rows with the member that has just joined.
+      await expect.poll(() => on(ant, 'host', 'remove', '--force', ...absent)).toMatchObject({ code: 0 });
+    });
 
     it('take a service back to the version before the last one', async () => {
       expect(await on(ant, 'rollback', '-d', 'shop_changed')).toMatchObject({ code: 0 });
       expect((await on(ant, 'inspect', 'shop_changed')).out).toContain('changed:2');
     });
 
-    it.runIf(isRich)('bring back a first version, and the former content of a secret', async () => {
+    itIf(isRich)('bring back a first version, and the former content of a secret', async () => {
       expect(await on(ant, 'rollback', '-d', 'blog_site', '--to', '1')).toMatchObject({ code: 0 });
       expect((await on(ant, 'inspect', 'blog_site')).out).toContain('site:1');
       expect(await on(ant, 'rollback', '-d', 'blog_db')).toMatchObject({ code: 0 });
       await untilMounted(ant, 'first-password');
     });
 
-    it.runIf(hasUsers)('start the stopped stack, and take back its last deploy', async () => {
+    itIf(hasUsers)('start the stopped stack, and take back its last deploy', async () => {
       expect(await on(ant, 'start', 'resting')).toMatchObject({ code: 0 });
       expect(await on(ant, 'rollback', '-d', '--yes', 'resting')).toMatchObject({ code: 0 });
       expect((await on(ant, 'inspect', 'resting_app')).out).toContain('app:1');
+    });
+
+    itIf(isSeeded)('skip a version that has failed, and do not repeat a job with `runs: once`', async () => {
+      expect(await on(ant, 'rollback', '-d', 'seeded_app')).toMatchObject({ code: 0 });
+      expect(JSON.stringify(specOf(await json(ant, 'inspect seeded_app')))).toContain('app:1');
+      const deploy = ['deploy', '-f', SEEDED_FILE, 'seeded'];
+      const deployed = await shoal(deploy, { socket: ant.socket, env: { TAG: '4' } });
+      expect(deployed, deployed.err).toMatchObject({ code: 0 });
     });
   });
 

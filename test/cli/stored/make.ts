@@ -3,7 +3,7 @@
  * release. Check its commit out, run `npm ci` there, and give its folder: `node test/cli/stored/make.ts 0.2 FOLDER`.
  * From 0.2 on it also needs the commands docker and openssl. `test/long/upgrade/make-repository.ts` makes the restic repository.
  */
-import { type ChildProcess, execFile, execFileSync } from 'node:child_process';
+import { type ChildProcess, execFile, execFileSync, spawnSync } from 'node:child_process';
 import { appendFileSync, cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
@@ -15,7 +15,7 @@ import { aboutLossOf, startReceiver } from '../../receivers.ts';
 import { madeUpKey } from '../../unit/made-up-key.ts';
 import { createHost, endAgent, endAll, type Host, startAgent, until, volumeFolder } from '../hosts.ts';
 import { usersFlags } from '../user-socket.ts';
-import { LEDGER, RECEIVER_PORT, RELEASES, repositoryAt, ZONE_API_PORT } from './releases.ts';
+import { LEDGER, RECEIVER_PORT, RELEASES, repositoryAt, SEEDED_FILE, ZONE_API_PORT } from './releases.ts';
 
 const release = RELEASES.find(({ name }) => name === process.argv[2]);
 if (!release) throw new Error(`name a release: ${RELEASES.map(({ name }) => name).join(' or ')}`);
@@ -139,6 +139,14 @@ async function storeFinished(ant: Host): Promise<string[]> {
   return ['inspect batch_import'];
 }
 
+/** Stores a job with `runs: once`, and a failed version between two good ones. Returns the commands that show them. */
+function storeSeeded(ant: Host): string[] {
+  const args = ['--socket', ant.socket, 'deploy', '-f', SEEDED_FILE, 'seeded'];
+  const codes = ['1', '2', '3'].map((TAG) => spawnSync(launcher, args, { env: { ...PLAIN, TAG } }).status);
+  if (codes.join() !== '0,1,0') throw new Error(`only the second deploy should fail, but they gave ${codes}`);
+  return ['inspect seeded_seed', 'inspect seeded_app', 'history seeded_app'];
+}
+
 /** Stores grants, an access rule on a domain, and a header that proxies keep. Returns the commands that show them. */
 function storeGrants(ant: Host): string[] {
   shoal(ant, 'stack', 'grant', 'pr-7', '--port', '18080', '--secret', 'password');
@@ -234,6 +242,7 @@ try {
   if (isAtLeast('0.5.0'))
     more.push(...storeGrants(ant), ...(await storeMeshBackup(ant, repositoryAt(release.subnet))));
   if (isAtLeast('0.6.0')) more.push(...(await storeFinished(ant)));
+  if (isAtLeast('0.7.0')) more.push(...storeSeeded(ant));
   if (eel) await storeStandby(ant, bee, 'compose-0.3.0.yml', 'vault');
   const revokedInvites = eel ? await storeRevocation(ant, eel, agents.pop()!) : undefined;
   if (eel) more.push('notify ls', 'inspect vault_db');

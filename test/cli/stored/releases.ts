@@ -1,3 +1,5 @@
+import { join } from 'node:path';
+
 /** The releases whose data is kept here, each in the folder of its name. Their hosts listen in `subnet`. */
 export const RELEASES = [
   { name: '0.1.0', commit: 'd3e5e5d', subnet: '127.83.7', prints: '0.1 (prints 0.1.0)' },
@@ -6,6 +8,7 @@ export const RELEASES = [
   { name: '0.4.0', commit: 'b4f8590a', subnet: '127.83.10', prints: '0.4.0 (b4f8590a)' },
   { name: '0.5.0', commit: 'ce0cc843', subnet: '127.83.11', prints: '0.5.0 (ce0cc843)' },
   { name: '0.6.0', commit: '5929ad56', subnet: '127.83.12', prints: '0.6.0 (5929ad56)' },
+  { name: '0.7.0', commit: 'db129d0d', subnet: '127.83.13', prints: '0.7.0 (db129d0d)' },
 ];
 
 /** The stored alert target names this port, at the address of the first host. */
@@ -19,3 +22,17 @@ export const repositoryAt = (subnet: string): string => `s3:http://${subnet}.1:7
 
 /** The content of the volume with a standby. It spans several blocks of a copy. */
 export const LEDGER = 'one row\n'.repeat(20_000);
+
+/** The compose file of the stack `seeded`. */
+export const SEEDED_FILE = join(import.meta.dirname, 'compose-0.7.0.yml');
+
+/** The content of a release's `answers.json`. */
+export interface Answers {
+  /** ISO time, from release 0.4.0 on */
+  madeAt?: string;
+  invite: string;
+  /** the invite that admitted the removed host, and one that it made */
+  revokedInvites?: string[];
+  /** documents of `--json` for each command */
+  answers: Record<string, { data: unknown }>;
+}
