@@ -49,13 +49,13 @@ const native = { isolate: false, experimental: { viteModuleRunner: false, nodeLo
 const MOCKING = [
   'test/unit/builds/deploys.test.ts',
   'test/unit/builds/package-cache.test.ts',
+  'test/unit/network/hosts.test.ts',
   'test/unit/network/slow-tools.test.ts',
   'test/laws/determinism.test.ts',
   'test/laws/console-outcome.test.ts',
 ];
 /** These tests replace Node's clocks and files, so they share their process with no other. */
 const PROCEDURES = ['test/unit/procedures/*.test.ts'];
-/** A project with its own `exclude` ignores the flag `--exclude`, which `npm test quick` needs. */
 const UNIT = ['test/{unit,laws,style,script,docs}/**/*.test.ts', ...[...MOCKING, ...PROCEDURES].map((path) => `!${path}`)];
 /** Tests that wait for processes, engines and hosts. They mostly wait for timers, so it takes several to keep the cores busy. */
 const waiting = { maxWorkers: CORES + 4, sequence: { groupOrder: 1 } };

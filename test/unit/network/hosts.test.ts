@@ -21,6 +21,12 @@ import { lease } from '../../../protocol/rows/records/lease.ts';
 import { answering } from '../../engine/requests.ts';
 import { peer, planWith } from './plan.ts';
 
+// The kernel settings of this machine stay as they are.
+vi.mock('node:fs/promises', async (original) => ({
+  ...(await original<typeof import('node:fs/promises')>()),
+  writeFile: async () => undefined,
+}));
+
 /** a block to which every kernel refuses to connect */
 const NOWHERE = blockWith('224.0.0.1')!;
 
