@@ -19,6 +19,17 @@ export async function removeCgroups(bedName: string, index?: number): Promise<vo
   for (const group of groupsAt(path)) await until(`${group} is empty`, HEAL_MS, () => removed(group));
 }
 
+/** Removes the group that holds those of all beds, with the weight that a test may have given it. */
+export function removeParentCgroup(): void {
+  for (const group of groupsAt(BEDS)) {
+    try {
+      rmdirSync(group);
+    } catch {
+      // Another bed has just started or ended.
+    }
+  }
+}
+
 /** Lets paused containers continue. With version 1 of control groups a frozen process cannot die, not even by SIGKILL. */
 export function thawCgroups(bedName: string, index: number): void {
   for (const host of groupsAt(cgroupOf(bedName, index))) {

@@ -4,6 +4,7 @@ import { Command, CommanderError } from 'commander';
 import { loadApps } from './apps/images.ts';
 import { ALL_APPS, APPS } from './apps/recipes.ts';
 import { attachBed, type Bed, environmentOf, type Hosts, isServer, prepareImages, raiseBed } from './bed.ts';
+import { clean } from './clean.ts';
 import { laptopIn } from './laptop.ts';
 import { formMesh, reachableHosts, siteFlags } from './mesh.ts';
 import { initPidOf, onTerminal, runOnTerminal } from './power.ts';
@@ -303,6 +304,11 @@ program
     if (!ready.ok) throw new Error(ready.why);
     console.log('ready');
   });
+
+program
+  .command('clean')
+  .description('delete the downloads and images of the tests; installed packages stay')
+  .action(clean);
 
 async function printStatus(): Promise<void> {
   const rows = hosts()

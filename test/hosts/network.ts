@@ -1,5 +1,6 @@
 // The cables between the hosts of a bed: one bridge, one link for each host, and their faults.
 import { existsSync, writeFileSync } from 'node:fs';
+import { switchOffBridgeFilter } from './bridge-filter.ts';
 import { must, run } from './run.ts';
 import { addressesFor, isRented, type Layout, nextHopOf } from './sites/layout.ts';
 import { type BedState, type HostState, hostStateOf } from './state.ts';
@@ -30,15 +31,13 @@ export async function raiseBridge(subnet: number): Promise<void> {
 }
 
 export async function addBridge(bridge: string, subnet: number): Promise<void> {
-  // Otherwise bridged frames pass the machine's own firewall, which may drop them.
-  const filter = '/proc/sys/net/bridge/bridge-nf-call-iptables';
-  if (existsSync(filter)) writeFileSync(filter, '0');
   // A bridge without a fixed address takes one of its links, so it would change whenever a host is raised, and answers would get lost.
   const mac = macOf(subnet, 254);
   // Without a querier, snooping would stop multicast between the hosts after some time.
   await must(['ip', 'link', 'add', bridge, 'address', mac, 'type', 'bridge', 'mcast_snooping', '0']);
   // Otherwise a machine that routes would connect two beds.
   writeFileSync(`/proc/sys/net/ipv4/conf/${bridge}/forwarding`, '0');
+  await switchOffBridgeFilter();
   await must(['ip', 'link', 'set', bridge, 'up']);
 }
 

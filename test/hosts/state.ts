@@ -163,8 +163,22 @@ export function takeSubnet(name: string, count = 251): number {
 /** Lists the subnets reserved for a bed. There is more than one only after crashes. */
 export function subnetsOf(name: string): number[] {
   return subnetLinks()
-    .filter((subnet) => readlinkSync(subnetLink(subnet)) === name)
+    .filter((subnet) => holderOf(subnet) === name)
     .toSorted((a, b) => a - b);
+}
+
+/** Lists the beds that have reserved a subnet. */
+export function reservingBeds(): string[] {
+  return subnetLinks().flatMap((subnet) => holderOf(subnet) ?? []);
+}
+
+function holderOf(subnet: number): string | undefined {
+  try {
+    return readlinkSync(subnetLink(subnet));
+  } catch {
+    // Its bed has just released it.
+    return undefined;
+  }
 }
 
 export function releaseSubnet(subnet: number): void {

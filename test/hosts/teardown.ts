@@ -2,11 +2,12 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
-import { removeCgroups } from './cgroups.ts';
+import { restoreBridgeFilter } from './bridge-filter.ts';
+import { removeCgroups, removeParentCgroup } from './cgroups.ts';
 import { removeBridge } from './network.ts';
 import { findInits, powerOff } from './power.ts';
 import { must } from './run.ts';
-import { bedDir, load, releaseSubnet, subnetsOf } from './state.ts';
+import { bedDir, load, releaseSubnet, reservingBeds, subnetsOf } from './state.ts';
 import { hangUp } from './vm/line.ts';
 
 /**
@@ -18,11 +19,13 @@ export async function tearDown(name: string): Promise<void> {
   await Promise.all(findInits(name).map((init) => powerOff(name, init)));
   await hangUp(folder);
   for (const subnet of subnetsOf(name)) await removeBridge(subnet);
+  await restoreBridgeFilter();
   await removeCgroups(name);
   await keepLogs(folder);
   await rm(folder, { recursive: true, force: true, maxRetries: 5 });
   // Release the subnet last: until then no other bed can take it while old links may exist.
   for (const subnet of subnetsOf(name)) releaseSubnet(subnet);
+  if (reservingBeds().length === 0) removeParentCgroup();
 }
 
 /** Throws if another running process has raised the bed: two must not use one name at once. */
