@@ -127,34 +127,36 @@ describe.each(KINDS.filter(({ without }) => !without))(
       );
     });
 
-    test.runIf(kind === 'docker')('has a terminal of the requested size', async () => {
-      const size = { columns: 101, rows: 33 };
-      const session = await run(
-        'while s=$(stty size); echo $s; test "$s" != "11 77"; do sleep 0.2; done; read x',
-        {
-          tty: true,
-          input: true,
-          size,
-        },
-      );
-      let text = '';
-      let isResized = false;
-      for await (const { stream, bytes } of session.output) {
-        expect(stream).toBe('stdout');
-        text += Buffer.from(bytes).toString('utf8');
-        if (!isResized && text.includes('33 101\r\n')) {
-          isResized = true;
-          session.resize({ columns: 77, rows: 11 });
+    if (kind === 'docker')
+      test('has a terminal of the requested size', async () => {
+        const size = { columns: 101, rows: 33 };
+        const session = await run(
+          'while s=$(stty size); echo $s; test "$s" != "11 77"; do sleep 0.2; done; read x',
+          {
+            tty: true,
+            input: true,
+            size,
+          },
+        );
+        let text = '';
+        let isResized = false;
+        for await (const { stream, bytes } of session.output) {
+          expect(stream).toBe('stdout');
+          text += Buffer.from(bytes).toString('utf8');
+          if (!isResized && text.includes('33 101\r\n')) {
+            isResized = true;
+            session.resize({ columns: 77, rows: 11 });
+          }
+          if (text.includes('11 77\r\n')) await session.write(Buffer.from('\r'));
         }
-        if (text.includes('11 77\r\n')) await session.write(Buffer.from('\r'));
-      }
-      expect(isResized).toBe(true);
-      expect(text).toContain('11 77\r\n');
-      expect(await session.exitCode()).toBe(0);
-    });
+        expect(isResized).toBe(true);
+        expect(text).toContain('11 77\r\n');
+        expect(await session.exitCode()).toBe(0);
+      });
 
-    test.runIf(kind === 'process')('has no terminal, and says so', async () => {
-      await expect(run('true', { tty: true })).rejects.toThrow(/no terminals: omit -t/);
-    });
+    if (kind === 'process')
+      test('has no terminal, and says so', async () => {
+        await expect(run('true', { tty: true })).rejects.toThrow(/no terminals: omit -t/);
+      });
   },
 );
