@@ -7,14 +7,15 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { ensureChromium } from './console/chromium.ts';
 import { keptFlags, npmSettings, requestOf } from './flags.ts';
 import { isSame, nameOf, type Sources, sourcesOf } from './git.ts';
 import { abandonedBeds } from './hosts/abandoned.ts';
-import { available, setUp } from './hosts/setup.ts';
+import { available, setUpOnly } from './hosts/setup.ts';
 import { tearDown } from './hosts/teardown.ts';
 import { type LongPlan, planLongRun } from './long-run.ts';
-import { foldersIn, needsHosts, type Plan, planOf, type Settings } from './plan.ts';
+import { provide } from './packages.ts';
+import { folderOf, type Plan, planOf, type Settings, testFilesIn } from './plan.ts';
+import { hostProgramsFor, programsFor } from './programs.ts';
 import { flakyIn, validResults } from './record.ts';
 import {
   costsOf,
@@ -23,11 +24,13 @@ import {
   type Outcome,
   ofFailures,
   outcomeOf,
+  partlySkipped,
   slowest,
   summary,
   sumOf,
   unproved,
 } from './summary.ts';
+import { noteOnSlowFiles } from './tiers.ts';
 import { keepTimes } from './times.ts';
 
 const ROOT = dirname(import.meta.dirname);
@@ -87,42 +90,36 @@ function runVitest(args: readonly string[], { env, deadlineMinutes }: Settings):
   });
 }
 
-const isLongPlan = (plan: Plan): plan is LongPlan => 'files' in plan;
+const isLongPlan = (plan: Plan): plan is LongPlan => 'reused' in plan;
 
 async function runTests(folders: readonly string[], plan: Plan): Promise<Outcome> {
-  const paths = folders.map((name) => `test/${name}/`);
-  const run = `vitest run ${paths.join(' ')}`;
+  const files = plan.files.filter((file) => folders.includes(folderOf(file)));
+  const run = `vitest run: ${files.length} files of ${folders.join(', ')}`;
   say(`\n> ${run}`);
   const dir = mkdtempSync(join(tmpdir(), 'shoal-test-'));
   const file = join(dir, 'outcome.json');
   try {
     const reporters = ['--reporter=./test/reporter.ts', '--reporter=default'];
-    const isLong = isLongPlan(plan);
-    const env = { ...plan.env, SHOAL_TEST_OUTCOME: file, SHOAL_TEST_RECORD: isLong ? '1' : '' };
-    const chosen = isLong ? plan.files.filter((one) => paths.some((path) => one.startsWith(path))) : paths;
-    const excluded = (plan.leftOut ?? []).map((one) => `--exclude=${one}`);
-    return outcomeOf(run, file, await runVitest([...reporters, ...excluded, ...chosen], { ...plan, env }));
+    const env = { ...plan.env, SHOAL_TEST_OUTCOME: file, SHOAL_TEST_RECORD: isLongPlan(plan) ? '1' : '' };
+    return outcomeOf(run, file, await runVitest([...reporters, ...files], { ...plan, env }));
   } finally {
     rmSync(dir, { recursive: true, force: true });
   }
 }
 
-/** Prepares the tests on real hosts, which need packages and rights. Where these are missing, one line says why. */
-async function prepareHosts(folders: readonly string[]): Promise<void> {
-  const needing = folders.filter(needsHosts);
-  if (needing.length === 0) return;
-  const found = await setUp(say);
-  if (!found.ok) leaveOut(`tests on real Docker hosts (in ${needing.join(', ')})`, found.why);
-}
-
-async function prepareBrowser(folders: readonly string[]): Promise<void> {
-  const why = folders.some((name) => name.endsWith('console')) ? await ensureChromium(say) : undefined;
-  if (why !== undefined) leaveOut('tests in a browser', why);
+/** Gets the programs that these files need, and no others. Where packages or rights are missing, one line says why. */
+async function prepare(files: readonly string[]): Promise<void> {
+  for (const why of await provide(say, programsFor(files))) leaveOut('tests that need a program', why);
+  const ofHosts = hostProgramsFor(files);
+  if (ofHosts.length === 0) return;
+  const found = await setUpOnly(say, ofHosts);
+  if (!found.ok) leaveOut('tests on real Docker hosts', found.why);
 }
 
 /** Takes down the hosts that killed tests have left, since they would slow down all later tests. */
-async function clearHosts(folders: readonly string[]): Promise<void> {
-  if (!folders.some(needsHosts) || !available().ok) return;
+async function clearHosts(files: readonly string[]): Promise<void> {
+  const ofHosts = hostProgramsFor(files);
+  if (ofHosts.length === 0 || !available(ofHosts).ok) return;
   for (const name of abandonedBeds()) {
     say(`taking down bed ${name}, which an interrupted test has left`);
     await tearDown(name).catch((error) => say(`bed ${name} stays: ${error}`));
@@ -131,9 +128,8 @@ async function clearHosts(folders: readonly string[]): Promise<void> {
 
 /** Returns the outcome of all runs, and a line for each of them. */
 async function runAll(plan: Plan): Promise<{ total: Outcome; lines: string[] }> {
-  await prepareHosts(plan.runs.flat());
-  await prepareBrowser(plan.runs.flat());
-  await clearHosts(plan.runs.flat());
+  await prepare(plan.files);
+  await clearHosts(plan.files);
   const width = Math.max(...plan.runs.map((folders) => folders.join(' ').length));
   const outcomes: Outcome[] = [];
   const lines: string[] = [];
@@ -143,7 +139,7 @@ async function runAll(plan: Plan): Promise<{ total: Outcome; lines: string[] }> 
     const outcome = interrupted.signal.aborted
       ? ofFailures({ test: label, reason: 'interrupted' })
       : await runTests(folders, plan);
-    await clearHosts(folders);
+    await clearHosts(plan.files);
     keepTimes(ROOT, outcome.files);
     outcomes.push(outcome);
     const seconds = ((performance.now() - since) / 1000).toFixed(1);
@@ -154,14 +150,21 @@ async function runAll(plan: Plan): Promise<{ total: Outcome; lines: string[] }> 
 
 /** Prints the last lines, and returns the exit code. */
 function conclude(total: Outcome, lines: readonly string[], sources: Sources, ms: number): number {
-  const skipped = unproved(total.files);
-  const gaps = skipped === '' ? leftOut : [...leftOut, 'all tests of a file were skipped'];
+  const skipped = [unproved(total.files), partlySkipped(total.files)].filter(Boolean).join('\n');
+  const gaps = skipped === '' ? leftOut : [...leftOut, 'tests were skipped'];
   if (process.env['SHOAL_TEST_SKIPS'] === 'fail')
     total.failures.push(...gaps.map((reason) => ({ test: 'SHOAL_TEST_SKIPS=fail', reason })));
   const note = isSame(sources, sourcesOf(ROOT)) ? '' : ', but the sources have changed in the meantime';
   const last = `${durationOf(ms)} on ${nameOf(sources)}${note}\n${summary(total)}`;
   const times = costsOf(total.files) || slowest(total.files);
-  const parts = [times, skipped, listOf(total.failures), lines.join('\n'), last];
+  const parts = [
+    times,
+    noteOnSlowFiles(total.files),
+    skipped,
+    listOf(total.failures),
+    lines.join('\n'),
+    last,
+  ];
   say(`\n${parts.filter(Boolean).join('\n\n')}`);
   return total.failures.length === 0 ? 0 : 1;
 }
@@ -184,9 +187,7 @@ async function main(args: readonly string[]): Promise<number> {
   const request = requestOf([...args, ...(args[0] === 'long' ? keptFlags(process.env, npmSettings) : [])]);
   if (typeof request === 'string') return refuse(request);
   const isLong = request.words[0] === 'long';
-  const plan = isLong
-    ? planLongRun(ROOT, request, say)
-    : planOf(request.words, foldersIn(import.meta.dirname));
+  const plan = isLong ? planLongRun(ROOT, request, say) : planOf(request.words, testFilesIn(ROOT));
   if (typeof plan === 'string') return refuse(plan);
   if (plan === null) return 0;
   const sources = sourcesOf(ROOT);

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 
 export interface Request {
-  /** Folders, or `long` and its topics. */
+  /** `quick`, `slow` and folders, or `long` and its topics. */
   words: string[];
   /** With `--again`: recorded passes don't count. */
   isAgain: boolean;

@@ -1,15 +1,11 @@
 /** Decides which files `npm test long` runs: those of the named or the changed topics that have not passed yet. */
-import { globSync } from 'node:fs';
-import { join } from 'node:path';
 import { topicsOf, usedByTopic } from './changed.ts';
 import type { Request } from './flags.ts';
 import { baseOf, changedSince, commitOf, nameOf, sourcesOf } from './git.ts';
-import { foldersIn, type Plan, planOf, topicsIn } from './plan.ts';
+import { foldersOf, type Plan, planOf, testFilesIn, topicsIn } from './plan.ts';
 import { passesIn, type Result, validResults } from './record.ts';
 
 export interface LongPlan extends Plan {
-  /** The files to run now. */
-  files: string[];
   /** The recorded passes that stand for the other files of these topics. */
   reused: Result[];
 }
@@ -32,17 +28,16 @@ function changedTopics(root: string, name: string | null, known: string[], say: 
 
 /** Says what will run. Returns null if nothing is to run, or one line that says what is wrong. */
 export function planLongRun(root: string, request: Request, say: Say): LongPlan | string | null {
-  const folders = foldersIn(join(root, 'test'));
-  const known = topicsIn(folders);
+  const testFiles = testFilesIn(root);
+  const known = topicsIn(foldersOf(testFiles));
   const { changed, words } = request;
   const named = changed === undefined ? words.slice(1) : changedTopics(root, changed, known, say);
   if (typeof named === 'string') return named;
   if (changed !== undefined && named.length === 0) return null;
-  const plan = planOf(['long', ...named], folders);
+  const plan = planOf(['long', ...named], testFiles);
   if (typeof plan === 'string') return plan;
   const topics = topicsIn(plan.runs.flat()).sort();
-  const patterns = topics.map((topic) => `test/long/${topic}/**/*.test.ts`);
-  const all = globSync(patterns, { cwd: root }).sort();
+  const all = plan.files;
   const reused = request.isAgain ? [] : passesIn(validResults(root, all));
   const files = all.filter((file) => !reused.some((pass) => pass.file === file));
   const what = topics.length === known.length ? `all ${known.length} topics` : topics.join(', ');

@@ -1,5 +1,6 @@
 /** Turns the words after `npm test` into runs of vitest. */
 import { globSync } from 'node:fs';
+import { tierOf } from './tiers.ts';
 import { VM } from './topics.ts';
 
 export interface Settings {
@@ -11,72 +12,73 @@ export interface Settings {
 export interface Plan extends Settings {
   /** The folders of each run, below test/. */
   runs: string[][];
-  /** Files of these folders that do not run. */
-  leftOut?: string[];
+  /** The files of these folders that run. */
+  files: string[];
 }
 
-/** Types, lint, format, modules, laws, transcripts and docs: quick enough to run while you write. */
-const QUICK = ['unit', 'laws', 'script', 'style', 'docs'];
+/** The folders whose tests start no agent and install no package. */
+const QUICK = ['unit', 'laws', 'script', 'style', 'docs', 'sim'];
 /** With `quick`, the laws and the tests of DNS packets try the first quarter of their inputs. */
 const FEWER_INPUTS = { LAW_RUNS: '50', FUZZ_RUNS: '5000' };
-/** `quick` leaves these to `npm test`. Each plays dozens of whole meshes, and together they would add a minute. */
-export const NOT_QUICK = [
-  'test/laws/determinism.test.ts',
-  'test/unit/mesh/auction/volumes/volume-sharing.test.ts',
-  'test/unit/mesh/views/trial.test.ts',
-  'test/unit/procedures/break-off.test.ts',
-  'test/unit/standby/by-hand.test.ts',
-  'test/unit/standby/fenced.test.ts',
-  'test/unit/standby/reboot.test.ts',
-];
 /**
  * The folders that compute come first, then those that wait. Folders of one run share it, so that no core is idle while
  * the last file of a folder runs. A folder that is not named here has a run of its own, before these.
  */
 const RUNS = [
-  [...QUICK, 'model', 'sim'],
+  [...QUICK, 'model'],
   ['hosts', 'cli', 'console', 'dns', 'mesh', 'engine', 'hostile'],
 ];
 const LONG = 'long/';
 
 const isLong = (folder: string): boolean => folder.startsWith(LONG);
 
-/** True if a folder's tests may start real Docker engines. */
-export const needsHosts = (folder: string): boolean => isLong(folder) || ['engine', 'hosts'].includes(folder);
+/** Lists all test files, by their paths from the repository's root. */
+export const testFilesIn = (root: string): string[] => globSync('test/*/**/*.test.ts', { cwd: root }).sort();
 
-/** Lists the folders that hold tests, such as `unit` and `long/network`. */
-export function foldersIn(dir: string): string[] {
-  const files = globSync('*/**/*.test.ts', { cwd: dir });
-  return [...new Set(files.map((file) => file.split('/', isLong(file) ? 2 : 1).join('/')))].sort();
-}
+/** Returns the folder of a file, such as `unit` or `long/network`. */
+export const folderOf = (file: string): string =>
+  file
+    .split('/')
+    .slice(1, tierOf(file) === 'long' ? 3 : 2)
+    .join('/');
+
+export const foldersOf = (files: readonly string[]): string[] => [...new Set(files.map(folderOf))].sort();
 
 export const topicsIn = (folders: readonly string[]): string[] =>
   folders.filter(isLong).map((folder) => folder.slice(LONG.length));
 
-/** Returns the plan, or one line that says which word is wrong. */
-export function planOf(words: readonly string[], folders: readonly string[]): Plan | string {
-  const [first, ...topics] = words;
-  if (first === 'long') return longPlan(topics, topicsIn(folders));
+/** True if a word of the command line chooses this file. Without a word, the first tier runs. */
+function isChosen(file: string, word: string | undefined): boolean {
+  if (word === undefined) return tierOf(file) === 'first';
+  if (word === 'quick') return tierOf(file) === 'first' && QUICK.includes(folderOf(file));
+  if (word === 'slow') return tierOf(file) === 'slow';
+  return folderOf(file) === word;
+}
+
+/** Chooses among `all` test files. Returns the plan, or one line that says which word is wrong. */
+export function planOf(words: readonly string[], all: readonly string[]): Plan | string {
+  const [first, ...more] = words;
+  if (first === 'long') return longPlan(more, all);
   if (words.includes('long')) return "npm test: 'long' must come first: npm test long [TOPIC...]";
-  const usual = folders.filter((name) => !isLong(name));
-  const unknown = words.find((word) => word !== 'quick' && !usual.includes(word));
+  const usual = foldersOf(all).filter((name) => !isLong(name));
+  const unknown = words.find((word) => !['quick', 'slow', ...usual].includes(word));
   if (unknown !== undefined)
-    return `npm test: there is no folder '${unknown}'; choose among quick, long, ${usual.join(', ')}`;
-  const names = words.length === 0 ? usual : words.flatMap((word) => (word === 'quick' ? QUICK : [word]));
-  const others = usual.filter((name) => !RUNS.flat().includes(name));
+    return `npm test: there is no folder '${unknown}'; choose among quick, slow, long, ${usual.join(', ')}`;
+  const files = all.filter((file) => [first, ...more].some((word) => isChosen(file, word)));
+  const chosen = foldersOf(files);
+  const others = chosen.filter((name) => !RUNS.flat().includes(name));
   const runs = [...others.map((name) => [name]), ...RUNS]
-    .map((run) => run.filter((name) => usual.includes(name) && names.includes(name)))
+    .map((run) => run.filter((name) => chosen.includes(name)))
     .filter((run) => run.length > 0);
-  if (!words.includes('quick')) return { runs, env: {}, deadlineMinutes: 60 };
-  const leftOut = NOT_QUICK.filter((file) => !words.some((word) => file.startsWith(`test/${word}/`)));
-  return { runs, leftOut, env: FEWER_INPUTS, deadlineMinutes: 60 };
+  return { runs, files, env: words.includes('quick') ? FEWER_INPUTS : {}, deadlineMinutes: 60 };
 }
 
 /**
  * The topics share one run, so that a topic with one file does not leave a core idle. Virtual machines come after it,
  * since emulation needs all cores.
  */
-function longPlan(topics: readonly string[], known: readonly string[]): Plan | string {
+function longPlan(topics: readonly string[], all: readonly string[]): Plan | string {
+  const known = topicsIn(foldersOf(all));
   const unknown = topics.find((topic) => !known.includes(topic));
   if (unknown !== undefined)
     return `npm test long: there is no topic '${unknown}'; choose among ${known.join(', ')}`;
@@ -85,5 +87,6 @@ function longPlan(topics: readonly string[], known: readonly string[]): Plan | s
   const runs = [chosen.filter((topic) => topic !== VM), chosen.filter((topic) => topic === VM)]
     .filter((run) => run.length > 0)
     .map((run) => run.map((topic) => LONG + topic));
-  return { runs, env: {}, deadlineMinutes: chosen.includes(VM) ? 270 : 180 };
+  const files = all.filter((file) => runs.flat().includes(folderOf(file)));
+  return { runs, files, env: {}, deadlineMinutes: chosen.includes(VM) ? 270 : 180 };
 }

@@ -67,11 +67,12 @@ function outcomeOf(module: TestModule, unhandled: readonly SerializedError[]): O
     ...late.map((error) => ({ test: `${file} > ${OUTSIDE}`, reason: reasonOf(error) })),
   ];
   const isSkipped = count('passed') + failures.length === 0;
+  const skipped = count('skipped') + count('pending');
   return {
     passed: count('passed'),
-    skipped: count('skipped') + count('pending'),
+    skipped,
     failures,
-    files: [{ file, ...timesOf(module), ...(isSkipped && { isSkipped }) }],
+    files: [{ file, ...timesOf(module), ...(isSkipped && { isSkipped }), ...(skipped > 0 && { skipped }) }],
   };
 }
 

@@ -1,5 +1,6 @@
 /** Collects how the runs of `npm test` ended, and writes its last lines: they alone must say what failed. */
 import { existsSync, readFileSync } from 'node:fs';
+import { tierOf } from './tiers.ts';
 
 export interface Failure {
   /** The names of file, suites and test. */
@@ -17,6 +18,8 @@ export interface FileTime {
   processorMs?: number;
   /** Set if all its tests were skipped, so that the file has proved nothing. */
   isSkipped?: true;
+  /** The number of its skipped tests, if there are any. */
+  skipped?: number;
 }
 
 export interface Outcome {
@@ -95,6 +98,15 @@ export function unproved(files: readonly FileTime[]): string {
   return lines.length === 0
     ? ''
     : ['NOT PROVED, since all their tests were skipped:', ...lines.sort()].join('\n');
+}
+
+/** Names the other files with skipped tests. Long files are left out, since some have cases that run only on request. */
+export function partlySkipped(files: readonly FileTime[]): string {
+  const partly = files.filter(
+    ({ file, skipped, isSkipped }) => skipped && !isSkipped && tierOf(file) !== 'long',
+  );
+  const lines = partly.map(({ file, skipped }) => `    ${file} (${skipped})`);
+  return lines.length === 0 ? '' : ['files with skipped tests:', ...lines.sort()].join('\n');
 }
 
 export function durationOf(ms: number): string {

@@ -33,7 +33,7 @@ jobs:
           sudo modprobe br_netfilter
       # Tests need root and the packages of Debian 12. Their engines need the machine's control groups and loop
       # devices, and folders that are not on an overlay file system.
-      - name: Run the tests on Debian
+      - name: Run both tiers of tests on Debian
         run: |
           docker run --rm --init --privileged --cgroupns host \
             --volume /dev:/dev --volume /lib/modules:/lib/modules:ro \

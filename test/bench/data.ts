@@ -9,7 +9,7 @@ import { untilCopied } from '../long/data/standby.ts';
 import { childrenCpuSeconds, cpuSeconds } from './cost.ts';
 import type { Figures } from './figures.ts';
 
-export const DATA_TOOLS = { nc: 'netcat-openbsd', 'mkfs.xfs': 'xfsprogs', rsync: 'rsync' };
+export const DATA_TOOLS = ['nc', 'mkfs.xfs', 'rsync'] as const;
 
 /** Size of the large file. The database's tables take a quarter of that. */
 const MEGABYTES = Number(process.env['SHOAL_TEST_MEGABYTES'] ?? 1_000);

@@ -6,6 +6,7 @@ import { SHOP_APPS } from '../hosts/apps/shop.ts';
 import type { Bed, BedOptions } from '../hosts/bed.ts';
 import { prepareImages, raiseBed } from '../hosts/bed.ts';
 import { setUp } from '../hosts/setup.ts';
+import type { Installed } from '../programs.ts';
 import { apps } from './apps.ts';
 import { bulk } from './bulk.ts';
 import { commands, commandUpdates } from './commands.ts';
@@ -39,14 +40,14 @@ interface Bench {
   /** default 3 */
   runs?: number;
   /** commands that this benchmark needs, with their Debian packages */
-  tools?: Readonly<Record<string, string>>;
+  tools?: readonly Installed[];
   /** real programs whose images its hosts need */
   images?: readonly App[];
 }
 
-const NETWORK_TOOLS = { haproxy: 'haproxy', iperf3: 'iperf3', wrk: 'wrk' };
+const NETWORK_TOOLS = ['haproxy', 'iperf3', 'wrk'] as const;
 
-const ENTRY_TOOLS = { caddy: 'caddy', haproxy: 'haproxy', openssl: 'openssl', wrk: 'wrk' };
+const ENTRY_TOOLS = ['caddy', 'haproxy', 'openssl', 'wrk'] as const;
 
 const BENCHES: Readonly<Record<string, Bench>> = {
   deploy: { run: deploy, hosts: 5 },
@@ -54,7 +55,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   commands: { run: commands, hosts: 3, images: SHOP_APPS },
   'commands-update': { run: commandUpdates, hosts: 3, isExtra: true, images: SHOP_APPS },
   start: { run: start, hosts: 1 },
-  console: { run: webConsole, hosts: 3, tools: { chromium: 'chromium' } },
+  console: { run: webConsole, hosts: 3, tools: ['chromium'] },
   loss: { run: loss, hosts: 5 },
   idle: { run: idle, hosts: 5 },
   soak: { run: soak, hosts: 3, isExtra: true, runs: 180 },
@@ -62,7 +63,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   encrypt: { run: encrypt, hosts: 4, tools: NETWORK_TOOLS },
   sites: { run: sites, hosts: 4, layout: LAYOUT, runs: 1, tools: NETWORK_TOOLS },
   apps: { run: apps, hosts: 3, runs: 1, tools: NETWORK_TOOLS, images: SHOP_APPS },
-  bulk: { run: bulk, hosts: 2, tools: { nc: 'netcat-openbsd' } },
+  bulk: { run: bulk, hosts: 2, tools: ['nc'] },
   forward: { run: forwarding, hosts: 2 },
   data: { run: data, large: largeData, hosts: 2, tools: DATA_TOOLS, images: ['postgres'] },
   'docker-api': { run: dockerApi, hosts: 3 },
@@ -103,7 +104,7 @@ async function main(args: string[]): Promise<number> {
     say(`bench: --runs ${values.runs}: give a whole number, 1 or more`);
     return 2;
   }
-  const tools = Object.assign({}, ...names.map((name) => BENCHES[name]?.tools));
+  const tools = names.flatMap((name) => BENCHES[name]?.tools ?? []);
   const ready = await setUp(say, tools);
   if (!ready.ok) {
     say(`bench: this needs real hosts, but ${ready.why}`);

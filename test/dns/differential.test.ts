@@ -11,7 +11,7 @@ import { relativeTo } from '../../protocol/network/dns/name.ts';
 import { CLASS_IN, OPCODE_MASK, parseQuery, QTYPE } from '../../protocol/network/dns/wire.ts';
 import { DOMAIN, mesh, question } from '../unit/naming/mesh.ts';
 import { openBatches } from './batch.ts';
-import { type Knot, knotMissing, startKnot } from './knot.ts';
+import { type Knot, startKnot, withoutKnot } from './knot.ts';
 import { createMutator } from './mutate.ts';
 
 const BATCHES = 200;
@@ -44,7 +44,7 @@ function agree(packet: Buffer, one: Class, other: Class): boolean {
   return one !== 'answer';
 }
 
-describe.skipIf(knotMissing)('beside Knot DNS (skipped where knotd is not installed)', () => {
+describe.skipIf(withoutKnot)(`beside Knot DNS${withoutKnot ? ` (${withoutKnot})` : ''}`, () => {
   let knot: Knot;
   let ours: Socket;
   beforeAll(async () => {

@@ -1,5 +1,5 @@
 /** Knot DNS with our zone, for comparison. */
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,17 +7,14 @@ import { vi } from 'vitest';
 import { freePorts } from '../../cli/demo/ports.ts';
 import { explain } from '../../protocol/network/dns/explain.ts';
 import type { Zone } from '../../protocol/network/dns/zone.ts';
+import { findProgram } from '../packages.ts';
 import { HERE, question } from '../unit/naming/mesh.ts';
 import { askUdp } from './client.ts';
 
-export const knotMissing = (() => {
-  try {
-    execFileSync('knotd', ['--version'], { stdio: 'ignore' });
-    return false;
-  } catch {
-    return true;
-  }
-})();
+const knotd = await findProgram('knotd');
+
+/** The reason why Knot cannot run on this machine, or undefined. */
+export const withoutKnot = 'why' in knotd ? knotd.why : undefined;
 
 export interface Knot {
   port: number;
@@ -43,6 +40,7 @@ function zoneFile(zone: Zone): string {
 const escaped = (text: string): string => [...Buffer.from(text)].map((byte) => `\\${byte}`).join('');
 
 export async function startKnot(zone: Zone): Promise<Knot> {
+  if ('why' in knotd) throw new Error(knotd.why);
   const folder = mkdtempSync(join(tmpdir(), 'shoal-knot-'));
   const [port = 0] = await freePorts(1);
   writeFileSync(join(folder, 'zone'), zoneFile(zone));
@@ -62,7 +60,10 @@ zone:
     file: ${folder}/zone
 `;
   writeFileSync(join(folder, 'knot.conf'), conf);
-  const child: ChildProcess = spawn('knotd', ['--config', join(folder, 'knot.conf')], { stdio: 'ignore' });
+  const child = spawn(knotd.path, ['--config', join(folder, 'knot.conf')], {
+    env: knotd.env,
+    stdio: 'ignore',
+  });
   const stop = (): void => {
     child.kill('SIGKILL');
     rmSync(folder, { recursive: true, force: true });

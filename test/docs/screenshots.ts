@@ -4,17 +4,17 @@
  * With a folder as argument it writes there instead: whole pages, wide and narrow, light and dark, to judge a change of the look.
  */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
 import { endAll } from '../cli/hosts.ts';
-import { ensureChromium } from '../console/chromium.ts';
 import { launchBrowser, openLink, startConsole } from '../console/harness.ts';
 import { type Bed, ok } from '../hosts/bed.ts';
 import { WEB_IMAGE } from '../hosts/images.ts';
 import { deploy, mesh } from '../hosts/scenario.ts';
-import { available, install } from '../hosts/setup.ts';
+import { available } from '../hosts/setup.ts';
+import { install } from '../packages.ts';
 import { ROOT } from '../style/tree.ts';
 
 const [review] = process.argv.slice(2);
@@ -121,11 +121,10 @@ async function shootAll(bed: Bed, page: Page): Promise<void> {
   await shoot(page, 'timeline');
 }
 
-const lacks =
-  (await ensureChromium(console.log)) ??
-  (existsSync(PNGQUANT) ? undefined : await install(console.log, ['pngquant', 'fonts-inter'], 'screenshots'));
+const lacks = await install(console.log, ['chromium', 'pngquant']);
 if (lacks) throw new Error(lacks);
-if (!available().ok) throw new Error('real hosts cannot be raised: run `npm test` as root once');
+if (!available().ok)
+  throw new Error('real hosts cannot be raised: run `npm run hosts -- setup` as root once');
 mkdirSync(FOLDER, { recursive: true });
 const bed = await mesh('screens', 3);
 const undo = [endAll, () => bed.down()];

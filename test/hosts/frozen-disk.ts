@@ -10,7 +10,7 @@ const imageOf = ({ dir }: Host): string => join(dir, 'data.img');
 
 /** Restarts the agent. The mount and its loop device end with the host. */
 export async function moveToOwnDisk(bed: Bed, host: Host): Promise<void> {
-  await setUp(console.error, { 'mkfs.ext4': 'e2fsprogs' });
+  await setUp(console.error, ['mkfs.ext4']);
   await bed.stopAgent(host.index);
   await must(['mkfs.ext4', '-q', '-d', host.dataDir, imageOf(host), '256M']);
   ok(await bed.exec(host.index, ['mount', '-o', 'loop', imageOf(host), host.dataDir]));

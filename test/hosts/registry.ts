@@ -8,7 +8,7 @@ import { type Availability, available, setUp } from './setup.ts';
 /** Checks like `available`, for tests that need a registry, and installs it if it is missing. */
 export async function registryAvailable(): Promise<Availability> {
   const found = available();
-  return found.ok ? setUp(console.warn, { 'docker-registry': 'docker-registry' }) : found;
+  return found.ok ? setUp(console.warn, ['docker-registry']) : found;
 }
 
 /** The only user of a registry with a login, and the hash of the password. */

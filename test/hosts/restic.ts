@@ -12,7 +12,7 @@ export const testedRestic = condaProgram('restic', TESTED_RESTIC);
 
 /** Gives all hosts of a bed the image that shoal would pull. */
 export async function prepareResticImage(bed: Bed): Promise<void> {
-  for (const ready of [await setUp(console.warn, { ssh: 'openssh-client' }), await testedRestic.fetch()])
+  for (const ready of [await setUp(console.warn, ['ssh']), await testedRestic.fetch()])
     if (!ready.ok) throw new Error(ready.why);
   const dir = mkdtempSync(join(bed.host(1).dir, 'image-'));
   const root = join(dir, 'files');

@@ -1,5 +1,6 @@
 // Each of two hosts survives the loss of the other and tells of it, and they share their tasks again afterwards.
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { OF_PLAIN_HOSTS } from '../programs.ts';
 import { aboutLossOf, type Receiver, startReceiver } from '../receivers.ts';
 import { type Bed, until } from './bed.ts';
 import { running } from './containers.ts';
@@ -11,7 +12,7 @@ import { available } from './setup.ts';
 import { load } from './state.ts';
 import { startTraffic } from './traffic.ts';
 
-const ready = available();
+const ready = available(OF_PLAIN_HOSTS);
 
 const DUO = `
 services:

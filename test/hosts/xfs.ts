@@ -12,7 +12,7 @@ export const diskOf = (host: Host): string => join(host.dir, 'docker.xfs');
 
 /** Formats a new sparse file, which `mount -o loop` takes. */
 export async function makeXfs(file: string): Promise<void> {
-  const ready = await setUp(console.error, { 'mkfs.xfs': 'xfsprogs' });
+  const ready = await setUp(console.error, ['mkfs.xfs']);
   if (!ready.ok) throw new Error(ready.why);
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, '');

@@ -1,31 +1,16 @@
 /** Runs the model checker Spin on auction.pml. */
 import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { run } from '../hosts/run.ts';
+import { install } from '../packages.ts';
 
 const MODEL = join(import.meta.dirname, 'auction.pml');
-const PATHS = ['/usr/local/bin', '/usr/bin', '/bin'];
-const has = (command: string): boolean => PATHS.some((path) => existsSync(`${path}/${command}`));
 
-/**
- * Installs spin and the named compilers if they are missing, as root on Debian only. Returns the reason why Spin cannot run, or
- * null.
- */
+/** Installs spin and the named compilers if they are missing. Returns the reason why Spin cannot run, or null. */
 export async function setUpSpin(...compilers: Compiler[]): Promise<string | null> {
-  const missing = (): string[] => ['spin', ...compilers].filter((command) => !has(command));
-  const lacking = missing();
-  if (lacking.length === 0) return null;
-  const why = `${lacking.join(', ')} not installed`;
-  if (process.getuid?.() !== 0) return `${why}, and only root can install it`;
-  if (!existsSync('/usr/bin/apt-get')) return `${why}, and only Debian's apt-get is known here`;
-  const env = { DEBIAN_FRONTEND: 'noninteractive' };
-  await run(['apt-get', 'update'], { env, timeoutMs: 300_000 });
-  const install = ['apt-get', 'install', '--yes', '--no-install-recommends', 'libc6-dev', ...lacking];
-  const { code, stderr } = await run(install, { env, timeoutMs: 600_000 });
-  return code === 0 && missing().length === 0 ? null : `${why}: ${stderr.trim().split('\n').at(-1) ?? ''}`;
+  return (await install(console.warn, ['spin', ...compilers])) ?? null;
 }
 
 export interface Found {

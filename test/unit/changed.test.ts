@@ -3,11 +3,11 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { topicsOf, usedByTopic } from '../changed.ts';
-import { foldersIn, topicsIn } from '../plan.ts';
+import { foldersOf, testFilesIn, topicsIn } from '../plan.ts';
 import { SLOW_TOPICS, TOPICS, UNTESTED, VM } from '../topics.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
-const known = topicsIn(foldersIn(join(ROOT, 'test')));
+const known = topicsIn(foldersOf(testFilesIn(ROOT)));
 const uses = new Map([...known, VM].map((topic) => [topic, usedByTopic(ROOT, topic)]));
 const picked = (...files: string[]): string[] => [...topicsOf(files, uses).keys()];
 const allButVm = known.filter((topic) => topic !== VM);

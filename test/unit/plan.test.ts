@@ -1,52 +1,40 @@
-/** The words after `npm test` choose the folders that run. */
+/** The words after `npm test` choose the files that run. */
 
-import { execFileSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { keptFlags, npmSettings, requestOf } from '../flags.ts';
-import { foldersIn, NOT_QUICK, planOf } from '../plan.ts';
+import { foldersOf, planOf, testFilesIn } from '../plan.ts';
 
 const FOLDERS = ['docs', 'hosts', 'long/network', 'long/volumes', 'new', 'unit'];
+const FILES = [...FOLDERS.map((folder) => `test/${folder}/a.test.ts`), 'test/hosts/two-hosts.test.ts'];
 
 it.each([
   ['', [['new'], ['unit', 'docs'], ['hosts']]],
   ['quick', [['unit', 'docs']]],
+  ['slow', [['hosts']]],
   ['hosts unit', [['unit'], ['hosts']]],
   ['long', [['long/network', 'long/volumes']]],
   ['long volumes', [['long/volumes']]],
 ])('npm test %s', (line, runs) => {
-  expect(planOf(line.split(' ').filter(Boolean), FOLDERS)).toMatchObject({ runs });
+  expect(planOf(line.split(' ').filter(Boolean), FILES)).toMatchObject({ runs });
 });
 
 it.each([
   ['long nets', "npm test long: there is no topic 'nets'; choose among network, volumes"],
-  ['network', "npm test: there is no folder 'network'; choose among quick, long, docs, hosts, new, unit"],
+  [
+    'network',
+    "npm test: there is no folder 'network'; choose among quick, slow, long, docs, hosts, new, unit",
+  ],
   ['quick long', "npm test: 'long' must come first: npm test long [TOPIC...]"],
 ])('npm test %s is refused in one line', (line, said) => {
-  expect(planOf(line.split(' '), FOLDERS)).toBe(said);
-});
-
-it('only quick leaves files out, unless their folder is named too', () => {
-  expect(NOT_QUICK.filter((file) => !existsSync(new URL(`../../${file}`, import.meta.url)))).toEqual([]);
-  expect(planOf([], FOLDERS)).not.toHaveProperty('leftOut');
-  expect(planOf(['quick'], FOLDERS)).toMatchObject({ leftOut: NOT_QUICK });
-  expect(planOf(['quick', 'unit'], FOLDERS)).toMatchObject({ leftOut: ['test/laws/determinism.test.ts'] });
-});
-
-it('vitest leaves these files out in every project', () => {
-  const args = ['list', '--filesOnly', ...NOT_QUICK.map((file) => `--exclude=${file}`)];
-  const cwd = new URL('../..', import.meta.url);
-  const listed = execFileSync('node_modules/.bin/vitest', args, { cwd, encoding: 'utf8' });
-  expect(listed).toContain('test/unit/plan.test.ts');
-  expect(NOT_QUICK.filter((file) => listed.includes(file))).toEqual([]);
+  expect(planOf(line.split(' '), FILES)).toBe(said);
 });
 
 it('runs virtual machines alone and last, with more time', () => {
-  const folders = [...FOLDERS, 'long/vm'];
+  const files = [...FILES, 'test/long/vm/a.test.ts'];
   const runs = [['long/network', 'long/volumes'], ['long/vm']];
-  expect(planOf(['long'], folders)).toMatchObject({ runs, deadlineMinutes: 270 });
-  expect(planOf(['long', 'vm'], folders)).toMatchObject({ runs: [['long/vm']] });
+  expect(planOf(['long'], files)).toMatchObject({ runs, deadlineMinutes: 270 });
+  expect(planOf(['long', 'vm'], files)).toMatchObject({ runs: [['long/vm']] });
 });
 
 it.each([
@@ -83,7 +71,7 @@ it('asks npm for its own settings', () => {
 });
 
 it('finds the folders that hold tests', () => {
-  const found = foldersIn(dirname(import.meta.dirname));
+  const found = foldersOf(testFilesIn(join(import.meta.dirname, '../..')));
   expect(found).toEqual(expect.arrayContaining(['unit', 'hosts']));
   expect(found).not.toContain('bench');
   expect(found).not.toContain('long');

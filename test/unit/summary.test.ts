@@ -11,6 +11,7 @@ import {
   type Outcome,
   ofFailures,
   outcomeOf,
+  partlySkipped,
   slowest,
   summary,
   sumOf,
@@ -130,6 +131,11 @@ describe('a run of vitest', () => {
 
   it('names the files whose tests were all skipped', () => {
     expect(unproved(outcome.files).split('\n').slice(1)).toEqual(['    skipped.test.ts']);
+  });
+
+  it('names the other files with skipped tests', () => {
+    const named = partlySkipped(outcome.files).split('\n').slice(1);
+    expect(named).toEqual(['    good.test.ts (1)', '    tests.test.ts (2)']);
   });
 
   it('records as passed only a file with a passed test and no error', () => {

@@ -15,7 +15,7 @@ import type { Order, Told } from './subject.ts';
 import { DOMAIN, ENDPOINTS, hostsFile, localData, names } from './zone.ts';
 
 /** Debian packages of the needed commands. */
-export const DNS_TOOLS = { dnsperf: 'dnsperf', dnsmasq: 'dnsmasq-base', unbound: 'unbound' } as const;
+export const DNS_TOOLS = ['dnsperf', 'dnsmasq', 'unbound'] as const;
 
 const SERVER_CORE = '0';
 const START_MS = 20_000;

@@ -11,7 +11,7 @@ import { outsideOf } from './dns.ts';
 import { visit } from './visitor.ts';
 
 /** Commands for domains, with their Debian packages. */
-export const PUBLIC_TOOLS = { caddy: 'caddy', pebble: 'pebble', openssl: 'openssl' };
+export const PUBLIC_TOOLS = ['caddy', 'pebble', 'openssl'] as const;
 
 export type Step = 'order' | 'challenge' | 'finalize';
 const STEPS: Readonly<Record<string, Step>> = {

@@ -6,7 +6,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { HEAL_MS, must, until } from '../run.ts';
 
-export const BIND_TOOLS = { named: 'bind9' };
+export const BIND_TOOLS = ['named'] as const;
 
 export interface Bind {
   /** flags of `shoal domains zone add` */

@@ -15,7 +15,7 @@ import {
   visibleAs,
 } from './layout.ts';
 
-const TOOLS = { conntrack: 'conntrack', wirefilter: 'vde2', dpipe: 'vde2', vde_plug: 'vde2' };
+const TOOLS = ['wirefilter', 'dpipe', 'vde_plug'] as const;
 /** A full line queues packets for this long before it drops them, as a home modem does. */
 const QUEUE_MS = 250;
 

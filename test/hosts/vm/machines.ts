@@ -21,13 +21,7 @@ export const SLOW_MS = 1_500_000;
 /** The user of each machine, who has sudo without a password. */
 export const USER = 'debian';
 
-const TOOLS = {
-  [QEMU]: 'qemu-system-x86',
-  mmdebstrap: 'mmdebstrap',
-  'dpkg-scanpackages': 'dpkg-dev',
-  debugfs: 'e2fsprogs',
-  ssh: 'openssh-client',
-};
+const TOOLS = [QEMU, 'mmdebstrap', 'dpkg-scanpackages', 'debugfs', 'ssh'] as const;
 
 export interface Machines extends Hosts {
   readonly laptop: Laptop;

@@ -17,7 +17,7 @@ import { restore } from '../../hosts/restore.ts';
 import { cli, HEAL_MS, live, mesh, untilAllAlive } from '../../hosts/scenario.ts';
 import { available, setUp } from '../../hosts/setup.ts';
 
-const ready = available().ok ? await setUp(console.warn, { caddy: 'caddy' }) : available();
+const ready = available().ok ? await setUp(console.warn, ['caddy']) : available();
 if (!ready.ok) console.warn(`left out: the examples on real hosts, because ${ready.why}`);
 
 const TIMEOUTS = { timeout: HEAL_MS, interval: 500 };

@@ -37,7 +37,7 @@ describe.skipIf(!available().ok)('a mirror on a real file system', () => {
 
   beforeAll(async () => {
     for (const disk of ['xfs', 'cut']) await makeXfs(join(dir, `${disk}.img`));
-    await setUp(console.error, { 'mkfs.btrfs': 'btrfs-progs' });
+    await setUp(console.error, ['mkfs.btrfs']);
     await must(['truncate', '-s', '4G', join(dir, 'btrfs.img')]);
     await must(['mkfs.btrfs', '-q', join(dir, 'btrfs.img')]);
     await must(['mkfs.ext4', '-q', '-I', '256', join(dir, 'ext4.img'), '1G']);

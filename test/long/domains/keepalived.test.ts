@@ -9,7 +9,7 @@ import { ready } from '../../hosts/public/world.ts';
 import { deploy, HEAL_MS, mesh } from '../../hosts/scenario.ts';
 import { setUp } from '../../hosts/setup.ts';
 
-const installed = ready.ok ? await setUp(console.warn, { keepalived: 'keepalived' }) : ready;
+const installed = ready.ok ? await setUp(console.warn, ['keepalived']) : ready;
 const SHOP =
   'services:\n  web: { image: shoal/web:test, deploy: { mode: global, labels: { shoal.host: "http://a.test" } } }\n';
 

@@ -17,7 +17,7 @@ import { load } from '../../hosts/state.ts';
 import { installUfw } from '../../hosts/ufw.ts';
 import { onlyOn } from '../domains/images.ts';
 
-const tools = await setUp(console.warn, { caddy: 'caddy', python3: 'python3' });
+const tools = await setUp(console.warn, ['caddy', 'python3']);
 const ready = tools.ok && available().ok;
 
 const SHOP = `

@@ -8,11 +8,7 @@ import { setUp } from '../../hosts/setup.ts';
 import { volumesAt } from '../data/answers.ts';
 import { untilCopied, VOLUME } from '../data/standby.ts';
 
-const ready = await setUp(console.warn, {
-  'mkfs.xfs': 'xfsprogs',
-  rsync: 'rsync',
-  'systemd-escape': 'systemd',
-});
+const ready = await setUp(console.warn, ['mkfs.xfs', 'rsync', 'systemd-escape']);
 const POLL = { timeout: scene.HEAL_MS, interval: 1_000 };
 
 /** Stops dockerd, or mounts what the unit names and starts dockerd as the bed did. Under systemd all mounts are shared. */
