@@ -84,7 +84,7 @@ export async function withWorld<T>(
   use: (world: World) => Promise<T>,
 ): Promise<T> {
   for (const ready of [
-    await setUp(console.warn, { 'docker-registry': 'docker-registry', ...BIND_TOOLS }),
+    await setUp(console.warn, ['docker-registry', ...BIND_TOOLS]),
     ...(isOlder ? [await prepareRelease()] : []),
   ])
     if (!ready.ok) throw new Error(ready.why);
