@@ -46,6 +46,7 @@ const CLASSES: Record<ServiceLabel, LabelClass> = {
   [label.EXPOSED_OPTIONS_LABEL]: 'protection',
   [label.STACK_SITE_LABEL]: 'protection',
   [label.STOPPED_LABEL]: 'state',
+  [label.DATA_FOLDERS_LABEL]: 'state',
   [label.ONE_OFF_LABEL]: 'state',
   [label.ADMIN_RUN_LABEL]: 'state',
   [STACK_LABEL]: 'state',

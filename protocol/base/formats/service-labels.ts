@@ -52,6 +52,8 @@ export const FENCED_LABEL = 'shoal.fenced'; // rule F8
 export const MAX_PAUSE_LABEL = 'shoal.max-pause'; // rule M5
 /** `x-shoal: {shared: true}` at its bind mounts, and at volumes that bind a folder: the paths, as a list in JSON */
 export const SHARED_FOLDERS_LABEL = 'shoal.shared-folders'; // rule D26
+/** `x-shoal: {data: true}` at its bind mounts, and written by each deploy: the [system paths that hold its data](../guides/volumes.md#keep-data-in-a-system-folder), as a list in JSON */
+export const DATA_FOLDERS_LABEL = 'shoal.data-folders'; // rule D6
 /** written by each deploy: the folders that it reads and that a service of its file writes, as a list in JSON. It runs on their host. */
 export const READS_FOLDERS_LABEL = 'shoal.reads-folders'; // rule D6
 /** written by each deploy: the mount point that hosts have for each shared folder, as JSON */
