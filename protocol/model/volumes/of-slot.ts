@@ -2,7 +2,7 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { VolumePlan } from '../../base/engine.ts';
-import { isFolder, isSystemPath } from '../../base/formats/folder.ts';
+import { isFolder } from '../../base/formats/folder.ts';
 import { EXTERNAL_LABEL, ONE_OFF_LABEL, SAME_HOST_LABEL, SHARED_LABEL } from '../../base/formats/labels.ts';
 import { hasTemplate, withSlot } from '../../base/formats/templates.ts';
 import { type Slot, slotIndex, slotService } from '../../base/slot.ts';
@@ -10,6 +10,7 @@ import type { State } from '../../base/state.ts';
 import { readStored } from '../../base/wire/shape.ts';
 import type { AnonymousUse } from '../../rows/records/copy.ts';
 import { entriesOf, idsOf, latest } from '../../rows/records/table.ts';
+import { isSystemPathOf } from '../services/data-folders.ts';
 import { joinsOf } from '../services/options/joins.ts';
 import {
   allMountsIn,
@@ -58,14 +59,15 @@ function allMountsOf(spec: ServiceSpec): readonly DataMount[] {
   if (typeof held !== 'object' || held === null) return [];
   const read = known.get(held) ?? readMounts(held);
   known.set(held, read);
-  return read;
+  // The cache knows no labels, and a label decides whether a system path holds data.
+  return read.filter(({ Type, Source }) => Type === 'volume' || !isSystemPathOf(spec, Source));
 }
 
 const readMounts = (held: object): readonly DataMount[] =>
   (readStored(mounts.check, held, mounts.key) ?? [])
     .filter((mount) => mount.Type !== 'tmpfs')
     .filter((mount) => !isAnonymous(mount))
-    .filter(({ Type, Source, ReadOnly }) => Type === 'volume' || !(ReadOnly || isSystemPath(Source)));
+    .filter(({ Type, ReadOnly }) => Type === 'volume' || !ReadOnly);
 
 const howToMake = (mount: DataMount): SlotVolume['how'] => {
   const labels = labelsOf(mount);
@@ -80,9 +82,9 @@ export const writtenSourcesOf = (spec: ServiceSpec): string[] =>
   mountsOf(spec).flatMap(({ Source, ReadOnly }) => (ReadOnly ? [] : Source));
 
 /** Returns the writable bind mounts that are no volumes, since each host has its own (rule D6). */
-export const systemPathsOf = ({ TaskTemplate }: ServiceSpec): string[] =>
-  allMountsIn(TaskTemplate).flatMap((mount) =>
-    mount.Type === 'bind' && !mount.ReadOnly && isSystemPath(mount.Source) ? mount.Source : [],
+export const systemPathsOf = (spec: ServiceSpec): string[] =>
+  allMountsIn(spec.TaskTemplate).flatMap((mount) =>
+    mount.Type === 'bind' && !mount.ReadOnly && isSystemPathOf(spec, mount.Source) ? mount.Source : [],
   );
 
 /** Names of volumes as a specification has them, by their path in the container. */
