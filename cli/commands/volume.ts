@@ -183,8 +183,8 @@ const accept = async (context: Context, volume: string, host?: string): Promise<
     params: { volume },
     query: host === undefined ? {} : { host },
   });
-  show(context, answer, () =>
-    isFolder(volume)
+  show(context, answer, ({ isLossAccepted }) =>
+    isFolder(volume) && !isLossAccepted
       ? `tasks may now use the folder that is currently at ${volume}`
       : `${volume} is no longer reported as a problem`,
   );
@@ -304,7 +304,7 @@ export const define: CommandModule['define'] = (command, act) => {
   onVolume(
     command,
     'accept',
-    'clear the alert about a failover or a set-aside volume, or accept the new folder of a bind mount; this deletes nothing',
+    'clear the alert about a failover, lost writes or a set-aside volume, or accept the new folder of a bind mount; this deletes nothing',
   )
     .option('--host <host>', 'for a bind mount: only on this host')
     .action((volume: string, { host }: { host?: string }) => act((context) => accept(context, volume, host)));

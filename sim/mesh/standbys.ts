@@ -40,6 +40,8 @@ export function doStandbyAction(mesh: Mesh, host: Host, action: StandbyAction): 
     follow(mesh, host, action.sends);
     return { ok: true, result: heldOn(engine) };
   }
+  // Simulated volumes have no times.
+  if (action.do === 'date') return { ok: true, result: { writtenAt: 0 } };
   if (action.do === 'install') return install(host, action);
   const { volume } = action;
   if (action.do === 'discard') {

@@ -14,12 +14,13 @@ import {
 import { mayOpen } from '../../../protocol/model/objects/mesh-backup.ts';
 import { requirementsOf } from '../../../protocol/model/services/options/index.ts';
 import { isOut } from '../../../protocol/model/volumes/advice.ts';
-import { refuseStalled } from '../../../protocol/model/volumes/handover.ts';
+import { handoverWarnings, refuseStalled } from '../../../protocol/model/volumes/handover.ts';
 import { isWorker } from '../../../protocol/rows/records/member.ts';
 import { jobsAfterLoss } from '../../../protocol/views/queries/lost-jobs.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { answersOf, presentHosts } from '../../between/calls/ask-hosts.ts';
 import { peerOf } from '../../between/calls/reach.ts';
+import type { Report } from '../../between/operations/operation.ts';
 import { findLacks } from '../../features/gather/lacks.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
 import { repositoryBody } from '../backups/request.ts';
@@ -99,6 +100,18 @@ export function formerNote(member: Restoring, volume: string, former: HostId): s
   if (member.loop.read((state) => isOut(state, former)))
     return `the copy of ${volume} on ${name}, which is no longer in the mesh, may be newer than the backup`;
   return `the copy of ${volume} on ${name} may be newer than the backup. It is kept: if ${name} comes back, \`shoal volume use ${volume} ${name}\` switches to that copy`;
+}
+
+/** Says what a person should know before these volumes get the data of a backup, also if no question is asked. */
+export function warnBefore(
+  { loop }: Restoring,
+  fills: readonly { name: string; host: HostId }[],
+  report: Report,
+): void {
+  const notes = loop.read((state) =>
+    fills.flatMap(({ name, host }) => handoverWarnings(state, [name], host)),
+  );
+  for (const note of new Set(notes)) report({ note });
 }
 
 /** Names the finished jobs whose work the data of `since` may lack. Call this before the restore. */

@@ -21,7 +21,7 @@ import type { Report } from '../../between/operations/operation.ts';
 import type { OwnRoutes } from '../../between/operations/own-routes.ts';
 import { type Answer, commandAt } from '../../loop/core.ts';
 import type { StoredBackup } from '../mesh-backup/request.ts';
-import { findData, formerNote, keptText, planData, refuseTarget, type Source } from './data.ts';
+import { findData, formerNote, keptText, planData, refuseTarget, type Source, warnBefore } from './data.ts';
 import type { Definition } from './definition.ts';
 import { fillVolume, loadImage } from './fill.ts';
 import { type FoundBackup, type SavedVolume, secondOf } from './find.ts';
@@ -64,13 +64,13 @@ export const suppliesOf = (
 
 /** Throws before anything is changed if a volume has no host. */
 export async function planSteps(
-  { member, overwrite }: Work,
+  { member, overwrite, report }: Work,
   specs: ServiceSpec[],
   supplies: readonly Supply[],
   labels?: readonly Labelling[],
 ): Promise<Step[]> {
   const plan = await planData(member, specs, supplies, labels);
-  return plan.map((refill, at): Step => {
+  const steps = plan.map((refill, at): Step => {
     const supply = supplies[at]!;
     if (refill.action === 'refuse') throw new ApiError('BAD_REQUEST', refill.why);
     if (refill.action === 'keep' && !overwrite) return { ...supply, ...refill };
@@ -82,6 +82,9 @@ export async function planSteps(
     refuseTarget(member, supply, supply.name, refill.host);
     return { ...supply, ...refill, action: 'fill' };
   });
+  const fills = steps.filter(({ action }) => action === 'fill');
+  warnBefore(member, fills, report);
+  return steps;
 }
 
 const goesBack = ({ overwrite, atMs }: Work): boolean => overwrite || atMs !== undefined;

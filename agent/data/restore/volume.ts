@@ -18,7 +18,15 @@ import { orFail } from '../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
 import { type Answer, commandAt } from '../../loop/core.ts';
 import { tasksToRestart } from '../volumes/users.ts';
-import { choiceBody, formerNote, keptText, lostJobNotes, planData, refuseTarget } from './data.ts';
+import {
+  choiceBody,
+  formerNote,
+  keptText,
+  lostJobNotes,
+  planData,
+  refuseTarget,
+  warnBefore,
+} from './data.ts';
 import { fillVolume } from './fill.ts';
 import { findVolumeBackup, secondOf } from './find.ts';
 import type { Restoring } from './write.ts';
@@ -55,6 +63,7 @@ export function beginVolumeRestore(
       const host = targetOf(member, volume, refill, given, overwrite);
       refuseTarget(member, wanted, volume, host);
       orFail(member.loop.read((state) => refuseHandover(state, volume, host)));
+      warnBefore(member, [{ name: volume, host }], report);
       const jobs = lostJobNotes(member, [volume], saved.takenAt);
       const { name } = peerOf(member, host);
       const at = secondOf(saved.takenAt);

@@ -1,7 +1,8 @@
 /** Carries out the actions that the core has for standby copies. */
 import type { StandbyAction } from '../../../protocol/base/contract/standby.ts';
 import { installMirror, removeMirror } from '../mirror/copies.ts';
-import { lastWriteIn, setAside } from './aside.ts';
+import { lastWriteIn, lastWriteOf } from '../volumes/last-write.ts';
+import { setAside } from './aside.ts';
 import { expectSameFolder } from './folders.ts';
 import { listHeld, reportHeld } from './held.ts';
 import { install } from './install.ts';
@@ -16,6 +17,9 @@ export async function act(member: Keeping, action: StandbyAction): Promise<unkno
     sweepSoon(member);
     return reportHeld(member);
   }
+  // Files that cannot be read may have any write, and a needless alert is better than a hidden loss.
+  if (action.do === 'date')
+    return { writtenAt: await lastWriteOf(member.engine, action.volume).catch(() => Date.now()) };
   const result = await change(member, action);
   const aside = action.do === 'install' ? action.aside : action.do === 'set-aside' ? action.as : null;
   const writtenAt = aside !== null && result?.isKept ? await lastWriteIn(member.engine, aside) : undefined;
@@ -26,7 +30,7 @@ export async function act(member: Keeping, action: StandbyAction): Promise<unkno
 
 async function change(
   member: Keeping,
-  action: Exclude<StandbyAction, { do: 'follow' }>,
+  action: Exclude<StandbyAction, { do: 'follow' | 'date' }>,
 ): Promise<{ isKept: boolean } | null> {
   switch (action.do) {
     case 'install':

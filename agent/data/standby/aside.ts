@@ -1,7 +1,5 @@
 /** Sets the former data of a volume aside as another volume. Docker cannot rename a volume, so the folder changes its place. */
 import { readdirSync } from 'node:fs';
-import { lstat, readdir } from 'node:fs/promises';
-import { join } from 'node:path';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { moveFolder } from '../../drivers/engine/replace-folder.ts';
 
@@ -38,17 +36,4 @@ export async function setAside(engine: Volumes, volume: string, as: string): Pro
     await freeze.release();
   }
   return true;
-}
-
-/** Returns the last change of a volume's files, in Unix ms; 0 if that cannot be told. The top folder has changed by its rename. */
-export async function lastWriteIn(engine: Pick<Engine, 'volumeFolder'>, volume: string): Promise<number> {
-  let last = 0;
-  try {
-    const folder = await engine.volumeFolder(volume);
-    for (const { parentPath, name } of await readdir(folder, { recursive: true, withFileTypes: true }))
-      last = Math.max(last, (await lstat(join(parentPath, name))).ctimeMs);
-  } catch {
-    // The core then goes by its own times.
-  }
-  return last;
 }

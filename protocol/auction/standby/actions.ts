@@ -6,6 +6,7 @@ import { hash32 } from '../../base/random.ts';
 import { emit, log, type State } from '../../base/state.ts';
 import { hlcWall } from '../../base/time.ts';
 import { happened } from '../../membership/verdict/happened.ts';
+import { noteLastWrite, undatedCopies } from '../../model/volumes/abandoned.ts';
 import { allAside, asideName, noteAside, recordedFailovers } from '../../model/volumes/aside.ts';
 import {
   homeOf,
@@ -44,6 +45,15 @@ export function beginAction(state: State, action: StandbyAction): void {
   const token = state.nextToken++;
   state.standbys.actions.set(token, action);
   emit(state, { kind: 'duty', type: 'standby', action, timeoutMs: TIMEOUT_MS, token });
+}
+
+/** Has the agent look up the last write of an abandoned copy, once the tasks on it have ended (rule D5). */
+export function dateAbandonedCopies(state: State): void {
+  const { local, standbys } = state;
+  const isAble = local.isReady && local.nextEpoch === null && local.engine !== null && local.hasInventory;
+  if (!isAble || standbys.actions.size > 0) return;
+  const due = undatedCopies(state).find(({ volume }) => mayTry(state, volume) && !isMounted(state, volume));
+  if (due) beginAction(state, { do: 'date', volume: due.volume });
 }
 
 /** Names the data by the time up to which it was in use. An action that comes again after a crash gets the same name. */
@@ -157,6 +167,7 @@ function finish(state: State, action: StandbyAction, result: unknown): void {
   if (action.do === 'follow') return noteHeld(state, result as HeldCopy[]);
   const { volume } = action;
   const { isKept, writtenAt } = (result ?? {}) as { isKept?: boolean; writtenAt?: number };
+  if (action.do === 'date') return noteLastWrite(state, volume, writtenAt ?? 0);
   const aside = describe(state, action, writtenAt);
   if (action.do === 'install') {
     if (isKept) tellAside(state, action.aside, aside);

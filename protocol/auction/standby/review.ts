@@ -1,7 +1,7 @@
 /** Looks at this host's standbys once a second. */
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { actionFor, beginAction, mayTry } from './actions.ts';
+import { actionFor, beginAction, dateAbandonedCopies, mayTry } from './actions.ts';
 import { type CarryOut, failOverIfDue, watchMajority } from './auto.ts';
 import { reviewMarks } from './final.ts';
 import { planSends } from './sender.ts';
@@ -12,6 +12,7 @@ import { volumesWithRows } from './write.ts';
 /** In a mesh that never had a standby this costs one lookup for each service. */
 export function reviewStandbys(state: State, carryOut: CarryOut): void {
   const { local, standbys, table } = state;
+  dateAbandonedCopies(state);
   const isUsed =
     table.kinds.get('standby')?.size || [...state.services.values()].some(({ spec }) => askedBy(spec).size);
   // A row that waits for a new epoch would not count.

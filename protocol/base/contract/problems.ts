@@ -34,6 +34,7 @@ export type ProblemKind =
   | 'frozen'
   | 'taken-over'
   | 'set-aside'
+  | 'lost-writes'
   | 'began-empty'
   | 'unsaved-data'
   | 'job-failed'

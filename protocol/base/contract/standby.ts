@@ -74,6 +74,8 @@ export type StandbyAction =
   | { do: 'set-aside'; volume: string; as: string }
   /** Makes a volume of a standby that may be the last copy of its data. */
   | { do: 'keep'; volume: string; as: string }
+  /** Looks up the last change of a volume's files, and changes nothing. Result: `{ writtenAt: number }`. */
+  | { do: 'date'; volume: string }
   /** Deletes a standby. */
   | { do: 'discard'; volume: string };
 

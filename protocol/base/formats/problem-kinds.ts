@@ -59,6 +59,7 @@ export const PROBLEM_KINDS: Record<ProblemKind, Treatment> = {
   frozen: { delayS: 10, role: 'failure', isShared: false, weight: null, reboot: null },
   'taken-over': { delayS: 0, role: 'alone', isShared: true, weight: null, reboot: null },
   'set-aside': { delayS: 0, role: 'alone', isShared: true, weight: null, reboot: null },
+  'lost-writes': { delayS: 0, role: 'alone', isShared: true, weight: null, reboot: null },
   'began-empty': { delayS: 0, role: 'alone', isShared: false, weight: null, reboot: null },
   'unsaved-data': { delayS: 10, role: 'alone', isShared: false, weight: null, reboot: null },
   'job-failed': { delayS: 0, role: 'failure', isShared: false, weight: 'fails', reboot: 'subject' },

@@ -2,6 +2,7 @@
 
 import type { FileKind } from '../../base/contract/files.ts';
 import type { ObjectType } from './type.ts';
+import { abandonedCopy } from './types/abandoned-copy.ts';
 import { access, domainRule, publishedConsole } from './types/access.ts';
 import { account } from './types/account.ts';
 import { alertPause } from './types/alert-pause.ts';
@@ -60,6 +61,7 @@ export const TYPES: ObjectType[] = [
   drillResult,
   failover,
   dataReturns,
+  abandonedCopy,
   stackDeploys,
   stackFile,
   dnsZone,

@@ -42,12 +42,15 @@ const parse = object({
   aside: optional(aside),
   /** that of the data in use when the copy arrived, so that a move that broke off can be repeated (rule D20) */
   lineage: optional(integer()),
+  /** for a copy that was given up while its host did not answer: its last write, but at least the time of that decision (rule D5) */
+  wroteUntil: optional(integer(0, LAST_DATE_MS)),
 });
 type Parsed = ReturnType<typeof parse>;
 export interface CopyBody extends Pick<Parsed, 'since' | 'gone'> {
   unnamed?: AnonymousUse | undefined;
   takeover?: number | undefined;
   lineage?: number | undefined;
+  wroteUntil?: number | undefined;
   aside?: Aside | undefined;
 }
 

@@ -10,6 +10,7 @@ import { mutesOf } from '../../model/objects/mutes.ts';
 import { list } from '../../model/objects/store.ts';
 import { target } from '../../model/objects/types/target.ts';
 import { isAtStop } from '../../model/services/read.ts';
+import { allLostWrites } from '../../model/volumes/abandoned.ts';
 import { openFailovers } from '../../model/volumes/failovers.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
 import { zonesOf } from '../../network/domains/zones/zone.ts';
@@ -41,6 +42,7 @@ import { imageCheck } from './image-check.ts';
 import { jobFailed } from './job-failed.ts';
 import { jobUndone } from './job-undone.ts';
 import { longPause } from './long-pause.ts';
+import { lostWrites } from './lost-writes.ts';
 import { noMemory } from './no-memory.ts';
 import { noRoom } from './no-room.ts';
 import { notListening } from './not-listening.ts';
@@ -129,6 +131,7 @@ const OF_DOMAINS = {
 const OF_ZONES = { zone: [publicDnsFault] };
 const OF_BACKUPS = { backup: [backupProblem] };
 const OF_FAILOVERS = { takeover: [failedOver] };
+const OF_LOST_WRITES = { writes: [lostWrites] };
 const OF_DRILLS = { drill: [drillFailed] };
 const OF_TARGETS = { target: [targetFails] };
 
@@ -194,6 +197,9 @@ export function listProblems(
     ),
     ...openFailovers(state).flatMap((one) =>
       find(OF_FAILOVERS, one, one.id, { type: 'stack', name: one.stack }),
+    ),
+    ...allLostWrites(state).flatMap((one) =>
+      find(OF_LOST_WRITES, one, `${one.volume}/${one.host}`, { type: 'volume', name: one.volume }),
     ),
     ...scheduledDrills(state).flatMap((one) =>
       find(OF_DRILLS, one, one.name, { type: 'drill', name: one.name }),

@@ -59,6 +59,8 @@ const PROBLEMS: Record<ProblemKind, string> = {
   'taken-over': 'A stack has failed over to its standbys, and nobody has kept or undone that.',
   'set-aside':
     'The previous primary of a stack has set its data aside, and nobody has kept or undone the failover.',
+  'lost-writes':
+    'A host that was only cut off has written to a volume after a restore, `volume use` or `volume forget` had given up its copy.',
   'began-empty': 'A task has started empty, because the host of its anonymous volume is lost.',
   'unsaved-data':
     'A task whose named volume has a standby or backups also keeps data in an anonymous volume.',

@@ -10,6 +10,7 @@ import type { Command } from '../../../../protocol/base/input.ts';
 import { unfitHostFault } from '../../../../protocol/control/commands/volumes/volumes.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { findHost, notFound } from '../../../../protocol/model/services/find.ts';
+import { lostWritesOf } from '../../../../protocol/model/volumes/abandoned.ts';
 import { forgetAdvice, isOut } from '../../../../protocol/model/volumes/advice.ts';
 import { handoverWarnings, refuseHandover } from '../../../../protocol/model/volumes/handover.ts';
 import { holdersOf, homeOf } from '../../../../protocol/model/volumes/home.ts';
@@ -36,6 +37,7 @@ import { command, type Handlers, memberOf, type Request, read } from '../../requ
 import { failovers } from './failovers.ts';
 
 export type Parts = Keeping & Listing;
+type Accepted = Routes['POST /volumes/:volume/accept']['out'];
 type Reverted = Routes['POST /volumes/:volume/revert']['out'];
 
 const LOOK_MS = 2_000;
@@ -121,9 +123,14 @@ export const volumes = {
     if (!isFolder(volume) && name !== null)
       throw new ApiError('BAD_REQUEST', `${volume} is not the path of a bind mount: omit --host`);
     if (!isFolder(volume)) return command(request, { command: 'acceptTakeover', volume });
+    const path = cleanPath(volume);
+    if (name === null && read(request, (state) => lostWritesOf(state, path)).length > 0) {
+      const answer = await command<Accepted>(request, { command: 'acceptTakeover', volume: path });
+      return { ...answer, data: { ...answer.data, isLossAccepted: true } };
+    }
     refuseWorker(memberOf(request));
     const host = name === null ? null : orFail(read(request, (state) => findHost(state, name)));
-    return { data: { notes: await acceptFolder(memberOf(request), cleanPath(volume), host) } };
+    return { data: { notes: await acceptFolder(memberOf(request), path, host) } };
   },
   'POST /volumes/:volume/revert': async (request) => {
     const { name, copies, revert } = (await asFound(request, [knownVolume(request)]))[0]!;

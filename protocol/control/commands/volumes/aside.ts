@@ -10,6 +10,7 @@ import type { State } from '../../../base/state.ts';
 import { saveFirstText, secondText } from '../../../base/words/volume-info.ts';
 import { happened } from '../../../membership/verdict/happened.ts';
 import { hostName, hostState, hostWord, liveHosts, presentHosts } from '../../../membership/verdict/view.ts';
+import { closeLostWrites, lostWritesOf } from '../../../model/volumes/abandoned.ts';
 import {
   allAside,
   asideOf,
@@ -32,20 +33,24 @@ import { writeRow } from '../../../rows/records/write.ts';
 import { lostWorkWarnings } from '../../../views/queries/lost-jobs.ts';
 import { renewBackups } from './renew-backups.ts';
 
-/** `name`: a volume that has failed over, or the set-aside volume of its former primary. */
+/** `name`: a volume that has failed over or lost writes, or the set-aside volume of its former primary. */
 export function acceptFailover(state: State, name: string): { notes: string[] } | Failure {
   const open = openVolumeFailovers(state).filter(({ volume, aside }) => [volume, aside?.name].includes(name));
-  if (open.length === 0)
+  const lost = lostWritesOf(state, name);
+  if (open.length + lost.length === 0)
     return failure(
       'NOT_FOUND',
       `${name} has no failover to accept: \`shoal alerts\` lists the failovers that are not accepted yet`,
     );
   closeFailovers(state, open);
+  closeLostWrites(state, name);
   const notes = open.map(({ aside, from }) =>
     aside
       ? `${aside.name} uses disk space on ${from}, and ${saveFirstText(aside.name, from)}`
       : `if ${from} returns, its data is set aside, and you get an alert if it has later writes`,
   );
+  for (const { keptIn, host } of lost)
+    notes.push(`${keptIn} on ${hostName(state, host)} ${saveFirstText(keptIn, hostWord(state, host))}`);
   return { notes };
 }
 

@@ -10,6 +10,7 @@ import type { State } from '../../../base/state.ts';
 import { saveFirstText } from '../../../base/words/volume-info.ts';
 import { hostName, hostState } from '../../../membership/verdict/view.ts';
 import { findHost, isFailure, notFound } from '../../../model/services/find.ts';
+import { closeLostWrites, noteAbandoned } from '../../../model/volumes/abandoned.ts';
 import { hostOfCopy, isOut } from '../../../model/volumes/advice.ts';
 import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 import {
@@ -65,7 +66,11 @@ export function useVolume(
       'UNREACHABLE',
       `${hostName(state, host)} does not answer, and is not known to have ${volume}`,
     );
-  if (homeOf(state, volume) !== host) closeFailoversOf(state, [volume]);
+  closeLostWrites(state, volume, host);
+  if (homeOf(state, volume) !== host) {
+    closeFailoversOf(state, [volume]);
+    noteAbandoned(state, volume);
+  }
   writeHome(state, volume, host, true, { isByOperator: true });
   if (isShared !== undefined) writeSharing(state, volume, isShared);
   return null;
@@ -102,6 +107,7 @@ export function forgetVolume(
   }
   const advice = host === homeOf(state, volume) ? failoverAdvice(state, volume) : null;
   if (advice !== null) return failure('BUSY', `${volume} does not need to start empty: ${advice}`);
+  if (host === homeOf(state, volume)) noteAbandoned(state, volume);
   giveUpCopy(state, volume, host);
   return null;
 }

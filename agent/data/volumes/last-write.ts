@@ -1,0 +1,28 @@
+/** Tells when the files of a volume on this host have last changed. All times are in Unix ms. */
+import { realpathSync } from 'node:fs';
+import { lstat, readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isFolder } from '../../../protocol/base/formats/folder.ts';
+import type { Engine } from '../../drivers/engine/engine.ts';
+
+async function lastChangeBelow(folder: string): Promise<number> {
+  let last = 0;
+  for (const { parentPath, name } of await readdir(folder, { recursive: true, withFileTypes: true }))
+    last = Math.max(last, (await lstat(join(parentPath, name))).ctimeMs);
+  return last;
+}
+
+/** For a set-aside volume, whose top folder has changed by its rename. Returns 0 if the time cannot be told, and the core then goes by its own. */
+export const lastWriteIn = (engine: Pick<Engine, 'volumeFolder'>, volume: string): Promise<number> =>
+  engine
+    .volumeFolder(volume)
+    .then(lastChangeBelow)
+    .catch(() => 0);
+
+/** Returns 0 for a volume that is missing, and creates none. Throws if its files cannot be read. */
+export async function lastWriteOf(engine: Engine, volume: string): Promise<number> {
+  if ((await engine.volumes([volume], false)).length === 0) return 0;
+  const path = isFolder(volume) ? realpathSync(volume) : await engine.volumeFolder(volume);
+  const top = await lstat(path);
+  return Math.max(top.ctimeMs, top.isDirectory() ? await lastChangeBelow(path) : 0);
+}

@@ -1,0 +1,76 @@
+/** Records the copies that operators give up on silent hosts, and finds those that were written afterwards (rule D5). */
+
+import type { HostId } from '../../base/identity.ts';
+import { hashText } from '../../base/random.ts';
+import type { State } from '../../base/state.ts';
+import { LAST_DATE_MS, type Millis } from '../../base/time.ts';
+import { hostState, presentHosts } from '../../membership/verdict/view.ts';
+import { volumeId } from '../../rows/records/volume.ts';
+import { writeRow } from '../../rows/records/write.ts';
+import { list, put, remove } from '../objects/store.ts';
+import { type AbandonedCopy, abandonedCopy } from '../objects/types/abandoned-copy.ts';
+import { allAside } from './aside.ts';
+import { copiesOf, homeOf, mayHaveOwnWrites, ownCopy } from './home.ts';
+
+/** `keptIn`: the volume that has these writes now */
+export type LostWrites = AbandonedCopy & { wroteUntil: Millis; keptIn: string };
+
+/** The path of a bind mount is not a valid name for an object. */
+const nameOf = (volume: string, host: HostId): string => hashText(`${host} ${volume}`, 16);
+
+const copyOn = (state: State, volume: string, host: HostId) =>
+  copiesOf(state, volume).find(({ row }) => row.group === host)?.body;
+
+const allAbandoned = (state: State): AbandonedCopy[] =>
+  list(state, abandonedCopy).flatMap(({ value }) => value ?? []);
+
+const isStillThere = (state: State, { volume, host, since }: AbandonedCopy): boolean =>
+  copyOn(state, volume, host)?.since === since && mayHaveOwnWrites(state, volume, host);
+
+/** Call this before a command takes the volume from its home. A home that answers stops its tasks at once. */
+export function noteAbandoned(state: State, volume: string): void {
+  const host = homeOf(state, volume);
+  if (host === null || hostState(state, host) === 'alive' || !presentHosts(state).includes(host)) return;
+  const since = copyOn(state, volume, host)?.since;
+  if (since === undefined) return;
+  put(state, abandonedCopy, nameOf(volume, host), { volume, host, since, at: Math.ceil(state.wall) });
+}
+
+/** Returns this host's abandoned copies whose last write it has not looked up yet. */
+export const undatedCopies = (state: State): AbandonedCopy[] =>
+  allAbandoned(state)
+    .filter((one) => one.host === state.self && isStillThere(state, one))
+    .filter(({ volume, at }) => (ownCopy(state, volume)?.wroteUntil ?? 0) < at);
+
+export function noteLastWrite(state: State, volume: string, writtenAt: Millis): void {
+  const abandoned = undatedCopies(state).find((one) => one.volume === volume);
+  const copy = ownCopy(state, volume);
+  if (!abandoned || !copy) return;
+  const wroteUntil = Math.min(LAST_DATE_MS, Math.max(abandoned.at, Math.ceil(writtenAt)));
+  writeRow(state, 'copy', volumeId(volume), state.self, { ...copy, wroteUntil });
+}
+
+/** After a later failover, the host has set its copy aside, and the set-aside volume has the time. */
+function lastWriteOf(state: State, abandoned: AbandonedCopy): Omit<LostWrites, keyof AbandonedCopy> {
+  const { volume, host, at } = abandoned;
+  if (isStillThere(state, abandoned))
+    return { wroteUntil: copyOn(state, volume, host)?.wroteUntil ?? 0, keptIn: volume };
+  const aside = allAside(state).find(
+    (one) => one.of === volume && one.host === host && one.kind === 'copy' && !one.isGone && one.at > at,
+  );
+  return { wroteUntil: aside?.at ?? 0, keptIn: aside?.name ?? volume };
+}
+
+export const allLostWrites = (state: State): LostWrites[] =>
+  allAbandoned(state)
+    .map((one) => ({ ...one, ...lastWriteOf(state, one) }))
+    .filter(({ wroteUntil, at }) => wroteUntil > at);
+
+export const lostWritesOf = (state: State, volume: string): LostWrites[] =>
+  allLostWrites(state).filter((one) => one.volume === volume);
+
+/** A person has dealt with the lost writes that shoal has told of, and with the copy on `chosen`, which is in use again. */
+export function closeLostWrites(state: State, volume: string, chosen?: HostId): void {
+  for (const { host } of lostWritesOf(state, volume)) remove(state, abandonedCopy, nameOf(volume, host));
+  if (chosen !== undefined) remove(state, abandonedCopy, nameOf(volume, chosen));
+}
