@@ -122,6 +122,8 @@ export interface MountDraft {
   relabel?: Relabel | undefined;
   /** `x-shoal: {shared: true}` of a bind mount */
   isShared?: boolean | undefined;
+  /** `x-shoal: {data: true}` of a bind mount */
+  isData?: boolean | undefined;
   /** Docker's options for this type */
   options: object | undefined;
 }

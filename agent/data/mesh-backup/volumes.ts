@@ -2,9 +2,10 @@
 
 import type { Backup } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { isOnServer, isSystemPath } from '../../../protocol/base/formats/folder.ts';
+import { isOnServer } from '../../../protocol/base/formats/folder.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { hasTemplate, withSlot } from '../../../protocol/base/formats/templates.ts';
+import { isSystemPathOf } from '../../../protocol/model/services/data-folders.ts';
 import { isGlobal } from '../../../protocol/model/services/parts.ts';
 import { sharedFoldersOf } from '../../../protocol/model/services/shared-folders.ts';
 import { type Change, findPresent, type Policy, type Present } from './change.ts';
@@ -17,7 +18,8 @@ function mountsOf(
   const mounts: unknown = spec.TaskTemplate?.ContainerSpec?.['Mounts'];
   return (Array.isArray(mounts) ? mounts : []).flatMap((mount) => {
     const source = typeof mount?.Source === 'string' ? mount.Source : '';
-    if (source === '' || (mount.Type !== 'volume' && (mount.ReadOnly || isSystemPath(source)))) return [];
+    if (source === '' || (mount.Type !== 'volume' && (mount.ReadOnly || isSystemPathOf(spec, source))))
+      return [];
     const driver = mount.VolumeOptions?.DriverConfig;
     const stack = spec.Labels?.[STACK_LABEL];
     const isDeclared = source.startsWith(`${stack}_`) || mount.VolumeOptions?.Labels?.[STACK_LABEL] === stack;

@@ -85,6 +85,7 @@ function containerOf({ Id, Name, Image, State, Config, HostConfig, Mounts }: Ins
     hostname: Config.Hostname,
     policy: HostConfig.RestartPolicy,
     stopSeconds: Config.StopTimeout ?? null,
+    folder: label('project.working_dir') || undefined,
     // The label reads `db:service_healthy:false,cache:service_started:false`.
     needs: label('depends_on')
       .split(',')

@@ -7,6 +7,7 @@ import type { RunSettings } from '../../../protocol/base/contract/run.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import {
   ATTACH_LABEL,
+  DATA_FOLDERS_LABEL,
   LABEL_PREFIX,
   MOUNT_POINTS_LABEL,
   ONE_OFF_LABEL,
@@ -38,6 +39,7 @@ const keptLabels = ({ Labels = {} }: ServiceSpec): [string, string][] =>
       SHARED_FOLDERS_LABEL,
       MOUNT_POINTS_LABEL,
       READS_FOLDERS_LABEL,
+      DATA_FOLDERS_LABEL,
     ].includes(key),
   );
 

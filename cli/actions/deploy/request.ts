@@ -2,14 +2,14 @@
 
 import type { Routes } from '../../../protocol/base/contract/api.ts';
 import type { PullChoice } from '../../../protocol/base/contract/spec.ts';
-import { FINISHES_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { DATA_FOLDERS_LABEL, FINISHES_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
 import type { Told } from '../../follow/findings.ts';
 import type { ReleaseOptions } from '../../follow/wait/settle.ts';
 import { withClientProxies } from './client-proxies.ts';
 import { pathsOnHost, withHeldBinds } from './live-folders.ts';
-import { checkAgent } from './old-agent.ts';
+import { checkAgent, requireRelease } from './old-agent.ts';
 
 export interface DeployOptions extends ReleaseOptions {
   prune?: boolean;
@@ -106,6 +106,8 @@ async function originsOf(context: Context, loaded: Loaded, options: DeployOption
 
 export async function load(context: Context, given: Loaded, options: DeployOptions): Promise<Deploy> {
   await checkAgent(context);
+  if (given.services.some(({ Labels }) => Labels?.[DATA_FOLDERS_LABEL]))
+    await requireRelease(context, '0.8', '`x-shoal.data`');
   const loaded = await withHeldBinds(context, given);
   const origins = await originsOf(context, loaded, options);
   const asked = bodyOf(loaded, options);

@@ -1,6 +1,8 @@
 /** Translates mounts into Docker's form. */
 
+import { mayHoldData } from '../../../protocol/base/formats/folder.ts';
 import {
+  DATA_FOLDERS_LABEL,
   READS_FOLDERS_LABEL,
   SAME_HOST_LABEL,
   SELINUX_LABEL,
@@ -98,6 +100,12 @@ export const selinuxLabel = ({ volumes = [] }: ServiceDraft): [string, string][]
 /** The label that lists the written folders which the service reads, if there are any. */
 export const readsLabel = ({ readsFolders = '[]' }: ServiceDraft): [string, string][] =>
   readsFolders === '[]' ? [] : [[READS_FOLDERS_LABEL, readsFolders]];
+
+/** The label that lists the system paths which are marked as data. Other paths are data anyway. */
+export function dataLabel({ volumes = [] }: ServiceDraft): [string, string][] {
+  const paths = volumes.flatMap(({ source, isData }) => (isData && mayHoldData(source) ? source : []));
+  return paths.length > 0 ? [[DATA_FOLDERS_LABEL, JSON.stringify([...new Set(paths)].sort())]] : [];
+}
 
 /** The label that lists the folders which all hosts share, if there are any. */
 export const sharedLabel = (

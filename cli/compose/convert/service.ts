@@ -52,6 +52,7 @@ import { byText } from './by-text.ts';
 import {
   convertMount,
   copiesLabel,
+  dataLabel,
   externalVolumes,
   readsLabel,
   selinuxLabel,
@@ -295,6 +296,7 @@ export const convertService = (
     ...listensLabel(draft),
     ...selinuxLabel(draft),
     ...readsLabel(draft),
+    ...dataLabel(draft),
     ...sharedLabel(draft, volumes),
     ...copiesLabel(stack, draft, volumes),
     ...networksWith('attachable', ATTACHABLE_LABEL),

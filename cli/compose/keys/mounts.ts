@@ -1,6 +1,6 @@
 /** Reads `volumes` and `tmpfs` of a service: named volumes, bind mounts and tmpfs mounts. */
 
-import { PROPAGATIONS } from '../../../protocol/base/formats/folder.ts';
+import { isFolder, isSystemPath, mayHoldData, PROPAGATIONS } from '../../../protocol/base/formats/folder.ts';
 import type { Relabel } from '../../../protocol/base/formats/selinux.ts';
 import { VOLUME_NAME } from '../../../protocol/base/formats/spec.ts';
 import type { MountDraft, ServiceDraft } from '../draft.ts';
@@ -95,6 +95,7 @@ interface Long {
   target?: string;
   readOnly?: boolean;
   isShared?: boolean;
+  isData?: boolean;
   volume?: object;
   bind?: object;
   tmpfs?: object;
@@ -109,7 +110,7 @@ const optionsOf = <T extends object>(type: MountDraft['type'], keys: Keys<T>): K
   });
 
 /** Settings that only shoal knows. */
-const OWN_KEYS: Keys<Long> = { shared: field('isShared', readFlag) };
+const OWN_KEYS: Keys<Long> = { shared: field('isShared', readFlag), data: field('isData', readFlag) };
 
 export const LONG_MOUNT_KEYS: Keys<Long> = {
   type: field('type', readText),
@@ -138,15 +139,24 @@ const sourceFault = (type: MountDraft['type'], source: string | undefined): stri
   return VOLUME_NAME.test(source) ? undefined : `'${source}' is not a valid volume name`;
 };
 
+/** Returns one line about a mount that cannot be marked as data, or undefined. */
+function dataFault({ isData, type, source = '', readOnly, isShared }: Long): string | undefined {
+  if (!isData) return undefined;
+  if (type !== 'bind' || readOnly || isShared)
+    return 'remove `data: true`: it is only for a writable bind mount that is not shared';
+  const isOfHost = isFolder(source) && isSystemPath(source) && !mayHoldData(source);
+  return isOfHost ? `remove \`data: true\`: each host needs its own ${source}` : undefined;
+}
+
 const readLong = (value: Value, scope: Scope): MountDraft | undefined => {
   const draft: Long = {};
   readKeys(LONG_MOUNT_KEYS, value, draft, scope);
-  const { source, target, readOnly = false, isShared } = draft;
+  const { source, target, readOnly = false, isShared, isData } = draft;
   const type = TYPES.find((known) => known === (draft.type ?? 'volume'));
   if (!type) return refuse(value, scope, `type ${draft.type} is not supported; use a named volume`);
   const foreign = TYPES.find((other) => other !== type && draft[other] !== undefined);
   if (foreign) return reject(value, scope, `${foreign} has no meaning with type: ${type}`);
-  const fault = sourceFault(type, source);
+  const fault = sourceFault(type, source) ?? dataFault(draft);
   if (fault !== undefined) return reject(value, scope, fault);
   if (!target?.startsWith('/')) return reject(value, scope, 'expected target, a path that starts with /');
   if (type === 'tmpfs' && readOnly)
@@ -170,6 +180,7 @@ const readLong = (value: Value, scope: Scope): MountDraft | undefined => {
     readOnly,
     relabel,
     isShared,
+    isData,
     options,
   };
 };

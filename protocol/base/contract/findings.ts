@@ -117,6 +117,7 @@ export type NoteKind =
   | 'still-private'
   | 'stops-first'
   | 'swapped-volume'
+  | 'system-folder'
   | 'unchecked-folder'
   | 'unchecked-host'
   | 'unfenced-failover'

@@ -1,8 +1,8 @@
 /** Paths of bind mounts. */
 
 /**
- * Matches system paths and sockets. Each host has its own, so a task that writes there is not tied to a host
- * (rule D6).
+ * Matches system paths and sockets. Each host has its own, so a task that writes there is not tied to a host,
+ * unless its service lists the path as data (rule D6). Narrowing this list would move tasks in an upgrade.
  */
 const SYSTEM =
   /^\/$|^\/(?:proc|sys|dev|run|etc|boot|usr|bin|sbin|lib\w*|var\/run|var\/lib\/(?:docker|containerd))(?:\/|$)|\.sock$/;
@@ -12,6 +12,16 @@ export const isSystemPath = (path: string): boolean => SYSTEM.test(path);
 /** True for the paths of the kernel and for sockets, which hold no files of users. */
 export const isVolatilePath = (path: string): boolean =>
   /^\/$|^\/(?:proc|sys|dev|run|var\/run)(?:\/|$)|\.sock$/.test(path);
+
+/** True for a system path at which a user may keep data: none of the kernel or of Docker, and not the time zone. */
+export const mayHoldData = (path: string): boolean =>
+  isSystemPath(path) &&
+  !isVolatilePath(path) &&
+  !/^\/(?:var\/lib\/(?:docker|containerd)|etc\/(?:localtime|timezone))(?:\/|$)/.test(path);
+
+/** True for `/library` and the like, which `isSystemPath` matches together with `/lib64`. */
+export const onlyLooksLikeSystemPath = (path: string): boolean =>
+  /^\/lib(?!(?:x?32|64|exec)?(?:\/|$))/.test(path);
 
 /** Normalizes an absolute path: without `.`, `..` and needless slashes. One folder must not count as two. */
 export function cleanPath(path: string): string {

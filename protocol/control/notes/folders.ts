@@ -1,5 +1,7 @@
-/** Says which folders of bind mounts were replaced, and which of them hosts share (rules D25, D26). */
+/** Says which folders of bind mounts were replaced, which of them hosts share, and which are no data (rules D6, D25, D26). */
 
+import { isOneOff } from '../../auction/slots/one-off.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { StaleFolder } from '../../base/engine.ts';
 import { isServerType } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -9,7 +11,7 @@ import { sortedNames } from '../../membership/verdict/view.ts';
 import { deviceOf } from '../../model/services/options/mounts.ts';
 import { isGlobal, isJob, replicasOf } from '../../model/services/read.ts';
 import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
-import { foldersOf } from '../../model/volumes/folders.ts';
+import { foldersOf, unlistedDataOf } from '../../model/volumes/folders.ts';
 import { madeOf } from '../../model/volumes/of-slot.ts';
 import { claimsOfOrigin } from '../../rows/records/table.ts';
 import type { Step } from '../guards/change.ts';
@@ -64,6 +66,14 @@ export function sharedFolderNotes(_state: State, { held, spec }: Step, source: S
     ];
   });
   return notes.map((text) => `${spec.Name}: ${text}`);
+}
+
+export function systemFolderNotes(_state: State, spec: ServiceSpec): string[] {
+  if (isOneOff({ spec })) return [];
+  return unlistedDataOf(spec).map(
+    (path) =>
+      `${spec.Name}: the system path ${path} does not count as data, so a new task may start without its files, or beside the old one. If the service only reads it, add :ro. Otherwise add \`x-shoal: {data: true}\` to the mount, and run all tasks that mount it on one host`,
+  );
 }
 
 export function uncheckedFolderNotes(state: State, { held, spec }: Step, source: Source): string[] {

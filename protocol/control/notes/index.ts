@@ -18,7 +18,12 @@ import { droppedOptionNotes } from './dropped-options.ts';
 import { earlierSecretNotes, failedUpdateNotes } from './earlier-files.ts';
 import { emptiedNotes } from './emptied-variables.ts';
 import { emptyStartNotes, lackingNotes, passedOverNotes, swapNotes, unmountedNotes } from './empty-start.ts';
-import { replacedFolderNotes, sharedFolderNotes, uncheckedFolderNotes } from './folders.ts';
+import {
+  replacedFolderNotes,
+  sharedFolderNotes,
+  systemFolderNotes,
+  uncheckedFolderNotes,
+} from './folders.ts';
 import { formerCopyNotes } from './former-copies.ts';
 import { platformNotes, refusedNotes } from './images.ts';
 import { type Find, type Moment, ofAll, ofSpec, ofStep } from './note.ts';
@@ -80,6 +85,7 @@ export const NOTES: Record<NoteKind, [Level] | [Level, Origin[], Moment, Find]> 
   'replaced-folder':     [NOTE, AUTHORED,  'before',  ofStep(replacedFolderNotes)],
   'unchecked-folder':    [NOTE, ['file'],  'before',  ofStep(uncheckedFolderNotes)],
   'shared-folder':       [ONCE, AUTHORED,  'before',  ofStep(sharedFolderNotes)],
+  'system-folder':       [ONCE, AUTHORED,  'before',  ofSpec(systemFolderNotes)],
   'live-folder':         [NOTE],
   'volume-driver':       [ONCE, DEPLOYS,   'written', ofStep(driverNotes)],
   'replica-volumes':     [NOTE, SCALING,   'written', ofStep(replicaVolumeNotes)],

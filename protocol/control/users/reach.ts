@@ -47,6 +47,7 @@ const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
     // The things that these labels name or set are judged in their place.
     ...[
       label.ACCESS_LABEL,
+      label.DATA_FOLDERS_LABEL,
       label.DEPENDS_ON_LABEL,
       label.DOMAINS_LABEL,
       label.EXPOSED_LABEL,

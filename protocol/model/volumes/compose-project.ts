@@ -16,6 +16,8 @@ export interface ComposeContainer {
   policy: { Name: string; MaximumRetryCount: number };
   /** null: the engine's default */
   stopSeconds: number | null;
+  /** the project's folder, if Compose has recorded it */
+  folder?: string | undefined;
   /** services of the project that it depends on */
   needs: string[];
   /** volumes and bind mounts that it writes; `source` is a volume's name or a path of the host */

@@ -1,10 +1,12 @@
 /** Lists the files and folders of hosts that tasks mount (rules D25, D26). */
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { FolderPlan } from '../../base/engine.ts';
-import { isFolder, isSystemPath, isVolatilePath } from '../../base/formats/folder.ts';
+import { isFolder, isSystemPath, isVolatilePath, mayHoldData } from '../../base/formats/folder.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { isSystemPathOf } from '../services/data-folders.ts';
 import { allMountsIn, deviceOf, folderOf } from '../services/options/mounts.ts';
+import { isGlobal } from '../services/parts.ts';
 import { mountPointOf, sharedFoldersOf } from '../services/shared-folders.ts';
 import { homeOf } from './home.ts';
 import { freeVolumesOf, volumesOf } from './of-slot.ts';
@@ -16,11 +18,24 @@ export function foldersOf(spec: ServiceSpec): FolderPlan[] {
   return [...byPath].flatMap(([path, mounts]) => {
     if (path === undefined || isVolatilePath(path)) return [];
     const isWritten =
-      !isSystemPath(path) && mounts.some((mount) => mount.Type !== 'tmpfs' && !mount.ReadOnly);
+      !isSystemPathOf(spec, path) && mounts.some((mount) => mount.Type !== 'tmpfs' && !mount.ReadOnly);
     return { path, isWritten, ...(shared.includes(path) && { sharedAt: mountPointOf(spec, path) }) };
   });
 }
 
+/** Lists the writable system paths that may hold data of the service, whether or not it lists them as data. */
+export function possibleDataOf(spec: ServiceSpec): string[] {
+  const written = allMountsIn(spec.TaskTemplate).flatMap((mount) =>
+    mount.Type === 'bind' && !mount.ReadOnly ? mount.Source : [],
+  );
+  return written.filter((path) => mayHoldData(path) && !sharedFoldersOf(spec).includes(path));
+}
+
+/** Lists those of them that nothing protects. A global service means the files of each host. */
+export const unlistedDataOf = (spec: ServiceSpec): string[] =>
+  isGlobal(spec) ? [] : possibleDataOf(spec).filter((path) => isSystemPathOf(spec, path));
+
+/** A system path does not count even if it holds data, or listing it would run a finished job again. */
 export const hasBindMount = (spec: ServiceSpec): boolean =>
   foldersOf(spec).some(({ path }) => !isSystemPath(path));
 

@@ -35,7 +35,8 @@ export function refuseFolders(
   if (folders.length === 0) return null;
   const written = foldersWrittenOn(state, hosts);
   for (const folder of folders) {
-    if (isSystemPath(folder) || isOnEachHost(state, folder))
+    const isOfSystem = isSystemPath(folder) && homeOf(state, folder) === null;
+    if (isOfSystem || isOnEachHost(state, folder))
       return failure(
         'BAD_REQUEST',
         `${folder} cannot move, because it is a system path, a shared folder or a folder of a global service: give the tasks that should move a folder of their own`,

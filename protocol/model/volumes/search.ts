@@ -1,6 +1,7 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { FolderFindings, Writer } from '../../base/engine.ts';
 import { EXTERNAL_LABEL } from '../../base/formats/labels.ts';
+import { hasTemplate } from '../../base/formats/templates.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Command } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
@@ -10,6 +11,7 @@ import { checkStored } from '../services/check.ts';
 import { findService, isFailure } from '../services/find.ts';
 import { isGlobal, replicasOf, scaledTo } from '../services/read.ts';
 import { followedFoldersOf } from '../services/read-folders.ts';
+import { unlistedDataOf } from './folders.ts';
 import { homeOf } from './home.ts';
 import { decideSharing, isOfSource, nameOfReplica, remoteVolumesOf, sourcesOf } from './of-slot.ts';
 
@@ -45,7 +47,10 @@ export function volumesToFind(state: State, command: Command): string[] {
   const others = [...state.services.values()].filter(({ ownName }) => !names.has(ownName));
   const all = [...changed, ...others.map(({ spec }) => spec)];
   const needed = changed.filter((spec) => !isGlobal(spec)).flatMap((spec) => volumesIn(state, spec, all));
-  return [...new Set([...needed, ...changed.flatMap(followedFoldersOf)])].filter(
+  // What the hosts have at a system path tells a deploy whether it holds data.
+  const undecided = command.command === 'deploy' ? changed.flatMap(unlistedDataOf) : [];
+  const ofSystem = undecided.filter((path) => !hasTemplate(path));
+  return [...new Set([...needed, ...changed.flatMap(followedFoldersOf), ...ofSystem])].filter(
     (name) => homeOf(state, name) === null,
   );
 }

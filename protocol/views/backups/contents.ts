@@ -34,7 +34,7 @@ export const mountedBy = (spec: ServiceSpec): string[] => [
 /** Returns why no backup can hold this mount of a service, or null. */
 export function whyLeftOut({ spec }: Pick<Service, 'spec'>, source: string): string | null {
   if (systemPathsOf(spec).includes(source))
-    return 'each host has its own files at this system path: keep data in a volume, or under /srv';
+    return 'each host has its own files at this system path: if it holds data, add `x-shoal: {data: true}` to its mount';
   if (sharedFoldersOf(spec).includes(source)) return 'all hosts share it: back it up on its file server';
   if (madeOf(spec).some(([name, made]) => name === source && made))
     return 'it has a driver or options, so its files are elsewhere';

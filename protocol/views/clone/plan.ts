@@ -120,7 +120,8 @@ function mountNotes({ services, stores }: Cloning): string[] {
   const binds = services.flatMap(({ spec }) => mountsOf(spec)).filter((mount) => mount.Type === 'bind');
   return binds.flatMap(({ Source, ReadOnly }) => {
     const path = cleanPath(Source);
-    if (!ReadOnly && isSystemPath(path)) return `${path} of the host is mounted read-only`;
+    if (!ReadOnly && isSystemPath(path) && !folders.includes(path))
+      return `${path} of the host is mounted read-only`;
     const outer = folders.find((folder) => path.startsWith(`${folder}/`));
     if (outer === undefined) return [];
     return folders.includes(path)

@@ -13,6 +13,7 @@ import { list } from '../../model/objects/store.ts';
 import { target } from '../../model/objects/types/target.ts';
 import type { Service } from '../../model/services/read.ts';
 import { anonymousFor, hasFiles } from '../../model/volumes/anonymous.ts';
+import { unlistedDataOf } from '../../model/volumes/folders.ts';
 import { isOfSource, isShared, sourcesOf, usersOf, writesVolumes } from '../../model/volumes/of-slot.ts';
 import { oldProxyFault, PROXY_UPDATE } from '../../network/domains/old-proxy.ts';
 import { routedPorts, routesOf } from '../../network/domains/routes.ts';
@@ -81,6 +82,12 @@ export const RISKS: Record<string, Kind> = {
         ? 'x-shoal: {backup: {to: ADDRESS, schedule: "@daily", password: SECRET}}'
         : 'shoal backups set ADDRESS';
     },
+  },
+  'system-folder': {
+    subjects: (_, services) => services.flatMap(({ spec }) => unlistedDataOf(spec)),
+    text: (paths) =>
+      `tasks can write to ${paths}, but system paths do not count as data, so a new task may start without these files`,
+    fix: 'add :ro to the mount, or add x-shoal: {data: true} and run all tasks that mount it on one host',
   },
   'single-task': {
     subjects: (state, services) =>

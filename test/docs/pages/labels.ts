@@ -79,6 +79,7 @@ export const labels = (): Blocks => [
   }),
   '## x-shoal of a bind mount',
   rows('setting', 'meaning', {
+    data: '`true`: this [system path holds data](../guides/volumes.md#keep-data-in-a-system-folder), so its tasks stay on its host.',
     shared:
       '`true`: [all hosts share this folder](../guides/volumes.md#share-files-across-hosts), so its tasks spread and move.',
   }),

@@ -123,3 +123,17 @@ volumes: {b: {driver_opts: {type: none, o: bind, device: /srv/nas/b}, x-shoal: {
     expect.stringContaining('only a bind mount'),
   ]);
 });
+
+it('lists the system paths that are marked as data, and refuses the mark where it has no meaning', () => {
+  const file = (mount: string): string =>
+    `services: {app: {image: app, volumes: [{target: /in, x-shoal: {data: true}, ${mount}}]}}`;
+  const labelOf = (mount: string) => load(file(mount)).services[0]?.Labels?.['shoal.data-folders'];
+  expect(labelOf('type: bind, source: /etc/letsencrypt')).toBe('["/etc/letsencrypt"]');
+  expect(labelOf('type: bind, source: /srv/data')).toBeUndefined();
+  for (const mount of [
+    'type: volume',
+    'type: bind, source: /etc/a, read_only: true',
+    'type: bind, source: /proc',
+  ])
+    expect(mistakes(file(mount))).toEqual([expect.stringContaining('remove `data: true`')]);
+});

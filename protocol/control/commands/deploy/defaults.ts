@@ -33,7 +33,7 @@ function seemsToReset(action: string, runs: KeptDefaults['runs']): boolean {
   return OF_RESETS.test(action) || (runs !== 'repeated' && OF_RESETS.test(words));
 }
 
-function isBarred(state: State, command: Deploy, held: Service | undefined): boolean {
+export function isBarred(state: State, command: Deploy, held: Service | undefined): boolean {
   const user = limited(command.user);
   return Boolean(user && held && whyBarred(state, user, held));
 }

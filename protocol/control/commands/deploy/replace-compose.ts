@@ -6,7 +6,7 @@ import type { DeployPlan } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { readDependsOn } from '../../../base/formats/depends-on.ts';
-import { isFolder, isSystemPath } from '../../../base/formats/folder.ts';
+import { isBelow, isFolder, isSystemPath } from '../../../base/formats/folder.ts';
 import { DEPENDS_ON_LABEL } from '../../../base/formats/labels.ts';
 import type { Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
@@ -68,7 +68,8 @@ export function planReplacement(state: State, given: StackDeploy, project: Proje
   const specs = specsAfter(state, given);
   const pairs = pairsOf(given.stack, containers, specs);
   const handovers = pairs.flatMap((pair) => handoversOf(pair, pairs));
-  const command = { ...given, handovers, volumes: findingsAfter(state, given.volumes, containers) };
+  const volumes = findingsAfter(state, given.volumes, containers);
+  const command = { ...given, handovers, volumes, checkout: checkoutOf(containers) };
   const services = planDeploy(state, command);
   if (isFailure(services)) return services;
   const fault = [
@@ -102,6 +103,14 @@ const scratchNotes = (containers: readonly ComposeContainer[], scratch: readonly
           `${target} of ${name} is reset to the files that its image has there; the current files are kept in volume ${source}`,
       ),
   );
+
+/** Lists the system paths in the project's folder, since the client sends no `checkout` with a replacement (rule D6). */
+function checkoutOf(containers: readonly ComposeContainer[]): Record<string, string> {
+  const paths = containers.flatMap(({ data, folder }) =>
+    data.map(({ source }) => source).filter((path) => folder && isSystemPath(path) && isBelow(path, folder)),
+  );
+  return Object.fromEntries(paths.map((path) => [path, path]));
+}
 
 /** The copy that the project uses is the data, whatever other hosts have. The project's containers will have stopped. */
 function findingsAfter(

@@ -5,6 +5,7 @@ import type { ContainerOptions, Requirement } from '../../../base/engine.ts';
 import { isBelow } from '../../../base/formats/folder.ts';
 import { namesIn } from '../../../base/formats/spec.ts';
 import { readStored, ShapeError } from '../../../base/wire/shape.ts';
+import { dataFoldersOf } from '../data-folders.ts';
 import { isObject } from '../parts.ts';
 import { foldersCreatedBy, readOnlyBindsOf } from '../read-folders.ts';
 import { mountRequirement, sharedFoldersOf } from '../shared-folders.ts';
@@ -187,7 +188,12 @@ export function requirementsOf(spec: ServiceSpec): Requirement[] {
   const created = foldersCreatedBy(spec).flatMap((path) =>
     readOnlyBindsOf(spec).flatMap(({ Source }) => (isBelow(path, Source) ? `path:${Source}` : [])),
   );
-  return [...new Set([...ofShared, ...requirements])].filter((one) => !created.includes(one));
+  // Like any folder with data, a listed system path is created at its first use.
+  const ofData = dataFoldersOf(spec)
+    .filter((path) => !readOnlyBindsOf(spec).some(({ Source }) => Source === path))
+    .map((path) => `path:${path}`);
+  const needed = [...new Set([...ofShared, ...requirements])];
+  return needed.filter((one) => !created.includes(one) && !ofData.includes(one));
 }
 
 /** All options of a specification, merged into one part of Docker's create call. */

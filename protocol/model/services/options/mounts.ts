@@ -1,4 +1,4 @@
-import type { TaskTemplate } from '../../../base/contract/spec.ts';
+import type { ServiceSpec, TaskTemplate } from '../../../base/contract/spec.ts';
 import type { ContainerPlan, Requirement, VolumePlan } from '../../../base/engine.ts';
 import { cleanPath, isOnServer, isSystemPath, PROPAGATIONS } from '../../../base/formats/folder.ts';
 import { VOLUME_NAME } from '../../../base/formats/spec.ts';
@@ -177,6 +177,9 @@ export const folderOf = (mount: Mount): string | undefined =>
 
 export const allMountsIn = ({ ContainerSpec }: TaskTemplate): Mount[] =>
   readStored(mounts.check, ContainerSpec['Mounts'], mounts.key) ?? [];
+
+export const bindsPath = ({ TaskTemplate }: ServiceSpec, path: string): boolean =>
+  allMountsIn(TaskTemplate).some((mount) => mount.Type === 'bind' && mount.Source === path);
 
 export function plannedMounts({ options }: ContainerPlan): Mount[] {
   const given = options.HostConfig?.['Mounts'];

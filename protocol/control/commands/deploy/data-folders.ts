@@ -1,0 +1,179 @@
+/**
+ * Decides which writable system paths of a deploy hold data, and lists them in a label (rule D6).
+ * No task moves for that: a path whose users need different hosts stays a system path.
+ */
+
+import { bareCandidate } from '../../../auction/candidates/candidates.ts';
+import { hostsMounting } from '../../../auction/slots/task-hosts.ts';
+import type { Failure } from '../../../base/contract/errors.ts';
+import type { ServiceSpec } from '../../../base/contract/spec.ts';
+import { failure } from '../../../base/failures/errors.ts';
+import { cleanPath, isSystemPath, onlyLooksLikeSystemPath } from '../../../base/formats/folder.ts';
+import { DATA_FOLDERS_LABEL, ONE_OFF_LABEL } from '../../../base/formats/labels.ts';
+import { hasTemplate } from '../../../base/formats/templates.ts';
+import type { HostId } from '../../../base/identity.ts';
+import type { Deploy } from '../../../base/input.ts';
+import type { State } from '../../../base/state.ts';
+import { refuseUntilUpgraded, SINCE_0_8 } from '../../../membership/verdict/level.ts';
+import { knownHosts } from '../../../membership/verdict/view.ts';
+import { unmetConstraint } from '../../../model/services/constraints/parse.ts';
+import { dataFoldersOf } from '../../../model/services/data-folders.ts';
+import { serviceNamed } from '../../../model/services/find.ts';
+import { allMountsIn, bindsPath } from '../../../model/services/options/mounts.ts';
+import { isGlobal, replicasOf } from '../../../model/services/read.ts';
+import { followedFoldersOf } from '../../../model/services/read-folders.ts';
+import { readPaths } from '../../../model/services/shared-folders.ts';
+import { withLabels } from '../../../model/services/write.ts';
+import { isDatabasePath } from '../../../model/volumes/anonymous.ts';
+import { possibleDataOf } from '../../../model/volumes/folders.ts';
+import { homeOf, writeHome } from '../../../model/volumes/home.ts';
+import { isOfSource, nameOfReplica, sourcesOf, usersOf } from '../../../model/volumes/of-slot.ts';
+import { filledHosts, specsAfter, type VolumeFindings } from '../../../model/volumes/search.ts';
+import { isBarred } from './defaults.ts';
+
+interface Deciding {
+  state: State;
+  command: Deploy;
+  /** the services of the deploy, as they were given */
+  specs: ServiceSpec[];
+}
+
+/** Returns the deploy with the label of each service, and with findings that lead no task to another host. */
+export function withDataFolders(state: State, command: Deploy): Deploy | Failure {
+  const specs = specsAfter(state, command);
+  // The deploy itself says what is wrong with a specification.
+  if (specs.length < command.services.length) return command;
+  const wrong = specs.find(({ Labels }) => !readPaths(Labels?.[DATA_FOLDERS_LABEL]));
+  if (wrong) {
+    const advice = `write the label ${DATA_FOLDERS_LABEL} as a list of paths, such as ["/usr/local/data"]`;
+    return failure('BAD_SPEC', `service ${wrong.Name}: ${advice}`);
+  }
+  const tooEarly = refuseUntilUpgraded(state, SINCE_0_8, 'keeping data in a system path');
+  const asksForMore = (spec: ServiceSpec): boolean =>
+    dataFoldersOf(spec).some((path) => !heldFoldersOf(state, spec).includes(path));
+  if (tooEarly && specs.some(asksForMore)) return tooEarly;
+  const deciding = { state, command, specs };
+  const lists = specs.map((spec) => {
+    const added = tooEarly ? [] : newFoldersOf(deciding, spec);
+    return [...new Set([...heldFoldersOf(state, spec), ...added])].sort();
+  });
+  const services = command.services.map((spec, at) => withList(spec, lists[at] ?? []));
+  const volumes = command.volumes && findingsFor(deciding, command.volumes, lists.flat());
+  return { ...command, services, volumes };
+}
+
+function withList(spec: ServiceSpec, paths: string[]): ServiceSpec {
+  if (paths.length === 0 && spec.Labels?.[DATA_FOLDERS_LABEL] === undefined) return spec;
+  return withLabels(spec, { [DATA_FOLDERS_LABEL]: paths.length > 0 ? JSON.stringify(paths) : undefined });
+}
+
+/** A path stays listed when its mount is gone, since a rollback may bring that back. A command has those of its service. */
+function heldFoldersOf(state: State, { Name, Labels }: ServiceSpec): string[] {
+  const held = serviceNamed(state, Labels?.[ONE_OFF_LABEL] ?? Name);
+  return [held?.spec, held?.next?.spec].flatMap((spec) => (spec ? dataFoldersOf(spec) : []));
+}
+
+function newFoldersOf(deciding: Deciding, spec: ServiceSpec): string[] {
+  const { state, command } = deciding;
+  // A new label would be a change that this deployer may not make.
+  if (isBarred(state, command, serviceNamed(state, spec.Name))) return [];
+  return possibleDataOf(spec).filter(
+    (path) => holdsData(deciding, path) && hostsFor(deciding, path, spec).length > 0,
+  );
+}
+
+function holdsData({ state, command, specs }: Deciding, path: string): boolean {
+  if (homeOf(state, path) !== null || specs.some((spec) => dataFoldersOf(spec).includes(path))) return true;
+  // A restore brings back what was, and a one-off command decides nothing for its service.
+  if (command.exact || specs.some(({ Labels }) => Labels?.[ONE_OFF_LABEL] !== undefined)) return false;
+  const isOfProject = command.checkout?.[path] !== undefined;
+  const isOfDatabase = specs
+    .flatMap(({ TaskTemplate }) => allMountsIn(TaskTemplate))
+    .some(
+      (mount) => mount.Type === 'bind' && mount.Source === path && isDatabasePath(cleanPath(mount.Target)),
+    );
+  return isOfProject || isOfDatabase || onlyLooksLikeSystemPath(path) || isEmptyEverywhere(command, path);
+}
+
+const isEmptyEverywhere = ({ volumes }: Deploy, path: string): boolean =>
+  Boolean(volumes?.found[path]?.length && filledHosts(volumes, path).length === 0);
+
+/**
+ * Lists the hosts that could be the home of the path without moving a task. Readers count, since they follow the
+ * writer. Once the path is a volume, only `joining` matters, the service that is to write it as well.
+ */
+function hostsFor(deciding: Deciding, path: string, joining?: ServiceSpec): HostId[] {
+  const { state, specs } = deciding;
+  const isVolume = joining !== undefined && usersOf(state, path).length > 0;
+  const others = [...state.services.values()]
+    .filter(({ ownName }) => !specs.some(({ Name }) => Name === ownName))
+    .map(({ spec }) => spec);
+  const users = (isVolume ? [joining] : [...specs, ...others]).filter(
+    (spec) => !isGlobal(spec) && bindsPath(spec, path),
+  );
+  const running = hostsMounting(state, path, isVolume ? joining.Name : undefined);
+  // Each replica has a folder of its own, and no single home can stand for those in use.
+  if (hasTemplate(path)) return running.length > 0 ? [] : [state.self];
+  const ofData = users.flatMap((spec) => hostsOfData(deciding, spec));
+  const tied = new Set([homeOf(state, path) ?? [], running, ofData].flat());
+  if (tied.size > 1) return [];
+  const suits = (host: HostId, { TaskTemplate }: ServiceSpec): boolean =>
+    unmetConstraint(bareCandidate(state, host), TaskTemplate.Placement?.Constraints ?? []) === null;
+  // A service that suits no host waits for a new one, or for a label.
+  const placeable = users.filter((spec) => knownHosts(state).some((host) => suits(host, spec)));
+  const hosts = tied.size > 0 ? [...tied] : knownHosts(state);
+  return hosts.filter((host) => placeable.every((spec) => suits(host, spec)));
+}
+
+/** Lists the homes of a service's volumes, and those that its other system paths are about to get. */
+function hostsOfData(deciding: Deciding, spec: ServiceSpec): HostId[] {
+  const { state } = deciding;
+  const replicas = Array.from({ length: Math.max(1, replicasOf(spec)) }, (_, at) => at + 1);
+  const volumes = sourcesOf(spec).flatMap((source) => replicas.map((index) => nameOfReplica(source, index)));
+  const homes = [
+    ...volumes,
+    ...followedFoldersOf(spec),
+    ...heldFoldersOf(state, spec).filter((path) => bindsPath(spec, path)),
+  ].flatMap((name) => homeOf(state, name) ?? []);
+  const coming = possibleDataOf(spec)
+    .filter((path) => holdsData(deciding, path))
+    .map((path) => hostsMounting(state, path));
+  return [...homes, ...coming.filter((hosts) => hosts.length === 1).flat()];
+}
+
+/**
+ * Several hosts may have a system path, and the search for volumes would ask which one counts. That is the host of its
+ * running tasks, or any suitable one if it is empty everywhere.
+ */
+function findingsFor(deciding: Deciding, volumes: VolumeFindings, listed: string[]): VolumeFindings {
+  const { state, command } = deciding;
+  const found = Object.entries(volumes.found).flatMap(([name, hosts]): [string, HostId[]][] => {
+    if (!isSystemPath(name)) return [[name, hosts]];
+    if (!listed.some((path) => isOfSource(path, name))) return [];
+    const running = hostsMounting(state, name);
+    if (running.length > 0)
+      return [[name, running.filter((host) => hosts.includes(host) || volumes.silent.includes(host))]];
+    if (!isEmptyEverywhere(command, name)) return [[name, hosts]];
+    const able = hostsFor(deciding, name).filter((host) => hosts.includes(host));
+    return [[name, able.includes(state.self) ? [state.self] : able.slice(0, 1)]];
+  });
+  return { ...volumes, found: Object.fromEntries(found) };
+}
+
+/**
+ * Call this before a deploy is written. The function that it returns makes the host of the running tasks the home of
+ * each newly listed path. The usual choice would prefer the deploying host.
+ */
+export function prepareFolderHomes(state: State, { services, volumes }: Deploy): () => void {
+  const paths = new Set(services.filter((spec) => !isGlobal(spec)).flatMap(dataFoldersOf));
+  const homes = [...paths]
+    .filter((path) => homeOf(state, path) === null)
+    .map((path) => ({ path, hosts: hostsMounting(state, path) }));
+  return () => {
+    for (const { path, hosts } of homes) {
+      const [host] = hosts;
+      if (host && hosts.length === 1)
+        writeHome(state, path, host, volumes?.found[path]?.includes(host) ?? true);
+    }
+  };
+}
