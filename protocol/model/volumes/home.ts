@@ -4,32 +4,44 @@ import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Hlc, Millis } from '../../base/time.ts';
+import { meshLevel, SINCE_0_8 } from '../../membership/verdict/level.ts';
 import { hostState } from '../../membership/verdict/view.ts';
 import type { CopyBody } from '../../rows/records/copy.ts';
 import type { Entry } from '../../rows/records/kind.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { entriesOf, entryOf, latest, ownerBody } from '../../rows/records/table.ts';
+import { entriesOf, entryOf, ownerBody } from '../../rows/records/table.ts';
 import { MAX_FORGOTTEN, MAX_LEFT, type VolumeBody, volumeId } from '../../rows/records/volume.ts';
 import { writeAt, writeRow } from '../../rows/records/write.ts';
 import { slotsWith } from '../services/groups.ts';
 import { isRemote } from '../services/options/mounts.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import { followedFoldersOf } from '../services/read-folders.ts';
-import { failoverIn, homeRows, latestHome } from './home-row.ts';
+import { choiceStamp, failoverIn, homeRows, latestHome, latestSharing } from './home-row.ts';
 import { foldersReadBy, hasVolumes, volumesOf, writtenVolumesOf } from './of-slot.ts';
 import { lastReturnAt } from './returns.ts';
 
-/** The latest record counts, but a mere choice, as by a host that was cut off, never replaces a home that has the data (rule D23). */
-function homeRow(state: State, volume: string): VolumeBody | undefined {
+/** The latest choice counts, but a home without data, as a cut-off host may choose it, never replaces a home that has the data (rule D23). */
+function homeEntry(state: State, volume: string): Entry<VolumeBody> | undefined {
   const rows = homeRows(state.table, volume);
-  const last = rows[0]?.body;
-  if (!last || last.filled) return last;
+  const [last] = rows;
+  if (!last || last.body.filled) return last;
   const hasCopy = (host: HostId | null): boolean =>
-    copiesOf(state, volume).some((copy) => copy.row.group === host && !isForgotten(last, copy));
+    copiesOf(state, volume).some((copy) => copy.row.group === host && !isForgotten(last.body, copy));
   const filled = rows.find(({ body }) => body.filled && hasCopy(body.host));
   if (!filled) return last;
-  const { host, since, isByOperator } = filled.body;
-  return { ...last, host, since, isByOperator, filled: true };
+  // A repeat that was written later may have forgotten more copies.
+  if (filled.row.hlc > last.row.hlc) return filled;
+  const { host, since, isByOperator, chosen } = filled.body;
+  return { ...filled, body: { ...last.body, host, since, isByOperator, chosen, filled: true } };
+}
+
+const homeRow = (state: State, volume: string): VolumeBody | undefined => homeEntry(state, volume)?.body;
+
+/** Returns `chosen` for a row that keeps the present home. Hosts of 0.7 ignore that field, and would disagree about the home. */
+function repeatedChoice(state: State, volume: string): Hlc | undefined {
+  if (meshLevel(state) < SINCE_0_8.level) return undefined;
+  const home = homeEntry(state, volume);
+  return home ? choiceStamp(home) : 0;
 }
 
 /** Copies of a volume, the oldest first. */
@@ -137,7 +149,7 @@ export function writeHome(
   how: Pick<VolumeBody, 'movedFrom' | 'isByOperator'> = {},
 ): void {
   const forgotten = (homeRow(state, volume)?.forgotten ?? []).filter(([other]) => !filled || other !== host);
-  const isShared = homeRow(state, volume)?.isShared ?? null;
+  const isShared = latestSharing(state.table, volume);
   writeAt(state, 'volume', volumeId(volume), 'home', {
     host,
     since: state.wall,
@@ -153,7 +165,8 @@ export function writeHome(
 /** Records whether all tasks share this volume, or each replica has its own. */
 export function writeSharing(state: State, volume: string, isShared: boolean): void {
   const home = homeRow(state, volume) ?? { host: null, since: state.wall, filled: false, forgotten: [] };
-  writeAt(state, 'volume', volumeId(volume), 'home', { ...home, isShared });
+  const chosen = repeatedChoice(state, volume);
+  writeAt(state, 'volume', volumeId(volume), 'home', { ...home, isShared, chosen });
 }
 
 /**
@@ -177,7 +190,8 @@ export function giveUpCopy(state: State, volume: string, lost: HostId): void {
     filled: isHome ? others.length > 0 : home.filled,
     forgotten: [...(home?.forgotten ?? []), ...given].slice(-MAX_FORGOTTEN),
     // A new volume of this name may serve other services.
-    isShared: others.length > 0 ? (home?.isShared ?? null) : null,
+    isShared: others.length > 0 ? latestSharing(state.table, volume) : null,
+    chosen: homeOf(state, volume) === lost ? undefined : repeatedChoice(state, volume),
   });
 }
 
@@ -186,10 +200,9 @@ export function giveUpCopy(state: State, volume: string, lost: HostId): void {
  * order, since a row's stamp is later than the stamps of all rows that its writer knew.
  */
 function hasDeclined({ table }: State, volume: string, host: HostId): boolean {
-  const id = volumeId(volume);
-  const copy = entryOf(table, 'copy', id, host, host);
-  const home = latest(table, 'volume', id, 'home');
-  return copy !== undefined && home !== undefined && copy.body.gone && copy.row.hlc >= home.row.hlc;
+  const copy = entryOf(table, 'copy', volumeId(volume), host, host);
+  const [home] = homeRows(table, volume);
+  return copy !== undefined && home !== undefined && copy.body.gone && copy.row.hlc >= choiceStamp(home);
 }
 
 function isGone(state: State, host: HostId): boolean {

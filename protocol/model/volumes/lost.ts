@@ -8,7 +8,7 @@ import { lostAdvice } from '../../base/words/lost-advice.ts';
 import { MAX_FORGOTTEN, volumeId } from '../../rows/records/volume.ts';
 import { writeAt } from '../../rows/records/write.ts';
 import { isGlobal, type Service } from '../services/read.ts';
-import { latestHome } from './home-row.ts';
+import { latestHome, latestSharing } from './home-row.ts';
 import { foldersReadBy, volumesOf } from './of-slot.ts';
 
 const PREFIX = 'lost:';
@@ -40,13 +40,13 @@ export function whyLost(state: State, service: Service, slot: Slot): string | nu
 
 /** Ends the wait for a lost volume. The row keeps the time, so that the same backup does not begin the wait again. */
 export function giveUpLost(state: State, volume: string): null {
-  const { forgotten = [], isShared = null } = latestHome(state.table, volume) ?? {};
+  const { forgotten = [] } = latestHome(state.table, volume) ?? {};
   const given: [HostId, Millis] = [PREFIX, state.wall];
   writeAt(state, 'volume', volumeId(volume), 'home', {
     host: null,
     since: state.wall,
     filled: false,
-    isShared,
+    isShared: latestSharing(state.table, volume),
     forgotten: [...forgotten, given].slice(-MAX_FORGOTTEN),
   });
   return null;

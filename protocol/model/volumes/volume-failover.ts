@@ -8,7 +8,7 @@ import { MAX_FORGOTTEN, type VolumeBody, volumeId } from '../../rows/records/vol
 import { writeAt } from '../../rows/records/write.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import { copiesOf, dataSince, holdersOf, homeOf, isSuperseded, lastFailover } from './home.ts';
-import { FAILOVER, latestHome } from './home-row.ts';
+import { FAILOVER, latestHome, latestSharing } from './home-row.ts';
 import { volumesOf } from './of-slot.ts';
 import { standbyRow } from './standbys.ts';
 
@@ -19,7 +19,7 @@ export function writeFailover(
   host: HostId,
   how: Pick<VolumeBody, 'awaitsLease' | 'fromAside'> = {},
 ): void {
-  const { forgotten = [], isShared = null } = latestHome(state.table, volume) ?? {};
+  const { forgotten = [] } = latestHome(state.table, volume) ?? {};
   const holders = holdersOf(state, volume);
   const primary = homeOf(state, volume);
   // The primary's copy stands last, where `formerPrimary` finds it.
@@ -32,7 +32,7 @@ export function writeFailover(
     host,
     since: state.wall,
     filled: true,
-    isShared,
+    isShared: latestSharing(state.table, volume),
     isStandby: true,
     dataSince: dataSince(state, volume),
     ...how,

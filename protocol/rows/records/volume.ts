@@ -39,7 +39,8 @@ export const MAX_LEFT = 16;
  * `movedFrom`: the host whose data it has got by a move; `dataSince`: when its data began, on whichever host;
  * `left`: copies that were out of use before this choice, as host and the time from which they lack the writes;
  * `lineage`: only after a move, the time of the last restore or choice before it (rule D20);
- * `isByOperator`: an operator has put this host's copy in the place of all others (rule F5)
+ * `isByOperator`: an operator has put this host's copy in the place of all others (rule F5);
+ * `chosen`: the row only repeats the choice that has this stamp (rule D23)
  */
 const parse = object({
   host: nullable(text(40)),
@@ -53,14 +54,12 @@ const parse = object({
   fromAside: optional(text(200)),
   movedFrom: optional(text(40)),
   lineage: optional(integer()),
+  chosen: optional(integer()),
   dataSince: optional(integer()),
   left: optional(list(pair(text(40), integer(0, LAST_DATE_MS)), MAX_LEFT)),
 });
 type Parsed = ReturnType<typeof parse>;
-export type VolumeBody = Omit<
-  Parsed,
-  'isStandby' | 'isByOperator' | 'awaitsLease' | 'fromAside' | 'movedFrom' | 'lineage' | 'dataSince' | 'left'
-> &
+export type VolumeBody = Pick<Parsed, 'host' | 'since' | 'filled' | 'forgotten' | 'isShared'> &
   Partial<Parsed>;
 
 export const volume: RecordKind<VolumeBody> = {
