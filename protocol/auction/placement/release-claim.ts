@@ -45,7 +45,8 @@ export function reasonToRelease(
   // Each further write to data that was given up would be lost, so such a task waits for no successor (rule F5).
   if (!own.body.finished && isOnGivenUpData(state, service, view.slot)) return { kind: 'taken-over' };
   const version = own.row.group === service.generation ? service : serviceAt(state, service, own.row.group);
-  if (!own.body.finished && writesAbandonedCopy(state, version, view.slot)) return { kind: 'unsuitable' };
+  if (!own.body.finished && writesAbandonedCopy(state, version, view.slot))
+    return { kind: 'unsuitable', hasEnded: false };
   // A scheduled task that has begun runs to its end: on a drained host, in an older version, and beside its twin from a partition.
   const run = hasWon(own.body) ? ownRun(state, service, view.slot) : undefined;
   if (run && (run.result === undefined || !isAtStop(service))) return null;

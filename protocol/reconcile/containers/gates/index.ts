@@ -10,6 +10,7 @@ import { heir } from './heir.ts';
 import { joined } from './joined.ts';
 import { makeWay } from './make-way.ts';
 import { network } from './network.ts';
+import { oldWriter } from './old-writer.ts';
 import { shutdown } from './shutdown.ts';
 import { standby } from './standby.ts';
 import { stopFirst } from './stop-first.ts';
@@ -24,6 +25,7 @@ const GATES: Gate[] = [
   network,
   data,
   standby,
+  oldWriter,
   unheardData,
   twin,
   joined,
