@@ -2,6 +2,7 @@
 import { PassThrough } from 'node:stream';
 import { pullOf } from '../../../protocol/auction/images/pull.ts';
 import { movingWith } from '../../../protocol/auction/placement/volume-users.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { isFolder } from '../../../protocol/base/formats/folder.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
@@ -17,10 +18,10 @@ import { findHost, isFailure } from '../../../protocol/model/services/find.ts';
 import { until, within } from '../../base/waiting.ts';
 import { CallRefused } from '../../between/calls/opening.ts';
 import type { VolumeFreeze } from '../../drivers/engine/engine.ts';
-import { markSpare } from '../../drivers/engine/replace-folder.ts';
 import { prepareAt } from '../../features/images/prepare.ts';
 import { NoMirror } from '../mirror/open.ts';
 import { decide } from '../volumes/decide.ts';
+import { prepareSpareMark } from '../volumes/spare.ts';
 import { byBlocks } from './by-blocks.ts';
 import { byTar } from './by-tar.ts';
 import { prepareSource, readerNotes } from './source.ts';
@@ -171,6 +172,11 @@ async function handOver(moving: Moving, way: Way, { volumes, filled }: Move, ask
     if (services && filled.length > 0) tell({ message: `stopping ${services}` });
     for (const each of filled) freezes.push(await engine.freezeVolume(each, 'stop'));
     const [stoppedAt, before] = [performance.now(), way.sent()];
+    // Errors are ignored: without the spare mark, only a move back to this host would be refused.
+    const named = filled.filter((name) => !isFolder(name));
+    const marks = await Promise.allSettled(
+      named.map((name) => engine.volumeFolder(name).then(prepareSpareMark)),
+    );
     await way.whileStopped(freezes);
     for (const freeze of freezes) await freeze.commit();
     await decide(loop, { command: 'moveVolumes', moved: volumes, filled, host, ...asker });
@@ -182,12 +188,7 @@ async function handOver(moving: Moving, way: Way, { volumes, filled }: Move, ask
     const from = loop.read((state) => hostName(state, state.self));
     for (const folder of filled.filter(isFolder))
       tell({ note: `the old folder ${folder} stays on ${from}, where changes no longer reach the tasks` });
-    // Errors are ignored: without the spare mark, only a move back to this host would be refused.
-    for (const each of filled.filter((name) => !isFolder(name)))
-      await engine
-        .volumeFolder(each)
-        .then(markSpare)
-        .catch(() => undefined);
+    for (const mark of marks) if (mark.status === 'fulfilled') tryOr(undefined, mark.value);
     // A start that was asked for before the decision must still meet the freeze, or it would run on the former copy.
     await until(() => !loop.read(isStartingInVain), { everyMs: LOOK_MS, forMs: STARTING_MS });
   } finally {

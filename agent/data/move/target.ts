@@ -52,7 +52,7 @@ export async function serveTakeVolumes(member: Mover, request: unknown, stream: 
 async function install(member: Mover, arrivals: Map<string, Arrival>): Promise<void> {
   for (const [volume, arrival] of arrivals) {
     await takeMirror(member, volume, 'move', freshFolder(arrival.real));
-    await swap(member.engine, volume, arrival, { isRestore: false });
+    await swap(member.engine, volume, arrival, { isRestore: false, loop: member.loop });
     arrivals.delete(volume);
     // The tasks are down, so they do not wait while the files of a former copy are deleted.
     void arrival.end(true);

@@ -31,7 +31,7 @@ import type { Core } from '../../loop/core.ts';
 import { hostnamesBody } from '../backups/layout.ts';
 import { repositoryBody } from '../backups/request.ts';
 import { type ResticHost, runRestic, stopRestic } from '../backups/restic.ts';
-import { prepareToKeepFiles } from '../tar/former.ts';
+import { keptAtNote, pathBeside } from '../tar/former.ts';
 import { syncDisk } from '../tar/tar.ts';
 import { beginArrival, makeFresh, swap } from '../tar/write.ts';
 import type { Arrivals } from '../volumes/arrivals.ts';
@@ -138,7 +138,8 @@ async function writeFolder(writing: Writing, into: VolumeTarget): Promise<string
     await restore(writing, { ...into, source: freshFolder(real), target });
     const note = await swap(member.engine, volume, arrival, {
       isRestore: true,
-      keeper: isInner ? undefined : { engine: member.engine, loop: member.loop, batch },
+      // Without `mayReplace` the folder has only placeholders, which stay in it.
+      keeper: mayReplace && !isInner ? { engine: member.engine, loop: member.loop, batch } : undefined,
       whileStopped() {
         if (mayReplace) return;
         // A task may have written its first files while restic was running.
@@ -180,11 +181,10 @@ async function writeFile(writing: Writing, into: VolumeTarget): Promise<string |
       if (found && (found.isDirectory() || !mayReplace)) refuseData(real);
       await freeze.commit();
       if (found?.isDirectory()) rmdirSync(real);
-      const former = join(source, '.former');
-      const keep = found?.isFile() && !into.isInner ? await prepareToKeepFiles(member, volume, real) : null;
-      if (keep) linkSync(real, former);
+      const kept = found?.isFile() && !into.isInner ? pathBeside(member, real) : null;
+      if (kept !== null) linkSync(real, kept);
       renameSync(join(source, basename(wanted.path)), real);
-      note = await keep?.(former);
+      if (kept !== null) note = keptAtNote(volume, kept);
     } finally {
       await freeze.release();
     }

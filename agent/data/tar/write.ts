@@ -9,20 +9,14 @@ import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Carrier } from '../../between/bulk/session.ts';
 import { resultOf } from '../../drivers/engine/copy.ts';
 import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
-import { emptiness } from '../../drivers/engine/folders.ts';
-import {
-  formerFolder,
-  freshFolder,
-  isSpare,
-  markSpare,
-  replaceFolder,
-} from '../../drivers/engine/replace-folder.ts';
+import { freshFolder, replaceFolder } from '../../drivers/engine/replace-folder.ts';
 import { roomIn } from '../../drivers/engine/writing.ts';
 import type { Arrival, Arrivals } from '../volumes/arrivals.ts';
-import { expectOnHost, expectReplaceable, markOwnCopy } from '../volumes/bind-mounts.ts';
+import { expectOnHost, expectPlainFolder } from '../volumes/bind-mounts.ts';
+import { isUnchangedSpare, markOwnCopy } from '../volumes/spare.ts';
 import { stopUsers } from '../volumes/stop-users.ts';
 import type { VolumeCarrier } from './carrier.ts';
-import { type Keeper, prepareToKeepFiles } from './former.ts';
+import { type Keeper, replaceAndKeep } from './former.ts';
 import { syncDisk } from './tar.ts';
 import { unpack } from './unpack.ts';
 
@@ -54,7 +48,7 @@ export async function writeVolume(
       : unpack(input, freshFolder(real), mayReplace));
     if (!hasRoot) refuseNested(real);
     await syncDisk(freshFolder(real));
-    note = await swap(engine, volume, arrival, { isRestore: mayReplace, keeper });
+    note = await swap(engine, volume, arrival, { isRestore: mayReplace, keeper, loop: keeper?.loop });
   }
 
   const failure = install()
@@ -89,23 +83,32 @@ export async function beginArrival(
   loop?: Keeper['loop'],
 ): Promise<Arrival> {
   const arrival = await engine.arrive(volume);
-  const { folder, real } = arrival;
-  const host = loop?.read((state) => hostOfCopy(state, volume, state.self));
   try {
-    // A restore or a choice since the move makes the spare mark untrue (rule D20).
-    const mustKeep = loop?.read((state) => mustKeepFiles(state, volume));
     if (!mayReplace && isFolder(volume)) {
       await expectOnHost(engine, volume);
-      await expectReplaceable(volume, arrival, mustKeep);
+      expectPlainFolder(volume, arrival.real);
     }
-    refuseMounts(real);
-    if (!mayReplace && readdirSync(folder).length > 0 && (mustKeep || !isSpare(folder)))
-      throw new Error(`this host has another volume ${volume}, which ${saveFirstText(volume, host)}`);
+    refuseMounts(arrival.real);
+    if (!mayReplace) await expectReplaceable(volume, arrival, loop);
     return arrival;
   } catch (error) {
     await arrival.end(false);
     throw error;
   }
+}
+
+/** Throws unless the target of a move is empty, or has a copy of an earlier move that nobody has used or changed. */
+async function expectReplaceable(volume: string, arrival: Arrival, loop?: Keeper['loop']): Promise<void> {
+  if (readdirSync(arrival.real).length === 0) return;
+  // A restore or a choice since the move makes the spare mark untrue (rule D20).
+  const mustKeep = loop?.read((state) => mustKeepFiles(state, volume));
+  if (!mustKeep && (await isUnchangedSpare(volume, arrival))) return;
+  if (isFolder(volume))
+    throw new Error(
+      `${volume} already has files on this host, and a move never replaces them: rename that folder, then try again`,
+    );
+  const host = loop?.read((state) => hostOfCopy(state, volume, state.self));
+  throw new Error(`this host has another volume ${volume}, which ${saveFirstText(volume, host)}`);
 }
 
 /** Settles only when the carrier's `tar` has stopped writing, since the folder may be deleted next. */
@@ -117,6 +120,7 @@ const unpackBy = (carrier: Carrier<VolumeCarrier>, folder: string, mayBePlain: b
 
 interface Swap {
   isRestore: boolean;
+  loop?: Keeper['loop'] | undefined;
   /** sets the files aside that a restore replaces; otherwise they are deleted */
   keeper?: Keeper | undefined;
   /** runs once the tasks have stopped; if it throws, the former files stay */
@@ -130,27 +134,31 @@ export async function swap(
   engine: Engine,
   volume: string,
   arrival: Arrival,
-  { isRestore, keeper, whileStopped, beforeStart }: Swap,
+  { isRestore, loop, keeper, whileStopped, beforeStart }: Swap,
 ): Promise<string | undefined> {
-  const { folder, real } = arrival;
   const freeze = await stopUsers(engine, volume);
   try {
     whileStopped?.();
     await freeze.commit();
-    if (!isRestore && isFolder(volume)) {
+    if (!isRestore) {
       // Somebody may have put files there during the copy.
-      await expectReplaceable(volume, arrival);
+      await expectReplaceable(volume, arrival, loop);
       markOwnCopy(arrival);
-    } else if (!isRestore) markSpare(folder);
-    const keep =
-      isRestore && keeper && !emptiness(real).isEmpty ? await prepareToKeepFiles(keeper, volume, real) : null;
-    await replaceFolder(real);
-    const note = await keep?.(formerFolder(real));
+    }
+    let note: string | undefined;
+    if (isRestore && keeper && hasFiles(arrival.real)) note = await replaceAndKeep(keeper, volume, arrival);
+    else await replaceFolder(arrival.real);
     await beforeStart?.();
     return note;
   } finally {
     await freeze.release();
   }
+}
+
+/** Unlike in a deploy, a README or a file in `lost+found` counts here, since it would be deleted. */
+function hasFiles(folder: string): boolean {
+  const entries = readdirSync(folder, { withFileTypes: true });
+  return entries.some((entry) => !entry.isDirectory() || hasFiles(join(folder, entry.name)));
 }
 
 /** Makes the staging folder. An archive without an entry for its top folder leaves the volume's owner and mode. */

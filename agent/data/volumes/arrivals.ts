@@ -3,7 +3,7 @@
  * loss of power. A volume that a copy has created is hidden from deploys and tasks until it has all its files (rule D21).
  */
 
-import { readdirSync, readFileSync, realpathSync, rmdirSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, realpathSync, renameSync, rmdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineEvent } from '../../../protocol/base/engine.ts';
@@ -13,12 +13,21 @@ import { shellWord } from '../../../protocol/base/text/shell-word.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import { type Engine, VolumeInUse } from '../../drivers/engine/engine.ts';
 import { freshFolder, isSpare, mendFolder, removeFormer } from '../../drivers/engine/replace-folder.ts';
+import { isUnchangedSpare } from './spare.ts';
+
+/** A place for the files that a restore replaces. `name`: the set-aside volume whose folder it is */
+interface Place {
+  path: string;
+  name?: string | undefined;
+}
 
 export interface Arrival {
   /** the volume's folder as the engine names it */
   folder: string;
   /** the same folder with symbolic links resolved */
   real: string;
+  /** Call this before the folder is renamed to that place, so that the next agent finds the files. */
+  willKeepAt(place: Place): void;
   /** Cleans up. `isWhole`: the new files are in place, so the mesh is to list this copy. Never throws. */
   end(isWhole: boolean): Promise<void>;
 }
@@ -32,6 +41,8 @@ interface Entry {
   /** `new`: the copy has created the volume; `existing`: the volume was there; `whole`: all files are in place */
   stage: 'new' | 'existing' | 'whole';
   real?: string;
+  /** the places that were tried for the former files, in their order */
+  places?: Place[];
 }
 
 /** Records in the mesh that this host has a copy of the volume. */
@@ -91,6 +102,7 @@ function arrivalList(engine: Engine, file: string, note: Note) {
       if (!entry) return;
       if (entry.stage === 'whole') store(volume, entry);
       if (await cleanUp(engine, volume, entry)) await note(volume);
+      await listKeptFiles(engine, entry, note);
       store(volume);
     } catch {
       setTimeout(tidyAll, RETRY_MS).unref();
@@ -124,13 +136,18 @@ function arrivalList(engine: Engine, file: string, note: Note) {
       store(volume, { stage, real });
       const { promise, resolve } = Promise.withResolvers<boolean>();
       ends.set(volume, promise);
+      const places: Place[] = [];
+      const willKeepAt = (place: Place): void => {
+        places.push(place);
+        store(volume, { stage, real, places });
+      };
       const finish = async (isWhole: boolean): Promise<void> => {
         if (isWhole && book?.knows(volume)) tryOr(undefined, () => book.accept(volume));
-        await tidy(volume, { stage: isWhole ? 'whole' : stage, real });
+        await tidy(volume, { stage: isWhole ? 'whole' : stage, real, places });
         if (ends.get(volume) === promise) ends.delete(volume);
         resolve(isWhole);
       };
-      return { folder, real, end: finish };
+      return { folder, real, willKeepAt, end: finish };
     } catch (error) {
       await tidy(volume, entries.get(volume));
       throw error;
@@ -147,8 +164,11 @@ function arrivalList(engine: Engine, file: string, note: Note) {
  * Deletes the staging folders, and a volume that a broken copy has created. Returns true if a whole copy stays that
  * the mesh may not know.
  */
-async function cleanUp(engine: Engine, volume: string, { stage, real }: Entry): Promise<boolean> {
+async function cleanUp(engine: Engine, volume: string, { stage, real, places }: Entry): Promise<boolean> {
   if (real !== undefined) {
+    // An agent that dies between the two renames of a restore leaves the volume without a folder.
+    const kept = places?.findLast(({ path }) => existsSync(path));
+    if (kept && !existsSync(real)) renameSync(kept.path, real);
     mendFolder(real);
     await rm(freshFolder(real), { recursive: true, force: true });
     await removeFormer(real);
@@ -157,7 +177,8 @@ async function cleanUp(engine: Engine, volume: string, { stage, real }: Entry): 
   if ((await engine.volumes([volume], false)).length === 0) return false;
   const folder = await engine.volumeFolder(volume);
   // Files with the spare mark come from a move whose source has not heard that they arrived. Those of a bind mount stay.
-  if (readdirSync(folder).length > 0 && (isFolder(volume) || !isSpare(folder))) return true;
+  const isSpareCopy = !isFolder(volume) && (await isUnchangedSpare(volume, { folder, real: folder }));
+  if (readdirSync(folder).length > 0 && !isSpareCopy) return true;
   try {
     if (isFolder(volume)) rmdirSync(folder);
     else await engine.removeVolume(volume);
@@ -165,5 +186,14 @@ async function cleanUp(engine: Engine, volume: string, { stage, real }: Entry): 
   } catch (error) {
     if (error instanceof VolumeInUse) return true;
     throw error;
+  }
+}
+
+/** Lists a set-aside volume that the mesh has not heard of, and deletes one that has got no files. */
+async function listKeptFiles(engine: Engine, { places = [] }: Entry, note: Note): Promise<void> {
+  for (const { path, name } of places) {
+    if (name === undefined) continue;
+    if (existsSync(path) && readdirSync(path).length > 0) await note(name);
+    else await engine.removeVolume(name);
   }
 }

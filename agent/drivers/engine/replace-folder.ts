@@ -1,13 +1,5 @@
 /** Replaces all files of a folder at once: a new folder takes its place. */
-import {
-  type BigIntStats,
-  existsSync,
-  lstatSync,
-  mkdirSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { type BigIntStats, existsSync, lstatSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 
@@ -18,17 +10,16 @@ export const beside = (folder: string, what: string): string =>
 /** The staging folder for new files. It is on the same file system, so that a rename can replace the folder. */
 export const freshFolder = (folder: string): string => beside(folder, 'new');
 
-export const formerFolder = (folder: string): string => beside(folder, 'old');
+const formerFolder = (folder: string): string => beside(folder, 'old');
 
 const replaced = new Map<string, BigIntStats>();
 
 /** Describes the folder that this process has last replaced at this path. */
 export const formerOf = (folder: string): BigIntStats | undefined => replaced.get(folder);
 
-/** Replaces the folder by its staging folder. The old files stay in the former folder until `removeFormer`. */
-export async function replaceFolder(folder: string): Promise<void> {
-  const former = formerFolder(folder);
-  await rm(former, { recursive: true, force: true });
+/** Replaces the folder by its staging folder. The old files go to `former`, by default only until `removeFormer`. */
+export async function replaceFolder(folder: string, former = formerFolder(folder)): Promise<void> {
+  await removeFormer(folder);
   replaced.set(folder, lstatSync(folder, { bigint: true }));
   renameSync(folder, former);
   try {
@@ -50,13 +41,8 @@ export async function moveFolder(folder: string, to: string): Promise<void> {
   mendFolder(folder);
 }
 
+/** This file marks a copy of data that lives on another host. A move may replace the copy until somebody uses or changes it. */
 export const spareMark = (folder: string): string => beside(folder, 'spare');
-
-/**
- * Marks the folder as a spare copy of data that lives on another host. A later copy may replace a spare until a
- * task uses it.
- */
-export const markSpare = (folder: string): void => writeFileSync(spareMark(folder), '');
 
 export const isSpare = (folder: string): boolean => existsSync(spareMark(folder));
 

@@ -1,0 +1,55 @@
+/** Tells whether a move may replace the files that it finds on its target (rules D20, M12). */
+import { lstatSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setImmediate as yieldTurn } from 'node:timers/promises';
+import { isFolder } from '../../../protocol/base/formats/folder.ts';
+import { beside, freshFolder, isSpare, spareMark } from '../../drivers/engine/replace-folder.ts';
+import type { Arrival } from './arrivals.ts';
+
+type Folder = Pick<Arrival, 'folder' | 'real'>;
+
+/** A scan lets the agent do its other work after this many files of one folder. */
+const MAX_FILES_AT_ONCE = 1_000;
+
+/** Survives a rename, but changes if the folder is replaced, or gains or loses an entry. */
+function stampOf(folder: string): string {
+  const { ino, birthtimeNs, mtimeNs } = statSync(folder, { bigint: true });
+  return `${ino}:${birthtimeNs}:${mtimeNs}`;
+}
+
+/** Marks the copy that is about to be installed, and the folder that it replaces, since the agent may die before the rename. */
+export const markOwnCopy = ({ folder, real }: Folder): void =>
+  writeFileSync(spareMark(folder), [real, freshFolder(real)].map(stampOf).join(' '));
+
+/**
+ * Dates the mark of a move's source before the last sync, so that each write which the target may lack is newer than the mark.
+ * The result sets that mark.
+ */
+export function prepareSpareMark(folder: string): () => void {
+  const draft = beside(folder, 'stopped');
+  writeFileSync(draft, stampOf(folder));
+  return () => renameSync(draft, spareMark(folder));
+}
+
+async function hasChangedSince(folder: string, ms: number): Promise<boolean> {
+  for (const [at, name] of (await readdir(folder)).entries()) {
+    if (at > 0 && at % MAX_FILES_AT_ONCE === 0) await yieldTurn();
+    const path = join(folder, name);
+    const stats = lstatSync(path, { throwIfNoEntry: false });
+    if (!stats || stats.ctimeMs > ms) return true;
+    if (stats.isDirectory() && (await hasChangedSince(path, ms))) return true;
+  }
+  return false;
+}
+
+/** True for a copy that a move has brought or left, and that nobody has used or changed since. */
+export async function isUnchangedSpare(volume: string, { folder, real }: Folder): Promise<boolean> {
+  if (!isSpare(folder)) return false;
+  const mark = spareMark(folder);
+  const stamps = readFileSync(mark, 'utf8');
+  const isEmptyMarkOf07 = stamps === '' && !isFolder(volume);
+  // The files of another folder keep their times if that is renamed to this path.
+  if (!isEmptyMarkOf07 && !stamps.split(' ').includes(stampOf(real))) return false;
+  return !(await hasChangedSince(real, statSync(mark).mtimeMs));
+}
