@@ -1,5 +1,6 @@
 /** Plans and restores the volumes and images of one stack or of several. */
 
+import type { Repository } from '../../../protocol/base/contract/backups.ts';
 import type { StackItem } from '../../../protocol/base/contract/recover.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';
@@ -25,6 +26,7 @@ import { findData, formerNote, keptText, planData, refuseTarget, type Source, wa
 import type { Definition } from './definition.ts';
 import { fillVolume, loadImage } from './fill.ts';
 import { type FoundBackup, type SavedVolume, secondOf } from './find.ts';
+import { type FoundFiles, foundFilesError } from './found-files.ts';
 import type { Restoring } from './write.ts';
 
 export interface Work {
@@ -33,6 +35,10 @@ export interface Work {
   dryRun: boolean;
   /** volumes with data are replaced */
   overwrite?: boolean;
+  /** files that the mesh has no record of are kept */
+  keepData?: boolean;
+  /** the repository that a person has named */
+  from?: Repository | undefined;
   /** the time that a person has named */
   atMs?: number | undefined;
   report: Report;
@@ -45,7 +51,7 @@ export type StackBackup = FoundBackup & { definition: Definition };
 export type Supply = SavedData & Source & { saved: SavedVolume };
 
 /** One volume of the backup, and what becomes of it. */
-export type Step = Exclude<Refill, { action: 'refuse' }> & Supply;
+export type Step = Extract<Refill, { host: HostId }> & Supply;
 
 export function shortfall({ data: { items } }: Answer<{ items: StackItem[] }>) {
   const missing = items.filter(({ result }) => result === 'missing').length;
@@ -62,16 +68,23 @@ export const suppliesOf = (
     return { name: saved.name, hostName, isShared, repository, isOfMesh, saved };
   });
 
-/** Throws before anything is changed if a volume has no host. */
+/** Throws before anything is changed if a volume has no host, or has files that a person must decide about (rule G7). */
 export async function planSteps(
-  { member, overwrite, report }: Work,
+  work: Work,
   specs: ServiceSpec[],
   supplies: readonly Supply[],
   labels?: readonly Labelling[],
 ): Promise<Step[]> {
+  const { member, overwrite, keepData, report } = work;
   const plan = await planData(member, specs, supplies, labels);
-  const steps = plan.map((refill, at): Step => {
+  const undecided: FoundFiles[] = [];
+  const steps = plan.flatMap((refill, at): Step | [] => {
     const supply = supplies[at]!;
+    const isUnknown = refill.action === 'keep' && refill.isUnknown && !overwrite && !keepData;
+    if (refill.action === 'choose' || isUnknown) {
+      undecided.push({ ...supply, hosts: refill.action === 'choose' ? refill.hosts : [refill.host] });
+      return [];
+    }
     if (refill.action === 'refuse') throw new ApiError('BAD_REQUEST', refill.why);
     if (refill.action === 'keep' && !overwrite) return { ...supply, ...refill };
     if (refill.action === 'keep' && !refill.isSeen)
@@ -82,6 +95,7 @@ export async function planSteps(
     refuseTarget(member, supply, supply.name, refill.host);
     return { ...supply, ...refill, action: 'fill' };
   });
+  if (undecided.length > 0) throw await foundFilesError(member, undecided, work.from);
   const fills = steps.filter(({ action }) => action === 'fill');
   warnBefore(member, fills, report);
   return steps;

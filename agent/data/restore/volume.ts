@@ -1,6 +1,7 @@
 /** The operation that fills one volume from a scheduled backup. */
 
 import { z } from 'zod';
+import type { Repository } from '../../../protocol/base/contract/backups.ts';
 import type { RestoredVolume } from '../../../protocol/base/contract/recover.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Refill } from '../../../protocol/control/commands/volumes/refill.ts';
@@ -29,6 +30,7 @@ import {
 } from './data.ts';
 import { fillVolume } from './fill.ts';
 import { findVolumeBackup, secondOf } from './find.ts';
+import { type FoundFiles, foundFilesError } from './found-files.ts';
 import type { Restoring } from './write.ts';
 
 const restoreBody = choiceBody.extend({
@@ -60,7 +62,8 @@ export function beginVolumeRestore(
       const wanted = { name: volume, hostName: saved.host, repository, isOfMesh };
       const plan = await planData(member, [], [wanted]);
       const refill = plan[0]!;
-      const host = targetOf(member, volume, refill, given, overwrite);
+      if (refill.action === 'keep' && !overwrite) throw keptError(member, volume, refill);
+      const host = given ?? (await plannedHost(member, refill, { name: volume, saved }, choice.from));
       refuseTarget(member, wanted, volume, host);
       orFail(member.loop.read((state) => refuseHandover(state, volume, host)));
       warnBefore(member, [{ name: volume, host }], report);
@@ -92,18 +95,19 @@ export function beginVolumeRestore(
   };
 }
 
-function targetOf(
+function keptError(member: Restoring, volume: string, kept: Refill & { action: 'keep' }): ApiError {
+  const advice = 'add --as NAME to restore it alongside the current files, or --overwrite to replace them';
+  return new ApiError('BAD_REQUEST', `${keptText(member, volume, kept)}: ${advice}`);
+}
+
+async function plannedHost(
   member: Restoring,
-  volume: string,
   refill: Refill,
-  given: HostId | undefined,
-  overwrite: boolean,
-): HostId {
-  if (refill.action === 'keep' && !overwrite) {
-    const advice = 'add --as NAME to restore it alongside the current files, or --overwrite to replace them';
-    throw new ApiError('BAD_REQUEST', `${keptText(member, volume, refill)}: ${advice}`);
-  }
-  if (given !== undefined) return given;
-  if (refill.action !== 'refuse') return refill.host;
-  throw new ApiError('BAD_REQUEST', refill.why);
+  volume: Omit<FoundFiles, 'hosts'>,
+  from: Repository | undefined,
+): Promise<HostId> {
+  if (refill.action === 'refuse') throw new ApiError('BAD_REQUEST', refill.why);
+  if (refill.action === 'choose')
+    throw await foundFilesError(member, [{ ...volume, hosts: refill.hosts }], from);
+  return refill.host;
 }

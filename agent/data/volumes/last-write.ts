@@ -3,7 +3,10 @@ import { realpathSync } from 'node:fs';
 import { lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isFolder } from '../../../protocol/base/formats/folder.ts';
+import { integer, object } from '../../../protocol/base/wire/shape.ts';
+import { question } from '../../between/calls/question.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
+import { oneVolume } from './call-volumes.ts';
 
 async function lastChangeBelow(folder: string): Promise<number> {
   let last = 0;
@@ -26,3 +29,12 @@ export async function lastWriteOf(engine: Engine, volume: string): Promise<numbe
   const top = await lstat(path);
   return Math.max(top.ctimeMs, top.isDirectory() ? await lastChangeBelow(path) : 0);
 }
+
+export const lastWriteCall = question({
+  call: 'lastWrite',
+  wanted: oneVolume,
+  answer: object({ at: integer() }),
+  here: async ({ engine }: { engine: Engine }, { volume }) => ({
+    at: Math.floor(await lastWriteOf(engine, volume)),
+  }),
+});

@@ -44,6 +44,7 @@ import { presentFilesCall } from '../../data/volumes/call-files.ts';
 import { acceptFolderCall, foldersCall } from '../../data/volumes/call-folders.ts';
 import { removeVolumeCall, volumesCall } from '../../data/volumes/call-volumes.ts';
 import { writersCall } from '../../data/volumes/call-writers.ts';
+import { lastWriteCall } from '../../data/volumes/last-write.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { serveCopy } from '../../features/copy/call.ts';
@@ -177,6 +178,7 @@ export const CALLS: Record<string, Call> = {
   restart: forAdmins('restart tasks on other hosts', onceStarted(restartCall.serve)),
   // Volume names may reveal what an operator runs.
   volumes: forAdmins('ask other hosts for their volumes', volumesCall.serve),
+  lastWrite: forAdmins('ask other hosts for their volumes', lastWriteCall.serve),
   folders: forAdmins('ask other hosts for their folders', foldersCall.serve),
   presentFiles: forAdmins('ask other hosts for their folders', presentFilesCall.serve),
   lacks: forAdmins('ask other hosts for their files and devices', lacksCall.serve),

@@ -6,9 +6,9 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
+import { isBelow, isFolder } from '../../../base/formats/folder.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
-import { saveFirstText } from '../../../base/words/volume-info.ts';
 import { hostName, liveHosts } from '../../../membership/verdict/view.ts';
 import { parseConstraint, unmetConstraint } from '../../../model/services/constraints/parse.ts';
 import { isFailure } from '../../../model/services/find.ts';
@@ -16,8 +16,8 @@ import { groupSlots } from '../../../model/services/groups.ts';
 import { readService } from '../../../model/services/read.ts';
 import { beginCommand } from '../../../model/services/write.ts';
 import { refuseHandover } from '../../../model/volumes/handover.ts';
-import { homeOf, isCreated, writeHome } from '../../../model/volumes/home.ts';
-import { isOnEachHost } from '../../../model/volumes/known.ts';
+import { holdersOf, homeOf, isCreated, writeHome } from '../../../model/volumes/home.ts';
+import { isOnEachHost, namesOfVolumes } from '../../../model/volumes/known.ts';
 import { isLostHome } from '../../../model/volumes/lost.ts';
 import { usersOf } from '../../../model/volumes/of-slot.ts';
 import { failoverAdvice, isLostHost } from '../../../model/volumes/standbys.ts';
@@ -44,10 +44,14 @@ export interface DataFindings {
   lacks?: State['foundLacks'];
 }
 
-/** `former`: the lost host whose copy is given up. `isSeen` is false if the host does not answer. */
+/**
+ * `former`: the lost host whose copy is given up. `isSeen` is false if the host does not answer. `isUnknown`: the mesh has no record of
+ * these files. `choose`: only hosts that have other files suit, so a person must choose between those files and the backup.
+ */
 export type Refill =
   | { action: 'fill'; host: HostId; former?: HostId }
-  | { action: 'keep'; host: HostId; isSeen: boolean }
+  | { action: 'keep'; host: HostId; isSeen: boolean; isUnknown?: boolean }
+  | { action: 'choose'; hosts: HostId[] }
   | { action: 'refuse'; why: string };
 
 /** The labels that the restore of a whole mesh gives a host before any volume. */
@@ -72,7 +76,7 @@ export function planRefill(
   for (const [at, { name: volume, hostName: former, isShared }] of volumes.entries()) {
     loseVolume(after, { command: 'loseVolume', volume, hostName: former, isShared });
     const present = plan[at];
-    if (present && present.action !== 'refuse') writeHome(after, volume, present.host, true);
+    if (present && 'host' in present) writeHome(after, volume, present.host, true);
   }
   const refusal = addServices(after, specs) ?? (labels && refuseUnplaced(after, specs));
   if (refusal) return refusal;
@@ -117,6 +121,12 @@ function homeWithData(state: State, volume: string): HostId | null {
   return home === null || isLostHome(home) ? null : home;
 }
 
+/** A restore that broke off has listed its copy, and with an outer bind mount it has brought the files of the inner ones. */
+const isRecorded = (state: State, volume: string, host: HostId): boolean =>
+  namesOfVolumes(state)
+    .filter((name) => name === volume || (isFolder(name) && isBelow(volume, name)))
+    .some((name) => homeOf(state, name) === host || holdersOf(state, name).includes(host));
+
 /** Decides by the data that the mesh has. Null: it has none, so the volume needs a host. */
 function presentOf(state: State, volume: string, { filled, heard }: DataFindings): Refill | null {
   const home = homeWithData(state, volume);
@@ -135,7 +145,8 @@ function presentOf(state: State, volume: string, { filled, heard }: DataFindings
     return isLost ? null : { action: 'fill', host: home };
   }
   if (first === undefined) return null;
-  if (others.length === 0) return { action: 'keep', host: first, isSeen: true };
+  if (others.length === 0)
+    return { action: 'keep', host: first, isSeen: true, isUnknown: !isRecorded(state, volume, first) };
   const names = [first, ...others].map((host) => hostName(state, host)).sort();
   const why = `${volume} has data on each of ${names.join(', ')}: choose one with \`shoal volume use ${volume} HOST\``;
   return { action: 'refuse', why };
@@ -177,16 +188,23 @@ function place(
   const choose = (isWanted: (host: HostId) => boolean) =>
     hostForLost(after, volume, (one) => canTake(volume, one), isWanted);
   const host = choose(hasNeighbour) ?? choose(suitsAll) ?? choose(() => true);
-  if (host === null) return { action: 'refuse', why: whyNowhere(after, volume) };
+  if (host === null) return withoutHost(after, volume, filled[volume] ?? []);
   writeHome(after, volume, host, true);
   const former = homeWithData(state, volume);
   return { action: 'fill', host, ...(former !== null && { former }) };
 }
 
+function withoutHost(state: State, volume: string, filled: readonly HostId[]): Refill {
+  const hosts = allowedHosts(state, volume).filter((host) => filled.includes(host));
+  return hosts.length > 0
+    ? { action: 'choose', hosts }
+    : { action: 'refuse', why: whyNowhere(state, volume) };
+}
+
 function whyNowhere(state: State, volume: string): string {
   const suiting = allowedHosts(state, volume).map((host) => hostName(state, host));
   if (suiting.length > 0)
-    return `${volume} can only be restored on ${suiting.sort().join(' or ')}, which either cannot read the backup or has another copy. Such a copy ${saveFirstText(volume, suiting.length === 1 ? suiting[0] : 'HOST')}`;
+    return `${volume} can only be restored on ${suiting.sort().join(' or ')}, which cannot read the backup: give it access to the repository, or let the tasks run on a host that has it`;
   const constraints = usersOf(state, volume).flatMap(
     ({ spec }) => spec.TaskTemplate.Placement?.Constraints ?? [],
   );

@@ -49,6 +49,7 @@ function planned(
   if (!Array.isArray(plan)) return [plan.message];
   return plan.map((one) => {
     if (one.action === 'refuse') return one.why;
+    if (one.action === 'choose') return `choose on ${one.hosts.map(nameOf).join(', ')}`;
     return `${one.action} ${nameOf(one.host)}${'former' in one && one.former ? ` for ${nameOf(one.former)}` : ''}`;
   });
 }

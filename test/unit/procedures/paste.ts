@@ -1,0 +1,27 @@
+/** Runs the commands that shoal prints, as the command line would send them. */
+import { parseArgs } from 'node:util';
+import type { Order } from './ask.ts';
+import { from } from './crm.ts';
+
+export const commandsIn = (text: string): string[] => text.match(/(?<=`)shoal [^`]+(?=`)/g) ?? [];
+
+const VALUE = { type: 'string' } as const;
+const OPTIONS = { at: VALUE, from: VALUE, host: VALUE, to: VALUE, overwrite: { type: 'boolean' } } as const;
+
+/** Throws for a command or a flag that no advice about lost data should have. */
+export function orderOf(command: string): Order {
+  const args = command.split(' ').slice(1);
+  const { positionals, values } = parseArgs({ args, options: OPTIONS, allowPositionals: true });
+  const { at = 'latest', host, to, overwrite } = values;
+  const [first, second = '', volume = '', target] = positionals;
+  if (first === 'restore')
+    return { route: 'POST /stacks/:stack/restore', params: { stack: second }, body: { resume: true } };
+  if (first === 'failover')
+    return { route: 'POST /failovers/:stack', params: { stack: second }, body: { action: 'start', to } };
+  const params = { volume };
+  if (second === 'use') return { route: 'POST /volumes/:volume/use', params, body: { host: target } };
+  if (second === 'revert') return { route: 'POST /volumes/:volume/revert', params };
+  if (second !== 'restore') throw new Error(`nobody expects ${command}`);
+  const choice = { atMs: at === 'latest' ? undefined : Date.parse(at), from: values.from && from };
+  return { route: 'POST /volumes/:volume/restore', params, body: { ...choice, host, overwrite } };
+}
