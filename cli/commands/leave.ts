@@ -65,6 +65,9 @@ export const define: CommandModule['define'] = (command, act) => {
       'keep the containers running; they cannot resolve names until they get another resolver',
     )
     .option('--force', 'leave even if this is the last host, which deletes the mesh')
-    .option('--yes', 'do not ask before a domain goes offline or only workers remain (implied by --force)')
+    .option(
+      '--yes',
+      'do not ask before a domain goes offline, data stays behind, or only workers remain (implied by --force)',
+    )
     .action((options: Options) => act((context) => leave(context, options)));
 };

@@ -65,6 +65,10 @@ export const leftLines = (left: Left, host: string): string[] => [
 export const usedOn = (volumes: readonly VolumeInfo[], host: string): VolumeInfo[] =>
   volumes.filter(({ hostId, usedBy, isRemote }) => hostId === host && usedBy.length > 0 && !isRemote);
 
+/** Returns the volumes that a drain with data takes along, also those of services that are scaled to 0. */
+export const movedByDrain = (volumes: readonly VolumeInfo[], host: string): VolumeInfo[] =>
+  volumes.filter((one) => one.hostId === host && one.services.length > 0 && !one.isRemote && !one.unnamed);
+
 /** Says for each of these volumes that has no name what its task loses on another host, or that it stays. */
 export const leftBehind = (volumes: readonly VolumeInfo[]): string[] =>
   volumes.flatMap(({ name, host, unnamed }) =>

@@ -17,7 +17,13 @@ import {
   stayingLines,
   usedOn,
 } from '../../../../protocol/base/words/moves.ts';
+import {
+  dataLeftLines,
+  hostForIdle,
+  idleVolumesAt,
+} from '../../../../protocol/control/commands/volumes/retire.ts';
 import { findHost, isFailure } from '../../../../protocol/model/services/find.ts';
+import { homeOf } from '../../../../protocol/model/volumes/home.ts';
 import { hostInfo } from '../../../../protocol/views/queries/hosts.ts';
 import { listVolumes } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../../base/api-error.ts';
@@ -121,9 +127,34 @@ async function moveData(
   for (;;) {
     cancelled.throwIfAborted();
     const next = usedOn(read(request, listVolumes), host).find(({ unnamed }) => !unnamed);
-    if (!next) return;
+    if (!next) break;
     const moved = await carryVolume(request, { volume: next.name, bytesPerSecond }, report, cancelled);
     report({ message: `moved ${next.name} to ${moved.host}, with ${next.usedBy.join(', ')}` });
+  }
+  for (const volume of read(request, (state) => idleVolumesAt(state, host)))
+    await moveIdle(request, { host, volume, bytesPerSecond }, report, cancelled);
+  for (const note of read(request, (state) => dataLeftLines(state, host))) report({ note });
+}
+
+/** No task needs this volume now, so the drain goes on if it cannot move. */
+async function moveIdle(
+  request: Request<MoveParts>,
+  { host, volume, bytesPerSecond }: { host: HostId; volume: string; bytesPerSecond: number | undefined },
+  report: Report<Copied>,
+  cancelled: AbortSignal,
+): Promise<void> {
+  cancelled.throwIfAborted();
+  // It may have moved together with another volume.
+  if (read(request, (state) => homeOf(state, volume)) !== host) return;
+  const to = read(request, (state) => hostForIdle(state, volume, host));
+  if (to === undefined)
+    return report({ note: `${volume} was not moved: no other host could run its services with their data` });
+  try {
+    const moved = await carryVolume(request, { volume, to, bytesPerSecond }, report, cancelled);
+    report({ message: `moved ${volume} to ${moved.host}` });
+  } catch (error) {
+    if (cancelled.aborted || !(error instanceof ApiError)) throw error;
+    report({ note: `${volume} was not moved: ${error.message}` });
   }
 }
 

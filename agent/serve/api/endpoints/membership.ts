@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { SITE_NAME, SITE_NAME_TEXT } from '../../../../protocol/base/formats/site-name.ts';
 import { onlyWorkersWarnings } from '../../../../protocol/control/commands/hosts/leave.ts';
+import { dataLeftLines } from '../../../../protocol/control/commands/volumes/retire.ts';
 import { liveHosts } from '../../../../protocol/membership/verdict/view.ts';
 import { domainsWithout } from '../../../features/domains/retiring.ts';
 import { readBody } from '../../../features/inputs/body.ts';
@@ -20,7 +21,8 @@ async function checkLeave(request: Request): Promise<{ losses: string[]; warning
   const self = read(request, (state) => state.self);
   const ofRoles = read(request, onlyWorkersWarnings);
   const { offline, warnings } = await domainsWithout(memberOf(request), [self]);
-  return { losses: [...offline, ...ofRoles], warnings: [...warnings, ...ofRoles] };
+  const ofData = read(request, (state) => dataLeftLines(state, self));
+  return { losses: [...offline, ...ofRoles, ...ofData], warnings: [...warnings, ...ofRoles, ...ofData] };
 }
 
 export const membership = {

@@ -1,0 +1,72 @@
+/** Says where the volumes that no task uses can go when their host is retired, and which data stays on it (rule D14). */
+
+import { candidatesOf } from '../../../auction/candidates/candidates.ts';
+import { canRun } from '../../../auction/candidates/feasible.ts';
+import type { HostId } from '../../../base/identity.ts';
+import { slotOf } from '../../../base/slot.ts';
+import type { State } from '../../../base/state.ts';
+import { shellWord } from '../../../base/text/shell-word.ts';
+import { confirmedSiteOf } from '../../../membership/verdict/sites.ts';
+import { hostName, presentHosts } from '../../../membership/verdict/view.ts';
+import type { Service } from '../../../model/services/read.ts';
+import { volumesAt } from '../../../model/volumes/advice.ts';
+import { homeOf } from '../../../model/volumes/home.ts';
+import {
+  anonymousUseOf,
+  isOfSource,
+  isUsedBy,
+  ownVolumesOf,
+  sourcesOf,
+  usersOf,
+  volumesOf,
+} from '../../../model/volumes/of-slot.ts';
+
+/** Lists the host's volumes that a service has, but none of its tasks: it is scaled to 0, or to fewer replicas. */
+export const idleVolumesAt = (state: State, host: HostId): string[] =>
+  volumesAt(state, host).filter((volume) => {
+    const users = usersOf(state, volume);
+    const isUsed = users.some((service) => isUsedBy(state, service, volume));
+    return users.length > 0 && !isUsed && !anonymousUseOf(state, volume);
+  });
+
+/** Lists the volumes that the task with this volume will mount, once the service is scaled up. */
+function mountedWith(state: State, service: Service, volume: string): string[] {
+  const numbers = [...(volume.match(/\d+/g) ?? []), '1'];
+  const replicas = numbers.map((number) =>
+    volumesOf(state, service, slotOf(service.id, number)).map(({ name }) => name),
+  );
+  return replicas.findLast((names) => names.includes(volume)) ?? [];
+}
+
+/** Returns a host on which the services of an idle volume could run with all their data, or undefined. */
+export function hostForIdle(state: State, volume: string, from: HostId): HostId | undefined {
+  const volumes = new Set([volume]);
+  // The loop also visits volumes that are added meanwhile.
+  for (const name of volumes)
+    for (const service of usersOf(state, name))
+      for (const other of mountedWith(state, service, name)) volumes.add(other);
+  const users = [...new Set([...volumes].flatMap((name) => usersOf(state, name)))];
+  const homes = [...volumes].flatMap((name) => homeOf(state, name) ?? []).filter((home) => home !== from);
+  const able = candidatesOf(state)
+    .filter(({ host, drained, paused }) => host !== from && !drained && !paused)
+    .filter(({ host }) => homes.every((home) => home === host) && canRun(state, host, users));
+  // The whole stack would follow its data to another site (rule C61).
+  const near = able.filter(({ site }) => site === confirmedSiteOf(state, from));
+  const hosts = (near.length > 0 ? near : able).map(({ host }) => host);
+  const sources = users.flatMap(({ spec }) => sourcesOf(spec)).filter((source) => isOfSource(source, volume));
+  const ofReplicas = sources.flatMap((source) => [source, ...ownVolumesOf(state, source)]);
+  return hosts.find((host) => !ofReplicas.some((name) => homeOf(state, name) === host)) ?? hosts[0];
+}
+
+/** Names the data that would go with this host, one line for each volume. The last host keeps its data anyway. */
+export function dataLeftLines(state: State, host: HostId): string[] {
+  if (presentHosts(state).every((one) => one === host)) return [];
+  return volumesAt(state, host).flatMap((volume) => {
+    const anonymous = anonymousUseOf(state, volume);
+    if (anonymous?.holds === 'nothing') return [];
+    const word = shellWord(volume);
+    const move = anonymous ? '' : `move it with \`shoal volume move ${word} --to HOST\`, or `;
+    const what = anonymous ? `${anonymous.path} of ${anonymous.task}` : volume;
+    return `the data of ${what} stays on ${hostName(state, host)}: ${move}save it with \`shoal volume backup ${word} > FILE\``;
+  });
+}
