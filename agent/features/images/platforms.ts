@@ -1,4 +1,4 @@
-/** Tells the platforms of this host's copies of images, and the processors that it emulates. */
+/** Tells the platforms and default commands of this host's copies of images, and the processors that it emulates. */
 import { readdir } from 'node:fs/promises';
 import { digestOf } from '../../../protocol/base/formats/image-name.ts';
 import { type Connection, field, nullIfMissing, text } from '../../drivers/engine/docker/connection.ts';
@@ -12,7 +12,12 @@ interface ImageCopy {
   hasDigest: boolean;
   /** Its only digest is its id, which the containerd image store also gives to loaded images. */
   isDigestItsId: boolean | undefined;
+  /** Its default command, as far as it fits into an answer. Hosts of 0.7 do not send it. */
+  command?: string[] | undefined;
 }
+
+export const MAX_COMMAND_WORDS = 20;
+export const MAX_WORD_LENGTH = 1_000;
 
 /** False if in doubt, so that nothing relies on a registry which may not have the image. */
 export const isFromRegistry = ({ hasDigest, isDigestItsId }: ImageCopy): boolean =>
@@ -45,5 +50,11 @@ async function copyOf(connection: Connection, image: string): Promise<HostPlatfo
   const hasDigest = digests.length > 0;
   const isDigestItsId = hasDigest && digests.every((digest) => digest === text(found, 'Id'));
   const platform = [os, arch, arch === 'arm' && variant].filter(Boolean).join('/');
-  return [{ image, platform, hasDigest, isDigestItsId }];
+  return [{ image, platform, hasDigest, isDigestItsId, command: commandOf(found) }];
+}
+
+function commandOf(image: unknown): string[] | undefined {
+  const given = field(field(image, 'Config'), 'Cmd');
+  const words = Array.isArray(given) ? given.slice(0, MAX_COMMAND_WORDS).map(String) : undefined;
+  return words?.every((word) => word.length <= MAX_WORD_LENGTH) ? words : undefined;
 }

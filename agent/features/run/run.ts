@@ -20,6 +20,7 @@ import { readBody } from '../inputs/body.ts';
 import { namedService } from '../inputs/named-service.ts';
 import { checkFromFile, deployFromFile, fromFileBody } from './from-file.ts';
 import { removeLeftovers } from './leftovers.ts';
+import { type AskingImages, refuseSecondServer, secondCopyWarning } from './second-server.ts';
 import { oneOffSpec } from './spec.ts';
 import { awaitEnd } from './wait.ts';
 
@@ -57,7 +58,11 @@ const removers = new Map<string, AbortController>();
 const shortfall: NonNullable<PlannedRun['shortfall']> = ({ data: { exitCode } }) =>
   exitCode === 0 ? null : failure('NOT_RUNNING', `the command exited with code ${exitCode}`);
 
-export function beginRun(member: Logging, request: RouteRequest, routes: OwnRoutes): PlannedRun {
+export function beginRun(
+  member: Logging & AskingImages,
+  request: RouteRequest,
+  routes: OwnRoutes,
+): PlannedRun {
   const wanted = readBody(runBody, request.body);
   const { fromFile, attach } = wanted;
   if (fromFile) checkFromFile(wanted.service, fromFile);
@@ -76,6 +81,8 @@ export function beginRun(member: Logging, request: RouteRequest, routes: OwnRout
       const body = fromFile
         ? deployFromFile(fromFile, settings, mark, !limited(request.caller.user))
         : { services: [oneOffSpec(service.spec, settings, mark)] };
+      const spec = body.services[0]!;
+      await refuseSecondServer(member, spec);
       if (wanted.dryRun) {
         await routes.call('POST /deploy/plan', { body });
         return { data: { exitCode: 0 } };
@@ -83,7 +90,8 @@ export function beginRun(member: Logging, request: RouteRequest, routes: OwnRout
       if (original && member.loop.read((state) => hasFailedUpdate(state, original)))
         report({ note: `this command runs in the new version of ${original.name}, whose update has failed` });
       await removeLeftovers(routes, service.spec);
-      const spec = body.services[0]!;
+      const warning = member.loop.read((state) => secondCopyWarning(state, spec, wanted));
+      if (warning !== null) report({ note: warning });
       const run = { routes, name: spec.Name, report, cancelled, followers };
       return keep(run, async (stop) => {
         const { data } = await routes.call('POST /deploy', { body });

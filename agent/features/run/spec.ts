@@ -11,6 +11,7 @@ import {
   LABEL_PREFIX,
   MOUNT_POINTS_LABEL,
   ONE_OFF_LABEL,
+  OTHER_WRITERS_LABEL,
   PULL_POLICY_LABEL,
   READS_FOLDERS_LABEL,
   SELINUX_LABEL,
@@ -40,6 +41,7 @@ const keptLabels = ({ Labels = {} }: ServiceSpec): [string, string][] =>
       MOUNT_POINTS_LABEL,
       READS_FOLDERS_LABEL,
       DATA_FOLDERS_LABEL,
+      OTHER_WRITERS_LABEL,
     ].includes(key),
   );
 

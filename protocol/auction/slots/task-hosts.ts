@@ -1,13 +1,21 @@
-/** Tells on which hosts services have their containers. */
+/** Tells whether services have containers, and on which hosts. */
 
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { bindsPath } from '../../model/services/options/mounts.ts';
-import { isGlobal } from '../../model/services/read.ts';
-import { hasWon } from '../../rows/records/claim.ts';
+import { isGlobal, type Service } from '../../model/services/read.ts';
+import { hasWon, isActive } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { claimStatus } from '../claims/status.ts';
+import { desiredSlots, publishedClaim, specifiedSlots } from './slots.ts';
+
+/** True if a task of the service runs, is still stopping, or will start without a further command. */
+export function hasLiveTasks(state: State, service: Service): boolean {
+  const isDue = desiredSlots(state, service).some((slot) => !publishedClaim(state, slot)?.body.finished);
+  const claims = specifiedSlots(state, service).flatMap((slot) => entriesOf(state.table, 'claim', slot));
+  return isDue || claims.some(({ body }) => isActive(body));
+}
 
 /** The container on a lost host counts until another host has taken the slot, and so does a stopped one. */
 function hostsOfSlot(state: State, slot: Slot): HostId[] {

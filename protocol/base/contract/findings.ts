@@ -43,6 +43,7 @@ export type GuardKind =
   | 'processors'
   | 'registry'
   | 'release-size'
+  | 'renamed-stack'
   | 'reserved'
   | 'row-size'
   | 'schedule'

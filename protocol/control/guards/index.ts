@@ -26,6 +26,7 @@ import { ports } from './ports.ts';
 import { processors } from './processors.ts';
 import { registry } from './registry.ts';
 import { releaseSize } from './release-size.ts';
+import { renamedStack } from './renamed-stack.ts';
 import { reserved } from './reserved.ts';
 import { rowSize } from './row-size.ts';
 import { runsSetting } from './runs.ts';
@@ -69,6 +70,7 @@ export const GUARDS: readonly Line[] = [
   [expiry,            'expiry-settings',  REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [volumeSearch,      'volume-search',    REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [otherFolder,       'other-folder',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, SKIP,    REFUSE, REFUSE,   REFUSE],
+  [renamedStack,      'renamed-stack',    REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [standbys,          'standby-settings', REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [dataApart,         'data-apart',       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [registry,          'registry',         REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],

@@ -23,9 +23,12 @@ export function succeededBy({ table }: State, id: string): string[] {
   return Array.isArray(ids) ? ids.filter((one) => typeof one === 'string') : [];
 }
 
-/** True if other writers never keep the service's tasks from starting. */
-const allowsOthers = ({ Labels }: ServiceSpec): boolean =>
-  Labels?.[OTHER_WRITERS_LABEL] === 'true' || Labels?.[ONE_OFF_LABEL] !== undefined;
+export const allowsOtherWriters = ({ Labels }: ServiceSpec): boolean =>
+  Labels?.[OTHER_WRITERS_LABEL] === 'true';
+
+/** True if other writers never keep the service's tasks from starting. A one-off command is checked when it is given. */
+const allowsOthers = (spec: ServiceSpec): boolean =>
+  allowsOtherWriters(spec) || spec.Labels?.[ONE_OFF_LABEL] !== undefined;
 
 /**
  * Undefined: the task waits for no other writer. `inherited`: volumes of a container that was stopped for this task. Their other writers ran
