@@ -7,7 +7,6 @@ import { bindsPath } from '../../model/services/options/mounts.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { hasWon, isActive } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { claimStatus } from '../claims/status.ts';
 import { desiredSlots, publishedClaim, specifiedSlots } from './slots.ts';
 
 /** True if a task of the service runs, is still stopping, or will start without a further command. */
@@ -17,13 +16,12 @@ export function hasLiveTasks(state: State, service: Service): boolean {
   return isDue || claims.some(({ body }) => isActive(body));
 }
 
-/** The container on a lost host counts until another host has taken the slot, and so does a stopped one. */
+/** A stopped container counts unless the task runs elsewhere. One on a lost host counts, since that may only be cut off. */
 function hostsOfSlot(state: State, slot: Slot): HostId[] {
-  const claims = entriesOf(state.table, 'claim', slot).filter(
-    ({ body }) => (hasWon(body) && body.ran) || body.kept,
-  );
-  const live = claims.filter((claim) => hasWon(claim.body) && claimStatus(state, claim).counts);
-  return (live.length > 0 ? live : claims).map(({ row }) => row.origin);
+  const claims = entriesOf(state.table, 'claim', slot);
+  const started = claims.filter(({ body }) => hasWon(body) && body.ran);
+  const stopped = claims.filter(({ body }) => body.kept);
+  return (started.length > 0 ? started : stopped).map(({ row }) => row.origin);
 }
 
 /** Lists the hosts whose tasks mount this path, without global services. `only`: the name of the one service that counts. */

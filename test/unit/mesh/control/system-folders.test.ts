@@ -131,6 +131,15 @@ describe('after an upgrade', () => {
     expect([idsOf(folders.mesh), volumesIn(folders), risksIn(folders)]).toEqual([before, [], [CERTS]]);
   });
 
+  it('replicas that have gathered on one host during an outage are not tied to it', () => {
+    const services = [mounting('app', [DATA], { replicas: 3 })];
+    const folders = fromOlder(services);
+    for (const index of [2, 3]) cutPower(hostOf(folders.mesh, index));
+    runFor(folders.mesh, 120_000);
+    folders.deploy(services);
+    expect([hostsOf(folders.mesh, 'app'), volumesIn(folders)]).toEqual([['h1', 'h1', 'h1'], []]);
+  });
+
   it('a finished job does not run again', () => {
     const job = mounting('migrate', [DATA], { image: 'migrate:ok-1' });
     job.TaskTemplate.RestartPolicy = { Condition: 'none' };
