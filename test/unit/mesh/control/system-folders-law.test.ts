@@ -22,8 +22,8 @@ const SYSTEM_PATHS = ['/etc/localtime', '/etc/letsencrypt', '/usr/local/pg', '/l
 
 const servicePlan = fc.record({
   replicas: fc.constantFrom(1, 1, 1, 3),
-  host: fc.constantFrom(null, ...HOSTS),
-  hasVolume: fc.boolean(),
+  host: fc.constantFrom(null, null, null, null, ...HOSTS),
+  hasVolume: fc.constantFrom(false, false, false, true),
   project: fc.constantFrom(null, 'own', 'own', 'common', 'common:ro'),
   paths: fc.subarray([...SYSTEM_PATHS, '/etc/letsencrypt:ro'], { maxLength: 2 }),
 });
