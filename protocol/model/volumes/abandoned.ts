@@ -4,25 +4,34 @@ import type { HostId } from '../../base/identity.ts';
 import { hashText } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
 import { LAST_DATE_MS, type Millis } from '../../base/time.ts';
+import { meshLevel, SINCE_0_8 } from '../../membership/verdict/level.ts';
 import { hostState, presentHosts } from '../../membership/verdict/view.ts';
 import { volumeId } from '../../rows/records/volume.ts';
 import { writeRow } from '../../rows/records/write.ts';
 import { list, put, remove } from '../objects/store.ts';
 import { type AbandonedCopy, abandonedCopy } from '../objects/types/abandoned-copy.ts';
+import { beginCommand } from '../services/write.ts';
 import { allAside } from './aside.ts';
-import { copiesOf, homeOf, mayHaveOwnWrites, ownCopy } from './home.ts';
+import { copiesOf, homeOf, isSuperseded, mayHaveOwnWrites, ownCopy } from './home.ts';
+import { homeRows } from './home-row.ts';
 
 /** `keptIn`: the volume that has these writes now */
 export type LostWrites = AbandonedCopy & { wroteUntil: Millis; keptIn: string };
 
 /** The path of a bind mount is not a valid name for an object. */
 const nameOf = (volume: string, host: HostId): string => hashText(`${host} ${volume}`, 16);
+/** A host's record about itself has another name, so that it never replaces the operator's. */
+const ownNameOf = (volume: string, host: HostId): string => `own-${nameOf(volume, host)}`;
 
 const copyOn = (state: State, volume: string, host: HostId) =>
   copiesOf(state, volume).find(({ row }) => row.group === host)?.body;
 
-const allAbandoned = (state: State): AbandonedCopy[] =>
-  list(state, abandonedCopy).flatMap(({ value }) => value ?? []);
+/** Of two records about one copy, the later time counts, since a person has chosen to lose the writes before it. */
+function allAbandoned(state: State): AbandonedCopy[] {
+  const all = list(state, abandonedCopy).flatMap(({ value }) => value ?? []);
+  const byCopy = all.sort((a, b) => a.at - b.at).map((one) => [`${one.host} ${one.volume}`, one] as const);
+  return [...new Map(byCopy).values()];
+}
 
 const isStillThere = (state: State, { volume, host, since }: AbandonedCopy): boolean =>
   copyOn(state, volume, host)?.since === since && mayHaveOwnWrites(state, volume, host);
@@ -34,6 +43,28 @@ export function noteAbandoned(state: State, volume: string): void {
   const since = copyOn(state, volume, host)?.since;
   if (since === undefined) return;
   put(state, abandonedCopy, nameOf(volume, host), { volume, host, since, at: Math.ceil(state.wall) });
+}
+
+/**
+ * Call this when a task ends that has written the volume here. If both sides of a partition have chosen a home, the
+ * winning side may not know that this host had the data, so this host records its own copy.
+ */
+export function noteOverruled(state: State, volume: string): void {
+  const { self, identity, membership, table } = state;
+  const [winner, ...losers] = homeRows(table, volume);
+  const since = ownCopy(state, volume)?.since;
+  if (!winner?.body.filled || since === undefined || identity.role !== 'operator') return;
+  // A choice on a host of 0.7 leaves no record either, although it was made knowingly.
+  if (meshLevel(state) < SINCE_0_8.level) return;
+  if (!mayHaveOwnWrites(state, volume, self) || isSuperseded(state, volume, self)) return;
+  const chooser = membership.peers.get(winner.row.origin);
+  const isHeard =
+    chooser?.state === 'alive' && state.now - chooser.stateSince >= state.wall - winner.body.since;
+  if (!chooser || isHeard) return;
+  const ownChoice = losers.find(({ body }) => body.host === self);
+  const at = Math.min(winner.body.since, ownChoice?.body.since ?? since);
+  beginCommand(state);
+  put(state, abandonedCopy, ownNameOf(volume, self), { volume, host: self, since, at });
 }
 
 /** Returns this host's abandoned copies whose last write it has not looked up yet. */
@@ -71,6 +102,7 @@ export const lostWritesOf = (state: State, volume: string): LostWrites[] =>
 
 /** A person has dealt with the lost writes that shoal has told of, and with the copy on `chosen`, which is in use again. */
 export function closeLostWrites(state: State, volume: string, chosen?: HostId): void {
-  for (const { host } of lostWritesOf(state, volume)) remove(state, abandonedCopy, nameOf(volume, host));
-  if (chosen !== undefined) remove(state, abandonedCopy, nameOf(volume, chosen));
+  const hosts = lostWritesOf(state, volume).map(({ host }) => host);
+  for (const host of chosen === undefined ? hosts : [...hosts, chosen])
+    for (const name of [nameOf(volume, host), ownNameOf(volume, host)]) remove(state, abandonedCopy, name);
 }

@@ -118,7 +118,11 @@ export function lineageOf(state: State, volume: string): Millis {
 export function mayHaveOwnWrites(state: State, volume: string, host: HostId): boolean {
   const copy = copiesOf(state, volume).find(({ row }) => row.group === host);
   if (!copy || host === homeOf(state, volume)) return false;
-  const lineage = lineageOf(state, volume);
+  // A choice of this copy on one side of a partition may have lost against a move on the other side.
+  const choices = homeRows(state.table, volume).flatMap(({ body }) =>
+    body.isByOperator && body.host === host && body.since >= copy.body.since ? body.since : [],
+  );
+  const lineage = Math.max(lineageOf(state, volume), ...choices);
   return copy.body.lineage !== lineage && (recordedLeftAt(state, volume, host) ?? 0) <= lineage;
 }
 
