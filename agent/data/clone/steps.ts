@@ -139,7 +139,11 @@ async function check({ engine }: Cloning, container: string, command: string): P
 
 /** Waits until this host has heard that the volume's services are gone. Otherwise it would start their tasks, and create the volume again. */
 async function remove({ engine, loop }: Cloning, volume: string): Promise<object> {
-  await until(() => loop.read((state) => usersOf(state, volume).length === 0), BRIEFLY);
+  const userOf = () => loop.read((state) => usersOf(state, volume)[0]);
+  await until(() => userOf() === undefined, BRIEFLY);
+  // A deploy may have taken the volume up since the other host decided to delete it.
+  const user = userOf();
+  if (user) throw new Error(`${user.name} uses ${volume}`);
   await removeVolumeHere({ engine, loop }, volume);
   return {};
 }
