@@ -14,6 +14,7 @@ import { MESH } from '../../../sim/machine/crypto.ts';
 import { cutPower, type Host, killAgent, type Shell } from '../../../sim/machine/host.ts';
 import type { MeshOptions } from '../../../sim/mesh/mesh.ts';
 import { createMesh, type Mesh } from '../../../sim/mesh/mesh.ts';
+import { connects } from '../../../sim/network/paths.ts';
 import { runUntil } from '../../../sim/world/world.ts';
 import { openCall } from './fakes/calls.ts';
 import { type Docker, fakeDocker } from './fakes/docker.ts';
@@ -56,6 +57,7 @@ async function call(
 ): Promise<CallStream> {
   const called = [...bed.machines.values()].find(({ host }) => host.id === to)!;
   if (called.life.isDead) throw new Error('connection refused');
+  if (!connects(bed.mesh.net.paths, from, to)) throw new Error('no route to host');
   const opened = openCall(life, called.life);
   const [own, other] = opened.streams;
   const { member } = called;

@@ -10,6 +10,7 @@ import { folderSteps } from './sequences/folders.ts';
 import { checkStatus } from './sequences/laws.ts';
 import { openOracle, wallOf } from './sequences/oracle.ts';
 import { adviceIn } from './sequences/reading.ts';
+import { seedsOr } from './sequences/seeds.ts';
 import { deploy, drawStep, STEPS, type StepName } from './sequences/steps.ts';
 import { PROTECTIONS, type Protection, primaryOf, problemsIn, type Week } from './sequences/week.ts';
 import { DB, FOLDER, UPLOADS } from './shop.ts';
@@ -18,10 +19,7 @@ fakeMachine();
 
 const LENGTH = 16;
 /** Each of the usual seeds has found a fault. */
-const SEEDS = (process.env['SHOAL_SEQUENCES'] ?? '55,56,70,78').split(',').flatMap((range) => {
-  const [first = 0, last = first] = range.split('-').map(Number);
-  return Array.from({ length: last - first + 1 }, (_, at) => first + at);
-});
+const SEEDS = seedsOr('55,56,70,78');
 
 async function beginWeek(
   seed: number,

@@ -17,7 +17,7 @@ import type {
   ObservedContainer,
 } from '../../../../protocol/base/engine.ts';
 import { isFolder } from '../../../../protocol/base/formats/folder.ts';
-import { ask, type Life } from './life.ts';
+import { ask, type Life, later } from './life.ts';
 
 export interface Container {
   seen: ObservedContainer;
@@ -31,6 +31,8 @@ export interface Container {
 export interface Dockerd {
   root: string;
   containers: Map<string, Container>;
+  /** how long a task goes on after its stop signal, unless a copy stops it */
+  stopMs?: number;
   /** is called when a container begins to run */
   onStart(container: Container): void;
   /** tells the agent that this container has changed */
@@ -92,13 +94,17 @@ function driverOf(life: Life, dockerd: Dockerd, frozen: ReadonlySet<string>): Dr
         const found = containers.get(plan.name);
         return { ...(found?.seen.state === 'running' ? found : addContainer(dockerd, plan)).seen };
       }),
-    stop: ({ name, claim, keep }) =>
-      ask(life, () => {
+    async stop({ name, claim, keep }) {
+      const { stopMs } = dockerd;
+      if (stopMs && containers.get(name)?.seen.state === 'running')
+        await new Promise<void>((resolve) => later(life, stopMs, resolve));
+      return ask(life, () => {
         const found = containers.get(name);
         if (found?.seen.claim !== claim) return;
         if (!keep) containers.delete(name);
         else if (found.seen.state === 'running') endContainer(found);
-      }),
+      });
+    },
     fence: (name, isFrozen) =>
       ask(life, () => {
         const found = containers.get(name);

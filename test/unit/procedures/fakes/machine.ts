@@ -106,10 +106,13 @@ function fakeFiles(): void {
   replace(fs, 'fsyncSync', () => undefined);
 }
 
-/** Each path below `/project` is like a link into the host's own root. */
+/** The folders in which the projects of tests may lie. All but the first two look like system paths. */
+export const PROJECTS = ['/project', '/home/user/shop', '/usr/local/src/shop', '/etc/shop', '/library/shop'];
+
+/** Each path below a project is like a link into the host's own root. */
 function fakeBindMounts(): void {
   const { existsSync, realpathSync } = fs;
-  const isBound = (path: string): boolean => String(path).startsWith('/project/');
+  const isBound = (path: string): boolean => PROJECTS.some((one) => String(path).startsWith(`${one}/`));
   replace(fs, 'existsSync', (_, path: string) => isBound(path) || existsSync(path));
   replace(fs, 'realpathSync', ({ root }, path: string) => (isBound(path) ? root + path : realpathSync(path)));
   fs.realpathSync.native = realpathSync.native;

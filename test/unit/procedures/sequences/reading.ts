@@ -64,7 +64,11 @@ export function ordersOf(line: string): { order: Order; trial?: Order } {
     'volume revert': { route: 'POST /volumes/:volume/revert', params },
     'volume use': { route: 'POST /volumes/:volume/use', params, body: { host: fourth } },
     'volume move': { route: 'POST /volumes/:volume/move', params, body: { to: valueOfFlag('to') } },
-    'volume rm': { route: 'DELETE /volumes/:volume', params },
+    'volume rm': {
+      route: 'DELETE /volumes/:volume',
+      params,
+      query: has('host') ? { host: valueOfFlag('host')! } : {},
+    },
   };
   return { order: orders[`${first} ${second}`]! };
 }

@@ -44,7 +44,7 @@ export const problemsIn = (week: Week): string => JSON.stringify(statusOf(stateI
 export const primaryOf = (week: Week, volume = DB): Machine | undefined =>
   machinesOf(week).find(({ host }) => host.id === homeOf(stateIn(week), volume));
 
-export function stackOf(image: string, protection: Protection, volumes?: string[]) {
+export function stackOf(image: string, protection: Protection, volumes = [DB, UPLOADS]) {
   const isFenced = protection === 'fenced';
   const settings = {
     copies: 1,
@@ -58,7 +58,7 @@ export function stackOf(image: string, protection: Protection, volumes?: string[
       [BACKUP_LABEL]: JSON.stringify([
         { to: 's3:s3.test/b', schedule: '0 0 29 2 *', password: 'key', credentials: 'login' },
       ]),
-      ...(protection !== 'none' && standbyLabels({ [DB]: settings, [UPLOADS]: settings })),
+      ...(protection !== 'none' && standbyLabels(Object.fromEntries(volumes.map((one) => [one, settings])))),
     },
     volumes,
   );

@@ -55,3 +55,26 @@ it.each([
   runFor(mesh, 10_000);
   expect(runningOn(first)).toEqual(before);
 });
+
+/** The old writer does not end, as on a host whose engine hangs. */
+function meshWithStubbornWriter(isCut: boolean) {
+  const { mesh, first, next, others, use } = meshWith(1, [DATA]);
+  next.engine.trouble.registryDown = false;
+  first.engine.trouble.hangs = true;
+  if (isCut) split(mesh, [first], others);
+  runFor(mesh, 20_000);
+  use(next);
+  runFor(mesh, 25_000);
+  return { mesh, next };
+}
+
+it('the new writer waits for a live old one, but no longer than that may take to stop', () => {
+  const { mesh, next } = meshWithStubbornWriter(false);
+  expect(runningOn(next)).toEqual([]);
+  runFor(mesh, 30_000);
+  expect(runningOn(next)).toHaveLength(1);
+});
+
+it('the new writer does not wait for a host that has failed', () => {
+  expect(runningOn(meshWithStubbornWriter(true).next)).toHaveLength(1);
+});

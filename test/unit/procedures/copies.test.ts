@@ -1,0 +1,82 @@
+/** Plays sequences on the copies of one volume, and checks the law of copies after each step. `SHOAL_SEQUENCES=100-199` plays other seeds. */
+import { expect, it } from 'vitest';
+import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
+import { isoText } from '../../../protocol/base/time.ts';
+import { newMesh } from './crm.ts';
+import { fakeFileTimes } from './fakes/file-times.ts';
+import { fakeMachine, PROJECTS } from './fakes/machine.ts';
+import { play } from './mesh.ts';
+import { faultsOf, hostsOf, problemsOn, type Scene, STOP_MS } from './sequences/copies.ts';
+import { COPY_STEPS, type CopyStep, deploy, drawCopyStep } from './sequences/copy-steps.ts';
+import { openLedger } from './sequences/ledger.ts';
+import { wallOf } from './sequences/oracle.ts';
+import { seedsOr } from './sequences/seeds.ts';
+import type { Protection } from './sequences/week.ts';
+import { DB } from './shop.ts';
+
+fakeMachine();
+fakeFileTimes();
+
+const LENGTH = 14;
+const SEEDS = seedsOr('1-10');
+
+/** `named`: a volume of Docker; `fenced`: one with a standby; otherwise the folder of a project with `./data` */
+type Data = 'named' | 'fenced' | (typeof PROJECTS)[number];
+
+async function begin(seed: number, data: Data): Promise<Scene> {
+  const { bed } = await newMesh(3, { seed });
+  const random = createRandom(seed);
+  const volume = PROJECTS.includes(data) ? `${data}/data` : DB;
+  const protection: Protection = data === 'fenced' ? 'fenced' : 'none';
+  const scene: Scene = {
+    bed,
+    volume,
+    protection,
+    ledger: openLedger(bed, volume),
+    pick: (choices) => choices[nextBelow(random, choices.length)]!,
+    hasReader: false,
+    hasBackup: false,
+    cutOff: null,
+    deleted: new Set(),
+    givenUp: new Set(),
+    announced: [],
+    diary: [`the data is ${volume}, with the standby ${protection}`],
+  };
+  for (const { docker } of hostsOf(scene)) docker.stopMs = STOP_MS;
+  await deploy(scene, scene.pick(hostsOf(scene)));
+  await play(bed, 60_000, () => scene.ledger.writes.length > 0);
+  expect(scene.ledger.writes, scene.diary.join('\n')).not.toEqual([]);
+  return scene;
+}
+
+async function take(scene: Scene, name: CopyStep): Promise<void> {
+  const { diary } = scene;
+  diary.push(`${isoText(wallOf(scene.bed)).slice(11, 19)} ${name}`);
+  await COPY_STEPS[name].take(scene);
+  const faults = await faultsOf(scene);
+  if (faults.length > 0)
+    expect.fail(
+      [...faults.map((fault) => `law ${fault}`), ...diary, problemsOn(hostsOf(scene)[0]!)].join('\n'),
+    );
+}
+
+it.each<[string, Data, CopyStep[]]>([
+  ['a deploy on a cut-off host', 'named', ['move', 'cutOffOther', 'move', 'addReader', 'heal']],
+  ['a removal on a cut-off host', 'named', ['move', 'cutOffCopy', 'move', 'removeCutOff', 'heal']],
+  ['an update below /usr', '/usr/local/src/shop', ['deploy', 'deploy', 'cutOffWriter', 'heal']],
+  ['the choice of an old copy', 'named', ['move', 'use']],
+  ['a choice on each side of a partition', 'named', ['move', 'cutOffCopy', 'useCutOff', 'move', 'heal']],
+  ['a restore of a fenced volume', 'fenced', ['backup', 'restore', 'restore', 'restore']],
+  ['a move onto a changed copy', 'named', ['move', 'outsider', 'moveBack']],
+  ['a move onto a copy that changes meanwhile', 'named', ['move', 'moveOntoOutsider']],
+])('keeps the law of copies after %s', async (_, data, names) => {
+  const scene = await begin(1, data);
+  for (const name of names) await take(scene, name);
+});
+
+it.each(SEEDS)('keeps the law of copies with seed %i', async (seed) => {
+  const folder = PROJECTS[Math.floor(seed / 2) % PROJECTS.length]!;
+  const scene = await begin(seed, seed % 2 === 1 ? folder : seed % 6 === 0 ? 'fenced' : 'named');
+  for (let count = 0; count < LENGTH; count++) await take(scene, drawCopyStep(scene));
+  if (scene.cutOff) await take(scene, 'heal');
+});

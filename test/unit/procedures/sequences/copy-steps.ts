@@ -1,0 +1,159 @@
+/** What people and networks may do to the copies of one volume. */
+import { isFolder } from '../../../../protocol/base/formats/folder.ts';
+import { heal, split } from '../../../../sim/mesh/mesh.ts';
+import { service } from '../crm.ts';
+import { type Machine, play } from '../mesh.ts';
+import { choose, give, hostsOf, remove, type Scene, settle, type } from './copies.ts';
+import { HEALING_MS, hears, READER, writesOn, writingHosts } from './ledger.ts';
+import { wallOf } from './oracle.ts';
+import { RELEASES, stackOf } from './week.ts';
+
+interface Step {
+  /** how often the step is drawn now; 0: it makes no sense */
+  weight(scene: Scene): number;
+  take(scene: Scene): Promise<unknown>;
+}
+
+const isWriting = ({ bed }: Scene, machine: Machine): boolean => writingHosts(bed).includes(machine);
+const idleHosts = (scene: Scene): Machine[] => hostsOf(scene).filter((one) => !isWriting(scene, one));
+const unusedCopies = (scene: Scene): Machine[] =>
+  idleHosts(scene).filter((one) => writesOn(one, scene.volume).size > 0);
+
+/** Picks a host that can pass a command on to `target`. */
+const near = (scene: Scene, target: Machine): Machine =>
+  scene.pick(hostsOf(scene).filter((one) => hears(scene.bed, one, target)));
+
+/** Lists the hosts to which a task could move. */
+const targetsIn = (scene: Scene, hosts: Machine[]): Machine[] =>
+  hosts.filter((one) => writingHosts(scene.bed).some((source) => hears(scene.bed, source, one)));
+
+const moveAmong = (weight: number, hosts: (scene: Scene) => Machine[]): Step => ({
+  weight: (scene) => (targetsIn(scene, hosts(scene)).length > 0 ? weight : 0),
+  take: (scene) => move(scene, scene.pick(targetsIn(scene, hosts(scene)))),
+});
+
+async function move(scene: Scene, target: Machine): Promise<void> {
+  await type(scene, near(scene, target), `volume move ${scene.volume} --to ${target.host.name}`);
+  await settle(scene);
+}
+
+/** An outsider writes to the target's old copy once the move has checked it. */
+async function moveOntoOutsider(scene: Scene): Promise<void> {
+  const { bed, ledger } = scene;
+  const target = scene.pick(targetsIn(scene, unusedCopies(scene)));
+  const ignore = (): void => undefined;
+  bed.onStep = (machine, name) => {
+    if (machine !== target || !name.startsWith('copy half')) return;
+    ledger.write(target, false);
+    bed.onStep = ignore;
+  };
+  await move(scene, target);
+  bed.onStep = ignore;
+}
+
+export async function deploy(scene: Scene, asker: Machine): Promise<void> {
+  const { volume, protection, hasReader } = scene;
+  const image = scene.pick(RELEASES);
+  const checkout = isFolder(volume) ? { [volume]: './data' } : {};
+  const body = { ...stackOf(image, protection, [volume]), checkout };
+  if (hasReader) {
+    const reader = service('shop_dump', image, [`${volume}:ro`]);
+    reader.TaskTemplate.ContainerSpec.Labels = { run: READER };
+    body.services.push(reader);
+  }
+  await give(scene, asker, `deploy ${image}${hasReader ? ' with a reader' : ''}`, {
+    route: 'POST /deploy',
+    body,
+  });
+  await settle(scene);
+}
+
+const cutOff = (weight: number, hosts: (scene: Scene) => Machine[]): Step => ({
+  weight: (scene) => (scene.cutOff || hosts(scene).length === 0 ? 0 : weight),
+  take(scene) {
+    const victim = scene.pick(hosts(scene));
+    const others = hostsOf(scene).flatMap((one) => (one === victim ? [] : one.host));
+    scene.diary.push(`  ${victim.host.name}`);
+    scene.cutOff = victim;
+    split(scene.bed.mesh, [victim.host], others);
+    return settle(scene);
+  },
+});
+
+const cutOffCopies = (scene: Scene): Machine[] => unusedCopies(scene).filter((one) => one === scene.cutOff);
+
+const useAmong = (weight: number, hosts: (scene: Scene) => Machine[]): Step => ({
+  weight: (scene) => (hosts(scene).length > 0 ? weight : 0),
+  take(scene) {
+    const chosen = scene.pick(hosts(scene));
+    return choose(scene, near(scene, chosen), chosen, `volume use ${scene.volume} ${chosen.host.name}`);
+  },
+});
+
+/** `volume rm` leaves the files of a folder, which would then be no copy that the mesh knows. */
+const removeAmong = (weight: number, hosts: (scene: Scene) => Machine[]): Step => ({
+  weight: (scene) => (hosts(scene).length > 0 && !isFolder(scene.volume) ? weight : 0),
+  take(scene) {
+    const holder = scene.pick(hosts(scene));
+    return remove(scene, near(scene, holder), holder);
+  },
+});
+
+export const COPY_STEPS = {
+  move: moveAmong(4, idleHosts),
+  moveBack: moveAmong(4, unusedCopies),
+  moveOntoOutsider: { weight: moveAmong(1, unusedCopies).weight, take: moveOntoOutsider },
+  outsider: {
+    weight: (scene) => (unusedCopies(scene).length > 0 ? 2 : 0),
+    async take(scene) {
+      const { host } = scene.ledger.write(scene.pick(unusedCopies(scene)), false);
+      scene.diary.push(`  ${host}`);
+    },
+  },
+  use: useAmong(3, unusedCopies),
+  useCutOff: useAmong(1, cutOffCopies),
+  backup: {
+    weight: ({ hasBackup, cutOff }) => (hasBackup || cutOff ? 0 : 3),
+    async take(scene) {
+      scene.hasBackup = await type(scene, scene.pick(hostsOf(scene)), 'backups run shop');
+    },
+  },
+  restore: {
+    weight: ({ hasBackup }) => (hasBackup ? 2 : 0),
+    take(scene) {
+      const chosen = scene.pick(hostsOf(scene));
+      const line = `volume restore ${scene.volume} --at latest --host ${chosen.host.name} --overwrite`;
+      return choose(scene, near(scene, chosen), chosen, line);
+    },
+  },
+  removeCopy: removeAmong(2, unusedCopies),
+  removeCutOff: removeAmong(3, cutOffCopies),
+  deploy: {
+    weight: ({ cutOff }) => (cutOff ? 2 : 1),
+    take: (scene) => deploy(scene, scene.cutOff ?? scene.pick(hostsOf(scene))),
+  },
+  addReader: {
+    weight: ({ hasReader, cutOff }) => (hasReader || !cutOff ? 0 : 4),
+    take(scene) {
+      scene.hasReader = true;
+      return deploy(scene, scene.cutOff!);
+    },
+  },
+  cutOffWriter: cutOff(2, ({ bed }) => writingHosts(bed)),
+  cutOffOther: cutOff(2, idleHosts),
+  cutOffCopy: cutOff(2, unusedCopies),
+  heal: {
+    weight: ({ cutOff }) => (cutOff ? 5 : 0),
+    take(scene) {
+      scene.cutOff = null;
+      scene.ledger.healedAt = wallOf(scene.bed);
+      heal(scene.bed.mesh);
+      return play(scene.bed, HEALING_MS);
+    },
+  },
+} satisfies Record<string, Step>;
+
+export type CopyStep = keyof typeof COPY_STEPS;
+
+export const drawCopyStep = (scene: Scene): CopyStep =>
+  scene.pick(Object.entries(COPY_STEPS).flatMap(([name, { weight }]) => Array(weight(scene)).fill(name)));
