@@ -12,6 +12,8 @@ export interface Bug {
   needsOrdering: boolean;
   /** options for its seeds, if most plans never reach the state that it needs; null: the usual ones */
   plan: PlanOptions | null;
+  /** the test file of the law that must catch it, if the simulator's invariants cannot */
+  law: string | null;
 }
 
 /** All bugs by name, or only the given ones. */
@@ -42,5 +44,6 @@ function readBug(file: string, name: string): Bug {
     rule: read('Rule'),
     needsOrdering: read('Two hosts and an ordering') === 'yes',
     plan: JSON.parse(/^Plan: (.+)$/m.exec(text)?.[1] ?? 'null'),
+    law: /^Law: (.+)$/m.exec(text)?.[1] ?? null,
   };
 }

@@ -51,6 +51,10 @@ async function examine(bug: Bug, clean: string, noise: Noise): Promise<Finding> 
   const copy = copyTree(clean);
   try {
     applyPatch(copy, bug.file);
+    if (bug.law) {
+      const failed = await failingScenarios(copy, clean, [bug.law]);
+      return { bug, medianSeeds: null, attempts: 0, hits: 0, by: failed.slice(0, SCENARIOS_NAMED) };
+    }
     const attempts: Attempt[] = [];
     for (let start = 0; start < starts; start++) {
       attempts.push(
@@ -96,7 +100,7 @@ async function examineAll(bugs: Bug[], clean: string, noise: Noise): Promise<Fin
 
 const clean = copyTree();
 try {
-  const noise = await noiseOf(clean, bugs.some(({ plan }) => plan === null) ? starts : 0, seeds);
+  const noise = await noiseOf(clean, bugs.some(({ plan, law }) => !plan && !law) ? starts : 0, seeds);
   console.log(
     `bad without any planted bug: seeds ${noise.seeds.join() || 'none'}; too often: ${noise.invariants.join(', ') || 'nothing'}`,
   );

@@ -13,8 +13,8 @@ interface Report {
 }
 
 /** Names of the tests that fail with the bug and pass without it. */
-export async function failingScenarios(buggy: string, clean: string): Promise<string[]> {
-  for (const folder of FOLDERS) {
+export async function failingScenarios(buggy: string, clean: string, folders = FOLDERS): Promise<string[]> {
+  for (const folder of folders) {
     const failed = await failuresIn(buggy, folder);
     if (failed.length === 0) continue;
     const anyway = await failuresIn(clean, folder);
@@ -27,7 +27,7 @@ export async function failingScenarios(buggy: string, clean: string): Promise<st
 async function failuresIn(copy: string, folder: string): Promise<string[]> {
   const file = join(copy, `${folder.replaceAll('/', '-')}.json`);
   const vitest = join(copy, 'node_modules/vitest/vitest.mjs');
-  const args = ['run', folder, '--root', copy, '--project', 'unit', `--testTimeout=${TIMEOUT_MS}`];
+  const args = ['run', folder, '--root', copy, `--testTimeout=${TIMEOUT_MS}`];
   const reporter = ['--reporter=json', `--outputFile=${file}`];
   await new Promise((done) => {
     spawn(process.execPath, [vitest, ...args, ...reporter], { stdio: 'ignore', cwd: copy }).on('close', done);

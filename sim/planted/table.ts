@@ -45,7 +45,7 @@ function rowOf({ bug, medianSeeds, attempts, hits, by }: Finding): string {
     `\`${bug.name}\``,
     breaks,
     bug.needsOrdering ? 'yes' : 'no',
-    seeds,
+    bug.law ? '-' : seeds,
     by.join('; ') || 'nothing yet',
   ];
   return `| ${cells.map((cell) => cell.replaceAll('|', '/')).join(' | ')} |`;
