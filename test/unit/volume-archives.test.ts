@@ -4,13 +4,15 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
-import { afterAll, beforeEach, expect, it } from 'vitest';
+import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { FAILED_TRAILER, startSum } from '../../agent/between/bulk/trailer.ts';
 import { writeVolume } from '../../agent/data/tar/write.ts';
 import { withArrivals } from '../../agent/data/volumes/arrivals.ts';
 import { expectDone } from '../../agent/drivers/engine/copy.ts';
 import { openEngine } from '../../agent/drivers/engine/engine.ts';
+import { spareMark } from '../../agent/drivers/engine/replace-folder.ts';
 import type { ContainerPlan, EngineEvent } from '../../protocol/base/engine.ts';
 
 const dir = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'shoal-archives-')));
@@ -138,6 +140,49 @@ it('a move takes only a backup, and a broken copy leaves no volume', async () =>
   session.close();
   await expect(expectDone(session)).rejects.toThrow('nothing was replaced');
   expect([volumes(), noted]).toEqual([['data'], []]);
+});
+
+/** The kernel dates files by a clock with ticks of some milliseconds. */
+const nextTick = (): Promise<void> => sleep(20);
+
+describe.each(['this version', '0.7'])('the copy that a move of %s has brought', (version) => {
+  beforeEach(async () => {
+    fs.rmSync(inVolume('old'));
+    await write(backup, 'data', false);
+    if (version === '0.7') fs.writeFileSync(spareMark(inVolume()), '');
+    await nextTick();
+  });
+
+  it('gives way to the next move after it was only read', async () => {
+    execFileSync('tar', ['-cf', join(root, 'saved.tar'), '-C', inVolume(), '.']);
+    await write(backup, 'data', false);
+  });
+
+  it.each<[string, () => void]>([
+    ['a new file in a subfolder', () => fs.writeFileSync(inVolume('sub', 'mine'), 'mine')],
+    [
+      'a write that puts the mtime back',
+      () => {
+        fs.appendFileSync(inVolume('rows'), 'mine');
+        fs.utimesSync(inVolume('rows'), 1, 1);
+      },
+    ],
+  ])('stays after %s, also if that comes during the next move', async (_, change) => {
+    const session = await writeVolume(open(), 'data', false);
+    change();
+    await session.write(backup);
+    session.endInput();
+    await expect(expectDone(session)).rejects.toThrow('shoal volume backup data');
+    await expect(writeVolume(open(), 'data', false)).rejects.toThrow('shoal volume backup data');
+  });
+});
+
+it('a move replaces no older folder that has taken the place of its own copy', async () => {
+  await write(backup, 'new', false);
+  const folder = join(root, '.volumes', 'new');
+  fs.rmSync(folder, { recursive: true });
+  fs.renameSync(inVolume(), folder);
+  await expect(write(backup, 'new', false)).rejects.toThrow('shoal volume backup new');
 });
 
 it('no deploy finds a volume that is arriving, no task starts on it, and the next agent deletes it', async () => {

@@ -10,6 +10,7 @@ import { isSetAside, standbyLabels } from '../../../protocol/base/formats/standb
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import { meshBackupOf, whyHeld } from '../../../protocol/model/objects/mesh-backup.ts';
 import { isAtStop } from '../../../protocol/model/services/read.ts';
+import { copiesOf } from '../../../protocol/model/volumes/home.ts';
 import { boot } from '../../../sim/machine/host.ts';
 import type { MeshOptions } from '../../../sim/mesh/mesh.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
@@ -188,7 +189,14 @@ const restore: Procedure = {
     function result(): 'old' | 'new' {
       assert.equal(ordersOn(homeOf(shop), UPLOADS), shop.orders);
       const orders = ordersOn(homeOf(shop), DB);
-      if (orders === shop.orders) return 'old';
+      const asides = readdirSync(on(bed, home).docker.root).filter((name) => name.startsWith(`${DB}-aside-`));
+      if (orders === shop.orders) {
+        assert.deepEqual(asides, []);
+        return 'old';
+      }
+      assert.equal(asides.length, 1, 'the replaced files are set aside');
+      assert(ordersOn(on(bed, home), asides[0]!).startsWith(unsaved));
+      assert.equal(copiesOf(stateOf(on(bed, home).host), asides[0]!).length, 1, 'the mesh lists them');
       assert(
         orders.startsWith(saved) &&
           !orders.startsWith(unsaved) &&

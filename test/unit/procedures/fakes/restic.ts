@@ -10,7 +10,7 @@ export interface Saved {
 }
 
 /** null: the repository was not created yet */
-export type Repository = { snapshots: Saved[] | null; isReadOnly?: boolean };
+export type Repository = { snapshots: Saved[] | null; isReadOnly?: boolean; forgotten?: number };
 
 export interface Invocation {
   args: string[];
@@ -37,13 +37,14 @@ export function* restic(
     case 'init':
     case 'unlock':
     case 'cat':
+    case 'prune':
       return [0, ''];
     case 'snapshots':
       return [0, snapshots];
     case 'dump':
       return [0, JSON.parse(found!.files[path]!)];
     case 'backup': {
-      const id = String(snapshots.length).padStart(64, 'a');
+      const id = String(snapshots.length + (repository.forgotten ?? 0)).padStart(64, 'a');
       const files = path in given ? { [path]: given[path]! } : readFiles(mounted);
       snapshots.push({ id, hostname: flags('host')[0]!, paths: [path], tags: flags('tag'), files });
       return [0, { snapshot_id: id, total_bytes_processed: 1, data_added_packed: 1 }];
@@ -53,6 +54,16 @@ export function* restic(
       yield 'restore half of a volume';
       writeFiles(mounted, found!.files);
       return [0, ''];
+    case 'forget': {
+      // Any rule keeps only the newest backup, as if all were of one hour.
+      const manifests = snapshots.filter(
+        ({ tags, hostname }) => tags.includes('manifest') && flags('host').includes(hostname),
+      );
+      if (args.includes('--dry-run')) return [0, [{ remove: manifests.slice(0, -1) }]];
+      repository.snapshots = snapshots.filter(({ id }) => !args.includes(id));
+      repository.forgotten = (repository.forgotten ?? 0) + snapshots.length - repository.snapshots.length;
+      return [0, ''];
+    }
     default:
       throw new Error(`there is no fake of restic ${args.join(' ')}`);
   }
