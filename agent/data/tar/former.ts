@@ -60,6 +60,7 @@ export async function replaceAndKeep(keeper: Keeper, volume: string, arrival: Ar
   }
   if (!isFolder(volume)) {
     const name = stamped(keeper, volume);
+    arrival.willKeepAt({ name });
     // This fails if the volume's folder is a link to another disk.
     const path = await keeper.engine
       .volumeFolder(name)

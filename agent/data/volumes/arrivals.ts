@@ -15,9 +15,9 @@ import { type Engine, VolumeInUse } from '../../drivers/engine/engine.ts';
 import { freshFolder, isSpare, mendFolder, removeFormer } from '../../drivers/engine/replace-folder.ts';
 import { isUnchangedSpare } from './spare.ts';
 
-/** A place for the files that a restore replaces. `name`: the set-aside volume whose folder it is */
+/** A place for the files that a restore replaces. `name`: the set-aside volume whose folder it is, which has no `path` until it exists */
 interface Place {
-  path: string;
+  path?: string;
   name?: string | undefined;
 }
 
@@ -26,7 +26,7 @@ export interface Arrival {
   folder: string;
   /** the same folder with symbolic links resolved */
   real: string;
-  /** Call this before the folder is renamed to that place, so that the next agent finds the files. */
+  /** Call this before that place is made, and again before the folder is renamed to it, so that the next agent finds the files. */
   willKeepAt(place: Place): void;
   /** Cleans up. `isWhole`: the new files are in place, so the mesh is to list this copy. Never throws. */
   end(isWhole: boolean): Promise<void>;
@@ -167,8 +167,8 @@ function arrivalList(engine: Engine, file: string, note: Note) {
 async function cleanUp(engine: Engine, volume: string, { stage, real, places }: Entry): Promise<boolean> {
   if (real !== undefined) {
     // An agent that dies between the two renames of a restore leaves the volume without a folder.
-    const kept = places?.findLast(({ path }) => existsSync(path));
-    if (kept && !existsSync(real)) renameSync(kept.path, real);
+    const kept = places?.findLast(({ path }) => path !== undefined && existsSync(path))?.path;
+    if (kept !== undefined && !existsSync(real)) renameSync(kept, real);
     mendFolder(real);
     await rm(freshFolder(real), { recursive: true, force: true });
     await removeFormer(real);
@@ -191,9 +191,9 @@ async function cleanUp(engine: Engine, volume: string, { stage, real, places }: 
 
 /** Lists a set-aside volume that the mesh has not heard of, and deletes one that has got no files. */
 async function listKeptFiles(engine: Engine, { places = [] }: Entry, note: Note): Promise<void> {
-  for (const { path, name } of places) {
-    if (name === undefined) continue;
-    if (existsSync(path) && readdirSync(path).length > 0) await note(name);
-    else await engine.removeVolume(name);
-  }
+  const { name, path } = places.findLast((place) => place.name !== undefined) ?? {};
+  if (name === undefined || (await engine.volumes([name], false)).length === 0) return;
+  const folder = path ?? (await engine.volumeFolder(name));
+  if (existsSync(folder) && readdirSync(folder).length > 0) await note(name);
+  else await engine.removeVolume(name);
 }
