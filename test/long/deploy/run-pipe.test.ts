@@ -37,6 +37,15 @@ describe.skipIf(!available().ok)('shoal run', { timeout: 300_000 }, () => {
   }, 600_000);
   afterAll(() => bed?.down());
 
+  it('refuses a second server on the files of a database, also by the command of its image', async () => {
+    const store = { ...JSON.parse(FILE).services.db, volumes: ['data:/var/lib/postgresql/data'] };
+    await deploy(bed, 1, 'bank', JSON.stringify({ services: { store }, volumes: { data: {} } }));
+    for (const command of ['', 'postgres -p 5433'])
+      expect(await typed(`timeout 60 shoal run bank_store -- ${command}`)).toMatchObject({ code: 1 });
+    await printed('shoal run bank_store -- pg_isready -h store');
+    await printed('shoal stack rm bank');
+  });
+
   it('writes a dump on another host that restores through -i', async () => {
     const digest = 'select count(*), md5(string_agg(note, null order by id)) from orders';
     await sql(
