@@ -6,6 +6,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
+import { VERSION } from '../../agent/base/system/version.ts';
 import { contentOf } from '../../agent/features/inputs/file-input.ts';
 import { parseRange } from '../../protocol/base/addresses/range.ts';
 import type { Routes } from '../../protocol/base/contract/api.ts';
@@ -98,6 +99,7 @@ export async function dryRunFault(
   const value = { allow: ['192.0.2.1'], users: [], ask: null, headers: [] };
   commandOk(mesh, hostOf(mesh, 1), { command: 'putObject', type: 'access-rule', name: 'staff', value });
   const agent = await startFakeAgent({
+    'GET /ping': () => ({ host: 'alpha', mesh: 'm', version: VERSION }),
     'GET /services': () => [],
     'GET /networks': () => externalNetworks(project).map((name) => ({ name, services: [] })),
     'POST /deploy/local-files': () => ({ notes: [] }),
