@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { isoText } from '../../../protocol/base/time.ts';
 import { beginShutdown } from '../mesh/shutdown.ts';
 import { newMesh } from './crm.ts';
+import { fakeFileTimes } from './fakes/file-times.ts';
 import { fakeMachine } from './fakes/machine.ts';
 import { play } from './mesh.ts';
 import { folderSteps } from './sequences/folders.ts';
@@ -16,6 +17,7 @@ import { PROTECTIONS, type Protection, primaryOf, problemsIn, type Week } from '
 import { DB, FOLDER, UPLOADS } from './shop.ts';
 
 fakeMachine();
+fakeFileTimes();
 
 const LENGTH = 16;
 /** Each of the usual seeds has found a fault. */
