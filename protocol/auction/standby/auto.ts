@@ -10,7 +10,7 @@ import { refuseWhileTooOld } from '../../membership/verdict/level.ts';
 import { hostName, hostState, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { isFailure } from '../../model/services/find.ts';
 import { homeOf } from '../../model/volumes/home.ts';
-import { planOf, standbysOf } from '../../model/volumes/standbys.ts';
+import { isUndoneStandby, planOf, standbysOf } from '../../model/volumes/standbys.ts';
 import { MAX_WHY } from '../../rows/records/standby.ts';
 import { seesImages } from './images.ts';
 import { isClear } from './lease.ts';
@@ -84,6 +84,8 @@ function whyNotYet(
   const turn = ranked.findIndex(({ host }) => host === self);
   if ((ranked[turn]?.lostMs ?? Number.POSITIVE_INFINITY) > maxAgeMs)
     return barred(`the copy is older than max_age (${timeWord(maxAgeMs)})`);
+  if (ranked[turn] && isUndoneStandby(state, volume, ranked[turn]))
+    return barred('the copy has the data that an undo has given up');
   const fault = ranked[turn]?.fault;
   if (fault !== undefined) return barred(fault);
   const failedMs = now - Math.max(since, membership.peers.get(primary)?.stateSince ?? now);

@@ -22,8 +22,10 @@ import { spanText } from '../../rows/trust/certificate.ts';
 import { slotsWith } from '../services/groups.ts';
 import { failoverCommand } from './failover-name.ts';
 import { whyTwoWriters } from './handover.ts';
-import { homeOf } from './home.ts';
+import { copiesOf, homeOf, lastFailover } from './home.ts';
+import { latestHome } from './home-row.ts';
 import { volumesOf } from './of-slot.ts';
+import { returnsOf } from './returns.ts';
 
 export const standbyRow = ({ table }: State, volume: string, host: HostId): StandbyBody | undefined =>
   ownerBody(table, 'standby', volumeId(volume), host, host);
@@ -81,6 +83,14 @@ export function standbysOf(state: State, volume: string): KnownStandby[] {
     };
   });
   return known.sort((a, b) => a.lostMs - b.lostMs || (a.host < b.host ? -1 : 1));
+}
+
+/** True for a standby with writes that the volume's last undo or revert has given up: it was not made from the copy that came back (rule F7). */
+export function isUndoneStandby(state: State, volume: string, { from, line, takenAt }: Standby): boolean {
+  const home = latestHome(state.table, volume);
+  if (home?.fromAside === undefined || takenAt <= (returnsOf(state, volume).at(-1)?.since ?? 0)) return false;
+  const source = copiesOf(state, volume).find(({ row }) => row.group === from)?.body;
+  return from !== home.host || source?.takeover !== lastFailover(state, volume) || line < source.since;
 }
 
 /** Returns the standby that a failover should use: the youngest one on a live host, and if possible on one that can start the tasks under the fence. */
