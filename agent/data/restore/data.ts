@@ -13,7 +13,7 @@ import {
 } from '../../../protocol/control/commands/volumes/refill.ts';
 import { mayOpen } from '../../../protocol/model/objects/mesh-backup.ts';
 import { requirementsOf } from '../../../protocol/model/services/options/index.ts';
-import { isOut } from '../../../protocol/model/volumes/advice.ts';
+import { isOut, newerDataWarnings } from '../../../protocol/model/volumes/advice.ts';
 import { handoverWarnings, refuseStalled } from '../../../protocol/model/volumes/handover.ts';
 import { isWorker } from '../../../protocol/rows/records/member.ts';
 import { jobsAfterLoss } from '../../../protocol/views/queries/lost-jobs.ts';
@@ -105,11 +105,15 @@ export function formerNote(member: Restoring, volume: string, former: HostId): s
 /** Says what a person should know before these volumes get the data of a backup, also if no question is asked. */
 export function warnBefore(
   { loop }: Restoring,
-  fills: readonly { name: string; host: HostId }[],
+  fills: readonly { name: string; host: HostId; saved: { takenAt: number }; isReplacing: boolean }[],
   report: Report,
 ): void {
   const notes = loop.read((state) =>
-    fills.flatMap(({ name, host }) => handoverWarnings(state, [name], host)),
+    fills.flatMap(({ name, host, saved, isReplacing }) => [
+      ...handoverWarnings(state, [name], host),
+      // Whoever replaces the data in use knows that there is newer data.
+      ...(isReplacing ? [] : newerDataWarnings(state, name, saved.takenAt)),
+    ]),
   );
   for (const note of new Set(notes)) report({ note });
 }

@@ -3,6 +3,7 @@
 import type { Repository } from '../../../protocol/base/contract/backups.ts';
 import { unknownOutcome } from '../../../protocol/base/formats/backups.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
+import { homeOf } from '../../../protocol/model/volumes/home.ts';
 import { usersOf } from '../../../protocol/model/volumes/of-slot.ts';
 import { ApiError, Unsure } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
@@ -55,6 +56,7 @@ export async function fillVolume(
       throw signal.aborted ? withOutcome(error, `${volume} is unchanged`) : error;
     },
   );
+  const isInPlace = member.loop.read((state) => homeOf(state, volume) === host);
   await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
   // A new volume beside the original, as that of a clone, has no past to record.
   if (volume === saved.name || mayReplace || member.loop.read((state) => usersOf(state, volume).length > 0))
@@ -62,7 +64,8 @@ export async function fillVolume(
       command: 'volumeRestored',
       volume,
       since: saved.takenAt,
-      at: written?.at,
+      // The data of another host was in use until now.
+      at: isInPlace ? written?.at : undefined,
       rejectsNothing,
     });
   await noteMoment(member, volume, Math.floor(saved.takenAt));

@@ -96,7 +96,9 @@ export async function planSteps(
     return { ...supply, ...refill, action: 'fill' };
   });
   if (undecided.length > 0) throw await foundFilesError(member, undecided, work.from);
-  const fills = steps.filter(({ action }) => action === 'fill');
+  const fills = steps.flatMap((step, at) =>
+    step.action === 'fill' ? { ...step, isReplacing: plan[at]?.action === 'keep' } : [],
+  );
   warnBefore(member, fills, report);
   return steps;
 }

@@ -66,7 +66,7 @@ export function beginVolumeRestore(
       const host = given ?? (await plannedHost(member, refill, { name: volume, saved }, choice.from));
       refuseTarget(member, wanted, volume, host);
       orFail(member.loop.read((state) => refuseHandover(state, volume, host)));
-      warnBefore(member, [{ name: volume, host }], report);
+      warnBefore(member, [{ name: volume, host, saved, isReplacing: refill.action === 'keep' }], report);
       const jobs = lostJobNotes(member, [volume], saved.takenAt);
       const { name } = peerOf(member, host);
       const at = secondOf(saved.takenAt);

@@ -53,7 +53,7 @@ export async function restoreStack(context: Context, stack: string, options: Sta
     const { data: plan } = await send(true);
     showItems(context, plan, true);
     const moment = plan.dataAt ?? plan.at;
-    const question = `Stop ${stack}, and take its data and services back to ${moment}? The current data is set aside if the disk has space.`;
+    const question = `Stop ${stack}, and take its data and services back to ${moment}? The current data is set aside.`;
     if (!(await ask(context, `takes ${stack} back to ${moment}`, question))) return EXIT.failed;
     choice.atMs = Date.parse(plan.at);
   }

@@ -12,6 +12,22 @@ export interface VolumePause {
   advice?: string | undefined;
 }
 
+/** Data that can take the place of a volume's lost copy. */
+export interface Recovery {
+  /** `copy`: one that is no longer in use, as after a move; `aside`: a set-aside volume */
+  kind: 'standby' | 'copy' | 'aside' | 'backup';
+  /** the host that has the data, or for a backup one that could get it; null: there is none */
+  host: HostId | null;
+  /** it has the writes up to this time, in Unix ms; null: not known */
+  until: number | null;
+  /** a restore, undo or revert has gone back from it */
+  isRejected: boolean;
+  /** why its command would not bring the tasks back now */
+  obstacle: string | null;
+  /** quoted for a shell */
+  command: string;
+}
+
 /**
  * A named volume. Each replica of a service has one of its own: `shop_data`, `shop_data.2` ... A writable
  * bind mount counts as a volume too, named by its path.
@@ -41,6 +57,8 @@ export interface VolumeInfo {
   revert?: { volumes: string[]; warnings: string[] };
   /** set while tasks wait for the files of a restored backup: the name of the host that had them; empty for a global service */
   lostOn?: string;
+  /** Only while the host of the copy in use is failed or out of the mesh: its other data, the newest first. */
+  recoveries?: Recovery[];
   /** Targets of broken moves, which keep what has arrived until that ISO time. Only the routes below `GET /volumes` list them. */
   partialMoves?: { host: string; hostId: HostId; until: string }[];
   /** The last pause for a standby, backup or clone since the agent of its host has started. Only the routes below `GET /volumes` have it. */

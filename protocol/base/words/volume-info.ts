@@ -1,6 +1,6 @@
 /** Words the copies of a volume. */
 
-import type { StandbyLine, VolumeCopy, VolumeInfo } from '../contract/volume-info.ts';
+import type { Recovery, StandbyLine, VolumeCopy, VolumeInfo } from '../contract/volume-info.ts';
 import { isSetAside } from '../formats/standby.ts';
 import { shellWord } from '../text/shell-word.ts';
 import { isoText } from '../time.ts';
@@ -49,6 +49,20 @@ const ASIDE = {
   standby: (of: string) => `a standby of ${of}, as of`,
   restore: (of: string) => `${of} before the restore of`,
 };
+
+export const isOffered = ({ isRejected, obstacle }: Recovery): boolean => !isRejected && obstacle === null;
+
+/** Names the data with its time, as in `the copy on h1 of 2026-03-01 14:05:09 UTC`. */
+export function recoveryName({ kind, until }: Recovery, host: string): string {
+  const what = {
+    standby: 'the standby copy',
+    copy: 'the copy',
+    aside: 'the set-aside data',
+    backup: 'the backup',
+  };
+  const where = kind === 'backup' ? '' : ` on ${host}`;
+  return until === null ? 'a backup if you have made one' : `${what[kind]}${where} of ${secondText(until)}`;
+}
 
 const OWN_WRITES = 'may have writes that no other copy has';
 

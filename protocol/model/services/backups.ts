@@ -1,8 +1,10 @@
 /** Reads the label `shoal.backup` of a service: a list of settings, as JSON. */
+
 import type { BackupSettings } from '../../base/contract/backups.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { MAX_KEPT } from '../../base/formats/backups.ts';
 import { BACKUP_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
+import { hash32 } from '../../base/random.ts';
 import { integer, list, object, optional, text } from '../../base/wire/shape.ts';
 
 const count = optional(integer(1, MAX_KEPT));
@@ -57,3 +59,5 @@ export const backupSecretsOf = (spec: ServiceSpec): string[] =>
   backupSettingsOf(spec).flatMap(({ password, credentials }) =>
     credentials === undefined ? password : [password, credentials],
   );
+
+export const idOfPlan = (kind: 'stack' | 'volume' | 'mesh', to: string): string => `${kind} ${hash32(to)}`;

@@ -1,54 +1,91 @@
 /** Words the ways out when the copy in use is lost. Each says whether it leads to older data or to none (rule D20). */
 
-import type { BackupSettings } from '../../base/contract/backups.ts';
+import type { Recovery } from '../../base/contract/volume-info.ts';
 import { isFolder } from '../../base/formats/folder.ts';
 import { isSetAside } from '../../base/formats/standby.ts';
 import type { HostId } from '../../base/identity.ts';
+import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { isoText } from '../../base/time.ts';
-import { secondText } from '../../base/words/volume-info.ts';
+import type { Millis } from '../../base/time.ts';
+import { isOffered, recoveryName, secondText } from '../../base/words/volume-info.ts';
 import { expectedShutdown } from '../../membership/verdict/shutdown.ts';
-import { hostName, hostState, hostWord, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
-import { isWorker } from '../../rows/records/member.ts';
+import { hostName, hostState, hostWord, presentHosts } from '../../membership/verdict/view.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { meshBackupOf } from '../objects/mesh-backup.ts';
-import { backupSettingsOf } from '../services/backups.ts';
-import { allAside } from './aside.ts';
-import { refuseHandover } from './handover.ts';
-import { copiesOf, holdersOf, homeOf, isCreated, isNoted, leftBehindAt, mayHaveOwnWrites } from './home.ts';
+import { copiesOf, homeOf, isCreated, isNoted, mayHaveOwnWrites } from './home.ts';
 import { isOnEachHost, namesOfVolumes } from './known.ts';
-import { isOfSource, isRemoteVolume, madeOf, usersOf } from './of-slot.ts';
-import { hasKnownBackup } from './saved.ts';
-import { bestStandby, failoverAdvice, isLostHost } from './standbys.ts';
+import { isRemoteVolume, usersOf } from './of-slot.ts';
+import { copyUntil, firstToRecover, hasLostHome, recoveriesOf } from './recoveries.ts';
+import { bestStandby, failoverAdvice, isFailoverDue, volumeToFailOver } from './standbys.ts';
 
 /** True for a host that no task may wait for, since it does not come back by itself. */
 export const isOut = (state: State, host: HostId): boolean =>
   isRemovedHost(state.table, host) || hostState(state, host) === 'left';
 
-/**
- * Returns the time since which tasks have not used the copy on `host`, as in `2026-03-01 14:05 UTC`. A copy may be older still
- * if the home has since changed by other means than a move.
- */
-export function unusedSince(state: State, volume: string, host: HostId): string {
-  const made = copiesOf(state, volume).find(({ row }) => row.group === host)?.body.since ?? 0;
-  const time = isoText(Math.max(made, leftBehindAt(state, volume, host)));
-  return `${time.slice(0, 10)} ${time.slice(11, 16)} UTC`;
+/** A copy may be older still if the home has since changed by other means than a move. */
+export const unusedSince = (state: State, volume: string, host: HostId): string =>
+  secondText(copyUntil(state, volume, host));
+
+const nameOf = (state: State, recovery: Recovery): string =>
+  recoveryName(recovery, hostName(state, recovery.host ?? ''));
+
+function offerText(state: State, volume: string, recovery: Recovery): string {
+  const { kind, host, until, command } = recovery;
+  const isBestStandby = kind === 'standby' && host === bestStandby(state, volume)?.host;
+  if (isBestStandby) return failoverAdvice(state, volume) ?? '';
+  if (kind === 'copy' && host !== null)
+    return `\`${command}\` goes back to the copy on ${hostName(state, host)}, which is missing all writes since ${secondText(until ?? 0)}`;
+  return `\`${command}\` ${kind === 'backup' ? 'restores' : 'goes back to'} ${nameOf(state, recovery)}`;
 }
+
+function heldBackText(state: State, recovery: Recovery): string {
+  const { kind, host, obstacle, command } = recovery;
+  if (host === null) return `\`${command}\` restores ${nameOf(state, recovery)}, but ${obstacle}`;
+  return kind === 'standby'
+    ? `${hostName(state, host)} has a standby copy, but ${obstacle}`
+    : `there is ${nameOf(state, recovery)}, but ${obstacle}`;
+}
+
+/**
+ * Offers the newest data that a command can bring back, and the next. Newer data that is out of reach is named after them, and data that
+ * a person went back from only if there is nothing else. Null: shoal knows of no other data.
+ */
+function recoveryAdvice(state: State, volume: string): string | null {
+  const all = recoveriesOf(state, volume).filter(({ until }) => until !== null);
+  const offers = all.filter(isOffered).slice(0, 2);
+  const [newest] = all.filter(({ isRejected }) => !isRejected);
+  const rejected = offers.length === 0 && all.find(({ obstacle }) => obstacle === null);
+  const parts = [
+    offers.map((one) => offerText(state, volume, one)).join(', or '),
+    newest?.obstacle && heldBackText(state, newest),
+    rejected && `${offerText(state, volume, rejected)}, although a restore or an undo has replaced that data`,
+  ];
+  return parts.filter(Boolean).join('; ') || null;
+}
+
+/** Names the data that a restore of the moment `since` would pass over. */
+export const newerDataWarnings = (state: State, volume: string, since: Millis): string[] =>
+  recoveriesOf(state, volume)
+    .filter(({ kind, until, isRejected }) => kind !== 'backup' && !isRejected && (until ?? 0) > since)
+    .map((one) => {
+      const way = one.obstacle === null ? offerText(state, volume, one) : heldBackText(state, one);
+      return `${volume} has newer data than this backup: ${way}`;
+    });
 
 /** Names the other copies with their age and the command that chooses each. Null: `lost` has the only copy. */
 export function olderCopies(state: State, volume: string, lost: HostId): string | null {
-  const others = holdersOf(state, volume).filter((host) => host !== lost && !isOut(state, host));
-  const ways = others.map((host) => {
-    const name = hostName(state, host);
-    const since = unusedSince(state, volume, host);
-    return `\`shoal volume use ${volume} ${name}\` goes back to the copy on ${name}, which is missing all writes since ${since}`;
-  });
-  return ways.length > 0 ? ways.join('; ') : null;
+  const copies = recoveriesOf(state, volume).filter(({ kind, host }) => kind === 'copy' && host !== lost);
+  return copies.map((one) => offerText(state, volume, one)).join('; ') || null;
 }
 
-/** A standby comes first, since it is younger than any copy that a move has left behind. */
-const otherData = (state: State, volume: string, lost: HostId): string | null =>
-  failoverAdvice(state, volume) ?? olderCopies(state, volume, lost);
+/** Names a backup that shoal does not know of, such as a tar, before the `other` way out. A known backup or a standby is better than a guess. */
+function withUnknownBackup(state: State, volume: string, other: string | null, hostFlag: string): string {
+  const backup = recoveriesOf(state, volume).find(({ kind }) => kind === 'backup');
+  if (other !== null && (backup?.until || bestStandby(state, volume))) return other;
+  const command = backup?.command ?? `shoal volume restore ${volume}${hostFlag} < FILE`;
+  const guess = `\`${command}\` restores a backup if you have made one`;
+  if (other === null) return guess;
+  return recoveryAdvice(state, volume) === null ? `${guess}, or ${other}` : `${other}, or ${guess}`;
+}
 
 /** Matches the error of an engine that lacks a volume. */
 const MISSING = /(?<=start failed[^:]*: )(?:volume|bind mount) (\S.*?) is missing.*$/;
@@ -60,91 +97,45 @@ export function withMissingAdvice(state: State, text: string, host: HostId | und
     const lost = host ?? homeOf(state, volume);
     if (lost === null) return what;
     const anew = `\`shoal volume rm ${volume} --host ${hostName(state, lost)}\` lets the task start empty`;
-    // The other copies of a global service belong to its other tasks.
-    const older = isOnEachHost(state, volume) ? null : otherData(state, volume, lost);
-    return `${what} If its data is lost, ${withRestore(state, volume, lost, older ?? anew)}`;
+    const advice = withUnknownBackup(state, volume, recoveryAdvice(state, volume) ?? anew, '');
+    return `${what} If its data is lost, ${advice}`;
   });
 }
 
-/** Words the command that restores a scheduled backup, or returns null. Scheduled backups leave out a volume with a driver or options. */
-function restoreCommand(state: State, volume: string, lost: HostId, hostFlag: string): string | null {
-  const hasIt = ({ volume: only, exclude = [] }: Pick<BackupSettings, 'volume' | 'exclude'>): boolean =>
-    only === undefined ? !exclude.some((source) => isOfSource(source, volume)) : isOfSource(only, volume);
-  const users = usersOf(state, volume).filter(
-    ({ spec }) =>
-      !isOnEachHost(state, volume) &&
-      !madeOf(spec).some(([source, made]) => made && isOfSource(source, volume)),
-  );
-  const ofMesh = isWorker(state.table, lost) ? null : meshBackupOf(state);
-  const owner = users.find(({ stack, spec }) => {
-    const settings = backupSettingsOf(spec).find((one) => one.volume === undefined) ?? ofMesh;
-    return (
-      stack !== null &&
-      settings !== null &&
-      hasIt(settings) &&
-      (isFolder(volume) || volume.startsWith(`${stack}_`))
-    );
-  });
-  // A stack's restore gives way to a standby, and replaces no older copy.
-  const isTaken =
-    isLostHost(state, lost) && liveHosts(state).every((host) => holdersOf(state, volume).includes(host));
-  if (owner && !isTaken && failoverAdvice(state, volume) === null) return `shoal restore ${owner.stack}`;
-  const isSaved = users.some(({ spec }) =>
-    [...backupSettingsOf(spec), ...(ofMesh ? [ofMesh] : [])].some(hasIt),
-  );
-  return isSaved
-    ? `shoal volume restore ${volume} --at latest${hostFlag}${isTaken ? ' --overwrite' : ''}`
-    : null;
-}
-
-/** Puts a restore before the `other` way out. A backup that shoal does not know of, such as a tar, is suggested only if there is no standby. */
-function withRestore(
-  state: State,
-  volume: string,
-  lost: HostId,
-  other: string | null,
-  hostFlag = '',
-): string {
-  const command = restoreCommand(state, volume, lost, hostFlag);
-  const isKnown = command !== null && hasKnownBackup(state, volume);
-  if (!isKnown && other !== null && bestStandby(state, volume)) return other;
-  const line = command ?? `shoal volume restore ${volume}${hostFlag} < FILE`;
-  const restore = `\`${line}\` restores a backup${isKnown ? '' : ' if you have made one'}`;
-  if (other === null) return restore;
-  const isCopy = other === olderCopies(state, volume, lost);
-  return `${restore}, or ${other}${isCopy ? ' but may be newer than the backup' : ''}`;
-}
-
-/** Names the restore for a volume whose host has failed, but may still return. Null: there is no backup, or a better way. */
+/** Tells what an operator can do about a volume whose host has failed, but may still return. Null: waiting is the only way. */
 export function failedHomeAdvice(state: State, volume: string): string | null {
   const home = homeOf(state, volume);
-  if (home === null || !isLostHost(state, home) || isOut(state, home) || expectedShutdown(state, home))
-    return null;
-  if (!hasKnownBackup(state, volume) || bestStandby(state, volume)) return null;
-  const command = restoreCommand(state, volume, home, ' --host HOST');
-  if (command === null || refuseHandover(state, volume, state.self) !== null) return null;
-  return `If ${hostName(state, home)} will come back, wait for it and lose nothing. If it is gone for good, \`${command}\` restores the last backup, and loses all writes since then`;
-}
-
-/** A failover or an undo sets all other copies aside, and these may be newer than any backup. What a restore has replaced was not wanted. */
-function asideAdvice(state: State, volume: string): string | null {
-  const [newest] = allAside(state)
-    .filter(({ of, kind, isGone }) => of === volume && kind !== 'restore' && !isGone)
-    .filter(({ host }) => hostState(state, host) === 'alive')
-    .sort((a, b) => b.at - a.at);
-  if (!newest) return null;
-  return `\`shoal volume revert ${newest.name}\` goes back to the set-aside data of ${secondText(newest.at)}`;
+  if (home === null || !hasLostHome(state, volume) || isOut(state, home)) return null;
+  const advice = expectedShutdown(state, home) ? null : recoveryAdvice(state, volume);
+  return (
+    advice &&
+    `If ${hostName(state, home)} will come back, wait for it and lose nothing. If it is gone for good, ${advice}`
+  );
 }
 
 /** Tells what an operator can do about a volume whose home has left the mesh or was removed. */
 export function lostHomeAdvice(state: State, volume: string, lost: HostId): string {
   const again = rejoinAdvice(state, volume, lost);
-  const other =
-    otherData(state, volume, lost) ??
-    asideAdvice(state, volume) ??
-    (again ? null : forgetAdvice(state, volume, lost));
-  const rest = withRestore(state, volume, lost, other, ' --host HOST');
+  const other = recoveryAdvice(state, volume) ?? (again ? null : forgetAdvice(state, volume, lost));
+  const rest = withUnknownBackup(state, volume, other, ' --host HOST');
   return again ? `${again}; if that is a new machine, ${rest}` : rest;
+}
+
+/** Returns the volume by whose standby a waiting task comes back. Undefined: it has none, or other data is newer and no failover is due. */
+export function volumeForFailover(state: State, slot: Slot): string | undefined {
+  const lost = firstToRecover(state, slot);
+  const first = lost && recoveriesOf(state, lost).find((one) => isOffered(one) && one.until !== null);
+  if (!lost || !first) return volumeToFailOver(state, slot);
+  const standby = bestStandby(state, lost);
+  const isFirst = first.kind === 'standby' && first.host === standby?.host;
+  return isFirst || (standby && isFailoverDue(standby)) ? lost : undefined;
+}
+
+/** Names the failover, and the next newest data if the standby is the newest. */
+export function standbyAdvice(state: State, volume: string): string | null {
+  const [first] = recoveriesOf(state, volume);
+  const isNewest = first?.kind === 'standby' && isOffered(first);
+  return isNewest ? recoveryAdvice(state, volume) : failoverAdvice(state, volume);
 }
 
 /** A host that joins again has a new id, and its Docker still has the volume. */

@@ -1,20 +1,68 @@
-/** Tells whether this mesh has made a backup that should have a volume. */
-import { MESH_BACKUP } from '../../base/formats/backups.ts';
+/** Finds the scheduled backups that should have a volume. */
+import type { BackupSettings } from '../../base/contract/backups.ts';
 import { withSlot } from '../../base/formats/templates.ts';
 import type { State } from '../../base/state.ts';
-import { dutyId } from '../../rows/records/duty.ts';
-import { entriesOf } from '../../rows/records/table.ts';
-import { backupSettingsOf } from '../services/backups.ts';
-import { isOfSource, usersOf } from './of-slot.ts';
+import type { Millis } from '../../base/time.ts';
+import { integer, list, object, optional } from '../../base/wire/shape.ts';
+import { readDuty } from '../../rows/records/duty.ts';
+import { isWorker } from '../../rows/records/member.ts';
+import { meshBackupOf } from '../objects/mesh-backup.ts';
+import { backupSettingsOf, idOfPlan } from '../services/backups.ts';
+import { dataSince, homeOf } from './home.ts';
+import { isOnEachHost } from './known.ts';
+import { isOfSource, madeOf, usersOf } from './of-slot.ts';
+import { isDiscarded, returnsOf } from './returns.ts';
 
-const hasRun = ({ table }: State, name: string): boolean =>
-  entriesOf(table, 'duty', dutyId('backup', { name })).some(({ body }) => Object(body.memory).count > 0);
+/** The part of the duty's memory that lists the backups, the newest first. */
+const LISTED = {
+  type: 'backup',
+  shape: object({ backups: list(object({ at: integer(), dataAt: optional(integer()) }), 1_000) }),
+};
 
-/** False does not mean that there is none: the repository may have backups of an earlier mesh. */
-export const hasKnownBackup = (state: State, volume: string): boolean =>
-  usersOf(state, volume).some(({ name, stack, spec }) => {
-    const sources = backupSettingsOf(spec).flatMap((one) => one.volume ?? []);
-    const own = sources.filter((source) => isOfSource(source, volume)).map((source) => withSlot(source, 'N'));
-    const shared = volume.startsWith(`${stack}_`) ? [] : [MESH_BACKUP];
-    return [stack ?? name, ...own, ...shared].some((plan) => hasRun(state, plan));
+export interface SavedBackup {
+  /** the stack whose backup it is; null: it is one of the volume alone, or of a service without a stack */
+  stack: string | null;
+  isOfMesh: boolean;
+  /** null: this mesh has made none that has the volume, but the repository may have those of an earlier mesh */
+  until: Millis | null;
+  isRejected: boolean;
+}
+
+/** Scheduled backups leave out a volume with a driver or options, and the mesh's repository leaves out those of workers. */
+function plansWith(state: State, volume: string) {
+  const hasIt = ({ volume: only, exclude = [] }: Pick<BackupSettings, 'volume' | 'exclude'>): boolean =>
+    only === undefined ? !exclude.some((source) => isOfSource(source, volume)) : isOfSource(only, volume);
+  const ofMesh = isWorker(state.table, homeOf(state, volume) ?? '') ? null : meshBackupOf(state);
+  return usersOf(state, volume).flatMap(({ name, stack, spec }) => {
+    if (madeOf(spec).some(([source, made]) => made && isOfSource(source, volume))) return [];
+    const own = backupSettingsOf(spec);
+    const plans = own.filter(hasIt).map(({ volume: only, to }) => ({
+      name: only === undefined ? (stack ?? name) : withSlot(only, 'N'),
+      id: idOfPlan(only === undefined ? 'stack' : 'volume', to),
+      stack: only === undefined ? stack : null,
+      isOfMesh: false,
+    }));
+    if (!ofMesh || !hasIt(ofMesh) || own.some((one) => one.volume === undefined)) return plans;
+    return [...plans, { name: stack ?? name, id: idOfPlan('stack', ofMesh.to), stack, isOfMesh: true }];
   });
+}
+
+/** Returns the newest backup that nobody has gone back from, as `--at latest` chooses it (rule G12). Null: no plan has the volume. */
+export function latestBackupOf(state: State, volume: string): SavedBackup | null {
+  if (isOnEachHost(state, volume)) return null;
+  const returns = returnsOf(state, volume);
+  const begunAt = dataSince(state, volume) ?? 0;
+  const plans = plansWith(state, volume);
+  const made = plans.flatMap((plan) => {
+    const listed = readDuty(state.table, LISTED, plan)?.memory?.backups ?? [];
+    return listed.map(({ at, dataAt = at }) => ({
+      ...plan,
+      until: dataAt,
+      isRejected: isDiscarded(returns, at) && isDiscarded(returns, dataAt),
+    }));
+  });
+  const [latest] = made
+    .filter(({ until }) => until >= begunAt)
+    .sort((a, b) => Number(a.isRejected) - Number(b.isRejected) || b.until - a.until);
+  return latest ?? (plans[0] ? { ...plans[0], until: null, isRejected: false } : null);
+}

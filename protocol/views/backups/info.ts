@@ -5,8 +5,9 @@ import { MESH_BACKUP } from '../../base/formats/backups.ts';
 import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
 import { whyHeld } from '../../model/objects/mesh-backup.ts';
+import { idOfPlan } from '../../model/services/backups.ts';
 import { contentsOf } from './contents.ts';
-import { type BackupPlan, idOfPlan } from './plans.ts';
+import type { BackupPlan } from './plans.ts';
 import {
   type BackupMemory,
   type BackupStanding,

@@ -7,7 +7,6 @@ import { MESH_BACKUP } from '../../base/formats/backups.ts';
 import { decodeSecret } from '../../base/formats/secret-text.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import { withSlot } from '../../base/formats/templates.ts';
-import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
 import { isMeshPassword } from '../../model/objects/mesh-backup.ts';
@@ -15,7 +14,7 @@ import { list, read } from '../../model/objects/store.ts';
 import { meshBackup, meshBackupKey, OF_MESH } from '../../model/objects/types/mesh-backup.ts';
 import { secret } from '../../model/objects/types/secret.ts';
 import { stackVolumes } from '../../model/objects/types/stack-volumes.ts';
-import { backupSettingsOf } from '../../model/services/backups.ts';
+import { backupSettingsOf, idOfPlan } from '../../model/services/backups.ts';
 import { cloneOf } from '../../model/services/options/clone.ts';
 import type { Service } from '../../model/services/read.ts';
 
@@ -50,8 +49,6 @@ function leaderOf(members: BackupPlan['members']): BackupPlan['members'][number]
   const alike = [...Map.groupBy(newestFirst, ({ settings }) => sharedText(settings)).values()];
   return alike.reduce((most, one) => (one.length > most.length ? one : most))[0]!;
 }
-
-export const idOfPlan = (kind: BackupPlan['kind'], to: string): string => `${kind} ${hash32(to)}`;
 
 function plansOfLabels({ services }: State): BackupPlan[] {
   const all: BackupPlan['members'] = [];

@@ -5,13 +5,13 @@ import type { Problem } from '../../base/contract/problems.ts';
 import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostName, isDrained, liveHosts } from '../../membership/verdict/view.ts';
-import { failedHomeAdvice } from '../../model/volumes/advice.ts';
+import { failedHomeAdvice, volumeForFailover } from '../../model/volumes/advice.ts';
 import { failoverNameOf } from '../../model/volumes/failover-name.ts';
 import { whyTwoWriters } from '../../model/volumes/handover.ts';
 import { homesElsewhere } from '../../model/volumes/home.ts';
 import { lostVolumesOf } from '../../model/volumes/lost.ts';
-import { volumesOf } from '../../model/volumes/of-slot.ts';
-import { bestStandby, isFailoverDue, volumeToFailOver } from '../../model/volumes/standbys.ts';
+import { firstToRecover } from '../../model/volumes/recoveries.ts';
+import { bestStandby, isFailoverDue } from '../../model/volumes/standbys.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, severityOf, shoal, taskText } from './finding.ts';
 import { missingTasks } from './late.ts';
@@ -30,11 +30,10 @@ export const waitsForData: Check<ServiceReport> = (state, report) => {
   if (!first) return null;
   const slot = slotOf(service.id, first.slot);
   const isAway = homesElsewhere(state, service, slot, '').some((home) => !liveHosts(state).includes(home));
-  const volume = isAway ? volumeToFailOver(state, slot) : undefined;
+  const copied = isAway ? volumeForFailover(state, slot) : undefined;
+  const volume = copied === undefined ? firstToRecover(state, slot) : undefined;
+  const advice = volume && failedHomeAdvice(state, volume);
   const done = 'shoal does not start it on another host, where its volume would be empty';
-  const [restore] = volumesOf(state, service, slot).flatMap(
-    ({ name }) => failedHomeAdvice(state, name) ?? [],
-  );
   return {
     kind: 'waits-for-data',
     severity: severityOf(info),
@@ -42,10 +41,11 @@ export const waitsForData: Check<ServiceReport> = (state, report) => {
       waiting.length === 1
         ? `${first.name} is waiting for its data`
         : `${waiting.length} tasks of ${info.name} are waiting for their data`,
-    cause: taskText(first),
-    done: restore && volume === undefined ? `${done}. ${restore}` : done,
+    // The task's message ends with the same advice.
+    cause: taskText(first).replace(`. ${advice}`, ''),
+    done: advice ? `${done}. ${advice}` : done,
     command: shoal('why', info.name),
-    ...(volume !== undefined && adviceOnStandby(state, volume)),
+    ...(copied !== undefined && adviceOnStandby(state, copied)),
   };
 };
 

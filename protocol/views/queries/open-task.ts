@@ -21,11 +21,18 @@ import { isoText } from '../../base/time.ts';
 import { hostName, presentHosts } from '../../membership/verdict/view.ts';
 import { servicesWith } from '../../model/services/groups.ts';
 import { concurrencyOf, reservationsOf, type Service } from '../../model/services/read.ts';
-import { forgetAdvice, isOut, lostHomeAdvice, rejoinAdvice, volumesAt } from '../../model/volumes/advice.ts';
-import { homesElsewhere } from '../../model/volumes/home.ts';
+import {
+  failedHomeAdvice,
+  forgetAdvice,
+  isOut,
+  lostHomeAdvice,
+  rejoinAdvice,
+  standbyAdvice,
+  volumeForFailover,
+} from '../../model/volumes/advice.ts';
+import { homeOf, homesElsewhere } from '../../model/volumes/home.ts';
 import { whyLost } from '../../model/volumes/lost.ts';
-import { volumesOf } from '../../model/volumes/of-slot.ts';
-import { failoverAdvice, volumeToFailOver } from '../../model/volumes/standbys.ts';
+import { firstToRecover } from '../../model/volumes/recoveries.ts';
 import { isReleased } from '../../rows/records/claim.ts';
 
 /** Tells how the auction of a slot would end now. */
@@ -148,22 +155,21 @@ function awaitedHost(
   refused: Nomination['refused'],
 ): string | undefined {
   const [{ host } = { host: '' }] = refused;
-  const [named] = homesElsewhere(state, service, slot, host);
-  const database = named === undefined ? awaitedDatabase(state, slot) : undefined;
+  const volume = firstToRecover(state, slot);
+  const named = volume ? homeOf(state, volume) : homesElsewhere(state, service, slot, host)[0];
+  const database = named ? undefined : awaitedDatabase(state, slot);
   const home = named ?? database?.host;
+  if (home === undefined) return undefined;
+  const ifGone = volume && failedHomeAdvice(state, volume);
   // A host that has joined again may have lost its labels too.
-  if (home === undefined || (!isOut(state, home) && refused.some(({ filter }) => filter !== 'data')))
-    return undefined;
+  if (!isOut(state, home) && !ifGone && refused.some(({ filter }) => filter !== 'data')) return undefined;
   const waits = `waiting for ${hostName(state, home)}, which has its data`;
   if (database)
     return `${waits} in ${database.path}: ${rejoinAdvice(state, database.volume, home) ?? `if that host is lost, ${forgetAdvice(state, database.volume, home)}`}`;
-  const copied = volumeToFailOver(state, slot);
+  const copied = volumeForFailover(state, slot);
   if (copied !== undefined && !rejoinAdvice(state, copied, home))
-    return `${waits}: ${failoverAdvice(state, copied)}`;
-  if (!isOut(state, home)) return waits;
-  const lost = volumesAt(state, home);
-  // The volume may be one of a task that this one runs together with.
-  const volume = volumesOf(state, service, slot).find(({ name }) => lost.includes(name))?.name;
+    return `${waits}: ${standbyAdvice(state, copied)}`;
+  if (!isOut(state, home)) return ifGone ? `${waits}. ${ifGone}` : waits;
   const advice = volume ? lostHomeAdvice(state, volume, home) : '`shoal volume ls` shows the volume';
   return `${waits} but is no longer in the mesh: ${advice}`;
 }

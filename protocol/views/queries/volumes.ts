@@ -31,6 +31,7 @@ import {
   sourcesOf,
   usersOf,
 } from '../../model/volumes/of-slot.ts';
+import { hasLostHome, recoveriesOf } from '../../model/volumes/recoveries.ts';
 import { asideWith, dataIn, mismatchWarnings } from '../../model/volumes/way-back.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { lostWorkWarnings } from './lost-jobs.ts';
@@ -86,6 +87,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
     }),
     ...(aside && { aside: { of: aside.of, kind: aside.kind, at: isoText(aside.at) } }),
     ...(aside && { revert: revertOf(state, aside) }),
+    ...(users.length > 0 && hasLostHome(state, name) && { recoveries: recoveriesOf(state, name) }),
     copies: copies.map(({ host, since }) => ({
       host: hostName(state, host),
       hostId: host,

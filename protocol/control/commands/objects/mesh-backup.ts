@@ -11,8 +11,9 @@ import {
 } from '../../../base/formats/backups.ts';
 import type { State } from '../../../base/state.ts';
 import { meshBackupOf, whyHeld } from '../../../model/objects/mesh-backup.ts';
+import { idOfPlan } from '../../../model/services/backups.ts';
 import { mountedBy, partsOf } from '../../../views/backups/contents.ts';
-import { backupPlans, idOfPlan, secretsOfPlan } from '../../../views/backups/plans.ts';
+import { backupPlans, secretsOfPlan } from '../../../views/backups/plans.ts';
 import { memoryOf } from '../../../views/backups/standing.ts';
 import { settingsFault } from '../../guards/backups.ts';
 

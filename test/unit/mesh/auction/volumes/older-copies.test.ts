@@ -122,7 +122,7 @@ it('the advice on a lost volume names the older copy, and no command that delete
   const message = () =>
     [...stateOf(first).services.values()].map((one) => tasksOf(stateOf(first), one)[0]?.message)[0];
   const older =
-    /`shoal volume use data h2` goes back to the copy on h2, which is missing all writes since \d{4}-.* UTC but may be newer than the backup/;
+    /`shoal volume use data h2` goes back to the copy on h2, which is missing all writes since \d{4}-.* UTC, or `shoal volume restore data .*< FILE`/;
   expect(message()).toMatch(older);
   expect(message()).not.toContain('volume rm');
   const ofOlderHost =

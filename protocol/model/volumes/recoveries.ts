@@ -1,0 +1,235 @@
+/** Lists the data that can take the place of a volume's lost copy, with the command that brings it back (rule D20). */
+
+import type { Recovery } from '../../base/contract/volume-info.ts';
+import { isFolder } from '../../base/formats/folder.ts';
+import type { HostId } from '../../base/identity.ts';
+import { type Slot, slotService } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { shellWord } from '../../base/text/shell-word.ts';
+import type { Millis } from '../../base/time.ts';
+import { isOffered } from '../../base/words/volume-info.ts';
+import {
+  hostName,
+  hostState,
+  hostWord,
+  isDrained,
+  liveHosts,
+  presentHosts,
+} from '../../membership/verdict/view.ts';
+import { isWorker } from '../../rows/records/member.ts';
+import { describeHost } from '../services/constraints/describe.ts';
+import { unmetConstraint } from '../services/constraints/parse.ts';
+import { slotsWith } from '../services/groups.ts';
+import { allAside, allFailovers } from './aside.ts';
+import { failoverCommand } from './failover-name.ts';
+import { refuseHandover, whyTwoWriters } from './handover.ts';
+import { copiesOf, holdersOf, homeOf, isCreated, leftBehindAt } from './home.ts';
+import { isOnEachHost, namesOfVolumes } from './known.ts';
+import { isRemoteVolume, usersOf, volumesOf } from './of-slot.ts';
+import { isDiscarded, returnsOf } from './returns.ts';
+import { latestBackupOf, type SavedBackup } from './saved.ts';
+import { bestStandby, isLostHost, isUndoneStandby, standbysOf } from './standbys.ts';
+import { asideWith, dataIn } from './way-back.ts';
+
+/** Data on a host. `along`: the volumes that its command brings back together, or null if each has a command of its own. */
+type Kept = Recovery & { host: HostId; until: Millis; along: string[] | null };
+
+const isLive = (state: State, host: HostId): boolean => liveHosts(state).includes(host);
+
+export function hasLostHome(state: State, volume: string): boolean {
+  const home = homeOf(state, volume);
+  return home !== null && isLostHost(state, home) && !isOnEachHost(state, volume);
+}
+
+function namesIn(state: State, slot: Slot): string[] {
+  const service = state.services.get(slotService(slot));
+  return service ? volumesOf(state, service, slot).map(({ name }) => name) : [];
+}
+
+/** Returns the volume, and all that must be on one host with it, since tasks share them or run together. */
+function tiedTo(state: State, volume: string): string[] {
+  const names = new Set([volume]);
+  // The loop also visits names that are added meanwhile.
+  for (const name of names) {
+    const slots = usersOf(state, name).flatMap((service) => service.slots);
+    const own = slots.filter((slot) => namesIn(state, slot).includes(name));
+    const together = own.flatMap((slot) => slotsWith(state, slot));
+    for (const other of together.flatMap((slot) => namesIn(state, slot))) names.add(other);
+  }
+  return [...names].filter((name) => name === volume || isCreated(state, name));
+}
+
+/** Returns from when on the copy of this host lacks the writes. */
+export function copyUntil(state: State, volume: string, host: HostId): Millis {
+  const made = copiesOf(state, volume).find(({ row }) => row.group === host)?.body.since ?? 0;
+  return Math.max(made, leftBehindAt(state, volume, host));
+}
+
+/** Data that was in use up to the very moment of a return is discarded too. */
+const wasLeft = (state: State, volume: string, until: Millis): boolean =>
+  isDiscarded(returnsOf(state, volume), until - 1);
+
+function standbysIn(state: State, volume: string): Kept[] {
+  const best = bestStandby(state, volume);
+  const others = standbysOf(state, volume).filter(({ host }) => host !== homeOf(state, volume));
+  const beside = tiedTo(state, volume).filter((one) => homeOf(state, one) === homeOf(state, volume));
+  return others.map((standby) => {
+    const { host, takenAt, lostMs, fault = null } = standby;
+    // The row of a current standby has only a limit for its age.
+    const isCurrent = standby.isCurrent && isLive(state, host);
+    const isBest = host === best?.host;
+    return {
+      kind: 'standby',
+      host,
+      until: isCurrent ? Math.max(takenAt, Math.floor(state.wall - lostMs)) : takenAt,
+      isRejected: isUndoneStandby(state, volume, standby) || (!isCurrent && wasLeft(state, volume, takenAt)),
+      obstacle: whyTwoWriters(state, [volume], host) ?? (isBest ? null : fault),
+      command: failoverCommand(state, volume) + (isBest ? '' : ` --to ${hostWord(state, host)}`),
+      along: beside.filter((one) => standbysOf(state, one).some((held) => held.host === host)),
+    };
+  });
+}
+
+function copiesIn(state: State, volume: string): Kept[] {
+  const others = holdersOf(state, volume).filter((host) => host !== homeOf(state, volume));
+  return others.map((host) => {
+    const until = copyUntil(state, volume, host);
+    return {
+      kind: 'copy',
+      host,
+      until,
+      isRejected: wasLeft(state, volume, until),
+      obstacle: refuseHandover(state, volume, host)?.message ?? null,
+      command: `shoal volume use ${shellWord(volume)} ${hostWord(state, host)}`,
+      along: null,
+    };
+  });
+}
+
+function asidesIn(state: State, volume: string): Kept[] {
+  const undone = allFailovers(state).flatMap(({ isUndo, aside }) => (isUndo && aside?.name) || []);
+  const asides = allAside(state).filter(({ of, isGone }) => of === volume && !isGone);
+  return asides.map((aside) => {
+    const { name, kind, host } = aside;
+    const until = dataIn(aside).since;
+    return {
+      kind: 'aside',
+      host,
+      until,
+      isRejected: kind === 'restore' || undone.includes(name) || wasLeft(state, volume, until),
+      obstacle: whyTwoWriters(state, [volume], host),
+      command: `shoal volume revert ${name}`,
+      along: asideWith(state, aside).map(({ of }) => of),
+    };
+  });
+}
+
+/** Returns the data on members of the mesh, the newest first. */
+const keptOf = (state: State, volume: string): Kept[] =>
+  [...standbysIn(state, volume), ...copiesIn(state, volume), ...asidesIn(state, volume)]
+    .filter(({ host }) => presentHosts(state).includes(host))
+    .sort((a, b) => b.until - a.until);
+
+/** Returns why the volume's tasks could not run on this host, or null. A volume that is lost too may follow by a command of its own. */
+function whyNotOn(
+  state: State,
+  volume: string,
+  host: HostId,
+  along: readonly string[] | null,
+): string | null {
+  const name = hostName(state, host);
+  if (isDrained(state, host)) return `${name} is drained`;
+  const tied = tiedTo(state, volume);
+  const constraints = tied.flatMap((one) => usersOf(state, one)).flatMap((service) => service.constraints);
+  const unmet = unmetConstraint(describeHost(state, host), constraints);
+  if (unmet !== null) return `the constraints of its tasks rule out ${name}, a host ${unmet}`;
+  const apart = tied
+    .filter((one) => one !== volume && homeOf(state, one) !== host)
+    .find((one) => (along ? !along.includes(one) : !hasLostHome(state, one)));
+  return apart === undefined ? null : `its tasks also need ${apart} on ${name}`;
+}
+
+/** Returns the data on live hosts that is better than the volume's backup. */
+function betterThanBackup(state: State, volume: string): Kept[] {
+  const backup = latestBackupOf(state, volume);
+  const savedUntil = backup?.isRejected ? 0 : (backup?.until ?? 0);
+  return keptOf(state, volume).filter(
+    ({ host, until, isRejected }) => isLive(state, host) && !isRejected && until >= savedUntil,
+  );
+}
+
+const hasCopy = (state: State, volume: string, host: HostId): boolean =>
+  host !== homeOf(state, volume) && copiesOf(state, volume).some(({ row }) => row.group === host);
+
+/** Returns the hosts that could get a backup: first those with better data of the task's other volumes, then those without a copy. */
+function targetsFor(state: State, volume: string, { isOfMesh }: SavedBackup): HostId[] {
+  const tied = tiedTo(state, volume);
+  const lost = tied.filter((one) => one !== volume && hasLostHome(state, one));
+  const wanted = [homeOf(state, volume), ...lost.map((one) => betterThanBackup(state, one)[0]?.host)];
+  const rankOf = (host: HostId): number =>
+    wanted.includes(host) ? 0 : 1 + Number(tied.some((one) => hasCopy(state, one, host)));
+  return liveHosts(state)
+    .filter(
+      (host) => !(isOfMesh && isWorker(state.table, host)) && whyNotOn(state, volume, host, null) === null,
+    )
+    .sort((a, b) => rankOf(a) - rankOf(b) || (hostName(state, a) < hostName(state, b) ? -1 : 1));
+}
+
+/** The restore of a stack fills all its lost volumes, gives way to a standby, and replaces no older copy. */
+function suitsStackRestore(state: State, volume: string, stack: string): boolean {
+  if (!isFolder(volume) && !volume.startsWith(`${stack}_`)) return false;
+  const lost = namesOfVolumes(state)
+    .filter((one) => one === volume || hasLostHome(state, one))
+    .filter((one) => usersOf(state, one).some((service) => service.stack === stack));
+  return lost.every((one) => {
+    const backup = latestBackupOf(state, one);
+    if (backup === null) return true;
+    const isBest = backup.stack !== null && betterThanBackup(state, one).length === 0;
+    const [target] = targetsFor(state, one, backup);
+    return isBest && !bestStandby(state, one) && target !== undefined && !hasCopy(state, one, target);
+  });
+}
+
+function backupIn(state: State, volume: string): Recovery[] {
+  const backup = latestBackupOf(state, volume);
+  if (backup === null) return [];
+  const { stack, until, isRejected } = backup;
+  const [host = null] = targetsFor(state, volume, backup);
+  const nowhere = 'no live host accepts its tasks, meets their constraints and has their other volumes';
+  const obstacle = host === null ? nowhere : (refuseHandover(state, volume, host)?.message ?? null);
+  const overwrite = host !== null && hasCopy(state, volume, host) ? ' --overwrite' : '';
+  const flags = ` --host ${host === null ? 'HOST' : hostWord(state, host)}${overwrite}`;
+  const command =
+    stack !== null && suitsStackRestore(state, volume, stack)
+      ? `shoal restore ${stack}`
+      : `shoal volume restore ${shellWord(volume)} --at latest${flags}`;
+  return [{ kind: 'backup', host, until, isRejected, obstacle, command }];
+}
+
+/** Lists all data of the volume besides the copy in use, the newest first, and last a backup whose time is not known. */
+export function recoveriesOf(state: State, volume: string): Recovery[] {
+  if (isOnEachHost(state, volume)) return [];
+  const kept = keptOf(state, volume).map(({ along, ...one }): Recovery => {
+    const { host, obstacle } = one;
+    if (!isLive(state, host))
+      return { ...one, obstacle: `${hostName(state, host)} is ${hostState(state, host)}` };
+    return { ...one, obstacle: obstacle ?? whyNotOn(state, volume, host, along) };
+  });
+  return [...kept, ...backupIn(state, volume)].sort((a, b) => (b.until ?? -1) - (a.until ?? -1));
+}
+
+/** Of the lost volumes of one task, those with data on a host come first, since that host decides where the others go. */
+export function firstToRecover(state: State, slot: Slot): string | undefined {
+  const rankOf = (volume: string): number => {
+    const [best] = recoveriesOf(state, volume).filter(isOffered);
+    if (!best) return 3;
+    // Newer data may only be waiting for the task's other volumes to get to its host.
+    if ((betterThanBackup(state, volume)[0]?.until ?? 0) > (best.until ?? 0)) return 2;
+    return best.kind === 'backup' ? 1 : 0;
+  };
+  const own = slotsWith(state, slot).flatMap((one) => namesIn(state, one));
+  const lost = [...new Set(own.flatMap((volume) => tiedTo(state, volume)))].filter(
+    (volume) => hasLostHome(state, volume) && !isRemoteVolume(state, volume),
+  );
+  return lost.sort((a, b) => rankOf(a) - rankOf(b))[0];
+}
