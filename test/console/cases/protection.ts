@@ -12,7 +12,9 @@ services:
   db: { image: x, command: sleep 1000, volumes: ["rows:/data"] }
   web: { image: x, command: sleep 1000, volumes: ["files:/data"] }
   cache: { image: x, command: sleep 1000, volumes: ["keys:/data"] }
+  wiki: { image: x, command: sleep 1000, volumes: ["pages:/data"] }
 volumes:
+  pages: {}
   rows: { x-shoal: { copies: 1, failover: auto, after: 1h } }
   files: { x-shoal: { backup: { to: /mnt/backups, schedule: "0 0 29 2 *", password: pass } } }
   keys: {}
@@ -87,11 +89,17 @@ export function cases(bed: () => Bed): void {
   });
 
   it('offers a way out for each volume of a lost host', async () => {
+    for (const host of ['h1', 'h4']) await bed().shoal('volume', 'move', 'safe_pages', '--to', host);
     // On loopback a dead host still refuses connections, so it is lost only once it is removed.
     await endAgent(agent, 'SIGKILL');
     await bed().shoal('host', 'rm', '--force', 'h4');
     const page = await bed().open('#/volumes');
     const dialog = page.getByRole('dialog');
+    await page.getByRole('button', { name: 'Recover safe_pages' }).click();
+    await dialog.getByText(/the copy on h1 of .* UTC/).waitFor();
+    await dialog.getByText('shoal volume use safe_pages h1').waitFor();
+    expect(await seriousFindings(page)).toEqual([]);
+    await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'Recover safe_keys' }).click();
     await dialog.getByText(/shoal volume forget safe_keys --host h4/).waitFor();
     await bed().open('#/stacks/safe');

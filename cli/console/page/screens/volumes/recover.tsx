@@ -1,10 +1,11 @@
-/** The button of a volume whose host is lost. A standby comes before a backup, since it is younger. */
+/** The button of a volume whose host is lost. It leads to the newest data that can be brought back. */
 import { useState } from 'preact/hooks';
 import type { ListedBackup } from '../../../../../protocol/base/contract/backups.ts';
-import type { VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
+import type { Recovery, VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
+import { isOffered, recoveryName } from '../../../../../protocol/base/words/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import { FailoverButton } from '../../parts/failover.tsx';
-import { Button, Dialog, Sentence } from '../../parts/index.ts';
+import { Button, Command, Dialog, Sentence } from '../../parts/index.ts';
 import { homeState, isUsable, type ProtectionProps } from './protection.tsx';
 import { isRestoring, RestoreDialog } from './restore.tsx';
 
@@ -49,12 +50,50 @@ function Advice({ volume, onClose }: { volume: VolumeInfo; onClose: () => void }
   );
 }
 
+function RecoveryLine({ recovery }: { recovery: Recovery }) {
+  const { host, obstacle, isRejected, command } = recovery;
+  const name = mesh.value?.hosts.find(({ id }) => id === host)?.name ?? 'a lost host';
+  const why = obstacle ?? (isRejected ? 'a restore or an undo has replaced this data' : null);
+  return (
+    <li>
+      <p>
+        <Sentence text={`${recoveryName(recovery, name)}${why === null ? '' : `, but ${why}`}`} />
+      </p>
+      {obstacle === null && <Command words={command} />}
+    </li>
+  );
+}
+
+function Recoveries({ volume, onClose }: { volume: VolumeInfo; onClose: () => void }) {
+  const { name, host, recoveries = [] } = volume;
+  return (
+    <Dialog title={`Recover ${name}`} onClose={onClose}>
+      {homeState(volume) === 'failed' && (
+        <p>
+          If {host} will come back, wait for it and lose nothing. Otherwise make sure that it is off, because
+          a disconnected host may still accept writes.
+        </p>
+      )}
+      <p>You can go on with this data, the newest first. You lose the writes since its time.</p>
+      <ol aria-label="Data to recover">
+        {recoveries.map((one) => (
+          <RecoveryLine key={`${one.kind} ${one.host} ${one.command}`} recovery={one} />
+        ))}
+      </ol>
+    </Dialog>
+  );
+}
+
 export function RecoverButton({ volume, protection }: ProtectionProps) {
   const [isOpen, setOpen] = useState(false);
   if (!isLost(volume)) return null;
-  if (volume.standby?.copies.some(isUsable)) return <FailoverButton stack={stackOf(volume)} />;
+  const newest = volume.recoveries?.find((one) => isOffered(one) && one.until !== null);
+  const isStandby = (newest?.kind ?? 'standby') === 'standby' && volume.standby?.copies.some(isUsable);
+  if (isStandby) return <FailoverButton stack={stackOf(volume)} />;
   if (!protection) return null;
-  const { backup } = protection;
+  const isOnHost = newest !== undefined && newest.kind !== 'backup';
+  const backup = isOnHost ? undefined : protection.backup;
+  const Ways = isOnHost ? Recoveries : Advice;
   const verb = backup ? 'Restore' : 'Recover';
   const close = () => setOpen(false);
   return (
@@ -74,7 +113,7 @@ export function RecoverButton({ volume, protection }: ProtectionProps) {
           onClose={close}
         />
       )}
-      {isOpen && !backup && <Advice volume={volume} onClose={close} />}
+      {isOpen && !backup && <Ways volume={volume} onClose={close} />}
     </>
   );
 }

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import type { VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
 import { secondText } from '../../../../../protocol/base/words/volume-info.ts';
-import { stream } from '../../connection/index.ts';
+import { mesh, stream } from '../../connection/index.ts';
 import { Button, Confirm, listed, Notice, Sentence, type Tone } from '../../parts/index.ts';
 import { homeState } from './protection.tsx';
 import './volumes.css';
@@ -17,7 +17,14 @@ function forget(volume: string): void {
   restores.value = others;
 }
 
-async function beginRestore(volume: string): Promise<void> {
+/** The host that the agent has found for the backup. An older copy there is set aside. */
+function targetOf({ recoveries, copies }: VolumeInfo): { host?: string; overwrite?: boolean } {
+  const id = recoveries?.find(({ kind }) => kind === 'backup')?.host;
+  const host = mesh.value?.hosts.find((one) => one.id === id)?.name;
+  return { host, overwrite: copies.some(({ hostId }) => hostId === id) };
+}
+
+async function beginRestore(volume: string, body: ReturnType<typeof targetOf>): Promise<void> {
   const note = (tone: Tone, ...lines: string[]): void => {
     restores.value = { ...restores.value, [volume]: { tone, lines } };
   };
@@ -26,7 +33,7 @@ async function beginRestore(volume: string): Promise<void> {
   note('busy', headline);
   stream(
     'POST /volumes/:volume/restore',
-    { params: { volume }, body: {} },
+    { params: { volume }, body },
     {
       line(line) {
         if ('step' in line) note('busy', headline, line.step);
@@ -53,20 +60,23 @@ interface RestoreProps {
 
 export function RestoreDialog({ volume, at, onClose }: RestoreProps) {
   const { name, host, services } = volume;
+  const target = targetOf(volume);
+  const flags = [target.host ? ['--host', target.host] : [], target.overwrite ? '--overwrite' : []].flat();
   return (
     <Confirm
       title={`Restore ${name}`}
       verb="Restore the volume"
-      command={['shoal', 'volume', 'restore', name, '--at', 'latest']}
-      run={() => beginRestore(name)}
+      command={['shoal', 'volume', 'restore', name, '--at', 'latest', ...flags]}
+      run={() => beginRestore(name, target)}
       isDanger
       onClose={onClose}
     >
       <p>
-        The newest backup is restored on another host, and the tasks of {listed(services)} start there.{' '}
-        <strong>You lose the writes since {at ? secondText(at) : 'that backup'}.</strong> Other volumes do not
-        go back in time.
+        The newest backup is restored on {target.host ?? 'another host'}, and the tasks of {listed(services)}{' '}
+        start there. <strong>You lose the writes since {at ? secondText(at) : 'that backup'}.</strong> Other
+        volumes do not go back in time.
       </p>
+      {target.overwrite && <p>The older copy on that host is set aside.</p>}
       {!at && (
         <Notice tone="warn">This mesh has made no backup of it, so the repository may have none.</Notice>
       )}
