@@ -183,8 +183,8 @@ const accept = async (context: Context, volume: string, host?: string): Promise<
     params: { volume },
     query: host === undefined ? {} : { host },
   });
-  show(context, answer, ({ isLossAccepted }) =>
-    isFolder(volume) && !isLossAccepted
+  show(context, answer, ({ isLoss }) =>
+    isFolder(volume) && !isLoss
       ? `tasks may now use the folder that is currently at ${volume}`
       : `${volume} is no longer reported as a problem`,
   );

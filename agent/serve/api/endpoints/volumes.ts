@@ -126,7 +126,7 @@ export const volumes = {
     const path = cleanPath(volume);
     if (name === null && read(request, (state) => lostWritesOf(state, path)).length > 0) {
       const answer = await command<Accepted>(request, { command: 'acceptTakeover', volume: path });
-      return { ...answer, data: { ...answer.data, isLossAccepted: true } };
+      return { ...answer, data: { ...answer.data, isLoss: true } };
     }
     refuseWorker(memberOf(request));
     const host = name === null ? null : orFail(read(request, (state) => findHost(state, name)));
