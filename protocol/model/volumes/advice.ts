@@ -14,7 +14,7 @@ import { isRemovedHost } from '../../rows/records/merge.ts';
 import { copiesOf, homeOf, isCreated, isNoted, mayHaveOwnWrites } from './home.ts';
 import { isOnEachHost, namesOfVolumes } from './known.ts';
 import { isRemoteVolume, usersOf } from './of-slot.ts';
-import { copyUntil, firstToRecover, hasLostHome, recoveriesOf } from './recoveries.ts';
+import { copyUntil, firstToRecover, hasLostHome, lostWith, recoveriesOf } from './recoveries.ts';
 import { bestStandby, failoverAdvice, isFailoverDue, volumeToFailOver } from './standbys.ts';
 
 /** True for a host that no task may wait for, since it does not come back by itself. */
@@ -34,7 +34,8 @@ function offerText(state: State, volume: string, recovery: Recovery): string {
   if (isBestStandby) return failoverAdvice(state, volume) ?? '';
   if (kind === 'copy' && host !== null)
     return `\`${command}\` goes back to the copy on ${hostName(state, host)}, which is missing all writes since ${secondText(until ?? 0)}`;
-  return `\`${command}\` ${kind === 'backup' ? 'restores' : 'goes back to'} ${nameOf(state, recovery)}`;
+  const verb = kind === 'backup' ? 'restores' : 'goes back to';
+  return `\`${command}\` ${verb} ${nameOf(state, recovery)}, and loses all writes since then`;
 }
 
 function heldBackText(state: State, recovery: Recovery): string {
@@ -54,8 +55,13 @@ function recoveryAdvice(state: State, volume: string): string | null {
   const offers = all.filter(isOffered).slice(0, 2);
   const [newest] = all.filter(({ isRejected }) => !isRejected);
   const rejected = offers.length === 0 && all.find(({ obstacle }) => obstacle === null);
+  // A failover and a revert bring back all volumes of a task, but the other commands may not.
+  const isPartial = offers.some(({ kind }) => kind === 'copy' || kind === 'backup');
+  const others = isPartial ? lostWith(state, volume) : [];
   const parts = [
     offers.map((one) => offerText(state, volume, one)).join(', or '),
+    others.length > 0 &&
+      `if its tasks then still wait for ${others.join(', ')}, \`shoal status\` has the next command`,
     newest?.obstacle && heldBackText(state, newest),
     rejected && `${offerText(state, volume, rejected)}, although a restore or an undo has replaced that data`,
   ];

@@ -59,6 +59,9 @@ function tiedTo(state: State, volume: string): string[] {
   return [...names].filter((name) => name === volume || isCreated(state, name));
 }
 
+export const lostWith = (state: State, volume: string): string[] =>
+  tiedTo(state, volume).filter((one) => one !== volume && hasLostHome(state, one));
+
 /** Returns from when on the copy of this host lacks the writes. */
 export function copyUntil(state: State, volume: string, host: HostId): Millis {
   const made = copiesOf(state, volume).find(({ row }) => row.group === host)?.body.since ?? 0;
@@ -164,7 +167,7 @@ const hasCopy = (state: State, volume: string, host: HostId): boolean =>
 /** Returns the hosts that could get a backup: first those with better data of the task's other volumes, then those without a copy. */
 function targetsFor(state: State, volume: string, { isOfMesh }: SavedBackup): HostId[] {
   const tied = tiedTo(state, volume);
-  const lost = tied.filter((one) => one !== volume && hasLostHome(state, one));
+  const lost = lostWith(state, volume);
   const wanted = [homeOf(state, volume), ...lost.map((one) => betterThanBackup(state, one)[0]?.host)];
   const rankOf = (host: HostId): number =>
     wanted.includes(host) ? 0 : 1 + Number(tied.some((one) => hasCopy(state, one, host)));

@@ -39,7 +39,7 @@ it('status, why and the volume name the same data: waiting, the newest, and the 
   expect(volumeInfo(mesh.state(), volume)).not.toHaveProperty('recoveries');
   const done = await lose(home);
   expect(done).toMatch(
-    /wait for it and lose nothing.* volume use .*, or .* restores the backup of 2026-\S+ \S+ UTC$/,
+    /wait for it and lose nothing.* volume use .*, or .* restores the backup of 2026-\S+ \S+ UTC, and loses/,
   );
   const { recoveries = [] } = volumeInfo(mesh.state(), volume);
   expect(recoveries).toMatchObject([{ kind: 'copy', host: old.host.id }, { kind: 'backup' }]);
