@@ -74,7 +74,8 @@ export function beginVolumeRestore(
       const data = [{ volume, since: saved.takenAt }];
       for (const note of member.loop.read((state) => lostWorkWarnings(state, data))) report({ note });
       const tasks = member.loop.read((state) => tasksToRestart(state, volume, host));
-      const rejectsNothing = !overwrite && choice.atMs === undefined;
+      // If the data in use is lost, `overwrite` only replaces an older copy.
+      const rejectsNothing = refill.action !== 'keep' && choice.atMs === undefined;
       const kept = await fillVolume(
         member,
         { repository, saved, volume, host, mayReplace: overwrite, rejectsNothing },

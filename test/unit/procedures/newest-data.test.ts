@@ -1,5 +1,6 @@
 /** Single cases of rule D20 that its law does not draw: what holds data back, and what the commands say besides their first offer. */
 import { expect, it } from 'vitest';
+import { recoveriesOf } from '../../../protocol/model/volumes/recoveries.ts';
 import { listProblems } from '../../../protocol/views/problems/index.ts';
 import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
@@ -84,4 +85,12 @@ it('a restore that replaces the data in use names no other data', async () => {
   const { end, said } = ask(free, { route: 'POST /stacks/:stack/restore', params: { stack: 'crm' }, body });
   await play(mesh.bed, 60_000, end);
   expect([end(), said]).toEqual(['done', []]);
+});
+
+it('a restore over an old copy does not reject the data of the lost host', async () => {
+  const { mesh, old, home, lose } = await moved();
+  await lose(home);
+  await mesh.order('POST /volumes/:volume/restore', { host: old.host.name, overwrite: true }, { volume });
+  const onLostHost = recoveriesOf(mesh.state(), volume).find(({ host }) => host === home.host.id);
+  expect(onLostHost).toMatchObject({ kind: 'copy', isRejected: false });
 });
