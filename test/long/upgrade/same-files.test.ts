@@ -238,3 +238,89 @@ describe.skipIf(!ready.ok)('the same project in an empty mesh', () => {
     expect(await runningNow()).toEqual(before);
   });
 });
+
+const PROJECT = '/usr/local/src/wiki';
+
+const WITH_SYSTEM_PATHS = `
+x-idle: &idle
+  image: ${BUSYBOX_IMAGE}
+  command: sleep 9999
+  init: true
+  environment: {RELEASE: "\${RELEASE:-1}"}
+services:
+  proxy:
+    <<: *idle
+    volumes: [/etc/letsencrypt:/certs]
+    deploy: {replicas: 2}
+  db1:
+    <<: *idle
+    volumes: [one:/data, /etc/localtime:/etc/localtime]
+    deploy: {placement: {constraints: [node.hostname == h1]}}
+  db2:
+    <<: *idle
+    volumes: [two:/data, /etc/localtime:/etc/localtime]
+    deploy: {placement: {constraints: [node.hostname == h2]}}
+  app:
+    <<: *idle
+    volumes: [./data:/data]
+    deploy: {placement: {constraints: [node.labels.app == yes]}}
+volumes: {one: {}, two: {}}
+`;
+
+/** Gives a host its own checkout and its own empty /etc/letsencrypt. The mounts keep the machine's folders unchanged. */
+const PREPARE_HOST = `
+mkdir -p /run/more-etc/letsencrypt
+mount -t overlay -o lowerdir=/run/more-etc:/etc overlay /etc
+mount -t tmpfs tmpfs /etc/letsencrypt
+mount -t tmpfs tmpfs ${dirname(PROJECT)}
+mkdir -p ${PROJECT}/data
+printf %s "$0" > ${PROJECT}/compose.yml`;
+
+describe.skipIf(!ready.ok)('a project in a system folder, with writable system paths', () => {
+  afterAll(() => bed?.down());
+
+  async function deployWiki(program: string, release = 1): Promise<void> {
+    const script = `cd ${PROJECT} && RELEASE=${release} "$0" deploy`;
+    ok(await bed.exec(1, ['sh', '-c', script, program], { timeoutMs: 400_000 }));
+  }
+  const tasks = async () => (await containersOf(bed)).filter((one) => one.running);
+  const places = async () => (await tasks()).map(({ task, host }) => `${task.split('.')[0]} h${host}`).sort();
+  const ids = async () => (await tasks()).map(({ id }) => id).sort();
+
+  async function homes(): Promise<Record<string, string | null>> {
+    const { data } = await api(bed.host(1)).call('GET /volumes', {});
+    return Object.fromEntries(data.map(({ name, host }) => [name, host]));
+  }
+
+  it('keeps its containers and homes through an upgrade from 0.7 and the same files', async () => {
+    bed = await raiseBed({ name: freeName('same-system'), hosts: 2 });
+    await prepareImages(bed);
+    for (const index of [1, 2]) {
+      ok(await bed.exec(index, ['sh', '-ec', PREPARE_HOST, WITH_SYSTEM_PATHS]));
+      await bed.startAgent(index, { tree: treeOf('0.7.0') });
+    }
+    await tell(bed.host(1), 'init');
+    await tell(bed.host(2), 'join', await tell(bed.host(1), 'invite'));
+    await untilAllAlive(bed);
+    await label('h2', 'app');
+    await deployWiki(shoalOf('0.7.0'));
+    // From now on only its data keeps the app from the deploying host.
+    await label('h1', 'app');
+    expect(await hostsOf('wiki_proxy')).toEqual([1, 2]);
+    const before = { ids: await ids(), places: await places(), homes: await homes() };
+
+    for (const index of [1, 2]) {
+      await bed.stopAgent(index);
+      await bed.startAgent(index);
+      await untilAllAlive(bed);
+      expect(await homes()).toEqual(before.homes);
+      await deployWiki('shoal');
+      expect(await ids()).toEqual(before.ids);
+    }
+    expect(await homes()).toEqual({ ...before.homes, [`${PROJECT}/data`]: 'h2' });
+
+    await deployWiki('shoal', 2);
+    await expect.poll(places, { timeout: HEAL_MS, interval: 500 }).toEqual(before.places);
+    expect((await ids()).filter((id) => before.ids.includes(id))).toEqual([]);
+  });
+});
