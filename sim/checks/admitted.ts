@@ -84,7 +84,7 @@ export function isHeldBack(state: State, service: Service, slot: Slot): boolean 
   const hasRun = (other: Slot): boolean =>
     entriesOf(state.table, 'claim', other).some(({ body }) => !isOfNoRun(body));
   const down = service.slots.filter((other) => !publishedClaim(state, other) && hasRun(other));
-  return hasBudget(state, service) && down.length >= updatePolicyOf(service).parallelism;
+  return hasBudget(service) && down.length >= updatePolicyOf(service).parallelism;
 }
 
 /** True if some live host could take the slot. No host takes it from the old version while the update is stopped or held back. */

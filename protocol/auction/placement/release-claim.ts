@@ -84,7 +84,7 @@ function isKeptSurplus(state: State, service: Service, own: ClaimEntry): boolean
 /** Releases a task that is starting beside a surplus replica, if that one is wanted again and the host may not run both (rule C85). */
 function overReplicaLimit(state: State, service: Service, own: ClaimEntry): Reason | null {
   if (!service.spec.TaskTemplate.Placement?.MaxReplicas || !isStarting(own.body)) return null;
-  if (hasTurnedUnhealthy(own.body) || !hasBudget(state, service)) return null;
+  if (hasTurnedUnhealthy(own.body) || !hasBudget(service)) return null;
   const host = ownCandidateNow(state, ({ body }) => !isHealthy(body));
   const refusal = firstRefusal(host, itemOf(service, own.row.id));
   return refusal?.filter === 'replicas' ? { kind: 'refused', text: refusal.reason } : null;

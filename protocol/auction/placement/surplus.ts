@@ -24,7 +24,7 @@ import { disruptionBudget, hasBudget } from '../updates/disruption-budget.ts';
 export function keptSurplus(state: State, service: Service): ClaimEntry[] {
   if (isGlobal(service.spec) || isAtStop(service) || service.slots.length === 0) return [];
   const surplus = servingSurplus(state, service);
-  if (surplus.length === 0 || !hasBudget(state, service) || allowsDowntime(state, service)) return [];
+  if (surplus.length === 0 || !hasBudget(service) || allowsDowntime(state, service)) return [];
   // A surplus sidecar belongs to no group, so the container that it has joined may end at any time.
   if (joinsOf(service.spec).length > 0) return [];
   const unready = unreadySlots(state, service, surplus);

@@ -49,13 +49,12 @@ interface Budget {
 }
 
 /** Jobs serve nothing. */
-export const hasBudget = (_state: State, service: Service): boolean =>
-  !isJob(service.spec) && !service.schedule;
+export const hasBudget = (service: Service): boolean => !isJob(service.spec) && !service.schedule;
 
 /** `isInPlace`: the task restarts in its container, so it stops first whatever the service's update order. */
 export function disruptionBudget(state: State, service: Service, isInPlace = false): Budget {
   const serving = new Set(desiredSlots(state, service).filter((slot) => publishedClaim(state, slot)));
-  const disruptions = hasBudget(state, service) ? disruptionsAround(state, service) : [];
+  const disruptions = hasBudget(service) ? disruptionsAround(state, service) : [];
   const awaitedBy = (slot: Slot, busy: ReadonlySet<Slot> = new Set()): Disruption[] => {
     if (disruptions.length === 0 || !publishedClaim(state, slot)) return [];
     const countsLost = waitsForLostHosts(state, service, slot);

@@ -90,7 +90,7 @@ export function driveRollout(state: State, service: Service): void {
 function nextSlots(state: State, service: Service, watched: Watched, failed: UpdateFailures): Slot[] {
   const pending = pendingSlots(state, service, watched.views);
   if (pending.length === 0) return [];
-  const next = hasBudget(state, service) ? pending.filter((slot) => !publishedClaim(state, slot)) : [];
+  const next = hasBudget(service) ? pending.filter((slot) => !publishedClaim(state, slot)) : [];
   const allowed = new Set([...allowedSlots(state, service), ...next]);
   const busyViews = watched.views.filter(
     (view) => !failed.slots.has(view.slot) && isBusy(state, service, watched, view, allowed),

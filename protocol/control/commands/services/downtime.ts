@@ -22,7 +22,7 @@ function hasPendingStops(state: State, service: Service): boolean {
 /** Call this after the command's other writes. A service at rest gets no row, since the user may have no right to change it. */
 export function storeDowntime(state: State, id: string): void {
   const service = readService(state.table, id);
-  if (service && hasBudget(state, service) && hasPendingStops(state, service))
+  if (service && hasBudget(service) && hasPendingStops(state, service))
     writeGroup(state, id, GROUPS.downtime, true);
 }
 
