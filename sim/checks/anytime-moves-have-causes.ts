@@ -1,5 +1,5 @@
 import { itemOf, ownCandidateNow } from '../../protocol/auction/candidates/candidates.ts';
-import { room } from '../../protocol/auction/candidates/filters/room.ts';
+import { room } from '../../protocol/auction/filters/room.ts';
 import { isWantedIn } from '../../protocol/auction/slots/rollout-rows.ts';
 import { isDesired } from '../../protocol/auction/slots/slots.ts';
 import type { ObservedContainer } from '../../protocol/base/engine.ts';

@@ -1,6 +1,6 @@
 import { candidatesOf, placementRequest } from '../../protocol/auction/candidates/candidates.ts';
-import { firstRefusal } from '../../protocol/auction/candidates/filters/index.ts';
 import { claimStatus } from '../../protocol/auction/claims/status.ts';
+import { firstRefusal } from '../../protocol/auction/filters/index.ts';
 import { isDesired, publishedClaim, viewSlot } from '../../protocol/auction/slots/slots.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { Slot } from '../../protocol/base/slot.ts';

@@ -1,5 +1,5 @@
 import { bareCandidate, itemOf } from '../../protocol/auction/candidates/candidates.ts';
-import { expression } from '../../protocol/auction/candidates/filters/expression.ts';
+import { expression } from '../../protocol/auction/filters/expression.ts';
 import { slotIndex, slotService } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { sameValue } from '../../protocol/base/wire/same.ts';

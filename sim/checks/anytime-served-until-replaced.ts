@@ -1,6 +1,6 @@
 import { candidatesOf, placementRequest } from '../../protocol/auction/candidates/candidates.ts';
-import { firstRefusal } from '../../protocol/auction/candidates/filters/index.ts';
 import { claimText } from '../../protocol/auction/claims/texts.ts';
+import { firstRefusal } from '../../protocol/auction/filters/index.ts';
 import { isWantedIn, serviceAt } from '../../protocol/auction/slots/rollout-rows.ts';
 import { isDesired } from '../../protocol/auction/slots/slots.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';

@@ -1,5 +1,5 @@
 import { candidatesOf, placementRequest } from '../../protocol/auction/candidates/candidates.ts';
-import { firstRefusal } from '../../protocol/auction/candidates/filters/index.ts';
+import { firstRefusal } from '../../protocol/auction/filters/index.ts';
 import { preferredSite } from '../../protocol/auction/placement/stack-site.ts';
 import { slotService } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';

@@ -1,6 +1,7 @@
 /** The console reports the outcome that the commands report in `one-outcome.test.ts` (rule C59). */
+
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { routesIn } from '../../protocol/network/domains/routes.ts';
+import { routesIn } from '../../protocol/model/services/routes.ts';
 import { commandOk } from '../../sim/mesh/mesh.ts';
 import { lookAt } from '../unit/mesh/deploy-and-wait.ts';
 import { probedMesh } from '../unit/mesh/probed.ts';

@@ -1,4 +1,5 @@
 /** Every command that waits names the problems that `shoal status` shows, in the same words (rule C59). */
+
 import { expect, it } from 'vitest';
 import { endNotes } from '../../cli/base/words/end-notes.ts';
 import { problemsOf, warningsOf } from '../../cli/base/words/end-words.ts';
@@ -9,8 +10,8 @@ import { createRandom, nextBelow } from '../../protocol/base/random.ts';
 import { wantedAsItIs, wantedOf } from '../../protocol/base/wait/standing.ts';
 import { createTrialWait } from '../../protocol/base/wait/trial.ts';
 import { createWait } from '../../protocol/base/wait/waiting.ts';
+import { routesIn } from '../../protocol/model/services/routes.ts';
 import { noAnswers } from '../../protocol/network/domains/answers.ts';
-import { routesIn } from '../../protocol/network/domains/routes.ts';
 import { statusOf } from '../../protocol/views/overview/status.ts';
 import { serviceDetail } from '../../protocol/views/queries/services.ts';
 import { updateStatus } from '../../protocol/views/swarm/update-status.ts';

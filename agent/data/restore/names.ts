@@ -7,7 +7,7 @@ import { decode } from '../../../protocol/base/wire/codec.ts';
 import type { ObjectType } from '../../../protocol/model/objects/type.ts';
 import { publishedConsole } from '../../../protocol/model/objects/types/access.ts';
 import { dnsZone } from '../../../protocol/model/objects/types/dns-zone.ts';
-import { givenRoutes } from '../../../protocol/network/domains/routes.ts';
+import { givenRoutes } from '../../../protocol/model/services/routes.ts';
 import { isBelow, isMarked } from '../../../protocol/network/domains/zones/records.ts';
 import { type OpenZone, openZoneOf } from '../../../protocol/network/domains/zones/zone.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';

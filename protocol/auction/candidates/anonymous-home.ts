@@ -17,7 +17,7 @@ import {
 import { homesElsewhere } from '../../model/volumes/home.ts';
 import { sourcesByTarget } from '../../model/volumes/of-slot.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { canRun } from './feasible.ts';
+import { canRun } from '../filters/feasible.ts';
 
 /** Returns the host that the slot stays on, unless that is `host` itself or the slot may run anywhere. */
 export function anonymousElsewhere(

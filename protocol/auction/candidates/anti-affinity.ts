@@ -3,18 +3,12 @@
 import { withoutDigest } from '../../base/formats/image-name.ts';
 import type { State } from '../../base/state.ts';
 import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
+import type { AntiAffinity, Candidate, Item } from '../filters/filter.ts';
 import { isOneOff } from '../slots/one-off.ts';
-import type { Candidate, Item } from './filters/filter.ts';
 import { replicasOn } from './spread.ts';
 
 const isMember = (service: Service): boolean =>
   service.stack !== null && !isGlobal(service.spec) && !isJob(service.spec) && !isOneOff(service);
-
-/** Services with equal keys share their stack and image, or also their command. */
-export interface AntiAffinity {
-  image: string;
-  command: string;
-}
 
 const keysByService = new WeakMap<Service, AntiAffinity>();
 

@@ -6,7 +6,7 @@ import { availableOf, conditionOf, spareOf } from '../../membership/verdict/cond
 import { IDLE } from '../../membership/verdict/steady-load.ts';
 import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
 import type { Bid } from '../../rows/records/claim.ts';
-import type { Candidate } from './filters/filter.ts';
+import type { Candidate } from '../filters/filter.ts';
 
 const MAX_AGE_MS = 60_000;
 const UNKNOWN_MILLE = 500;

@@ -6,7 +6,7 @@ import type { State } from '../../base/state.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 import type { Entry } from '../../rows/records/kind.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
-import type { Candidate, Item } from './filters/filter.ts';
+import type { Candidate, Item } from '../filters/filter.ts';
 
 /** Returns the figure of the claim's present container. That of an earlier one only tells what the service needs. */
 export const measuredUseOf = ({ usedBytes, usedBy, containerId }: ClaimBody): number | undefined =>

@@ -1,7 +1,7 @@
 /** Counts the replicas of a service by host, and by the values of attributes such as the zone (rule C64). */
 
 import { attributeOf } from '../../model/services/constraints/parse.ts';
-import type { Candidate, Item } from './filters/filter.ts';
+import type { Candidate, Item } from '../filters/filter.ts';
 
 export const replicasOn = ({ replicas }: Candidate, service: string): number =>
   replicas.get(service)?.size ?? 0;

@@ -12,7 +12,7 @@ import { usersOf, volumesOf } from '../../model/volumes/of-slot.ts';
 import { idsOf } from '../../rows/records/table.ts';
 import { volumeOfId } from '../../rows/records/volume.ts';
 import { bareCandidate } from '../candidates/candidates.ts';
-import { canRun } from '../candidates/feasible.ts';
+import { canRun } from '../filters/feasible.ts';
 import { preferredSite } from './stack-site.ts';
 import { usersWith } from './volume-users.ts';
 

@@ -11,8 +11,8 @@ import { beginCommand } from '../../model/services/write.ts';
 import { holdersOf, homeOf, writeHome } from '../../model/volumes/home.ts';
 import { remoteVolumesOf, usersOf } from '../../model/volumes/of-slot.ts';
 import { candidatesOf, dataElsewhere, placementRequest } from '../candidates/candidates.ts';
-import type { Candidate } from '../candidates/filters/filter.ts';
-import { firstRefusal } from '../candidates/filters/index.ts';
+import type { Candidate } from '../filters/filter.ts';
+import { firstRefusal } from '../filters/index.ts';
 import { bestOf } from './rank.ts';
 
 /**

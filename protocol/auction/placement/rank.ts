@@ -2,9 +2,9 @@
 
 import { hashAfter } from '../../base/random.ts';
 import { alikeOn } from '../candidates/anti-affinity.ts';
-import type { Candidate, Item } from '../candidates/filters/filter.ts';
 import { hasMemoryFor } from '../candidates/memory.ts';
 import { othersInZones, othersOn } from '../candidates/spread.ts';
+import type { Candidate, Item } from '../filters/filter.ts';
 import { holdsPortOf, scoreOf } from './score.ts';
 
 interface Entry {

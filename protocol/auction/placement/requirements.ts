@@ -7,7 +7,7 @@
 import type { EngineEvent, Requirement } from '../../base/engine.ts';
 import { askEngine, type State } from '../../base/state.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
-import type { Item } from '../candidates/filters/filter.ts';
+import type { Item } from '../filters/filter.ts';
 import { reportLook } from '../images/reports.ts';
 
 /** Returns whether this host has all that a task and its required followers need; null: its engine has not answered yet. */

@@ -7,7 +7,7 @@
  */
 
 import { relatedOn } from '../candidates/anti-affinity.ts';
-import type { Candidate, Item, Packing } from '../candidates/filters/filter.ts';
+import type { Candidate, Item, Packing } from '../filters/filter.ts';
 
 /**
  * The term `tasks` fades as all hosts fill up. `excess` counts only the tasks above the emptiest host's, so one more task

@@ -1,8 +1,8 @@
 /** Finds the winner of a slot without filtering and sorting all hosts. */
 
-import type { Candidate, Item } from '../candidates/filters/filter.ts';
-import { firstRefusal } from '../candidates/filters/index.ts';
-import { mustMakeRoom } from '../candidates/filters/room.ts';
+import type { Candidate, Item } from '../filters/filter.ts';
+import { firstRefusal } from '../filters/index.ts';
+import { mustMakeRoom } from '../filters/room.ts';
 import { byCounts, byScore, byTasks, contendersOf, type Measure, scoreAmong } from './rank.ts';
 
 /**

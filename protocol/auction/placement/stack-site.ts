@@ -14,8 +14,8 @@ import { homeOf, homesElsewhere, lastFailover } from '../../model/volumes/home.t
 import { hasVolumes, volumesOf } from '../../model/volumes/of-slot.ts';
 import { alikeServices } from '../candidates/anti-affinity.ts';
 import { itemOf } from '../candidates/candidates.ts';
-import { canRun } from '../candidates/feasible.ts';
-import type { Item } from '../candidates/filters/filter.ts';
+import { canRun } from '../filters/feasible.ts';
+import type { Item } from '../filters/filter.ts';
 import { isOneOff } from '../slots/one-off.ts';
 import { viewSlot } from '../slots/slots.ts';
 

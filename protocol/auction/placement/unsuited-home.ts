@@ -9,9 +9,9 @@ import { beginCommand } from '../../model/services/write.ts';
 import { declineHomes, hasData, homeOf, isCreated, writeHome } from '../../model/volumes/home.ts';
 import { foldersReadBy, volumesOf } from '../../model/volumes/of-slot.ts';
 import { groupRequest, hasHostForGroup } from '../candidates/candidates.ts';
-import { hostFactsOf } from '../candidates/feasible.ts';
-import type { Item } from '../candidates/filters/filter.ts';
-import { whyInfeasible } from '../candidates/filters/index.ts';
+import { hostFactsOf } from '../filters/feasible.ts';
+import type { Item } from '../filters/filter.ts';
+import { whyInfeasible } from '../filters/index.ts';
 import { meetsRequirements } from './requirements.ts';
 import { movingWith, usersWith, whyNoRoom } from './volume-users.ts';
 

@@ -10,8 +10,8 @@ import { isGlobal, type Service } from '../../model/services/read.ts';
 import { homeOf } from '../../model/volumes/home.ts';
 import { foldersReadBy, usersOf, volumesOf } from '../../model/volumes/of-slot.ts';
 import { bareCandidate, candidatesOf, itemOf, reserve } from '../candidates/candidates.ts';
-import type { Candidate } from '../candidates/filters/filter.ts';
-import { firstRefusal } from '../candidates/filters/index.ts';
+import type { Candidate } from '../filters/filter.ts';
+import { firstRefusal } from '../filters/index.ts';
 import { publishedClaim, specifiedSlots } from '../slots/slots.ts';
 
 export interface VolumeUser {

@@ -11,8 +11,8 @@ import { hostName, hostState, isDrained, liveHosts, presentHosts } from '../../m
 import { isOperator } from '../../model/objects/readers.ts';
 import { standbysOf } from '../../model/volumes/standbys.ts';
 import { bareCandidate } from '../candidates/candidates.ts';
-import { needsOf } from '../candidates/feasible.ts';
-import { whyInfeasible } from '../candidates/filters/index.ts';
+import { needsOf } from '../filters/feasible.ts';
+import { whyInfeasible } from '../filters/index.ts';
 import { whyNoRoom } from '../placement/volume-users.ts';
 import type { VolumeSet } from './sets.ts';
 

@@ -16,9 +16,9 @@ import { replacementOf } from '../../model/volumes/replacement.ts';
 import { hasWon } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { ableHosts, itemOf } from '../candidates/candidates.ts';
-import { mustMakeRoom } from '../candidates/filters/room.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
+import { mustMakeRoom } from '../filters/room.ts';
 import { isOfNoRun } from '../slots/dependencies.ts';
 import { takesNoRequests } from '../slots/no-requests.ts';
 import {

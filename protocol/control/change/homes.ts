@@ -4,7 +4,7 @@
  */
 
 import { bareCandidate, dataElsewhere } from '../../auction/candidates/candidates.ts';
-import { canRun } from '../../auction/candidates/feasible.ts';
+import { canRun } from '../../auction/filters/feasible.ts';
 import { nominate } from '../../auction/placement/nominate.ts';
 import { isBoundTo, preferredSite } from '../../auction/placement/stack-site.ts';
 import { usersWith, whyNoRoom } from '../../auction/placement/volume-users.ts';

@@ -3,9 +3,9 @@
  * real deploy.
  */
 
-import { mayAppear } from '../../auction/candidates/feasible.ts';
 import { isLost } from '../../auction/claims/status.ts';
 import { reasonText } from '../../auction/claims/texts.ts';
+import { mayAppear } from '../../auction/filters/feasible.ts';
 import { saysOnce, storedSuccess, successIn } from '../../auction/jobs/once.ts';
 import { type Nomination, nominate } from '../../auction/placement/nominate.ts';
 import { waitFor } from '../../auction/slots/dependencies.ts';

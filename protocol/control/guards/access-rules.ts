@@ -17,10 +17,11 @@ import { ACCESS_LABEL, DOMAINS_LABEL, ONE_OFF_LABEL, OPTIONS_LABEL } from '../..
 import { type Route, routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { nearest } from '../../base/text/nearest.ts';
+import { givenOptions, routesOf } from '../../model/services/routes.ts';
 import { misfitOf, policyOf } from '../../network/domains/access/fit.ts';
 import { domainAccessRulesOf, hasDomainRule, servedRoutes } from '../../network/domains/access/names.ts';
 import { accessRuleFault, findRule } from '../../network/domains/access/rules.ts';
-import { consoleOf, givenOptions, routesOf } from '../../network/domains/routes.ts';
+import { consoleOf } from '../../network/domains/routes.ts';
 import { faultsOfEach, type Guard, type Step } from './change.ts';
 import { fallsWithinStack, isTakenSilently, openedPaths } from './opened-paths.ts';
 

@@ -5,7 +5,7 @@ import { failure } from '../../base/failures/errors.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
 import { cloneOf } from '../../model/services/options/clone.ts';
-import { routesOf } from '../../network/domains/routes.ts';
+import { routesOf } from '../../model/services/routes.ts';
 import { breachesOf } from '../../views/clone/isolation.ts';
 import type { Change, Fault } from './change.ts';
 import { namedFaultsOfEach } from './change.ts';

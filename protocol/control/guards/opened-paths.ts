@@ -4,10 +4,11 @@ import { accessOf, accessRuleIn, unlessPublic } from '../../base/formats/access.
 import { baseName } from '../../base/formats/grants.ts';
 import { isWildcard, routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
+import { routesIn, routesOf } from '../../model/services/routes.ts';
 import { exposedAsPublic, hasDomainRule, openBesidePrivate } from '../../network/domains/access/names.ts';
 import { isOpenAt, type RuledRoute, ruledRoutes } from '../../network/domains/access/ruled-routes.ts';
 import { ownRuleOf, protects } from '../../network/domains/access/sites.ts';
-import { routeFor, routesIn, routesOf } from '../../network/domains/routes.ts';
+import { routeFor } from '../../network/domains/routes.ts';
 import { wildcardOver } from '../../network/domains/zones/records.ts';
 import { storedGrants } from '../../views/queries/grants.ts';
 import { type Change, specsAfterChange } from './change.ts';

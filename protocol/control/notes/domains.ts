@@ -6,9 +6,9 @@ import { ACCESS_LABEL, DEFAULT_PORT_LABEL, DOMAINS_LABEL } from '../../base/form
 import { type Route, routeKey, routeText } from '../../base/formats/route.ts';
 import { mayServeHttp } from '../../base/formats/web-port.ts';
 import type { State } from '../../base/state.ts';
+import { defaultPort, givenRoutes, routesOf } from '../../model/services/routes.ts';
 import { openPortNotes, stillPrivateNotes } from '../../network/domains/access/notes.ts';
 import { bypassedPaths } from '../../network/domains/access/ruled-routes.ts';
-import { defaultPort, givenRoutes, routesOf } from '../../network/domains/routes.ts';
 import { deepNameNotes } from '../../network/domains/zones/deep-names.ts';
 import { newOpenName } from '../guards/access-rules.ts';
 import { type Change, type Step, specsAfterChange, untouchedBy } from '../guards/change.ts';

@@ -4,7 +4,7 @@
  */
 
 import { bareCandidate } from '../../auction/candidates/candidates.ts';
-import { unmetEverywhere } from '../../auction/candidates/filters/expression.ts';
+import { unmetEverywhere } from '../../auction/filters/expression.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';

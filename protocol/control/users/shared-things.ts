@@ -17,11 +17,12 @@ import { network } from '../../model/objects/types/network.ts';
 import { stackVolumes } from '../../model/objects/types/stack-volumes.ts';
 import { joinsOf } from '../../model/services/options/joins.ts';
 import type { Service } from '../../model/services/read.ts';
+import { routesOf } from '../../model/services/routes.ts';
 import { isFresh } from '../../model/volumes/fresh.ts';
 import { isOfSource, nameOfReplica } from '../../model/volumes/of-slot.ts';
 import type { VolumeFindings } from '../../model/volumes/search.ts';
 import { hasDomainRule } from '../../network/domains/access/names.ts';
-import { consoleOf, routesOf } from '../../network/domains/routes.ts';
+import { consoleOf } from '../../network/domains/routes.ts';
 import { wildcardOver } from '../../network/domains/zones/records.ts';
 import { aliasesOf, networksOf } from '../../network/overlay/circles.ts';
 import {

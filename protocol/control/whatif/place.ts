@@ -1,8 +1,8 @@
 /** Runs the auctions of all open slots of a trial, with the filters, the scores and the order of real auctions. */
 
 import { candidatesOf, placementRequest } from '../../auction/candidates/candidates.ts';
-import type { Candidate } from '../../auction/candidates/filters/filter.ts';
-import { firstRefusal } from '../../auction/candidates/filters/index.ts';
+import type { Candidate } from '../../auction/filters/filter.ts';
+import { firstRefusal } from '../../auction/filters/index.ts';
 import { lastingRecord } from '../../auction/jobs/finished.ts';
 import { slotsInQueue } from '../../auction/jobs/turns.ts';
 import { type Nomination, nominateAmong } from '../../auction/placement/nominate.ts';

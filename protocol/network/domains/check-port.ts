@@ -4,7 +4,7 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { checkOf, readCheck } from '../../base/formats/check.ts';
 import { CHECK_LABEL, CHECK_ORIGINS_LABEL } from '../../base/formats/labels.ts';
 import { isWildcard, type Route } from '../../base/formats/route.ts';
-import { defaultPort, routedPorts, routesOf } from './routes.ts';
+import { defaultPort, routedPorts, routesOf } from '../../model/services/routes.ts';
 
 const MAX_ORIGINS = 3;
 

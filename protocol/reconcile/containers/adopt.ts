@@ -5,10 +5,10 @@
  */
 
 import { itemOf, ownCandidateNow } from '../../auction/candidates/candidates.ts';
-import { room } from '../../auction/candidates/filters/room.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { setPhase, type Work } from '../../auction/claims/work.ts';
 import { updateClaim } from '../../auction/claims/write.ts';
+import { room } from '../../auction/filters/room.ts';
 import { release } from '../../auction/placement/auction.ts';
 import { containerName } from '../../auction/placement/bid.ts';
 import { reasonOfUnwanted } from '../../auction/placement/release-claim.ts';

@@ -11,7 +11,7 @@ import { isRollback } from '../../model/services/history.ts';
 import { joinsOf } from '../../model/services/options/joins.ts';
 import { hasNoNetwork } from '../../model/services/options/network-mode.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
-import { routedPorts } from '../../network/domains/routes.ts';
+import { routedPorts } from '../../model/services/routes.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 
 const MAX_PORT = 65_535;

@@ -5,10 +5,10 @@
 
 import { antiAffinityOf } from '../../auction/candidates/anti-affinity.ts';
 import { itemOf, ownCandidate } from '../../auction/candidates/candidates.ts';
-import type { Candidate } from '../../auction/candidates/filters/filter.ts';
-import { firstRefusal } from '../../auction/candidates/filters/index.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { updateClaim, writeClaim } from '../../auction/claims/write.ts';
+import type { Candidate } from '../../auction/filters/filter.ts';
+import { firstRefusal } from '../../auction/filters/index.ts';
 import { servicesWithoutImage } from '../../auction/images/reports.ts';
 import { release } from '../../auction/placement/auction.ts';
 import { gainOf, hostsAfter, isWelcome } from '../../auction/placement/balance.ts';

@@ -7,8 +7,8 @@ import {
   hasHostForGroup,
   takesRoom,
 } from '../../auction/candidates/candidates.ts';
-import { firstRefusal } from '../../auction/candidates/filters/index.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { firstRefusal } from '../../auction/filters/index.ts';
 import { runsToEnd } from '../../auction/jobs/former-runs.ts';
 import { endsForGood, whyTiedAlone } from '../../auction/placement/misplaced.ts';
 import { viewSlot } from '../../auction/slots/slots.ts';

@@ -4,10 +4,10 @@
  */
 
 import { itemOf, ownCandidateNow } from '../../auction/candidates/candidates.ts';
-import { room } from '../../auction/candidates/filters/room.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import type { Work } from '../../auction/claims/work.ts';
 import { ownClaim, writeClaim } from '../../auction/claims/write.ts';
+import { room } from '../../auction/filters/room.ts';
 import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
 import { isDesired, unheardHolders, viewSlot } from '../../auction/slots/slots.ts';
 import { isFrozen } from '../../auction/standby/fence.ts';

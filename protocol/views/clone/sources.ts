@@ -1,7 +1,7 @@
 /** Chooses where each volume of a clone gets its data, and on which host. No volume starts empty unless somebody has said so (rule Q4). */
 
 import { bareCandidate } from '../../auction/candidates/candidates.ts';
-import { canRun } from '../../auction/candidates/feasible.ts';
+import { canRun } from '../../auction/filters/feasible.ts';
 import { standbyOf } from '../../auction/standby/info.ts';
 import type { DataSource } from '../../base/contract/clones.ts';
 import type { HostId } from '../../base/identity.ts';

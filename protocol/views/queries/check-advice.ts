@@ -3,7 +3,7 @@
 import { isServed, type PageAnswer } from '../../base/formats/probed.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
-import { routedPorts } from '../../network/domains/routes.ts';
+import { routedPorts } from '../../model/services/routes.ts';
 import { type Page, pagesOf } from './front-pages.ts';
 import { probeResults } from './probed.ts';
 

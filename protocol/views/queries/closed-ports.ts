@@ -16,7 +16,8 @@ import { pastTime } from '../../membership/verdict/past.ts';
 import { isRollback } from '../../model/services/history.ts';
 import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
 import type { Service } from '../../model/services/read.ts';
-import { exposedDomains, routesOf } from '../../network/domains/routes.ts';
+import { routesOf } from '../../model/services/routes.ts';
+import { exposedDomains } from '../../network/domains/routes.ts';
 import { type ProbedTask, probedTasks } from './probed.ts';
 
 /** A program that listens nowhere yet may only be slow. */

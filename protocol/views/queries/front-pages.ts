@@ -7,9 +7,9 @@ import { usuallyServesHttp } from '../../base/formats/web-port.ts';
 import type { State } from '../../base/state.ts';
 import { findServices, isFailure } from '../../model/services/find.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
+import { givenRoutes, optionsOf, routesOf } from '../../model/services/routes.ts';
 import { backendsIn } from '../../network/dns/entries.ts';
 import { originOf, visitedRoutes } from '../../network/domains/check-port.ts';
-import { givenRoutes, optionsOf, routesOf } from '../../network/domains/routes.ts';
 import { watchesRequests } from '../trial/failing-path.ts';
 
 const MAX_TASKS = 3;

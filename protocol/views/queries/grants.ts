@@ -1,4 +1,5 @@
 /** Describes what a specification uses in the form of grants, and lists the stored grants (rule A10). */
+
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { Grant } from '../../base/contract/users.ts';
 import { accessOf, accessRuleText } from '../../base/formats/access.ts';
@@ -11,7 +12,7 @@ import { list } from '../../model/objects/store.ts';
 import { type StoredGrant, stackGrants } from '../../model/objects/types/stack-grants.ts';
 import { allMountsIn } from '../../model/services/options/mounts.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
-import { routesOf } from '../../network/domains/routes.ts';
+import { routesOf } from '../../model/services/routes.ts';
 import { networksOf } from '../../network/overlay/circles.ts';
 
 const portName = (number: number, protocol: string): string =>

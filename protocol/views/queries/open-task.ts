@@ -1,10 +1,10 @@
 /** Describes a wanted slot that no host holds: which host bids for it, or why none can take it. */
 
 import { awaitedDatabase } from '../../auction/candidates/anonymous-home.ts';
-import { unmetEverywhere } from '../../auction/candidates/filters/expression.ts';
-import { missingEverywhere } from '../../auction/candidates/filters/requirements.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { lastFailureText, reasonText } from '../../auction/claims/texts.ts';
+import { unmetEverywhere } from '../../auction/filters/expression.ts';
+import { missingEverywhere } from '../../auction/filters/requirements.ts';
 import { hasQueue } from '../../auction/jobs/turns.ts';
 import { lastFailure } from '../../auction/placement/bid.ts';
 import { type Nomination, nominate } from '../../auction/placement/nominate.ts';

@@ -1,9 +1,9 @@
 /** Finds the services whose replicas could be spread better, and says why they are not (rule C65). */
 
 import { candidatesOf, itemOf, placementRequest } from '../../auction/candidates/candidates.ts';
-import type { Candidate, Item } from '../../auction/candidates/filters/filter.ts';
-import { firstRefusal } from '../../auction/candidates/filters/index.ts';
 import { replicasOn, zoneOf } from '../../auction/candidates/spread.ts';
+import type { Candidate, Item } from '../../auction/filters/filter.ts';
+import { firstRefusal } from '../../auction/filters/index.ts';
 import { whyUnwelcome } from '../../auction/placement/balance.ts';
 import { takesPart } from '../../auction/placement/newcomers.ts';
 import { bestOf, differenceOf, measuresOf, SPREAD } from '../../auction/placement/rank.ts';

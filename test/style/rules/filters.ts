@@ -2,7 +2,7 @@ import type { Rule } from '../rule.ts';
 import { sourceOf } from '../source.ts';
 import { scripts } from '../tree.ts';
 
-const FOLDER = 'protocol/auction/candidates/filters/';
+const FOLDER = 'protocol/auction/filters/';
 const DECLARED = /^export const (\w+): Filter\b/gm;
 /** A host checks its own capacity once more before it starts or resumes a task. That chooses no host (rule C16). */
 const isOwnCheck = (path: string, name: string): boolean =>

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { LISTENS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { type Route, readRoutes } from '../../../protocol/base/formats/route.ts';
-import { routedPorts } from '../../../protocol/network/domains/routes.ts';
+import { routedPorts } from '../../../protocol/model/services/routes.ts';
 import { namedPorts } from '../../../protocol/reconcile/containers/listening.ts';
 import { listDomains } from '../../../protocol/views/queries/domains.ts';
 import { commandOk, deploy, stateOf } from '../../../sim/mesh/mesh.ts';

@@ -4,7 +4,7 @@ import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { DEFAULT_PORT_LABEL } from '../../../base/formats/labels.ts';
 import { mayServeHttp } from '../../../base/formats/web-port.ts';
 import { portsOf } from '../../../model/services/read.ts';
-import { defaultPort } from '../../../network/domains/routes.ts';
+import { defaultPort } from '../../../model/services/routes.ts';
 import { withoutPort } from '../../notes/domains.ts';
 
 function withLabel(spec: ServiceSpec, port: string | undefined): ServiceSpec {

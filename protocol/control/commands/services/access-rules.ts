@@ -12,8 +12,8 @@ import { ACCESS_LABEL, ACCESS_RULE_LABEL, DOMAINS_LABEL } from '../../../base/fo
 import type { State } from '../../../base/state.ts';
 import { maintainerOf } from '../../../model/objects/readers.ts';
 import { hasOpenLabels } from '../../../model/services/private.ts';
+import { writtenLabels } from '../../../model/services/routes.ts';
 import { beginCommand, withLabels } from '../../../model/services/write.ts';
-import { writtenLabels } from '../../../network/domains/routes.ts';
 import { applyChange } from '../../change/apply.ts';
 
 /**

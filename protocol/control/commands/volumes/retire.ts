@@ -1,7 +1,7 @@
 /** Says where the volumes that no task uses can go when their host is retired, and which data stays on it (rule D14). */
 
 import { candidatesOf } from '../../../auction/candidates/candidates.ts';
-import { canRun } from '../../../auction/candidates/feasible.ts';
+import { canRun } from '../../../auction/filters/feasible.ts';
 import type { HostId } from '../../../base/identity.ts';
 import { slotOf } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';

@@ -4,7 +4,8 @@ import type { Millis } from '../../../base/time.ts';
 import { presentHosts } from '../../../membership/verdict/view.ts';
 import { list } from '../../../model/objects/store.ts';
 import { access } from '../../../model/objects/types/access.ts';
-import { consoleOf, givenRoutes } from '../../../network/domains/routes.ts';
+import { givenRoutes } from '../../../model/services/routes.ts';
+import { consoleOf } from '../../../network/domains/routes.ts';
 import { MAX_VISIT_FAULTS, VISIT, type VisitMemory } from '../../../network/domains/visits.ts';
 import type { Subject } from '../../../rows/records/duty.ts';
 import {

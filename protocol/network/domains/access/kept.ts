@@ -13,7 +13,8 @@ import type { State } from '../../../base/state.ts';
 import { put } from '../../../model/objects/store.ts';
 import { domainRule } from '../../../model/objects/types/access.ts';
 import type { Service } from '../../../model/services/read.ts';
-import { consoleOf, writtenRoutes } from '../routes.ts';
+import { writtenRoutes } from '../../../model/services/routes.ts';
+import { consoleOf } from '../routes.ts';
 import { covers, hasDomainRule, routesUnder } from './names.ts';
 
 /** These domains come back with the file, but their access rule is from `shoal domain add`. */

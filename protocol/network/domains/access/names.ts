@@ -15,7 +15,7 @@ import { isWildcard, type Route } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
 import { list } from '../../../model/objects/store.ts';
 import { domainRule } from '../../../model/objects/types/access.ts';
-import { routesOf } from '../routes.ts';
+import { routesOf } from '../../../model/services/routes.ts';
 import { wildcardOver } from '../zones/records.ts';
 
 export interface DomainAccessRule extends AccessRule {

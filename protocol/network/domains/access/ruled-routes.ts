@@ -5,7 +5,8 @@ import type { AccessRule } from '../../../base/formats/access.ts';
 import { type Route, routeKey } from '../../../base/formats/route.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { State } from '../../../base/state.ts';
-import { routeFor, routesOf } from '../routes.ts';
+import { routesOf } from '../../../model/services/routes.ts';
+import { routeFor } from '../routes.ts';
 import { accessRulesOver, domainAccessRules, servedRoutes } from './names.ts';
 import { ownRuleOf, protects, serviceRuleAt } from './sites.ts';
 

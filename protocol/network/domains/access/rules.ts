@@ -18,8 +18,9 @@ import {
   type Rule,
   signsIn,
 } from '../../../model/objects/types/access.ts';
+import { routesOf } from '../../../model/services/routes.ts';
 import { portsFault } from '../ports.ts';
-import { domainsOf, routesOf } from '../routes.ts';
+import { domainsOf } from '../routes.ts';
 import { askText } from '../visits.ts';
 import { attachingRule } from './attach.ts';
 import { passwordClash, policyOf } from './fit.ts';

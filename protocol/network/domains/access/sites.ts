@@ -4,8 +4,8 @@ import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { type AccessRule, accessRuleOf, isWithinOnly } from '../../../base/formats/access.ts';
 import type { Route } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
+import { optionsOf, routesOf } from '../../../model/services/routes.ts';
 import type { Site, SiteRoute } from '../proxy.ts';
-import { optionsOf, routesOf } from '../routes.ts';
 import { wildcardOver } from '../zones/records.ts';
 import { accessRulesOver, domainAccessRules } from './names.ts';
 

@@ -4,10 +4,10 @@
  */
 
 import { hasFormer, itemOf, ownCandidateNow } from '../../../auction/candidates/candidates.ts';
-import { mustMakeRoom } from '../../../auction/candidates/filters/room.ts';
 import type { ClaimEntry } from '../../../auction/claims/order.ts';
 import { claimStatus } from '../../../auction/claims/status.ts';
 import { updateClaim } from '../../../auction/claims/write.ts';
+import { mustMakeRoom } from '../../../auction/filters/room.ts';
 import { isGivingWay } from '../../../auction/jobs/former-runs.ts';
 import { takesNoRequests } from '../../../auction/slots/no-requests.ts';
 import type { State } from '../../../base/state.ts';

@@ -2,7 +2,8 @@
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { domainsOf, routesIn } from '../../../../protocol/network/domains/routes.ts';
+import { routesIn } from '../../../../protocol/model/services/routes.ts';
+import { domainsOf } from '../../../../protocol/network/domains/routes.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { awaitedProbe, domainStanding } from '../../../../protocol/views/release/front-page.ts';
 import { probedMesh } from '../probed.ts';

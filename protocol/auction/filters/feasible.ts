@@ -9,8 +9,8 @@ import { describeHost } from '../../model/services/constraints/describe.ts';
 import type { Service } from '../../model/services/read.ts';
 import { followedFoldersOf } from '../../model/services/read-folders.ts';
 import { sourcesOf } from '../../model/volumes/of-slot.ts';
-import type { HostFacts, Needs } from './filters/filter.ts';
-import { whyInfeasible } from './filters/index.ts';
+import type { HostFacts, Needs } from './filter.ts';
+import { whyInfeasible } from './index.ts';
 
 /** `hasData`: the host has the group's anonymous volumes, so only the requirements of its leader count. */
 export function canRun(state: State, host: HostId, group: readonly Service[], hasData = false): boolean {

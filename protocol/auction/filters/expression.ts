@@ -1,5 +1,5 @@
 /** Checks the constraints that a service names. `services/constraints` parses them. */
-import { parseConstraint, unmetConstraint, unmetText } from '../../../model/services/constraints/parse.ts';
+import { parseConstraint, unmetConstraint, unmetText } from '../../model/services/constraints/parse.ts';
 import type { Filter, HostFacts, Item, Needs } from './filter.ts';
 
 export const expression: Filter<HostFacts, Needs> = {

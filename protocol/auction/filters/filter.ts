@@ -1,12 +1,11 @@
 /** The input of placement filters. A filter returns null if the host may take the task, else the reason in one line. */
 
-import type { Strain } from '../../../base/contract/hosts.ts';
-import type { Requirement } from '../../../base/engine.ts';
-import type { HostId } from '../../../base/identity.ts';
-import type { Disk, Load } from '../../../base/load.ts';
-import type { Slot } from '../../../base/slot.ts';
-import type { Described } from '../../../model/services/constraints/parse.ts';
-import type { AntiAffinity } from '../anti-affinity.ts';
+import type { Strain } from '../../base/contract/hosts.ts';
+import type { Requirement } from '../../base/engine.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { Disk, Load } from '../../base/load.ts';
+import type { Slot } from '../../base/slot.ts';
+import type { Described } from '../../model/services/constraints/parse.ts';
 
 /** A host by its published records, with the tasks that the present evaluation has already placed on it. */
 export interface Candidate extends Described {
@@ -131,4 +130,10 @@ export interface Filter<Host = Candidate, Task = Item> {
   /** a task leaves its anonymous volumes on a host that this filter refuses; otherwise it waits (rule D19) */
   outranksData?: true;
   refuse(candidate: Host, item: Task): string | null;
+}
+
+/** Services with equal keys share their stack and image, or also their command. */
+export interface AntiAffinity {
+  image: string;
+  command: string;
 }

@@ -1,5 +1,5 @@
-import type { Requirement } from '../../../base/engine.ts';
-import { partsOfMount } from '../../../model/services/shared-folders.ts';
+import type { Requirement } from '../../base/engine.ts';
+import { partsOfMount } from '../../model/services/shared-folders.ts';
 import type { Filter, HostFacts, Item, Needs } from './filter.ts';
 
 /** Refuses a host that lacks a file, device, runtime or processor which the task needs. */

@@ -1,4 +1,4 @@
-import { slotService } from '../../../base/slot.ts';
+import { slotService } from '../../base/slot.ts';
 import type { Filter } from './filter.ts';
 
 /** Refuses a host that has reached the service's `max_replicas_per_node`. Surplus replicas do not count (rule C85). */
