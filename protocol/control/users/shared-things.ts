@@ -15,6 +15,7 @@ import { type Version, versionsOf } from '../../model/objects/files/versions.ts'
 import { read } from '../../model/objects/store.ts';
 import { network } from '../../model/objects/types/network.ts';
 import { stackVolumes } from '../../model/objects/types/stack-volumes.ts';
+import { aliasesOf, networksOf } from '../../model/services/attachments.ts';
 import { joinsOf } from '../../model/services/options/joins.ts';
 import type { Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
@@ -24,7 +25,6 @@ import type { VolumeFindings } from '../../model/volumes/search.ts';
 import { hasDomainRule } from '../../network/domains/access/names.ts';
 import { consoleOf } from '../../network/domains/routes.ts';
 import { wildcardOver } from '../../network/domains/zones/records.ts';
-import { aliasesOf, networksOf } from '../../network/overlay/circles.ts';
 import {
   domainGrant,
   exclusiveGrants,

@@ -4,8 +4,8 @@
  */
 
 import type { State } from '../../base/state.ts';
+import { aliasesOf } from '../../model/services/attachments.ts';
 import { type Service, shortName } from '../../model/services/read.ts';
-import { aliasesOf } from '../overlay/circles.ts';
 import { lowerCase } from './name.ts';
 
 /** Most names: each is a line in the engine's description of the container. */

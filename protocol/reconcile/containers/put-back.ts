@@ -24,7 +24,7 @@ import { isDependencyDown } from '../../auction/start-order/dependency-down.ts';
 import type { Failure } from '../../base/reasons/reason.ts';
 import { claimId } from '../../base/slot.ts';
 import { log, type State } from '../../base/state.ts';
-import { specOf } from '../../model/services/history.ts';
+import { versionOfGeneration } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
 import { NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
@@ -44,7 +44,7 @@ export function putBack(
   if (work.generation !== service.generation) return false;
   const former = formerClaim(state, work);
   const group = former?.row.group ?? formerWithoutData(state, service, entry, reason);
-  if (group === undefined || specOf(state.table, service, group) === null) return false;
+  if (group === undefined || !versionOfGeneration(state.table, service.id, group)) return false;
   log(
     state,
     'warn',

@@ -18,14 +18,13 @@ import {
   SHM_SIZE_LABEL,
 } from '../../base/formats/labels.ts';
 import { IMAGE_LABEL, STACK_LABEL } from '../../base/formats/spec.ts';
-import { attachmentsOf } from '../../model/services/attachments.ts';
+import { attachmentsOf, networksOf } from '../../model/services/attachments.ts';
 import { joinsOf } from '../../model/services/options/joins.ts';
 import { mountsOf } from '../../model/services/options/mesh-socket.ts';
 import type { Mount } from '../../model/services/options/mounts.ts';
 import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
 import { type Service, shortName } from '../../model/services/read.ts';
 import { checkLabel } from '../../network/domains/check-port.ts';
-import { networksOf } from '../../network/overlay/circles.ts';
 import type { Store } from './stores.ts';
 
 export interface Cloning {

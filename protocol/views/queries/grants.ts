@@ -10,10 +10,10 @@ import type { State } from '../../base/state.ts';
 import { usesOf } from '../../model/files/uses.ts';
 import { list } from '../../model/objects/store.ts';
 import { type StoredGrant, stackGrants } from '../../model/objects/types/stack-grants.ts';
+import { networksOf } from '../../model/services/attachments.ts';
 import { allMountsIn } from '../../model/services/options/mounts.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
-import { networksOf } from '../../network/overlay/circles.ts';
 
 const portName = (number: number, protocol: string): string =>
   `${number || AUTO_PORT}${protocol === 'tcp' ? '' : `/${protocol}`}`;

@@ -9,7 +9,8 @@ import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
 import { killedCause, stoppingText } from '../../base/words/old-tasks.ts';
 import { hostName } from '../../membership/verdict/view.ts';
-import { specOf, versionNumbers } from '../../model/services/history.ts';
+import { versionNumbers } from '../../model/services/history.ts';
+import { specOfTask } from '../../model/services/releases.ts';
 import { stopGraceOf } from '../../reconcile/containers/plan.ts';
 
 export interface OldContainer extends TaskStop {
@@ -39,7 +40,7 @@ export function oldTask(state: State, hostId: HostId, container: OldContainer): 
   const service = state.services.get(slotService(claim));
   if (!service) return null;
   const { slot, generation } = splitClaimId(claim);
-  const { Image } = (specOf(state.table, service, generation) ?? service.spec).TaskTemplate.ContainerSpec;
+  const { Image } = specOfTask(state.table, service, generation).TaskTemplate.ContainerSpec;
   return {
     name: taskName(state, slot),
     service: service.name,

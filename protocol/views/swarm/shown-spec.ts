@@ -8,11 +8,10 @@ import { INTERNAL_OPTION, MESH_SOCKET_LABEL, NETWORK_LABEL } from '../../base/fo
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
 import { READABLE, usesOf } from '../../model/files/uses.ts';
-import { attachmentsOf } from '../../model/services/attachments.ts';
+import { attachmentsOf, networksOf } from '../../model/services/attachments.ts';
 import { withoutChosenPorts } from '../../model/services/chosen-ports.ts';
 import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
 import { concurrencyOf, isGlobal, isJob, portsOf, replicasOf } from '../../model/services/read.ts';
-import { networksOf } from '../../network/overlay/circles.ts';
 import { BUILT_IN } from './networks.ts';
 import { idFromName } from './objects.ts';
 

@@ -10,8 +10,8 @@ import type { State } from '../../base/state.ts';
 import { indexInTaskId, taskId, taskIdOf } from '../../base/task-id.ts';
 import { knownHosts } from '../../membership/verdict/view.ts';
 import { isOnOverlay, leasesOf } from '../../model/leases.ts';
-import { specOf } from '../../model/services/history.ts';
 import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
+import { specOfTask } from '../../model/services/releases.ts';
 import { isReleased, isStarting, takenPort } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { slotsWithTasks } from '../queries/tasks.ts';
@@ -80,13 +80,13 @@ export function swarmTasks(state: State, service: Service): ListedTask[] {
       if (isOver && !desired.has(slot) && !isGlobal(service.spec) && !service.schedule) return [];
       const generation = claim?.row.group ?? service.generation;
       const isUpToDate = !claim || isWantedIn(state, service, slot, generation);
-      const former = generation === service.generation ? null : specOf(state.table, service, generation);
+      const spec = specOfTask(state.table, service, generation);
       const at = claim?.body.since ?? service.updatedAt;
       const goal = isJob(service.spec) ? 'complete' : claim?.body.finished ? 'shutdown' : 'running';
       const task: SwarmTask = {
         ...placedTask(service, slot, idOf(slot, claim), at),
         ...(info.hostId && { NodeID: info.hostId }),
-        Spec: former ? shownSpec(state, former).TaskTemplate : present,
+        Spec: spec === service.spec ? present : shownSpec(state, spec).TaskTemplate,
         Status: statusOf(info, claim, at),
         DesiredState: isOver || !desired.has(slot) ? 'shutdown' : goal,
         ...(claim && !isOver && { NetworksAttachments: attachmentsOf(state, claim, networks) }),

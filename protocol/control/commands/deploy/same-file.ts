@@ -9,13 +9,12 @@ import { MESH_SOCKET_LABEL } from '../../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import { readStored } from '../../../base/wire/shape.ts';
 import { filePlans } from '../../../model/files/uses.ts';
-import { attachmentsOf } from '../../../model/services/attachments.ts';
+import { attachmentsOf, networksOf } from '../../../model/services/attachments.ts';
 import { chosenPortsOf, FIRST_PORT, withPorts } from '../../../model/services/chosen-ports.ts';
 import { driverOf, type Mount, mounts } from '../../../model/services/options/mounts.ts';
 import { portsOf } from '../../../model/services/parts.ts';
 import { shortName } from '../../../model/services/read.ts';
 import { isAbsent } from '../../../model/services/unapplied.ts';
-import { networksOf } from '../../../network/overlay/circles.ts';
 import { meaningOf } from '../../../views/swarm/go-json.ts';
 import { shownEndpoint, shownPolicy } from '../../../views/swarm/shown-spec.ts';
 

@@ -1,4 +1,5 @@
 /** Adds, changes and removes users (rule A6). */
+
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { User } from '../../../base/contract/rights.ts';
 import type { NewUser, UserUpdate } from '../../../base/contract/users.ts';
@@ -15,6 +16,7 @@ import { list, put, remove } from '../../../model/objects/store.ts';
 import { removedUser, user as userType } from '../../../model/objects/types/user.ts';
 import { knownUsers } from '../../../model/objects/users.ts';
 import { jobTime } from '../../../model/schedules/ticks.ts';
+import { networksOf } from '../../../model/services/attachments.ts';
 import { notFound } from '../../../model/services/find.ts';
 import { allMountsIn, folderOf } from '../../../model/services/options/mounts.ts';
 import type { Service } from '../../../model/services/read.ts';
@@ -22,7 +24,6 @@ import { sourcesOf } from '../../../model/volumes/of-slot.ts';
 import { findRule } from '../../../network/domains/access/rules.ts';
 import { deepNameNotes } from '../../../network/domains/zones/deep-names.ts';
 import { zoneOf } from '../../../network/domains/zones/zone.ts';
-import { networksOf } from '../../../network/overlay/circles.ts';
 import { nestedWith, whyBarred } from '../../users/host-access.ts';
 import { protectingUserDomains } from './user-domains.ts';
 

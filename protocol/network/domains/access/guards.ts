@@ -15,7 +15,7 @@ import { isOperator } from '../../../model/objects/readers.ts';
 import { list } from '../../../model/objects/store.ts';
 import { access, type Rule } from '../../../model/objects/types/access.ts';
 import { serviceNamed } from '../../../model/services/find.ts';
-import { specOf } from '../../../model/services/history.ts';
+import { versionOfGeneration, withMade } from '../../../model/services/history.ts';
 import { accessRuleStamp, hasOpenLabels } from '../../../model/services/private.ts';
 import { hostPortsOf, idOfName, isAtStop, type Service } from '../../../model/services/read.ts';
 import { routedPorts } from '../../../model/services/routes.ts';
@@ -90,7 +90,8 @@ const hostsWithBypass = ({ table }: State, guard: Guard, service: Service): Host
   entriesOfService(table, service.id).flatMap(({ row, body }) => {
     const isFormer =
       row.kind === 'claim' && row.group !== service.generation && !isReleased(body as ClaimBody);
-    const spec = isFormer ? specOf(table, service, row.group) : null;
+    const version = isFormer && versionOfGeneration(table, service.id, row.group);
+    const spec = version && withMade(service.spec, version);
     return spec && bypasses(guard, { ...spec, EndpointSpec: { Ports: hostPortsOf(spec) } }) ? row.origin : [];
   });
 

@@ -15,8 +15,8 @@ import type { ObservedContainer } from '../../../base/engine.ts';
 import { claimId, type Slot, slotService, splitClaimId } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
-import { specOf } from '../../../model/services/history.ts';
 import type { Service } from '../../../model/services/read.ts';
+import { specOfTask } from '../../../model/services/releases.ts';
 import { handsOver } from '../../../model/volumes/anonymous.ts';
 import { writtenVolumesOf } from '../../../model/volumes/of-slot.ts';
 import { replacementOf } from '../../../model/volumes/replacement.ts';
@@ -63,11 +63,7 @@ export const makeWay: Gate = (state, { service, work, plan }) => {
 
 function writtenBy(state: State, service: Service, { claim }: ObservedContainer): string[] {
   const { slot, generation } = splitClaimId(claim);
-  return writtenVolumesOf(
-    state,
-    { ...service, spec: specOf(state.table, service, generation) ?? service.spec },
-    slot,
-  );
+  return writtenVolumesOf(state, { ...service, spec: specOfTask(state.table, service, generation) }, slot);
 }
 
 const anonymousIn = ({ unnamed = [] }: ObservedContainer): string[] => unnamed.map(({ volume }) => volume);
