@@ -47,5 +47,11 @@ export function placeGuest(state: State, id: string): Placed | undefined {
   const guest = guestsOf(state).get(id);
   if (!guest) return undefined;
   const { networks, address, isEnclosed } = guest;
-  return { networks, addresses: [address], targets: [], graceMs: 0, ...(isEnclosed && { isEnclosed }) };
+  return {
+    networks,
+    addresses: [address],
+    targets: [],
+    graceMs: 0,
+    ...(isEnclosed && { enclosed: [address] }),
+  };
 }

@@ -120,7 +120,8 @@ function noteLeaving(state: State, id: string, next: Placed | undefined): void {
   // Containers of this host stay in the list for as long as they run.
   const gone = before.addresses.filter((address) => !isOnOverlay(state, state.self, address));
   for (const address of gone)
-    if (!next?.addresses.includes(address)) leaving.set(address, { ...before, addresses: [address], until });
+    if (!next?.addresses.includes(address))
+      leaving.set(address, { ...before, addresses: [address], enclosed: [], until });
 }
 
 /** Forgets containers whose time is over. True: there was one. */

@@ -52,10 +52,10 @@ export const listDomains = (state: State): KnownDomain[] =>
   domainsOf(state).map((one) => describe(state, one));
 
 function routeInfo(state: State, route: ServiceRoute): KnownDomain['routes'][number] {
-  const { path, service, port, redirect } = route;
+  const { path, service, port, redirect, spec } = route;
   const rules = new Set([
     ...accessRulesOver(domainAccessRules(state), route.name).map(textOfAccessRule),
-    accessRuleText(service.spec),
+    accessRuleText(spec),
   ]);
   const access = redirect === null && [...rules].filter((text) => text !== undefined).join(' + ');
   return {

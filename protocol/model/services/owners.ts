@@ -1,0 +1,45 @@
+/** Decides which of two services answers at an address that both have (rules E1, E4, E28). */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { State } from '../../base/state.ts';
+import { publishedAddresses, withoutAddresses } from './published.ts';
+import type { Service } from './read.ts';
+
+/** A service with one of its addresses. */
+export interface AddressOwner {
+  service: Pick<Service, 'id' | 'stack'>;
+  /** no file asks for this address any more: the service has it only from an earlier release */
+  isOld: boolean;
+  /** a serving task is behind the address */
+  isServed: boolean;
+}
+
+/** Returns the specification with the addresses that the service has in its own right. Of all others it is the old owner. */
+export const askedSpec = ({ spec, failedSpec }: Service): ServiceSpec => failedSpec ?? spec;
+
+/** Sorts owners so that the first of two that clash answers. Among equals that is the older service. */
+export function byPrecedence<T extends AddressOwner>(
+  all: readonly T[],
+  clash: (one: T, other: T) => boolean,
+): T[] {
+  const isTakenByStranger = (old: T): boolean =>
+    all.some((other) => !other.isOld && isStranger(old, other) && clash(old, other));
+  function rankOf(owner: T): number {
+    if (!owner.isOld) return 1;
+    return owner.isServed && !isTakenByStranger(owner) ? 0 : 2;
+  }
+  const ranked = all.map((owner) => ({ owner, rank: rankOf(owner), id: owner.service.id }));
+  ranked.sort((a, b) => a.rank - b.rank || Number(a.id > b.id) - Number(a.id < b.id));
+  return ranked.map(({ owner }) => owner);
+}
+
+const isStranger = ({ service: one }: AddressOwner, { service: other }: AddressOwner): boolean =>
+  one.id !== other.id && (one.stack === null || one.stack !== other.stack);
+
+/** A command that writes a returned release must not take back the addresses that other services have asked for since. */
+export function withoutYielded(state: State, held: Service, spec: ServiceSpec): ServiceSpec {
+  const own = publishedAddresses(askedSpec(held));
+  const asked = [...state.services.values()].map(askedSpec).flatMap(publishedAddresses);
+  const yielded = asked.filter((address) => !own.includes(address));
+  return withoutAddresses(spec, yielded);
+}
