@@ -4,6 +4,7 @@ import { Option } from 'commander';
 import type { Risk, StatusInfo } from '../../protocol/base/contract/status.ts';
 import { groupProblems } from '../../protocol/base/formats/problem-groups.ts';
 import { fewOf } from '../../protocol/base/text/few-of.ts';
+import { keptLine } from '../../protocol/base/words/kept.ts';
 import { EXIT } from '../base/failure.ts';
 import { count, oneLine, type Style } from '../base/output/output.ts';
 import { type Context, show } from '../connection/context.ts';
@@ -53,6 +54,7 @@ export function drawStatus(status: StatusInfo, isAll: boolean, style: Style): st
     [verdictOf(status, groups.length, style)],
     problems.map((one) => describeGroup(one, isAll, style)),
     (status.differences ?? []).map(({ text }) => `warning: ${oneLine(text)}`),
+    (status.kept ?? []).map(({ service, parts }) => `note: ${oneLine(keptLine(service, parts))}`),
     risks.map(riskLines),
     rest.length > 0 ? [style.dim(`--all also shows ${rest.join(' and ')}`)] : [],
   ];

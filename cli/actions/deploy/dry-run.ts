@@ -3,6 +3,7 @@
 import type { DeployPlan, Difference, PlannedTask } from '../../../protocol/base/contract/api.ts';
 import { BUILT_ID_LABEL, SOURCES_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { limited } from '../../../protocol/base/formats/rights.ts';
+import { keptPartsText } from '../../../protocol/base/words/kept.ts';
 import { CommandError, EXIT } from '../../base/failure.ts';
 import { oneLine, type Style } from '../../base/output/output.ts';
 import { table } from '../../base/output/table.ts';
@@ -10,7 +11,7 @@ import { withoutPrivate } from '../../base/words/differences.ts';
 import { type Context, show } from '../../connection/context.ts';
 import { tellFindings } from '../../follow/findings.ts';
 import { changedFilesIn } from './copied-paths.ts';
-import type { Deploy, DeployBody } from './request.ts';
+import { type Deploy, type DeployBody, deployQuery } from './request.ts';
 import { sharedContextNotes } from './shared-contexts.ts';
 
 interface PlanOptions {
@@ -59,13 +60,14 @@ function effectLines({ effect, changeList = [] }: DeployPlan): string[] {
 
 const servicesText = (plans: readonly DeployPlan[], { showValues, filePaths }: PlanOptions): string =>
   plans
-    .flatMap(({ service, result, differences, notes = [] }, at) => [
+    .flatMap(({ service, result, differences, kept, notes = [] }, at) => [
       `${service}: ${result === 'unchanged' ? 'left alone' : result}`,
       ...effectLines(plans[at]!),
       ...differenceLines(differences, showValues),
       ...changedFilesIn(plans[at]!).flatMap((key) =>
         filePaths?.has(key) ? `  the content of ${filePaths.get(key)} has changed` : [],
       ),
+      ...(kept ? [`  removed only once the deploy has worked: ${keptPartsText(kept)}`] : []),
       ...notes.map((note) => `  note: ${note}`),
     ])
     .map((line) => `${/^ */.exec(line)?.[0] ?? ''}${oneLine(line)}`)
@@ -93,7 +95,7 @@ export const planText = (plans: readonly DeployPlan[], style: Style, options: Pl
 export const showPlan = async (deploy: Deploy, body: DeployBody): Promise<number> => {
   const { context, loaded } = deploy;
   const options = { ...deploy.options, filePaths: loaded.filePaths };
-  const envelope = await context.call('POST /deploy/plan', { body });
+  const envelope = await context.call('POST /deploy/plan', { body, query: deployQuery(deploy) });
   tellFindings(context, sharedContextNotes(deploy, envelope.data));
   show(context, envelope, (plans) => planText(plans, context.style, options));
   const isPlaced = ({ action, to }: PlannedTask): boolean => action === 'end' || to !== null;

@@ -1,6 +1,7 @@
 /** The first step of a deploy: makes its request from the files, the options and the facts of this machine. */
 
 import type { Routes } from '../../../protocol/base/contract/api.ts';
+import type { DeployQuery } from '../../../protocol/base/contract/results.ts';
 import type { PullChoice } from '../../../protocol/base/contract/spec.ts';
 import { DATA_FOLDERS_LABEL, FINISHES_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { Loaded } from '../../compose/load.ts';
@@ -92,6 +93,8 @@ export function bodyOf(loaded: Loaded, options: DeployOptions): DeployBody {
   if (local.length > 0) body.checkout = Object.fromEntries(local.map((one) => [one.path, one.written]));
   return body;
 }
+
+export const deployQuery = ({ options }: Deploy): DeployQuery => ({ waits: !options.detach || undefined });
 
 /** Only a command that stands in for Compose mounts paths, since scripts that call `shoal deploy` may delete their checkout. */
 async function originsOf(context: Context, loaded: Loaded, options: DeployOptions) {

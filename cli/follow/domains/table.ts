@@ -13,14 +13,14 @@ const certificateCell = ({ certificate, orderedBy }: DomainInfo): string =>
   certificate ? certificateText(certificate) : orderedBy ? `none yet, ${orderedBy} is ordering it` : 'none';
 
 const rowsOf = (domain: DomainInfo, style: Style): Cell[][] =>
-  shownRoutes(domain).map(({ path, service, port, redirect, tasks, access = 'public' }) => [
+  shownRoutes(domain).map(({ path, service, port, redirect, tasks, isKept, access = 'public' }) => [
     `${domain.isPlain ? 'http' : 'https'}://${domain.name}${path}`,
     port === NO_PORT
       ? 'subdomains that users deploy'
       : service === ''
         ? 'the console'
         : redirect === null
-          ? `${service}:${port} (${count(tasks, 'task')})`
+          ? `${service}:${port} (${count(tasks, 'task')}${isKept ? ', earlier release' : ''})`
           : `redirect to ${redirect}`,
     domain.state === 'waiting'
       ? domain.state

@@ -70,6 +70,8 @@ export interface DomainInfo {
     redirect: string | null;
     tasks: number;
     access?: string;
+    /** only an earlier release of the service has this route, so it ends once a deploy has worked */
+    isKept?: true;
   }[];
   certificate: CertificateInfo | null;
   /** host that orders the next certificate; null: none is ordered for this name */

@@ -5,6 +5,7 @@ import type { Finding } from './findings.ts';
 import type { Reserved } from './hosts.ts';
 import type { RunOutcome } from './jobs.ts';
 import type { Problem } from './problems.ts';
+import type { KeptPart } from './results.ts';
 import type { ServiceSpec } from './spec.ts';
 
 export interface ServiceInfo {
@@ -58,6 +59,8 @@ export interface ServiceInfo {
   keepsCrashing?: string;
   /** only if tasks without a check have refused connections at its ports since their start, 45 s ago or more: one line that says so */
   notListening?: string;
+  /** only while it has something that the last file no longer has */
+  kept?: KeptPart[];
   /** only on request: whether its wanted version is good; absent before 0.6 */
   outcome?: Outcome;
   /** only for a failed job whose release was rolled back; `desired` is 0 */
@@ -109,6 +112,8 @@ export interface Outcome {
   problems: WeighedProblem[];
   /** how it differs from the previous version, and crashes on a new volume */
   findings: Finding[];
+  /** only if the state is not `good`, and an earlier release serves */
+  serving?: { version: number; image: string } | undefined;
 }
 
 export interface ServiceDetail extends ServiceInfo {

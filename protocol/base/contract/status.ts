@@ -1,6 +1,8 @@
 /** The answer to "is all well?". */
+
 import type { Finding } from './findings.ts';
 import type { Problem } from './problems.ts';
+import type { KeptPart } from './results.ts';
 
 /** Something that would hurt on a bad day. */
 export interface Risk {
@@ -39,6 +41,8 @@ export interface StatusInfo {
   trials?: TrialStatus[];
   /** only if there are any: how the versions on trial answer differently, which is no problem */
   differences?: Finding[];
+  /** only if there are any: the services that have something which their last file no longer has */
+  kept?: { service: string; parts: KeptPart[] }[] | undefined;
 }
 
 export interface StatusRoutes {

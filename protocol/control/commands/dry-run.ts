@@ -29,6 +29,7 @@ import { sourcesOf } from '../../model/volumes/of-slot.ts';
 import { specsAfter } from '../../model/volumes/search.ts';
 import { isActive } from '../../rows/records/claim.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
+import { keptKey } from '../../views/queries/kept.ts';
 import { whyNowhere } from '../../views/queries/open-task.ts';
 import { putInPlace } from '../change/release.ts';
 import { addNotes } from '../notes/findings.ts';
@@ -57,12 +58,15 @@ export function planDeploy(state: State, command: Deploy, lacks: Lacks = new Map
   const results = carryOut(after, command) as DeployResult[] | Failure;
   if (isFailure(results)) return results;
   const waits = new Map<string, string>();
-  for (const { id } of results) {
+  const kept = new Map(
+    results.map(({ id }) => [id, command.waits ? keptKey(after, readService(after.table, id)) : {}]),
+  );
+  for (const { id, result } of results) {
     const next = nextReleaseOf(after.table, id);
     const [first] = next?.spec ? next.awaits : [];
     if (next) putInPlace(after, id, next);
     if (first) waits.set(id, reasonText(state, waitFor(first)));
-    const service = readService(after.table, id);
+    const service = result === 'removed' ? undefined : readService(after.table, id);
     if (service) after.services.set(id, service);
     else after.services.delete(id);
   }
@@ -76,7 +80,7 @@ export function planDeploy(state: State, command: Deploy, lacks: Lacks = new Map
       .sort(([a], [b]) => (rank(a) < rank(b) ? -1 : 1)),
   );
   for (const [id, planned] of tasks) planned.push(...tasksAfter(state, after, id));
-  return results.map((result) => {
+  return results.map(({ unfinished: _, ...result }) => {
     const planned = tasks.get(result.id) ?? [];
     const service = after.services.get(result.id);
     const wait = waits.get(result.id);
@@ -85,6 +89,7 @@ export function planDeploy(state: State, command: Deploy, lacks: Lacks = new Map
     if (service) addNotes(result, 'unchecked-host', uncheckedNotes(state, service, planned, lacks));
     return {
       ...result,
+      ...kept.get(result.id),
       differences: differencesOf(state.services.get(result.id)?.spec, service?.spec),
       tasks: planned,
     };

@@ -7,15 +7,20 @@ import type { Service } from '../../model/services/read.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
 import type { Change } from '../guards/change.ts';
 
-/** Call this before the change is written. */
-export function earlyPruneNotes(state: State, { services, removed = [] }: Change): string[] {
-  const serving = removed.filter((one) => serves(state, one)).map(({ name }) => name);
-  if (serving.length === 0) return [];
-  const unproven = services.find(({ held }) => !held || isDown(state, held));
-  if (!unproven) return [];
-  return [
-    `this deploy removes ${fewOf(serving, 5)} immediately, before ${unproven.spec.Name} is known to work, and no rollback brings a removed service back: for a rename, deploy your other changes under the old name first`,
-  ];
+/** Call this before the change is written. The returned function takes the services that it has removed at once. */
+export function prepareEarlyPruneNotes(
+  state: State,
+  { services, removed = [] }: Change,
+): (gone: readonly Service[]) => string[] {
+  const serving = removed.filter((one) => serves(state, one));
+  const unproven = serving.length > 0 && services.find(({ held }) => !held || isDown(state, held));
+  return (gone) => {
+    const names = serving.filter((one) => gone.includes(one)).map(({ name }) => name);
+    if (!unproven || names.length === 0) return [];
+    return [
+      `this deploy removes ${fewOf(names, 5)} immediately, before ${unproven.spec.Name} is known to work, and no rollback brings a removed service back: for a rename, deploy your other changes under the old name first`,
+    ];
+  };
 }
 
 const serves = (state: State, service: Service): boolean =>

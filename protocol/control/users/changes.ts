@@ -15,6 +15,7 @@ import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { readVersion } from '../../model/objects/files/versions.ts';
 import { changesOf } from '../../model/services/changes.ts';
+import { DEFERRED_GROUP } from '../../model/services/deferred.ts';
 import { asksRollback, previousVersion, withMade } from '../../model/services/history.ts';
 import { KEPT_GROUP } from '../../model/services/kept-defaults.ts';
 import { ORIGINS_GROUP } from '../../model/services/origins.ts';
@@ -36,7 +37,7 @@ import { withoutRepeats } from './repeats.ts';
 import { ownsFile, type Place } from './shared-things.ts';
 
 /** A deploy writes these groups for unchanged services too. They change no container. */
-const NOTES = [KEPT_GROUP, ORIGINS_GROUP, PLATFORMS_GROUP, SHARES_GROUP, SUCCEEDS_GROUP];
+const NOTES = [DEFERRED_GROUP, KEPT_GROUP, ORIGINS_GROUP, PLATFORMS_GROUP, SHARES_GROUP, SUCCEEDS_GROUP];
 
 /** Adds the version that a failed update would go back to. A forced update makes no version, so that may be one of an admin. */
 function specsToJudge({ table }: State, service: Service, rows: readonly Row[]): ServiceSpec[] {

@@ -16,6 +16,7 @@ import { read } from '../../model/objects/store.ts';
 import { network } from '../../model/objects/types/network.ts';
 import { stackVolumes } from '../../model/objects/types/stack-volumes.ts';
 import { aliasesOf, networksOf } from '../../model/services/attachments.ts';
+import { keptSpec } from '../../model/services/deferred.ts';
 import { joinsOf } from '../../model/services/options/joins.ts';
 import type { Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
@@ -59,7 +60,9 @@ export interface Thing {
 }
 
 const servicesWith = ({ state }: Place, has: (spec: ServiceSpec, service: Service) => boolean): Service[] =>
-  [...state.services.values()].filter((service) => specsOf(service).some((spec) => has(spec, service)));
+  [...state.services.values()].filter((service) =>
+    [...specsOf(service), keptSpec(service) ?? service.spec].some((spec) => has(spec, service)),
+  );
 
 const isOwn = ({ state, user, stack }: Place, service: Service): boolean =>
   service.stack === stack && whyBarred(state, user, service) === null;

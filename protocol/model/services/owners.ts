@@ -8,14 +8,21 @@ import type { Service } from './read.ts';
 /** A service with one of its addresses. */
 export interface AddressOwner {
   service: Pick<Service, 'id' | 'stack'>;
-  /** no file asks for this address any more: the service has it only from an earlier release */
+  /** no file asks for this address any more: the service has it from an earlier release, or until a deploy has worked */
   isOld: boolean;
   /** a serving task is behind the address */
   isServed: boolean;
 }
 
 /** Returns the specification with the addresses that the service has in its own right. Of all others it is the old owner. */
-export const askedSpec = ({ spec, failedSpec }: Service): ServiceSpec => failedSpec ?? spec;
+export function askedSpec({ spec, failedSpec = spec, deferred, next }: Service): ServiceSpec {
+  if (deferred?.pruned) return withoutAddresses(spec, publishedAddresses(spec));
+  if (!deferred || !next?.spec) return failedSpec;
+  // The present release still names what the waiting one has given to another service.
+  const wanted = publishedAddresses(next.spec);
+  const givenAway = deferred.moved.filter((address) => !wanted.includes(address));
+  return withoutAddresses(failedSpec, givenAway);
+}
 
 /** Sorts owners so that the first of two that clash answers. Among equals that is the older service. */
 export function byPrecedence<T extends AddressOwner>(

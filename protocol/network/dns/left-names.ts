@@ -4,7 +4,7 @@
  */
 
 import type { State } from '../../base/state.ts';
-import { aliasesOf } from '../../model/services/attachments.ts';
+import { servedAliases } from '../../model/services/deferred.ts';
 import { type Service, shortName } from '../../model/services/read.ts';
 import { lowerCase } from './name.ts';
 
@@ -23,7 +23,7 @@ export function leftNames(state: State, { stack }: Pick<Service, 'stack'>): stri
   ];
   const names = ordered.flatMap((service) => [
     shortName(service),
-    ...aliasesOf(service),
+    ...servedAliases(service),
     service.spec.TaskTemplate.ContainerSpec.Hostname ?? shortName(service),
   ]);
   // A stored specification may have any value as its host name, and Docker starts no container whose link has a colon.

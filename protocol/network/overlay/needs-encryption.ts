@@ -7,6 +7,7 @@ import { asksForEncryption } from '../../base/words/encryption.ts';
 import { list } from '../../model/objects/store.ts';
 import { network } from '../../model/objects/types/network.ts';
 import { attachmentsOf } from '../../model/services/attachments.ts';
+import { keptSpec } from '../../model/services/deferred.ts';
 
 /** Lists the networks of a service that its compose file calls `encrypted`. */
 export function encryptedOf(spec: ServiceSpec): string[] {
@@ -18,6 +19,10 @@ export function networksNeedingEncryption(state: State): string[] {
   const declared = list(state, network).filter(({ value }) =>
     asksForEncryption(value?.options?.['encrypted']),
   );
-  const named = [...state.services.values()].flatMap(({ spec }) => encryptedOf(spec));
+  const specs = [...state.services.values()].flatMap((service) => [
+    service.spec,
+    keptSpec(service) ?? service.spec,
+  ]);
+  const named = specs.flatMap(encryptedOf);
   return [...new Set([...declared.map(({ name }) => name), ...named])].sort();
 }

@@ -25,6 +25,7 @@ export function statusOf(state: State, stack?: string): StatusInfo {
   const differences = reports.flatMap(({ service, info }) =>
     info.trialEndsAt ? differencesOf(state, service) : [],
   );
+  const kept = reports.flatMap(({ info }) => (info.kept ? { service: info.name, parts: info.kept } : []));
   const sum = (key: 'running' | 'desired'): number => reports.reduce((all, { info }) => all + info[key], 0);
   // An outcome reads all services, so only those that may be bad get one.
   const fatal = problems.filter(({ kind }) => PROBLEM_KINDS[kind].weight === 'fails');
@@ -42,11 +43,15 @@ export function statusOf(state: State, stack?: string): StatusInfo {
     services: reports.length,
     trials: reports.flatMap(trialOf),
     ...(differences.length > 0 && { differences }),
+    ...(kept.length > 0 && { kept }),
     ...(stopped.length > 0 && { stopped }),
   };
 }
 
-const domainNames = ({ service }: ServiceReport): string[] => routesOf(service.spec).map(({ name }) => name);
+function domainNames({ service, info }: ServiceReport): string[] {
+  const kept = (info.kept ?? []).flatMap(({ kind, name }) => (kind === 'domain' ? name.split('/', 1) : []));
+  return [...routesOf(service.spec).map(({ name }) => name), ...kept];
+}
 
 /** A reboot comes first, since it explains the others. */
 function rankOf({ kind, severity }: Problem): number {

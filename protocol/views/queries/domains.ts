@@ -65,6 +65,7 @@ function routeInfo(state: State, route: ServiceRoute): KnownDomain['routes'][num
     redirect,
     tasks: tasksOf(state, route),
     ...(access && { access }),
+    ...(route.isOld && { isKept: true }),
   };
 }
 

@@ -12,6 +12,7 @@ import { domainProblems, serviceProblems } from '../problems/index.ts';
 import { alarmsOf } from '../problems/requests-fail.ts';
 import { closedPorts } from '../queries/closed-ports.ts';
 import { routeFaults } from '../queries/domains.ts';
+import { earlierServing } from '../queries/kept.ts';
 import { rejectionOf } from '../queries/probed.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
 import { crashesOf, fillCrashesOf } from '../trial/crashes.ts';
@@ -86,9 +87,9 @@ export function outcomeOf(state: State, report: ServiceReport): Outcome {
   const differences = info.trialEndsAt || info.update ? differencesOf(state, service) : [];
   const findings = [...fillCrashesOf(state, service), ...differences];
   const details = { awaited, domains: domains.map(({ name }) => name), problems, findings };
-  if (has('fails')) return { state: 'bad', ...details };
   const isOnItsWay = info.update !== null || info.running < info.desired || awaited !== null;
-  return { state: isOnItsWay || has('delays') ? 'waiting' : 'good', ...details };
+  if (!has('fails') && !isOnItsWay && !has('delays')) return { state: 'good', ...details };
+  return { state: has('fails') ? 'bad' : 'waiting', ...details, serving: earlierServing(state, service) };
 }
 
 export function withOutcome<Info extends ServiceInfo>(state: State, info: Info): Info {

@@ -10,7 +10,8 @@ import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis, stampedAt } from '../../base/time.ts';
 import { list } from '../../model/objects/store.ts';
 import { network as declared } from '../../model/objects/types/network.ts';
-import { attachableOf, attachmentsOf, networksOf } from '../../model/services/attachments.ts';
+import { attachableOf, attachmentsOf } from '../../model/services/attachments.ts';
+import { servedNetworks } from '../../model/services/deferred.ts';
 import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
 import type { Service } from '../../model/services/read.ts';
 import { encryptedOf } from '../../network/overlay/needs-encryption.ts';
@@ -44,7 +45,7 @@ const COMMON = {
 export const BUILT_IN = ['host', 'bridge'];
 
 export const meshNetworksOf = (service: Service): string[] =>
-  isOnMeshNetwork(service.spec) ? networksOf(service) : [];
+  isOnMeshNetwork(service.spec) ? servedNetworks(service) : [];
 
 export function swarmNetworks(state: State): SwarmNetwork[] {
   const found = new Map<string, SwarmNetwork>();

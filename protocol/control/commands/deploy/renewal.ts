@@ -135,7 +135,7 @@ function completeResults(state: State, command: Command, answer: unknown): void 
       writeGroup(state, result.id, GROUPS.monitor, monitorMs);
     if (command.allowDowntime) storeDowntime(state, result.id);
     const after = readService(state.table, result.id);
-    if (!after) continue;
+    if (!after || result.result === 'removed') continue;
     result.release = releaseOf(after);
     const isNew = result.result === 'created' || makesVersion(result.changed);
     if (

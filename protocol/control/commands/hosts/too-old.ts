@@ -12,6 +12,7 @@ const CHANGES: ReadonlySet<Command['command']> = new Set([
   'update',
   'scale',
   'rollback',
+  'finishDeploy',
   'rollbackStack',
   'stop',
   'start',

@@ -63,7 +63,7 @@ const COLUMNS: Column<Row>[] = [
   { title: 'Domain', cell: ({ domain, route }) => <strong>{domain.name + route.path}</strong> },
   {
     title: 'Routes to',
-    cell: ({ route: { service, port, redirect } }) =>
+    cell: ({ route: { service, port, redirect, isKept } }) =>
       service === '' ? (
         port === NO_PORT ? (
           'subdomains that users deploy'
@@ -71,7 +71,7 @@ const COLUMNS: Column<Row>[] = [
           'the console'
         )
       ) : redirect === null ? (
-        <a href={links.service(service)}>{`${service}:${port}`}</a>
+        <a href={links.service(service)}>{`${service}:${port}${isKept ? ' (earlier release)' : ''}`}</a>
       ) : (
         `redirect to ${redirect}`
       ),

@@ -2,6 +2,7 @@
 
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { Problem } from '../../../../../protocol/base/contract/problems.ts';
+import { keptLine } from '../../../../../protocol/base/words/kept.ts';
 import { trialText } from '../../../../base/words/trial.ts';
 import { mesh } from '../../connection/index.ts';
 import { Bar, Notice, now, Problems, Section, Sentence, State, useCall } from '../../parts/index.ts';
@@ -28,6 +29,14 @@ export function ProblemsOf({ services }: { services: readonly ServiceInfo[] }) {
           {text}
         </Notice>
       ))}
+      {services.map(
+        ({ name, kept }) =>
+          kept && (
+            <Notice key={name} tone="warn">
+              {keptLine(name, kept)}
+            </Notice>
+          ),
+      )}
       {trials.length > 0 && (
         <p class="muted">For now, {trialText(trials)}: crashes and failing paths are reported sooner.</p>
       )}

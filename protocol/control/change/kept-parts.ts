@@ -1,0 +1,117 @@
+/** Finds the addresses, networks and aliases that a service keeps until its deploy has worked (rule C91). */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { accessRuleText } from '../../base/formats/access.ts';
+import { DOMAINS_LABEL, ENCRYPTED_LABEL, OPTIONS_LABEL } from '../../base/formats/labels.ts';
+import { routeKey, routeText } from '../../base/formats/route.ts';
+import type { State } from '../../base/state.ts';
+import { aliasesOf, networksOf } from '../../model/services/attachments.ts';
+import {
+  type DeferredRemovals,
+  keptSpec,
+  NO_REMOVALS,
+  servedAliases,
+  servedNetworks,
+} from '../../model/services/deferred.ts';
+import { portKey } from '../../model/services/published.ts';
+import { type Service, shortName } from '../../model/services/read.ts';
+import { optionsOf } from '../../model/services/routes.ts';
+import {
+  routesOfReleases,
+  servedPorts,
+  servedReleases,
+  servingClaims,
+} from '../../network/domains/served.ts';
+import { encryptedOf } from '../../network/overlay/needs-encryption.ts';
+import { labelGroup } from '../../rows/records/label.ts';
+import type { Change, Step } from '../guards/change.ts';
+
+/** Keeps those of the service's addresses that other services have `asked` for, if it has a serving task. */
+export function keptAddresses(state: State, service: Service, asked: readonly string[]): DeferredRemovals {
+  const releases = servedReleases(state, service);
+  const Ports = servedPorts(releases).filter(
+    (port) => port.PublishMode !== 'host' && asked.includes(portKey(port)),
+  );
+  const routes = routesOfReleases(releases).filter((route) => asked.includes(routeKey(route)));
+  const moved = [...Ports.map(portKey), ...routes.map(routeKey)];
+  if (moved.length === 0 || servingClaims(state, service).length === 0) return NO_REMOVALS;
+  const domains = routes.map((route) => routeText(route.redirect ? { ...route, port: null } : route));
+  const options = routes.flatMap((route) =>
+    optionsOf(route.spec, route).map((option) => `${option}=${routeKey(route)}`),
+  );
+  const settings = {
+    Ports,
+    [labelGroup(DOMAINS_LABEL)]: domains.join(),
+    [labelGroup(OPTIONS_LABEL)]: options.join(),
+  };
+  const accessRule = routes.map(({ spec }) => accessRuleText(spec)).find((rule) => rule !== undefined);
+  return { ...NO_REMOVALS, moved, settings, accessRule };
+}
+
+/** Lists the names by which others find a service. */
+export const dnsNamesOf = (spec: ServiceSpec, stack: string | null): string[] => [
+  shortName({ name: spec.Name, stack }),
+  ...aliasesOf({ spec }),
+];
+
+/** Returns a function that adds the networks and aliases of one step. Without `keeps`, the dropped ones go at once. */
+export function keptNetworks(
+  { services: steps, stack = null }: Change,
+  updating: readonly Step[],
+  keeps: boolean,
+) {
+  const networksIn = changesOf(steps, servedNetworks, (spec) => networksOf({ spec, stack }));
+  const aliasesIn = changesOf(
+    steps,
+    (held) => [shortName(held), ...servedAliases(held)],
+    (spec) => dnsNamesOf(spec, stack),
+  );
+  return (step: Step, kept: DeferredRemovals): DeferredRemovals => {
+    const networks = networksIn(step);
+    const aliases = aliasesIn(step);
+    const removals = { ...kept };
+    if (keeps) {
+      removals.networks = networks.dropped;
+      removals.aliases = aliases.dropped;
+    }
+    if (updating.includes(step)) {
+      removals.early = [...networks.missing, ...aliases.missing];
+      removals.handedOver = [...networks.handedOver, ...aliases.handedOver];
+    }
+    const encrypted = encryptedNetworksOf(step.held!).filter((name) => removals.networks.includes(name));
+    if (encrypted.length > 0)
+      removals.settings = { ...kept.settings, [labelGroup(ENCRYPTED_LABEL)]: encrypted.join() };
+    return removals;
+  };
+}
+
+const encryptedNetworksOf = (service: Service): string[] =>
+  [service.spec, keptSpec(service) ?? service.spec].flatMap(encryptedOf);
+
+const without = (all: readonly string[], some: readonly string[]): string[] =>
+  all.filter((one) => !some.includes(one));
+
+/**
+ * Compares the networks or aliases of all steps. A name is handed over if one service drops it and another one adds it, and
+ * is then neither `dropped` nor `missing`.
+ */
+function changesOf(
+  steps: readonly Step[],
+  before: (held: Service) => string[],
+  after: (spec: ServiceSpec) => string[],
+) {
+  const inRelease = (held: Service | undefined): string[] => (held ? after(held.spec) : []);
+  const dropped = ({ held, spec }: Step): string[] => without(held ? before(held) : [], after(spec));
+  const added = ({ held, spec }: Step): string[] => without(after(spec), held ? before(held) : []);
+  const allAdded = steps.flatMap(added);
+  // A repeated deploy finds the name at its new owner already.
+  const earlier = steps.flatMap(({ held }) => held?.deferred?.handedOver ?? []);
+  const passing = [...steps.flatMap(dropped).filter((name) => allAdded.includes(name)), ...earlier];
+  return (step: Step) => ({
+    dropped: without(dropped(step), passing),
+    missing: without(after(step.spec), [...inRelease(step.held), ...passing]),
+    handedOver: [
+      ...new Set([...dropped(step), ...added(step), ...(step.held?.deferred?.handedOver ?? [])]),
+    ].filter((name) => passing.includes(name)),
+  });
+}

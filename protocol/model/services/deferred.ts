@@ -1,0 +1,94 @@
+/** Reads what a service keeps until a deploy has worked, although the deploy's file takes it away (rule C91). */
+
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import type { Hlc } from '../../base/time.ts';
+import { list, object, oneOf, optional, plain, readStored, text } from '../../base/wire/shape.ts';
+import { latest, type Table } from '../../rows/records/table.ts';
+import { aliasesOf, allAttachmentsOf, isEnclosed, networksOf, withAttachments } from './attachments.ts';
+import type { Service } from './read.ts';
+import { withSettings } from './release-settings.ts';
+import { withFormerRule } from './releases.ts';
+
+/** Hosts report no events for groups that begin with `Former.`. */
+export const DEFERRED_GROUP = 'Former.deferred';
+
+const names = list(text(4_096));
+
+const shape = object({
+  /** the services that must work before anything is taken away */
+  awaits: names,
+  networks: names,
+  aliases: names,
+  /** networks and aliases that a release gets at once, although it waits for a migration */
+  early: names,
+  /** networks and aliases that pass from one service to another, and so must never be in two releases at once */
+  handedOver: names,
+  /** the addresses that another service gets, such as `8080/tcp` and `a.example.com/api` */
+  moved: names,
+  /** the ports, domains and proxy options of these addresses, and the encrypted ones of these networks */
+  settings: plain,
+  accessRule: optional(text(100_000)),
+  /** `stopped`: the deploy has worked, but an operator host that has left meanwhile may have taken a later file */
+  pruned: optional(oneOf('running', 'stopped')),
+});
+
+export type DeferredRemovals = ReturnType<typeof shape>;
+
+export const NO_REMOVALS: DeferredRemovals = {
+  awaits: [],
+  networks: [],
+  aliases: [],
+  early: [],
+  handedOver: [],
+  moved: [],
+  settings: {},
+  accessRule: undefined,
+  pruned: undefined,
+};
+
+/** `stamp` is that of the deploy. */
+export function readDeferred(table: Table, id: string): (DeferredRemovals & { stamp: Hlc }) | undefined {
+  const entry = latest(table, 'service', id, DEFERRED_GROUP);
+  const removals = entry?.body.value ? readStored(shape, entry.body.value, DEFERRED_GROUP) : undefined;
+  return entry && removals && { ...removals, stamp: entry.row.hlc };
+}
+
+export const keepsAnything = ({ networks, aliases, moved, pruned }: DeferredRemovals): boolean =>
+  networks.length + aliases.length + moved.length > 0 || pruned !== undefined;
+
+function servedNames(
+  service: Service,
+  namesOf: (one: Service) => string[],
+  kept: readonly string[],
+): string[] {
+  const { next, deferred } = service;
+  const waiting = next?.spec ? namesOf({ ...service, spec: next.spec }) : [];
+  const early = waiting.filter((name) => deferred?.early.includes(name));
+  return [...new Set([...namesOf(service), ...early, ...kept])];
+}
+
+/** Lists the networks that the tasks of a service are on at present. */
+export const servedNetworks = (service: Service): string[] =>
+  servedNames(service, networksOf, service.deferred?.networks ?? []);
+
+export const servedAliases = (service: Service): string[] =>
+  servedNames(service, aliasesOf, service.deferred?.aliases ?? []);
+
+/** Adds the networks and aliases that a service has only during a deploy. They lift no `internal`. */
+export function withServedNetworks(service: Service, spec: ServiceSpec): ServiceSpec {
+  if (!service.deferred) return spec;
+  const own = allAttachmentsOf(spec);
+  const aliases = servedAliases(service).filter((alias) => !aliasesOf({ spec }).includes(alias));
+  const networks = servedNetworks(service).filter((name) => own.every(({ network }) => network !== name));
+  if (aliases.length + networks.length === 0) return spec;
+  const added = networks.map((network) => ({ network, aliases: [], isInternal: isEnclosed(spec) }));
+  return withAttachments(spec, [...own, { ...own[0]!, aliases }, ...added]);
+}
+
+/** Returns a release that has only the kept addresses, and all present networks. Undefined: nothing is kept. */
+export function keptSpec(service: Service): ServiceSpec | undefined {
+  const { spec, deferred } = service;
+  if (!deferred) return undefined;
+  const addressed = withSettings(spec, { ...deferred.settings, Networks: spec.Networks });
+  return withServedNetworks(service, withFormerRule(addressed, deferred.accessRule));
+}

@@ -1,0 +1,57 @@
+/** Tells what of an earlier release is still there, although the last file no longer has it (rules E28, C91). */
+
+import type { KeptPart } from '../../base/contract/results.ts';
+import type { Outcome } from '../../base/contract/services.ts';
+import { withoutDigest } from '../../base/formats/image-name.ts';
+import { routeKey } from '../../base/formats/route.ts';
+import type { State } from '../../base/state.ts';
+import { aliasesOf, networksOf } from '../../model/services/attachments.ts';
+import { servedAliases, servedNetworks } from '../../model/services/deferred.ts';
+import { versionNumbers } from '../../model/services/history.ts';
+import { imageIn } from '../../model/services/image.ts';
+import { askedSpec } from '../../model/services/owners.ts';
+import { portKey, publishedAddresses } from '../../model/services/published.ts';
+import { type Service, sharedPortsOf } from '../../model/services/read.ts';
+import { specOfTask } from '../../model/services/releases.ts';
+import {
+  routesOfReleases,
+  servedPorts,
+  servedReleases,
+  servingClaims,
+} from '../../network/domains/served.ts';
+
+export function keptParts(state: State, service: Service): KeptPart[] {
+  const { name, stack, earlier, deferred, failedSpec, next } = service;
+  if (!earlier?.length && !deferred && !failedSpec && !next?.spec) return [];
+  const file = { stack, spec: next?.spec && !deferred?.pruned ? next.spec : askedSpec(service) };
+  const releases = servedReleases(state, service);
+  const Ports = servedPorts(releases);
+  const addresses = publishedAddresses(file.spec);
+  const partsOf = (kind: KeptPart['kind'], served: string[], asked: string[] = []): KeptPart[] =>
+    served.filter((one) => !asked.includes(one)).map((one) => ({ kind, name: one }));
+  return [
+    ...partsOf('service', deferred?.pruned ? [name] : []),
+    ...partsOf('port', sharedPortsOf({ EndpointSpec: { Ports } }).map(portKey), addresses),
+    ...partsOf('domain', routesOfReleases(releases).map(routeKey), addresses),
+    ...partsOf('network', servedNetworks(service), networksOf(file)),
+    ...partsOf('alias', servedAliases(service), aliasesOf(file)),
+  ];
+}
+
+/** Returns the key `kept` of an answer, which is absent if nothing is kept. */
+export function keptKey(state: State, service: Service | undefined): { kept?: KeptPart[] } {
+  const kept = service ? keptParts(state, service) : [];
+  return kept.length > 0 ? { kept } : {};
+}
+
+/** Finds a release that serves in place of the one that was asked for. */
+export function earlierServing(state: State, service: Service): Outcome['serving'] {
+  const { id, generation, alike, back, next } = service;
+  const isBehind = back !== undefined || next?.spec !== undefined;
+  const serving = servingClaims(state, service)
+    .map(({ row }) => row.group)
+    .find((one) => isBehind || (one !== generation && !alike.includes(one)));
+  const version = serving && versionNumbers(state, id).get(serving);
+  if (!serving || !version) return undefined;
+  return { version, image: withoutDigest(imageIn(specOfTask(state.table, service, serving))) };
+}
