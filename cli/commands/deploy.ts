@@ -146,7 +146,10 @@ export const define: CommandModule['define'] = (command, act) => {
         'replaceCompose',
       ]),
     )
-    .option('-y, --yes', 'do not ask before a service is removed or loses the mount of a volume or folder')
+    .option(
+      '-y, --yes',
+      'do not ask before a service or its added domains are removed, or it loses the mount of a volume or folder',
+    )
     .option('--dry-run', 'show what would happen, and change nothing')
     .option(
       '--show-values',

@@ -18,3 +18,8 @@ export const releaseIn = (query: URLSearchParams): Monitor => ({
   ...downtimeIn(query),
   monitorMs: wholeNumber(query, 'monitorMs'),
 });
+
+export const deployOptionsIn = (query: URLSearchParams) => ({
+  waits: query.get('waits') === 'true',
+  dropsDomains: query.get('dropsDomains') === 'true',
+});

@@ -94,7 +94,10 @@ export function bodyOf(loaded: Loaded, options: DeployOptions): DeployBody {
   return body;
 }
 
-export const deployQuery = ({ options }: Deploy): DeployQuery => ({ waits: !options.detach || undefined });
+export const deployQuery = ({ options }: Deploy): DeployQuery => ({
+  waits: !options.detach || undefined,
+  dropsDomains: options.yes || undefined,
+});
 
 /** Only a command that stands in for Compose mounts paths, since scripts that call `shoal deploy` may delete their checkout. */
 async function originsOf(context: Context, loaded: Loaded, options: DeployOptions) {

@@ -14,12 +14,12 @@ const mayGoBack = ({ wentBack, hasOutput, troubled }: Standing): boolean =>
 
 /** Advises on failing services that a rollback of the stack would miss, since it takes back only the last deploy. */
 function missedLines(stack: string, missed: readonly Standing[]): string[] {
-  const paused = missed.filter(isResumable).map(({ name }) => name);
+  const paused = missed.filter(isResumable);
   const failing = missed.find(({ troubled }) => troubled.length > 0);
   const misses = `\`shoal rollback ${stack}\` does not change`;
   if (paused.length > 0)
     return [
-      `${misses} ${paused.join(', ')}, whose update began earlier: use ${rollbackCommands(paused)}, and see \`shoal history ${stack}\` for other services of that deploy`,
+      `${misses} ${paused.map(({ name }) => name).join(', ')}, whose update began earlier: use ${rollbackCommands(paused)}, and see \`shoal history ${stack}\` for other services of that deploy`,
     ];
   if (!failing) return [];
   return [
@@ -63,7 +63,9 @@ export async function wayBack(
     const created = results.filter(({ result }) => result === 'created');
     const covered = [...plan.returns, ...created].map(({ service }) => service);
     const missed = causes.filter((one) => !covered.includes(one.name) && mayGoBack(one));
-    const line = `${parts.join(', and ')}: \`shoal rollback ${name}\` rolls it back`;
+    const offering = causes.filter((one) => covered.includes(one.name) && one.outcome?.rollback);
+    const command = offering.length > 0 ? rollbackCommands(offering) : `\`shoal rollback ${name}\``;
+    const line = `${parts.join(', and ')}: ${command} rolls it back`;
     return { name: missed.some(isResumable) ? undefined : name, lines: [line, ...missedLines(name, missed)] };
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;

@@ -1,10 +1,12 @@
 /** Says how a wait for services has ended, in the words that the command line and the console share. */
-import type { Problem } from '../../../protocol/base/contract/problems.ts';
+
+import type { Problem, RollbackOffer } from '../../../protocol/base/contract/problems.ts';
 import type { TaskInfo } from '../../../protocol/base/contract/services.ts';
 import { problemLine } from '../../../protocol/base/wait/scope.ts';
 import type { Standing } from '../../../protocol/base/wait/standing.ts';
 import { taskText } from '../../../protocol/base/wait/wait-rows.ts';
 import { goAheadText } from '../../../protocol/base/words/held-back.ts';
+import { rollbackCommand } from '../../../protocol/base/words/rollback.ts';
 
 /** `all 3 tasks are running` */
 export function doneText(standings: readonly Standing[]): string {
@@ -58,9 +60,13 @@ export function warningsOf(standings: readonly Standing[]): string[] {
 export const isResumable = ({ update, progress }: Standing): boolean =>
   update === 'paused' && progress !== null;
 
-/** `shoal rollback` takes one name at a time. */
-export const rollbackCommands = (names: readonly string[]): string =>
-  names.map((name) => `\`shoal rollback ${name}\``).join(' and ');
+/** Names the rollbacks that the agent offers. An agent of 0.7 offers none, so `stack` or else the service is named. */
+export function rollbackCommands(failed: readonly Standing[], stack?: string): string {
+  const offers = failed.map(
+    ({ name, outcome }): RollbackOffer => outcome?.rollback ?? { type: 'service', name: stack ?? name },
+  );
+  return [...new Set(offers.map(rollbackCommand))].join(' and ');
+}
 
 /** Explains a wait that has ended before all services were done. `stack`: the one whose rollback would end the failed updates. */
 export function shortfallOf(standings: readonly Standing[], stack?: string): Shortfall {
@@ -130,9 +136,9 @@ const adviceFor = (causes: readonly Standing[], stack?: string): string => {
     ({ state, isLeftRunning, isFormer }) => state === 'unhealthy' && isLeftRunning && !isFormer,
   );
   if (left) return leftRunningAdvice(left, paused);
-  const resumable = causes.filter(isResumable).map(({ name }) => name);
+  const resumable = causes.filter(isResumable);
   if (resumable.length > 0)
-    return `repeat this command to resume the update, or roll back with ${rollbackCommands(stack ? [stack] : resumable)}`;
+    return `repeat this command to resume the update, or roll back with ${rollbackCommands(resumable, stack)}`;
   const down = paused.find(({ running }) => running === 0);
   if (down)
     return `the update has stopped, and no task is running: \`shoal why ${down.name}\` shows the reason`;
@@ -148,11 +154,12 @@ const adviceFor = (causes: readonly Standing[], stack?: string): string => {
 
 /** A deploy with another `start_period` replaces the container, so that advice is for the next release. */
 function leftRunningAdvice(
-  { name, service, serviceId, isCheckRefused }: TaskInfo,
+  { name, serviceId, isCheckRefused }: TaskInfo,
   paused: readonly Standing[],
 ): string {
-  const isUpdate = paused.some(({ id }) => id === serviceId);
-  const other = isUpdate ? `roll back with \`shoal rollback ${service}\`` : `check \`shoal logs ${name}\``;
+  const updating = paused.filter(({ id }) => id === serviceId);
+  const other =
+    updating.length > 0 ? `roll back with ${rollbackCommands(updating)}` : `check \`shoal logs ${name}\``;
   if (isCheckRefused)
     return `${name} is running, but refuses the request of its check: correct the check and deploy again, or ${other}`;
   return `${name} was left running, since it may only be slow: wait for it, or ${other}; if it needs this long, raise \`start_period\` in your next release`;

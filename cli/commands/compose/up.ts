@@ -143,7 +143,10 @@ export const up: Subcommand = {
         'run this many replicas, whatever the file says (repeatable)',
         collect,
       )
-      .option('-y, --yes', 'do not ask before a service is removed or loses the mount of a volume or folder')
+      .option(
+        '-y, --yes',
+        'do not ask before a service or its added domains are removed, or it loses the mount of a volume or folder',
+      )
       .option('--timestamps', 'print the time of each log line')
       .option('--no-log-prefix', 'omit the task and host before each log line')
       .option('--no-color', 'print the logs without colours')

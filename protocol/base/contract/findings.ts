@@ -23,6 +23,7 @@ export type DifferenceKind = 'changed-answers' | 'more-failures' | 'slower-answe
 /** The check that has found a fault. */
 export type GuardKind =
   | 'access-rules'
+  | 'added-domains'
   | 'agent-checks'
   | 'auto-updates'
   | 'backup-settings'
@@ -80,6 +81,7 @@ export type NoteKind =
   | 'kept-port'
   | 'kept-settings'
   | 'live-folder'
+  | 'lost-domain'
   | 'lost-grant'
   | 'lost-mount'
   | 'missing-volume'
@@ -111,6 +113,7 @@ export type NoteKind =
   | 'running-dependant'
   | 'second-copy'
   | 'shared-folder'
+  | 'shared-secret'
   | 'silent-host'
   | 'skipped-job'
   | 'kept-default'

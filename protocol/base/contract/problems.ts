@@ -79,8 +79,18 @@ export interface Problem {
   causedBy?: string;
   /** what `POST /failovers/:stack` can do about it */
   failover?: { stack: string; actions: FailoverAction[] };
-  /** the rollback that `done` offers; `to` is the version, unless that is the default; absent before 0.7 */
-  rollback?: { type: 'service' | 'stack'; name: string; to?: number };
+  /** the rollback that `done` offers; absent before 0.7 */
+  rollback?: RollbackOffer;
   /** Unix ms until which no target is told; absent: it is not muted */
   mutedUntil?: number;
+}
+
+/** The rollback that brings back the last release that worked. */
+export interface RollbackOffer {
+  type: 'service' | 'stack';
+  name: string;
+  /** the version, unless that is the default */
+  to?: number;
+  /** a service has the name of the stack, so the command needs `stack:NAME` */
+  isAmbiguous?: true;
 }

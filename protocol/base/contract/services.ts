@@ -4,7 +4,7 @@ import type { HostId } from '../identity.ts';
 import type { Finding } from './findings.ts';
 import type { Reserved } from './hosts.ts';
 import type { RunOutcome } from './jobs.ts';
-import type { Problem } from './problems.ts';
+import type { Problem, RollbackOffer } from './problems.ts';
 import type { KeptPart } from './results.ts';
 import type { ServiceSpec } from './spec.ts';
 
@@ -114,6 +114,8 @@ export interface Outcome {
   findings: Finding[];
   /** only if the state is not `good`, and an earlier release serves */
   serving?: { version: number; image: string } | undefined;
+  /** only if the state is not `good`, and there is a way back */
+  rollback?: RollbackOffer | undefined;
 }
 
 export interface ServiceDetail extends ServiceInfo {

@@ -32,6 +32,7 @@ import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import { keptKey } from '../../views/queries/kept.ts';
 import { whyNowhere } from '../../views/queries/open-task.ts';
 import { putInPlace } from '../change/release.ts';
+import { sharedSecretNotes } from '../notes/earlier-files.ts';
 import { addNotes } from '../notes/findings.ts';
 import { addRunNote } from '../notes/next-run.ts';
 import { copyOf } from './copy-state.ts';
@@ -85,6 +86,7 @@ export function planDeploy(state: State, command: Deploy, lacks: Lacks = new Map
     const service = after.services.get(result.id);
     const wait = waits.get(result.id);
     addRunNote(after, result);
+    addNotes(result, 'shared-secret', sharedSecretNotes(state, after, result.id));
     if (wait) addNotes(result, 'waiting-release', [`the new version of ${result.service} is ${wait}`]);
     if (service) addNotes(result, 'unchecked-host', uncheckedNotes(state, service, planned, lacks));
     return {

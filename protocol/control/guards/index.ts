@@ -5,6 +5,7 @@ import type { GuardKind } from '../../base/contract/findings.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';
 import { accessRules } from './access-rules.ts';
+import { addedDomains } from './added-domains.ts';
 import { agentChecks } from './agent-checks.ts';
 import { autoUpdates } from './auto-updates.ts';
 import { backups } from './backups.ts';
@@ -59,6 +60,7 @@ type Line = [Guard, GuardKind, ...OneForEach<typeof ORIGINS>];
  * - Nothing may keep an operator from taking a domain off the internet.
  * - Docker's clients may move a service to another stack.
  * - A release waits in one row only after a deploy, and `lostFiles` and `keptFolders` concern only earlier versions.
+ * - Only a file can rename a service, so `addedDomains` concerns no other origin.
  * - An operator may pin an image by hand although it has automatic updates, and those check their services themselves.
  */
 // biome-ignore format: the columns stay aligned
@@ -92,6 +94,7 @@ export const GUARDS: readonly Line[] = [
   [backups,           'backup-settings',  REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [processors,        'processors',       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [domains,           'domains',          REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
+  [addedDomains,      'added-domains',    REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
   [wayBack,           'way-back',         WARN,   WARN,   WARN,   WARN,   WARN,   WARN,   WARN,    WARN,   WARN,     WARN],
   [accessRules,       'access-rules',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
   [bypass,            'bypass',           REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],

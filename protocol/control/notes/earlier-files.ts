@@ -1,7 +1,8 @@
 /** Says when tasks keep or get back the content that a secret or config had before. */
 
 import type { State } from '../../base/state.ts';
-import { usesOf } from '../../model/files/uses.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { type Use, usesOf } from '../../model/files/uses.ts';
 import { newestOf } from '../../model/objects/files/versions.ts';
 import { hasFailedUpdate } from '../../views/queries/update-outcome.ts';
 import type { Step } from '../guards/change.ts';
@@ -24,4 +25,22 @@ export function failedUpdateNotes(state: State, { held }: Step): string[] {
   return [
     `the failed update of ${held.name} is tried again, and its old tasks keep the earlier content: to change that, run \`shoal rollback ${held.name}\` and repeat this command`,
   ];
+}
+
+/** A shared secret cannot have two values, so old tasks lose access as soon as another service has the new one. */
+export function sharedSecretNotes(before: State, after: State, id: string): string[] {
+  const secretsOf = (state: State, service: string): Use[] => {
+    const spec = state.services.get(service)?.spec;
+    return spec ? usesOf(spec).filter(({ kind }) => kind === 'secret') : [];
+  };
+  return secretsOf(after, id)
+    .filter((use) => secretsOf(before, id).some((old) => old.name === use.name && old.id !== use.id))
+    .flatMap(({ name }) => {
+      const users = [...after.services.values()].filter((one) =>
+        secretsOf(after, one.id).some((use) => use.name === name),
+      );
+      const names = users.map((one) => one.name).sort();
+      if (users.length < 2 || after.services.get(id)?.name !== names[0]) return [];
+      return `${fewOf(names, 5)} share the secret ${name}, which changes: if an update fails, they have different values until you roll back the stack`;
+    });
 }

@@ -100,6 +100,8 @@ export const NOTES: Record<NoteKind, [Level] | [Level, Origin[], Moment, Find]> 
   'no-virtual-ip':       [INFO, DEPLOYS,   'written', ofAll(addressNotes)],
   'kept-data':           [INFO],
   'early-prune':         [ASK],
+  'lost-domain':         [NOTE],
+  'shared-secret':       [NOTE],
   'repeated-job':        [ONCE, AUTHORED,  'before',  ofStep(repeatedJobNotes)],
   'skipped-job':         [NOTE],
   'kept-default':        [NOTE],

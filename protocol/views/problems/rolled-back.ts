@@ -4,18 +4,21 @@ import { stampedAt } from '../../base/time.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { undoneChange } from '../trial/withdrawn.ts';
 import { type Check, shoal } from './finding.ts';
-import { twoReleasesText } from './way-back.ts';
+import { offerText, rollbackOffer, twoReleasesText } from './way-back.ts';
 
 export const rolledBack: Check<ServiceReport> = (state, { service, info }) => {
   const { back, auto } = service;
   if (!back || !info.wentBack || info.update === 'paused' || undoneChange(state, service)) return null;
   const isAutomatic = auto?.stamp === stampedAt(back.from);
+  const ahead = twoReleasesText(state, service);
+  const rollback = ahead ? rollbackOffer(state, service) : null;
   return {
     kind: 'rolled-back',
     severity: 'warning',
     text: `the ${isAutomatic ? 'automatic ' : ''}update of ${info.name} has failed`,
     cause: back.why || null,
-    done: `shoal ${info.update === null ? 'has rolled' : 'is rolling'} it back to the previous version${isAutomatic ? ', and does not try this image again' : ''}: a new version, from \`shoal deploy\` or \`${shoal('update', info.name)}\`, clears this alert${twoReleasesText(state, service)}`,
+    done: `shoal ${info.update === null ? 'has rolled' : 'is rolling'} it back to the previous version${isAutomatic ? ', and does not try this image again' : ''}: a new version, from \`shoal deploy\` or \`${shoal('update', info.name)}\`, clears this alert${ahead}${rollback ? `: ${offerText(rollback)}` : ''}`,
+    ...(rollback && { rollback }),
     command: shoal('history', info.name),
   };
 };

@@ -4,26 +4,22 @@ import { runsToEnd } from '../../auction/jobs/former-runs.ts';
 import type { Problem } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
 import { goAheadText, heldBackText } from '../../base/words/held-back.ts';
+import { rollbackCommand } from '../../base/words/rollback.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, runsText, severityOf, shoal, taskText } from './finding.ts';
 import { isHindered } from './late.ts';
-import { holdsUpDeploy, stackRollbackCommand, twoReleasesText } from './way-back.ts';
+import { rollbackOffer, twoReleasesText } from './way-back.ts';
 
 function adviceOf(state: State, { service, info }: ServiceReport): Pick<Problem, 'done' | 'rollback'> {
-  const { stack } = service;
+  const rollback = rollbackOffer(state, service) ?? { type: 'service', name: info.name };
+  const cure = `${rollbackCommand(rollback)} or a new version clears this alert`;
+  const isJob = runsToEnd(state, service);
   // Unlike the job's own rollback, that of its stack runs no old migration on the present data.
-  if (stack !== null && holdsUpDeploy(state, service))
-    return {
-      done: `shoal updates no service that waits for this job: \`${stackRollbackCommand(state, stack)}\` or a new version clears this alert`,
-      rollback: { type: 'stack', name: stack },
-    };
-  const caveat = runsToEnd(state, service)
-    ? ', but the rollback runs the previous version of this job again'
-    : '';
-  return {
-    done: `shoal replaces no more tasks, and ${info.name} ${runsText(info)}: \`${shoal('rollback', info.name)}\` or a new version clears this alert${caveat}${twoReleasesText(state, service)}`,
-    rollback: { type: 'service', name: info.name },
-  };
+  if (isJob && rollback.type === 'stack')
+    return { done: `shoal updates no service that waits for this job: ${cure}`, rollback };
+  const caveat = isJob ? ', but the rollback runs the previous version of this job again' : '';
+  const done = `shoal replaces no more tasks, and ${info.name} ${runsText(info)}: ${cure}${caveat}`;
+  return { done: done + twoReleasesText(state, service), rollback };
 }
 
 export const updateStopped: Check<ServiceReport> = (state, report) => {

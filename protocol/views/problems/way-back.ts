@@ -1,87 +1,125 @@
-/** Offers a rollback in the problems that a release may have brought after its deploy had ended well. */
+/** Says which rollback brings back the last release that worked, for the command, `status` and the console (rule C92). */
 
 import { runsToEnd } from '../../auction/jobs/former-runs.ts';
 import { isStopped } from '../../auction/slots/rollout-rows.ts';
-import type { Problem } from '../../base/contract/problems.ts';
+import { viewsOf } from '../../auction/updates/watch.ts';
+import type { Problem, RollbackOffer } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
+import { rollbackCommand } from '../../base/words/rollback.ts';
+import { usesOf } from '../../model/files/uses.ts';
 import { read } from '../../model/objects/store.ts';
 import { stackDeploys } from '../../model/objects/types/stack-deploys.ts';
+import { keepsAnything } from '../../model/services/deferred.ts';
 import { isSameMade, lastWorking, type Version, versionsOf } from '../../model/services/history.ts';
+import { skipFailed } from '../../model/services/last-working.ts';
 import type { Service } from '../../model/services/read.ts';
-import { isUndone } from '../queries/stacks.ts';
+import { lastTries } from '../queries/last-tries.ts';
+import { isUndone, membersOf } from '../queries/stacks.ts';
+import { updateInfo } from '../queries/update.ts';
 import { hasFailedUpdate } from '../queries/update-outcome.ts';
-import { hasFailedRun } from '../trial/withdrawn.ts';
-import { shoal } from './finding.ts';
-
-type Rollback = NonNullable<Problem['rollback']>;
+import { crashesOf } from '../trial/crashes.ts';
 
 const NEW_MS = 24 * 3_600_000;
 
-/** True if `shoal rollback STACK` would take this version back, together with other services of its deploy. */
-function isOfJointDeploy(state: State, id: string, stack: string, version: number): boolean {
-  if ([...state.services.values()].some(({ name }) => name === stack)) return false;
-  const lastDeploy = read(state, stackDeploys, stack)?.at(-1);
-  const renewed = lastDeploy?.services.filter(({ versions }) => versions !== undefined) ?? [];
-  return renewed.length > 1 && renewed.some((one) => one.id === id && one.versions?.[1] === version);
+/** Returns null if no rollback helps. */
+export function rollbackOffer(state: State, service: Service): RollbackOffer | null {
+  const { name, stack, back, next } = service;
+  const former = versionsOf(state, service.id).slice(0, -1);
+  // The rollback of a job would run its previous version on the present data.
+  const good = runsToEnd(state, service) || next?.spec ? undefined : lastSound(state, service);
+  const previous = former.at(-1);
+  const isOlder = good && previous && good.number !== skipFailed(state.table, service.id, previous).number;
+  const change = stack === null ? 'none' : changeByLastFile(state, service, stack);
+  if (stack !== null && (change === 'settings' || (change === 'joint' && (back || !isOlder))))
+    return stackOffer(state, stack);
+  if (good)
+    return good.number === previous?.number
+      ? { type: 'service', name }
+      : { type: 'service', name, to: good.number };
+  const isPaused = updateInfo(state, service, viewsOf(state, service)).update === 'paused';
+  return isPaused && !back && (previous || next?.spec) ? { type: 'service', name } : null;
 }
 
-/** Offers the latest version that is not known to be bad. Returns null if none is kept. */
-export function rollbackOffer(state: State, service: Service): Rollback | null {
-  // The rollback of a job would run its previous version on the present data.
-  if (runsToEnd(state, service)) return null;
-  const { id, name, stack } = service;
-  const former = versionsOf(state, id);
+function stackOffer({ services }: State, name: string): RollbackOffer {
+  const isAmbiguous = [...services.values()].some((service) => service.name === name);
+  return isAmbiguous ? { type: 'stack', name, isAmbiguous } : { type: 'stack', name };
+}
+
+/** Returns the latest earlier version that is not known to be bad. */
+function lastSound(state: State, service: Service): Version | undefined {
+  const former = versionsOf(state, service.id);
   const current = former.pop();
-  if (!current) return null;
   const isSound = (one: Version): boolean =>
     !one.hadFinished &&
     !one.wasFailing &&
     !one.failed &&
-    !isSameMade(one, current) &&
+    !(current && isSameMade(one, current)) &&
     !isUndone(state, service, one.number);
   const good = lastWorking(former.filter((one) => one.hasData || isSound(one)));
-  if (!good || good.isUnproven) return null;
-  if (good !== former.at(-1)) return { type: 'service', name, to: good.number };
-  if (stack !== null && isOfJointDeploy(state, id, stack, current.number))
-    return { type: 'stack', name: stack };
-  return { type: 'service', name };
+  return good?.isUnproven ? undefined : good;
 }
 
-export function offerText({ type, name, to }: Rollback): string {
-  if (to !== undefined)
-    return `\`${shoal('rollback', name, '--to', String(to))}\` goes back to the last version without problems`;
-  if (type === 'stack') return `\`${shoal('rollback', name)}\` undoes that deploy`;
-  return `\`${shoal('rollback', name)}\` goes back to the previous version`;
+/**
+ * Tells how the stack's last file has brought about the service's present release. `joint`: together with changes of other
+ * services. `settings`: without a new version. `none`: not at all, or so that the service's own rollback undoes it.
+ */
+function changeByLastFile(state: State, service: Service, stack: string): 'joint' | 'settings' | 'none' {
+  const tries = lastTries(state, stack);
+  const touched = tries.flatMap(({ services }) => services);
+  const own = touched.filter(({ id }) => id === service.id);
+  const last = tries.at(-1);
+  if (!last || last.undone || own.length === 0) return 'none';
+  const versions = versionsOf(state, service.id);
+  const deployed = own.findLast((one) => one.versions)?.versions?.[1];
+  const others = touched.filter(({ id }) => id !== service.id);
+  if (own.some(({ result }) => result === 'created'))
+    return others.some(({ result }) => result === 'updated') && (versions.at(-1)?.at ?? 0) <= last.at
+      ? 'joint'
+      : 'none';
+  if (deployed === undefined) {
+    const hasSettings = own.some(({ earlier }) => Object.keys(Object(earlier?.settings)).length > 0);
+    const isOfVersion = hasFailedUpdate(state, service) || crashesOf(state, service)?.isOfRelease;
+    return hasSettings && !isOfVersion && (versions.at(-1)?.at ?? 0) <= last.at ? 'settings' : 'none';
+  }
+  const present =
+    (versions.at(-1)?.number ?? 0) +
+    Number(service.next?.spec !== undefined) -
+    Number(service.back !== undefined);
+  if (present !== deployed) return 'none';
+  // An earlier file that has failed too may have changed what this service shares with others.
+  const followsFailure = versions.at(-2)?.updateFailure !== undefined && usesOf(service.spec).length > 0;
+  const isKeeping = membersOf(state, stack).some(({ deferred }) => deferred && keepsAnything(deferred));
+  return others.length > 0 || followsFailure || isKeeping ? 'joint' : 'none';
 }
 
-/** Adds the offer to what shoal has done, if the version is new. */
+export function offerText(offer: RollbackOffer): string {
+  const command = rollbackCommand(offer);
+  if (offer.to !== undefined) return `${command} goes back to the last version without problems`;
+  return offer.type === 'stack'
+    ? `${command} undoes that deploy`
+    : `${command} goes back to the previous version`;
+}
+
+/** Returns the offer if the release is so new that it may be the cause of a problem. */
+function recentOffer(state: State, service: Service): RollbackOffer | null {
+  if (state.wall - service.updatedAt > NEW_MS && !service.back) return null;
+  const offer = rollbackOffer(state, service);
+  const since = offer?.type === 'stack' ? service.updatedAt : versionsOf(state, service.id).at(-1)?.at;
+  return since && state.wall - since <= NEW_MS ? offer : null;
+}
+
+/** Adds the offer to what shoal has done, if the release is new. */
 export function withWayBack(
   state: State,
   service: Service,
   done: string | null,
   subject = 'the service',
 ): Pick<Problem, 'done' | 'rollback'> {
-  const since = versionsOf(state, service.id).at(-1)?.at;
-  const rollback = since && state.wall - since <= NEW_MS ? rollbackOffer(state, service) : null;
+  const rollback = recentOffer(state, service);
   if (rollback === null) return { done };
   const offer = `${subject} was updated recently, and ${offerText(rollback)}`;
   return { done: done === null ? offer : `${done}; ${offer}`, rollback };
-}
-
-export function stackRollbackCommand(state: State, stack: string): string {
-  const isAmbiguous = [...state.services.values()].some(({ name }) => name === stack);
-  return shoal('rollback', `${isAmbiguous ? 'stack:' : ''}${stack}`);
-}
-
-/** True for a failed job of its stack's last deploy, while other services of the stack wait with their release. */
-export function holdsUpDeploy(state: State, job: Service): boolean {
-  const { id, stack } = job;
-  if (stack === null || !runsToEnd(state, job) || !hasFailedRun(state, job)) return false;
-  const touched = read(state, stackDeploys, stack)?.at(-1)?.services ?? [];
-  const version = versionsOf(state, id).at(-1)?.number;
-  if (!touched.some((one) => one.id === id && one.versions?.[1] === version)) return false;
-  return [...state.services.values()].some((one) => one.stack === stack && one.id !== id && one.next?.spec);
 }
 
 /** Returns a clause for the problem of a failed update, if other services of its deploy have kept the new version. */
@@ -96,9 +134,8 @@ export function twoReleasesText(state: State, { id, stack }: Service): string {
     return one.versions !== undefined && versionsOf(state, one.id).at(-1)?.number === one.versions[1];
   });
   if (stack === null || ahead.length === 0) return '';
-  const command = stackRollbackCommand(state, stack);
   return `; the stack has two releases, since ${fewOf(
     ahead.map((one) => one.service),
     3,
-  )} got the new one: \`${command}\` undoes that deploy`;
+  )} got the new one`;
 }

@@ -10,6 +10,7 @@ import type { Service } from '../../model/services/read.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
 import { domainProblems, serviceProblems } from '../problems/index.ts';
 import { alarmsOf } from '../problems/requests-fail.ts';
+import { rollbackOffer } from '../problems/way-back.ts';
 import { closedPorts } from '../queries/closed-ports.ts';
 import { routeFaults } from '../queries/domains.ts';
 import { earlierServing } from '../queries/kept.ts';
@@ -89,7 +90,15 @@ export function outcomeOf(state: State, report: ServiceReport): Outcome {
   const details = { awaited, domains: domains.map(({ name }) => name), problems, findings };
   const isOnItsWay = info.update !== null || info.running < info.desired || awaited !== null;
   if (!has('fails') && !isOnItsWay && !has('delays')) return { state: 'good', ...details };
-  return { state: has('fails') ? 'bad' : 'waiting', ...details, serving: earlierServing(state, service) };
+  const offer = rollbackOffer(state, service);
+  // A service that has rolled back by itself needs no further rollback of its own.
+  const rollback = offer && (offer.type === 'stack' || !service.back) ? offer : undefined;
+  return {
+    state: has('fails') ? 'bad' : 'waiting',
+    ...details,
+    serving: earlierServing(state, service),
+    rollback,
+  };
 }
 
 export function withOutcome<Info extends ServiceInfo>(state: State, info: Info): Info {

@@ -70,10 +70,8 @@ function logsLink({ subject, command }: Problem): string | undefined {
 function rollbackLink({ cause, effects }: ProblemGroup): string | undefined {
   const stack = stackOf(cause.subject);
   if (!isLive.value || link.value.isReadOnly || !isOwnStack(stack)) return undefined;
-  // If a failure holds up the updates of other services, the whole deploy has to go back.
-  if (stack && effects.some(({ kind, rollback }) => kind === 'update-stopped' && rollback))
-    return links.stack(stack, '', { rollback: true });
-  const { rollback } = cause;
+  // The problems that a failed migration brings about know the way back, and its own problem does not.
+  const rollback = cause.rollback ?? effects.find((effect) => effect.rollback?.type === 'stack')?.rollback;
   return rollback && links[rollback.type](rollback.name, '', { rollback: true, to: rollback.to });
 }
 

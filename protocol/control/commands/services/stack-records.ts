@@ -10,7 +10,6 @@ import type { Command } from '../../../base/input.ts';
 import { hashText } from '../../../base/random.ts';
 import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
-import { restOf } from '../../../base/words/older.ts';
 import { hostName } from '../../../membership/verdict/view.ts';
 import { put, read, remove } from '../../../model/objects/store.ts';
 import { type StoredDeploy, stackDeploys } from '../../../model/objects/types/stack-deploys.ts';
@@ -22,6 +21,7 @@ import { isObject } from '../../../model/services/parts.ts';
 import { hostPortsOf, portsOf, readService, type Service } from '../../../model/services/read.ts';
 import { changedSettings, releaseSettings, withSettings } from '../../../model/services/release-settings.ts';
 import { withLabels } from '../../../model/services/write.ts';
+import { lastTries, onlyEdits } from '../../../views/queries/last-tries.ts';
 import { membersOf, stackConfig } from '../../../views/queries/stacks.ts';
 
 const KEPT = 10;
@@ -63,23 +63,6 @@ function putDeploys(state: State, stack: string, deploys: readonly StoredDeploy[
   for (const all of [whole, brief])
     for (const at of all.keys()) if (put(state, stackDeploys, stack, all.slice(at)) === null) return;
   remove(state, stackDeploys, stack);
-}
-
-/** The same file makes these changes after `shoal scale` or `shoal stop`. */
-const BY_COMMANDS = ['replicas', 'started'];
-
-const renews = ({ services }: StoredDeploy): boolean => services.some(({ versions }) => versions);
-
-/** A deploy that has changed only settings, such as a domain, is of another file although its containers are the same. */
-const onlyEdits = (deploy: StoredDeploy): boolean =>
-  !renews(deploy) && deploy.services.flatMap(restOf).some(({ kind }) => !BY_COMMANDS.includes(kind));
-
-/** A deploy that is repeated after a failure touches only the services that have failed, so all tries of the last file count as one. */
-export function lastTries(state: State, stack: string): StoredDeploy[] {
-  const deploys = read(state, stackDeploys, stack) ?? [];
-  const alike = deploys.slice(deploys.findLastIndex(({ sum }) => sum !== deploys.at(-1)?.sum) + 1);
-  const editAt = alike.findLastIndex(onlyEdits);
-  return editAt > alike.findLastIndex(renews) ? alike.slice(editAt) : alike.filter((one) => !onlyEdits(one));
 }
 
 /** Equal for deploys that ask for the same containers, with the digests of their images and the versions of their files. */

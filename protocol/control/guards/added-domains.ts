@@ -1,0 +1,36 @@
+/** Finds domains of `shoal domain add` that a rename would take offline, since no file gives them to the successor. */
+
+import { failure } from '../../base/failures/errors.ts';
+import { accessRuleText } from '../../base/formats/access.ts';
+import { ACCESS_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
+import { routeKey, routeText } from '../../base/formats/route.ts';
+import { publishedAddresses } from '../../model/services/published.ts';
+import type { Service } from '../../model/services/read.ts';
+import { routesOf } from '../../model/services/routes.ts';
+import { exposedDomains } from '../../network/domains/routes.ts';
+import type { Change, Guard } from './change.ts';
+
+/** Lists the removed services with those of their added domains that no service of the change has. */
+export function lostDomains({ services, removed = [] }: Change): { service: Service; domains: string[] }[] {
+  const named = removed.length > 0 ? services.flatMap(({ spec }) => publishedAddresses(spec)) : [];
+  return removed
+    .map((service) => ({ service, domains: exposedDomains(service).filter((one) => !named.includes(one)) }))
+    .filter(({ domains }) => domains.length > 0);
+}
+
+export const addedDomains: Guard = (_, change) => {
+  const successor = change.services.find(({ held }) => !held)?.spec.Name;
+  if (successor === undefined || change.dropsDomains) return [];
+  return lostDomains(change).map(({ service, domains }) => {
+    const routes = routesOf(service.spec).filter((route) => domains.includes(routeKey(route)));
+    const label = routes
+      .map((route) => routeText(route.redirect ? { ...route, port: null } : route))
+      .join(', ');
+    const access = accessRuleText(service.spec);
+    const rule = access === undefined ? '' : ` and \`${ACCESS_LABEL}: ${access}\``;
+    return failure(
+      'BAD_SPEC',
+      `${domains.join(', ')} would go offline with ${service.name}: write \`${DOMAINS_LABEL}: ${label}\`${rule} under the deploy.labels of its successor, such as ${successor}, or pass --yes to remove them`,
+    );
+  });
+};

@@ -1,0 +1,23 @@
+/** Finds the recorded deploys of a stack's last file (rule C51). */
+
+import type { State } from '../../base/state.ts';
+import { restOf } from '../../base/words/older.ts';
+import { read } from '../../model/objects/store.ts';
+import { type StoredDeploy, stackDeploys } from '../../model/objects/types/stack-deploys.ts';
+
+/** The same file makes these changes after `shoal scale` or `shoal stop`. */
+const BY_COMMANDS = ['replicas', 'started'];
+
+const renews = ({ services }: StoredDeploy): boolean => services.some(({ versions }) => versions);
+
+/** A deploy that has changed only settings, such as a domain, is of another file although its containers are the same. */
+export const onlyEdits = (deploy: StoredDeploy): boolean =>
+  !renews(deploy) && deploy.services.flatMap(restOf).some(({ kind }) => !BY_COMMANDS.includes(kind));
+
+/** A deploy that is repeated after a failure touches only the services that have failed, so all tries of the last file count as one. */
+export function lastTries(state: State, stack: string): StoredDeploy[] {
+  const deploys = read(state, stackDeploys, stack) ?? [];
+  const alike = deploys.slice(deploys.findLastIndex(({ sum }) => sum !== deploys.at(-1)?.sum) + 1);
+  const editAt = alike.findLastIndex(onlyEdits);
+  return editAt > alike.findLastIndex(renews) ? alike.slice(editAt) : alike.filter((one) => !onlyEdits(one));
+}
