@@ -8,6 +8,7 @@ export interface Answer<T> {
   data: T;
   kept?: Kept;
   notInFile?: string[];
+  plannedAt?: number;
   /** warnings of this route, beside those that every answer has */
   warnings?: string[];
 }

@@ -22,4 +22,5 @@ export const releaseIn = (query: URLSearchParams): Monitor => ({
 export const deployOptionsIn = (query: URLSearchParams) => ({
   waits: query.get('waits') === 'true',
   dropsDomains: query.get('dropsDomains') === 'true',
+  plannedAt: wholeNumber(query, 'plannedAt'),
 });

@@ -62,6 +62,8 @@ export interface Deploy {
   /** findings about this machine */
   findings: Told[];
   isVerbose: boolean;
+  /** the stamp of the agent's plan, once there is one */
+  plannedAt?: number | undefined;
 }
 
 /** A label says this, since a restart policy in the task template would replace the containers. */
@@ -94,7 +96,8 @@ export function bodyOf(loaded: Loaded, options: DeployOptions): DeployBody {
   return body;
 }
 
-export const deployQuery = ({ options }: Deploy): DeployQuery => ({
+export const deployQuery = ({ options, plannedAt }: Deploy): DeployQuery => ({
+  plannedAt,
   waits: !options.detach || undefined,
   dropsDomains: options.yes || undefined,
 });

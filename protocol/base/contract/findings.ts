@@ -40,6 +40,7 @@ export type GuardKind =
   | 'lost-files'
   | 'other-folder'
   | 'other-stack'
+  | 'overtaken'
   | 'ports'
   | 'processors'
   | 'registry'

@@ -23,6 +23,7 @@ import { keptFolders } from './kept-folders.ts';
 import { lostFiles } from './lost-files.ts';
 import { otherFolder } from './other-folder.ts';
 import { otherStack } from './other-stack.ts';
+import { overtaken } from './overtaken.ts';
 import { ports } from './ports.ts';
 import { processors } from './processors.ts';
 import { registry } from './registry.ts';
@@ -60,13 +61,14 @@ type Line = [Guard, GuardKind, ...OneForEach<typeof ORIGINS>];
  * - Nothing may keep an operator from taking a domain off the internet.
  * - Docker's clients may move a service to another stack.
  * - A release waits in one row only after a deploy, and `lostFiles` and `keptFolders` concern only earlier versions.
- * - Only a file can rename a service, so `addedDomains` concerns no other origin.
+ * - Only a file is planned before a build, or renames a service, so `overtaken` and `addedDomains` concern no other origin.
  * - An operator may pin an image by hand although it has automatic updates, and those check their services themselves.
  */
 // biome-ignore format: the columns stay aligned
 export const GUARDS: readonly Line[] = [
   //                  kind                file    docker  restore update  scale   label   rollback secret  automatic remove
   [shape,             'shape',            REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [overtaken,         'overtaken',        REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
   [isolation,         'isolation',        REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [drills,            'drills',           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [expiry,            'expiry-settings',  REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],

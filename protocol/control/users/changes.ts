@@ -21,7 +21,7 @@ import { KEPT_GROUP } from '../../model/services/kept-defaults.ts';
 import { ORIGINS_GROUP } from '../../model/services/origins.ts';
 import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
 import { GROUPS, readService, type Service } from '../../model/services/read.ts';
-import { isServiceRow } from '../../model/services/rows.ts';
+import { isRepeatedRow, isServiceRow } from '../../model/services/rows.ts';
 import { foundVolumes, isUnanswered, UNANSWERED } from '../../model/volumes/fresh.ts';
 import { nameOfReplica } from '../../model/volumes/of-slot.ts';
 import type { VolumeFindings } from '../../model/volumes/search.ts';
@@ -121,7 +121,7 @@ export function refuseChanges(
   findings?: VolumeFindings,
 ): Failure | null {
   const all = [...trial.gossip.outbox.values()].filter(
-    (row) => isServiceRow(row) && !NOTES.includes(row.group),
+    (row) => isServiceRow(row) && !NOTES.includes(row.group) && !isRepeatedRow(trial.table, row),
   );
   const rows = withoutRepeats(state, trial, dueJobs, all);
   const ids = [...new Set(rows.map(({ id }) => id))];

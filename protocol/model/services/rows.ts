@@ -26,3 +26,7 @@ export const isServiceOverwritten = (state: State, id: string, groups: string[])
 
 /** True once any service or object was stored, even if it has been removed since. */
 export const hasServiceRows = (table: Table): boolean => idsOf(table, 'service').length > 0;
+
+/** True for a row that changed nothing on the host that wrote it (rule R2). */
+export const isRepeatedRow = (table: Table, { id, group, origin }: Row): boolean =>
+  groupRowBy(table, id, group, origin)?.body.isRepeat === true;

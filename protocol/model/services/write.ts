@@ -34,10 +34,10 @@ export function removeService(state: State, id: string): void {
   writeGroup(state, id, REMOVED, true);
 }
 
-export function writeGroup(state: State, id: string, group: string, value: unknown): void {
+export function writeGroup(state: State, id: string, group: string, value: unknown, isRepeat = false): void {
   const own = entriesOf(state.table, 'service', id).filter((entry) => entry.row.origin === state.self);
   const writes = Math.max(0, ...own.map((entry) => entry.body.writes)) + 1;
-  writeAt(state, 'service', id, group, { writes, value });
+  writeAt(state, 'service', id, group, isRepeat ? { writes, value, isRepeat } : { writes, value });
 }
 
 /** Splits a specification into its field groups. */

@@ -2,7 +2,7 @@
  * A service: Docker's ServiceSpec in field groups, so that changes of different groups at the same time are all kept.
  */
 
-import { integer, object } from '../../base/wire/shape.ts';
+import { flag, integer, object, optional } from '../../base/wire/shape.ts';
 import { HOST_PORTS_GROUP, TASK_GROUP } from './generation.ts';
 import type { RecordKind } from './kind.ts';
 import { entriesOf, entriesOfService, hasEntry, type Table } from './table.ts';
@@ -11,9 +11,10 @@ import { isCollected } from './watermark.ts';
 /**
  * `writes`: how many rows this origin has written for this service, this one included (rule R4).
  * `value`: the content of the group.
+ * `isRepeat`: the writer had this value already, and wrote it only so that its release wins as a whole (rule R2).
  */
-const shape = object({ writes: integer(1), value: (value: unknown) => value });
-export type ServiceBody = ReturnType<typeof shape>;
+const shape = object({ writes: integer(1), value: (value: unknown) => value, isRepeat: optional(flag) });
+export type ServiceBody = { writes: number; value: unknown; isRepeat?: boolean | undefined };
 
 export const REMOVED = 'removed';
 

@@ -20,7 +20,7 @@ import { isOfThePast } from '../../model/services/history.ts';
 import { ORIGINS_GROUP } from '../../model/services/origins.ts';
 import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
 import { GROUPS } from '../../model/services/read.ts';
-import { groupRow, groupRowBy, isServiceRow } from '../../model/services/rows.ts';
+import { groupRow, groupRowBy, isRepeatedRow, isServiceRow } from '../../model/services/rows.ts';
 import { RUN_NOW_GROUP } from '../../model/services/schedule.ts';
 import { FILE_GROUPS, NETWORK_GROUP, OBJECT_GROUP } from '../../rows/records/object.ts';
 import type { Row } from '../../rows/records/row.ts';
@@ -48,7 +48,7 @@ function lossOf(state: State, row: Row): Happening | undefined {
   }
   if (!isServiceRow(row) || group === GROUPS.pin || group === PLATFORMS_GROUP || isOfThePast(group))
     return undefined;
-  if (group === RUN_NOW_GROUP || group === ORIGINS_GROUP) return undefined;
+  if (group === RUN_NOW_GROUP || group === ORIGINS_GROUP || isRepeatedRow(state.table, row)) return undefined;
   if (group === FILE_GROUPS.about || group === FILE_GROUPS.details) return fileLoss(state, row);
   if (group === NETWORK_GROUP) return networkLoss(state, row);
   if (group === OBJECT_GROUP) return ruleLoss(state, row);

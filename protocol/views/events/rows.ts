@@ -17,7 +17,7 @@ import { callerOfRelease, NEXT_GROUP } from '../../model/services/next-release.t
 import { ORIGINS_GROUP } from '../../model/services/origins.ts';
 import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
 import { GROUPS, nameOf, readService, STOPPED_GROUP } from '../../model/services/read.ts';
-import { groupRowBy, isServiceRow } from '../../model/services/rows.ts';
+import { groupRowBy, isRepeatedRow, isServiceRow } from '../../model/services/rows.ts';
 import { RUN_NOW_GROUP } from '../../model/services/schedule.ts';
 import { RENEWAL_GROUP } from '../../model/volumes/anonymous.ts';
 import { SHARES_GROUP } from '../../model/volumes/strangers.ts';
@@ -51,7 +51,10 @@ const UNTOLD = new Set([
 export function tellRows(state: State, rows: Row[]): void {
   // Most steps bring no such row.
   if (!rows.some(isTold)) return;
-  tellServices(state, rows.filter(isServiceRow));
+  tellServices(
+    state,
+    rows.filter((row) => isServiceRow(row) && !isRepeatedRow(state.table, row)),
+  );
   for (const row of rows) {
     if (row.kind === 'node') tellNode(state, row);
     else if (row.kind === 'member') tellMember(state, row.id);

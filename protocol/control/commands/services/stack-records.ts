@@ -34,7 +34,7 @@ const onlyStarts = ({ result, changeList = [] }: DeployResult): boolean =>
 /** Call this before a command. Returns the function that records it afterwards, if it is the deploy of a stack. */
 export function deployRecorder(state: State, command: Command): (answer: unknown) => void {
   if (command.command !== 'deploy' || command.stack === null || command.exact) return () => undefined;
-  const { stack, caller = null } = command;
+  const { stack, plannedAt, caller = null } = command;
   const former = new Map(
     membersOf(state, stack).map((held) => [held.id, { held, number: numberOf(state, held.id) }]),
   );
@@ -43,7 +43,7 @@ export function deployRecorder(state: State, command: Command): (answer: unknown
     // A deploy that only starts the stack must not hide the one before from a rollback.
     if ((answer as DeployResult[]).every(onlyStarts)) return;
     const before = former.size > 0 ? (read(state, stackDeploys, stack) ?? []) : [];
-    const about = { at: Math.floor(state.wall), by: hostName(state, state.self), caller };
+    const about = { at: Math.floor(state.wall), by: hostName(state, state.self), caller, plannedAt };
     const sum = sumOf(state, answer as DeployResult[]);
     const all = [
       ...before,

@@ -19,6 +19,8 @@ const deploy = object({
   at: moment,
   by: text(253),
   caller: nullable(text(300)),
+  /** the stamp of its plan, if the client has asked for one before a build or a question */
+  plannedAt: optional(integer()),
   /** equal for deploys that ask for the same containers */
   sum: text(40),
   /** after a rollback of this deploy: the number of the version that it has left, by the id of the service */
