@@ -11,13 +11,15 @@ export const rolledBack: Check<ServiceReport> = (state, { service, info }) => {
   if (!back || !info.wentBack || info.update === 'paused' || undoneChange(state, service)) return null;
   const isAutomatic = auto?.stamp === stampedAt(back.from);
   const ahead = twoReleasesText(state, service);
-  const rollback = ahead ? rollbackOffer(state, service) : null;
+  const offer = rollbackOffer(state, service);
+  // The service itself is back already.
+  const rollback = offer?.type === 'stack' ? offer : null;
   return {
     kind: 'rolled-back',
     severity: 'warning',
     text: `the ${isAutomatic ? 'automatic ' : ''}update of ${info.name} has failed`,
     cause: back.why || null,
-    done: `shoal ${info.update === null ? 'has rolled' : 'is rolling'} it back to the previous version${isAutomatic ? ', and does not try this image again' : ''}: a new version, from \`shoal deploy\` or \`${shoal('update', info.name)}\`, clears this alert${ahead}${rollback ? `: ${offerText(rollback)}` : ''}`,
+    done: `shoal ${info.update === null ? 'has rolled' : 'is rolling'} it back to the previous version${isAutomatic ? ', and does not try this image again' : ''}: a new version, from \`shoal deploy\` or \`${shoal('update', info.name)}\`, clears this alert${ahead}${rollback ? `${ahead ? ':' : ';'} ${offerText(rollback)}` : ''}`,
     ...(rollback && { rollback }),
     command: shoal('history', info.name),
   };

@@ -87,10 +87,18 @@ function changeByLastFile(state: State, service: Service, stack: string): 'joint
     Number(service.next?.spec !== undefined) -
     Number(service.back !== undefined);
   if (present !== deployed) return 'none';
-  // An earlier file that has failed too may have changed what this service shares with others.
-  const followsFailure = versions.at(-2)?.updateFailure !== undefined && usesOf(service.spec).length > 0;
-  const isKeeping = membersOf(state, stack).some(({ deferred }) => deferred && keepsAnything(deferred));
-  return others.length > 0 || followsFailure || isKeeping ? 'joint' : 'none';
+  const members = membersOf(state, stack);
+  const isKeeping = members.some(({ deferred }) => deferred && keepsAnything(deferred));
+  return others.length > 0 || isKeeping || splitsFile(service, members) ? 'joint' : 'none';
+}
+
+/** True if the version that the service returns to has other content of a shared file, as after an earlier failed deploy. */
+function splitsFile({ id, spec, fallback }: Service, members: readonly Service[]): boolean {
+  const own = usesOf({ TaskTemplate: fallback?.task ?? spec.TaskTemplate });
+  const ofOthers = members.filter((one) => one.id !== id).flatMap((one) => usesOf(one.spec));
+  return own.some((use) =>
+    ofOthers.some((other) => other.kind === use.kind && other.name === use.name && other.id !== use.id),
+  );
 }
 
 export function offerText(offer: RollbackOffer): string {

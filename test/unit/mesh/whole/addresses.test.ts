@@ -1,0 +1,134 @@
+/** A service answers at the addresses of every release that it still runs (rule E28). */
+
+import { expect, it } from 'vitest';
+import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import { statusOf } from '../../../../protocol/views/overview/status.ts';
+import { listDomains } from '../../../../protocol/views/queries/domains.ts';
+import { type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
+import { infoOf } from '../releases.ts';
+import {
+  at,
+  begin,
+  behind,
+  behindDomain,
+  deployChecking,
+  deployFile,
+  openPorts,
+  order,
+  overlayMesh,
+  RETURNS,
+  routeAt,
+  service,
+  start,
+} from './stack.ts';
+
+it('the old port and domain answer during a good deploy, and are gone when it returns', () => {
+  const mesh = start(service('web:one-80', 8080, at('a.test')));
+  const eachLook = () => {
+    if (infoOf(mesh, 's_web')?.kept) expect(behind(mesh, 8080)).not.toEqual([]);
+  };
+  expect(deployFile(mesh, [service('web:two-80', 8081, at('b.test'))], { eachLook })).toBe(true);
+  expect([openPorts(mesh), routeAt(mesh, 'a.test')]).toEqual([[8081], undefined]);
+  expect(behindDomain(mesh, 'b.test')).toEqual(['web:two-80']);
+});
+
+it('the first new replica of five shares the requests with the old ones', () => {
+  const five = { Mode: { Replicated: { Replicas: 5 } } };
+  const mesh = start(service('web:one-80', 8080, five));
+  let first: string[] | undefined;
+  deployChecking(mesh, [service('web:two-3000', 8080, five)], () => {
+    if (behind(mesh, 8080).includes('web:two-3000')) first ??= behind(mesh, 8080);
+  });
+  expect(first?.filter((image) => image === 'web:two-3000')).toHaveLength(1);
+  expect(first?.length).toBeGreaterThanOrEqual(5);
+});
+
+function startWithRule(spec: ServiceSpec): Mesh {
+  const mesh = overlayMesh();
+  const value = { allow: ['192.0.2.0/24'], users: [], ask: null, headers: [] };
+  order(mesh, { command: 'putObject', type: 'access-rule', name: 'staff', value });
+  deployFile(mesh, [spec]);
+  return mesh;
+}
+
+it.each([{}, RETURNS])(
+  'the port closes at once if a release drops it and adds an access rule (%j)',
+  (policy) => {
+    const mesh = startWithRule(service('web:good-80', 8080, { ...at('a.test'), ...policy }));
+    const next = service('web:bad-80', undefined, { ...at('a.test', 'staff'), ...policy });
+    deployChecking(mesh, [next], () => {
+      expect(openPorts(mesh)).toEqual([]);
+      expect(routeAt(mesh, 'a.test')?.lock?.rule).toBe('staff');
+      expect(behindDomain(mesh, 'a.test')).toContain('web:good-80');
+    });
+  },
+);
+
+it.each([{}, RETURNS])('an old domain keeps the rule that a failed file has dropped (%j)', (policy) => {
+  const mesh = startWithRule(service('web:good-80', undefined, { ...at('a.test', 'staff'), ...policy }));
+  const next = service('web:bad-80', undefined, { ...at('b.test', 'public'), ...policy });
+  deployChecking(mesh, [next], () => expect(routeAt(mesh, 'a.test')?.lock?.rule).toBe('staff'));
+});
+
+it('a failed release that publishes a port does not expose the old tasks', () => {
+  const mesh = start(service('db:good-5432'));
+  deployChecking(mesh, [service('db:bad-5432', 5432)], () =>
+    expect(behind(mesh, 5432)).not.toContain('db:good-5432'),
+  );
+});
+
+it('an earlier release gives port 80 to the proxy, and its domains to a service that publishes that port', () => {
+  const mesh = start(service('web:one-80', 80));
+  begin(mesh, [service('web:two-80', undefined, at('a.test'))]);
+  runFor(mesh, 500);
+  expect([openPorts(mesh), behindDomain(mesh, 'a.test')]).toEqual([[], ['web:one-80']]);
+  runFor(mesh, 40_000);
+  begin(mesh, [service('web:three-80', 80)]);
+  runFor(mesh, 500);
+  expect([routeAt(mesh, 'a.test'), behind(mesh, 80)]).toEqual([undefined, ['web:two-80']]);
+});
+
+const SHOP = { ...service('shop:good-80', 8080), Name: 't_shop' };
+
+it.each(['two', 'bad'])('a script moves a port to another stack, beside the release %s', (version) => {
+  const mesh = start(service('web:one-80', 8080, RETURNS));
+  begin(mesh, [service(`web:${version}-80`, 8081, RETURNS)], { waits: false });
+  begin(mesh, [SHOP], { stack: 't', waits: false });
+  runFor(mesh, 60_000);
+  expect(behind(mesh, 8080)).toEqual(['shop:good-80']);
+});
+
+it('an update after an automatic rollback leaves a port with the stack that has it by now', () => {
+  const mesh = start(service('web:one-80', 8080, RETURNS));
+  deployFile(mesh, [service('web:bad-80', 8081, RETURNS)]);
+  begin(mesh, [SHOP], { stack: 't' });
+  order(mesh, { command: 'update', service: 's_web', change: { image: 'web:fix-80' } });
+  runFor(mesh, 60_000);
+  expect(behind(mesh, 8080)).toEqual(['shop:good-80']);
+});
+
+it.each(['the earlier file', 'a rollback'])(
+  'after an automatic rollback, %s makes the port its own again',
+  (how) => {
+    const mesh = start(service('web:one-80', 8080, RETURNS));
+    deployFile(mesh, [service('web:bad-80', 8081, RETURNS)]);
+    if (how === 'a rollback') order(mesh, { command: 'rollbackStack', stack: 's' });
+    else deployFile(mesh, [service('web:one-80', 8080, RETURNS)]);
+    expect(() => begin(mesh, [SHOP], { stack: 't' })).toThrow(/belongs to service s_web/);
+  },
+);
+
+it('status and the list of domains show what only the earlier release has', () => {
+  const mesh = start(service('web:one-80', 8080, at('a.test')));
+  deployFile(mesh, [service('web:bad-80', 8081, at('b.test'))]);
+  const state = stateOf(mesh.hosts[1]!);
+  const parts = [
+    { kind: 'port', name: '8080/tcp' },
+    { kind: 'domain', name: 'a.test' },
+  ];
+  expect(statusOf(state, 's').kept).toEqual([{ service: 's_web', parts }]);
+  expect(listDomains(state).map(({ name, routes }) => [name, routes[0]?.isKept])).toEqual([
+    ['a.test', true],
+    ['b.test', undefined],
+  ]);
+});

@@ -1,0 +1,321 @@
+/** A deploy takes things away last, and that makes no ordinary deploy worse (rule C91). */
+
+import { expect, it } from 'vitest';
+import type { DeployPlan } from '../../../../protocol/base/contract/results.ts';
+import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import { RUNS_LABEL, SCHEDULE_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import type { Command } from '../../../../protocol/base/input.ts';
+import { planDeploy } from '../../../../protocol/control/commands/dry-run.ts';
+import { cutPower, type Host } from '../../../../sim/machine/host.ts';
+import { heal, type Mesh, runFor, split, stateOf } from '../../../../sim/mesh/mesh.ts';
+import { imagesOf, infoOf } from '../releases.ts';
+import {
+  at,
+  begin,
+  behind,
+  behindDomain,
+  containersOf,
+  deployChecking,
+  deployFile,
+  finish,
+  MIGRATED,
+  namesIn,
+  needs,
+  on,
+  openPorts,
+  order,
+  overlayMesh,
+  RETURNS,
+  reaches,
+  service,
+  servicesIn,
+  start,
+} from './stack.ts';
+
+const keeping = (mesh: Mesh): string[] =>
+  servicesIn(mesh).flatMap(({ name }) => (infoOf(mesh, name)?.kept ? name : []));
+
+const ownersOf = (mesh: Mesh, alias: string): string[] =>
+  [...stateOf(mesh.hosts[0]!).zone.services.values()].flatMap((one) =>
+    one?.aliases?.includes(alias) ? one.name : [],
+  );
+
+const migrating = (migration: string, web: string, network: string): ServiceSpec[] => [
+  service('db:good-5432', undefined, on(network)),
+  service(`migrate:${migration}`, undefined, on(network)),
+  service(`web:${web}-80`, 8080, { ...on(network), ...MIGRATED }),
+];
+
+it.each(['bad', 'next'])(
+  'the old web reaches its database on a renamed network, beside the migration %s',
+  (migration) => {
+    const mesh = start(...migrating('good', 'one', 'first'));
+    const check = () => expect(reaches(mesh, 'web', 'db')).toBe(true);
+    expect(deployChecking(mesh, migrating(migration, 'two', 'second'), check)).toBe(migration === 'next');
+    expect(keeping(mesh).includes('s_db')).toBe(migration === 'bad');
+  },
+);
+
+it('a repeated failed deploy keeps the same things, and so does a deploy of only the database', () => {
+  const file = (web: string, network: string) => [
+    service('db:good-5432', undefined, on(network, network)),
+    service(`web:${web}-80`, 8080, on(network)),
+  ];
+  const mesh = start(...file('one', 'first'));
+  const check = () => expect(ownersOf(mesh, 'first')).toEqual(['db']);
+  for (const _ of [1, 2]) expect(deployChecking(mesh, file('bad', 'second'), check)).toBe(false);
+  const only = (name: string) => ({ prune: false, named: [name], alsoInFile: ['s_db', 's_web'] });
+  const [db, fix] = file('fix', 'second');
+  expect(deployFile(mesh, [db!], only('s_db'))).toBe(true);
+  check();
+  expect(deployFile(mesh, [fix!], only('s_web'))).toBe(true);
+  expect([keeping(mesh), ownersOf(mesh, 'first')]).toEqual([[], []]);
+});
+
+it.each([
+  ['is renamed', [service('app:bad-80', 8080, at('a.test'))]],
+  [
+    'gives its addresses to a new service',
+    [service('web:good-80'), service('edge:bad-80', 8080, at('a.test'))],
+  ],
+])('a service that %s keeps them while its successor crashes', (_, file) => {
+  const mesh = start(service('web:good-80', 8080, at('a.test')));
+  const check = () =>
+    expect([behind(mesh, 8080), behindDomain(mesh, 'a.test')]).toEqual([['web:good-80'], ['web:good-80']]);
+  expect(deployChecking(mesh, file, check)).toBe(false);
+  order(mesh, { command: 'rollbackStack', stack: 's' });
+  runFor(mesh, 40_000);
+  check();
+  expect(keeping(mesh)).toEqual([]);
+});
+
+it('ten good deploys end beside a service that crashes, and a rollback goes back by one', () => {
+  const file = (n: number) => [
+    service('broken:bad'),
+    service(`web${n % 2}:v${n}-80`, 8080),
+    service(`api:v${n}-80`, 9000 + n),
+  ];
+  const mesh = start(...file(0));
+  for (let n = 1; n <= 10; n++) {
+    deployFile(mesh, file(n));
+    expect([namesIn(mesh).length, keeping(mesh), behind(mesh, 8080)]).toEqual([
+      3,
+      [],
+      [`web${n % 2}:v${n}-80`],
+    ]);
+  }
+  order(mesh, { command: 'rollbackStack', stack: 's' });
+  runFor(mesh, 40_000);
+  expect([behind(mesh, 9009), behind(mesh, 9010)]).toEqual([['api:v9-80'], []]);
+});
+
+it('a deploy moves and prunes beside a service that is pinned to a dead host', () => {
+  const pinned = service('pinned:good-80');
+  pinned.TaskTemplate.Placement = { Constraints: ['node.hostname==h2'] };
+  const mesh = start(pinned, service('web:good-80', 8080));
+  cutPower(mesh.hosts[1]!);
+  runFor(mesh, 60_000);
+  deployFile(mesh, [pinned, service('app:good-80', 8080)]);
+  expect([namesIn(mesh), behind(mesh, 8080)]).toEqual([['s_app', 's_pinned'], ['app:good-80']]);
+});
+
+it('a renamed scheduler or cron job is removed at once, even if an updating service depends on it', () => {
+  const cron = (name: string) => {
+    const spec = service(`${name}:good`, undefined, { Mode: { ReplicatedJob: {} } });
+    spec.TaskTemplate.ContainerSpec.Labels = { [SCHEDULE_LABEL]: '* * * * *' };
+    return spec;
+  };
+  const mesh = start(service('beat:good'), cron('cron'), service('web:one-80', 8080, needs('beat')));
+  runFor(mesh, 120_000);
+  begin(mesh, [service('clock:good'), cron('timer'), service('web:two-80', 8080, needs('clock'))]);
+  expect(namesIn(mesh)).toEqual(['s_clock', 's_timer', 's_web']);
+});
+
+it.each([
+  ['with --prune', []],
+  ['without --prune', [service('pg15:good-5432', undefined, on('back'))]],
+  [
+    'if its old owner rolls back by itself',
+    [service('pg15:bad-5432', undefined, { ...on('back'), ...RETURNS })],
+  ],
+])('an alias that moves never has two owners, %s', (_, old) => {
+  const pg = (name: string) => service(`${name}:good-5432`, undefined, on('back', 'pg'));
+  const web = (version: string, db: string) =>
+    service(`web:${version}-80`, 8080, { ...on('back'), ...needs(db) });
+  const mesh = start({ ...pg('pg15'), ...RETURNS }, web('one', 'pg15'));
+  for (const _ of [1, 2])
+    deployChecking(mesh, [...old, pg('pg16'), web('bad', 'pg16')], () =>
+      expect(ownersOf(mesh, 'pg')).toEqual(['pg16']),
+    );
+});
+
+it.each([
+  ['a paused update', 'bad', 'good', {}],
+  ['an automatic rollback', 'bad', 'good', RETURNS],
+  ['a failed migration', 'two', 'bad', MIGRATED],
+])(
+  'a service that leaves a network never reaches one that joins it, after %s',
+  (_, version, migration, more) => {
+    const file = (version: string, migration: string, left: string, right: string) => [
+      service(`migrate:${migration}`),
+      service(`left:${version}-80`, undefined, { ...on(left), ...more }),
+      service(`right:${version === 'bad' ? 'one' : version}-80`, undefined, { ...on(right), ...more }),
+    ];
+    const mesh = start(...file('one', 'good', 'x', 'z'));
+    for (const _ of [1, 2])
+      deployChecking(mesh, file(version, migration, 'y', 'x'), () =>
+        expect(reaches(mesh, 'left', 'right')).toBe(false),
+      );
+  },
+);
+
+it.each([false, true])('a deploy that keeps something runs each job once (renew: %s)', (renew) => {
+  const job = service('migrate:good', undefined, { Labels: { [RUNS_LABEL]: 'always' } });
+  const mesh = start(job, service('web:good-80', 8080, MIGRATED));
+  const runs = new Set<unknown>();
+  const eachLook = () => {
+    for (const one of containersOf(mesh)) if (one.plan.image === 'migrate:good') runs.add(one);
+  };
+  expect(deployFile(mesh, [job, service('app:good-80', 8080, MIGRATED)], { renew, eachLook })).toBe(true);
+  for (let looks = 0; looks < 40; looks++) {
+    runFor(mesh, 500);
+    eachLook();
+  }
+  expect([runs.size, namesIn(mesh)]).toEqual([1, ['s_app', 's_migrate']]);
+});
+
+it.each(['tcp', 'udp'] as const)('a service with a %s port is renamed', (Protocol) => {
+  const EndpointSpec = { Ports: [{ PublishedPort: 8080, TargetPort: 3000, Protocol }] };
+  const named = (name: string) =>
+    service(`${name}:good${Protocol === 'tcp' ? '-3000' : ''}`, undefined, { EndpointSpec });
+  const mesh = start(named('web'));
+  expect(deployFile(mesh, [named('app')])).toBe(true);
+  expect(namesIn(mesh)).toEqual(['s_app']);
+});
+
+it('a new owner that listens on another port gets nothing', () => {
+  const mesh = start(service('web:good-80', 8080));
+  const EndpointSpec = { Ports: [{ PublishedPort: 8080, TargetPort: 80 }] };
+  expect(deployFile(mesh, [service('app:good-3000', undefined, { EndpointSpec })])).toBe(false);
+  expect(behind(mesh, 8080)).toEqual(['web:good-80']);
+});
+
+it.each<Command>([
+  { command: 'stop', names: ['s_app'] },
+  { command: 'scale', service: 's_app', replicas: 0 },
+  { command: 'removeServices', services: ['s_app'] },
+])('the old service serves on after $command of its successor', (what) => {
+  const mesh = start(service('web:good-80', 8080));
+  const results = begin(mesh, [service('app:good-80', 8080)]);
+  runFor(mesh, 10_000);
+  order(mesh, what);
+  expect(finish(mesh, results)).toBe(false);
+  runFor(mesh, 30_000);
+  expect(behind(mesh, 8080)).toEqual(['web:good-80']);
+});
+
+it('the fix for a failed rename gets the port, even without --prune', () => {
+  const mesh = start(service('web:good-80', 8080));
+  deployFile(mesh, [service('app:bad-80', 8080)]);
+  expect(deployFile(mesh, [service('app:fix-80', 8080)], { prune: false })).toBe(true);
+  expect([namesIn(mesh), behind(mesh, 8080)]).toEqual([['s_app'], ['app:fix-80']]);
+});
+
+it('the fix for a failed new owner gets the port, even with --only', () => {
+  const mesh = start(service('web:good-80', 8080));
+  deployFile(mesh, [service('web:good-80'), service('edge:bad-80', 8080)]);
+  const only = { prune: false, named: ['s_edge'], alsoInFile: ['s_web'] };
+  expect(deployFile(mesh, [service('edge:fix-80', 8080)], only)).toBe(true);
+  expect(behind(mesh, 8080)).toEqual(['edge:fix-80']);
+});
+
+it('a kept service keeps the pruned service that it depends on', () => {
+  const mesh = start(service('cache:good-6379'), service('web:good-80', 8080, needs('cache')));
+  deployFile(mesh, [service('app:bad-80', 8080)]);
+  expect(reaches(mesh, 'web', 'cache')).toBe(true);
+});
+
+it('a file that only closes a port, or only leaves a network, applies at once', () => {
+  const db = service('db:good-5432', undefined, on('back'));
+  const other = (...published: number[]) => ({
+    Ports: published.map((PublishedPort) => ({ PublishedPort, TargetPort: 80 })),
+  });
+  const web = (network: string, ...ports: number[]) =>
+    service('web:good-80', undefined, { ...on(network), EndpointSpec: other(...ports) });
+  const mesh = start(db, web('back', 8080, 8081));
+  expect(begin(mesh, [db, web('front', 8080, 8081)])[0]?.unfinished).toBeUndefined();
+  runFor(mesh, 500);
+  expect(reaches(mesh, 'web', 'db')).toBe(false);
+  for (const left of [[8080], []]) {
+    begin(mesh, [db, web('front', ...left)]);
+    runFor(mesh, 500);
+    expect(openPorts(mesh)).toEqual(left);
+  }
+});
+
+it.each([
+  ['with --detach', () => start(service('web:good-80', 8080)), false],
+  ['beside a host of the previous release', () => overlayMesh({ older: ['h2'] }), true],
+])('everything goes at once %s', (_, create, waits) => {
+  const mesh = create();
+  deployFile(mesh, [service('web:good-80', 8080)]);
+  expect(begin(mesh, [service('app:good-80', 8080)], { waits })[0]?.unfinished).toBeUndefined();
+  expect(namesIn(mesh)).toEqual(['s_app']);
+});
+
+it('a late second request changes nothing', () => {
+  const mesh = start(service('web:good-80', 8080));
+  const results = begin(mesh, [service('app:good-80', 8080)]);
+  runFor(mesh, 20_000);
+  deployFile(mesh, [service('app:bad-80', 8080)]);
+  expect([finish(mesh, results), namesIn(mesh)]).toEqual([true, ['s_app', 's_web']]);
+});
+
+it('no removal beats a later file on the other side of a partition', () => {
+  const mesh = start(service('web:good-80', 8080));
+  const [one, other] = mesh.hosts as [Host, Host];
+  const results = begin(mesh, [service('app:good-80', 8080)]);
+  runFor(mesh, 1_000);
+  split(mesh, [one], [other]);
+  runFor(mesh, 30_000);
+  deployFile(mesh, [service('web:good-80', 8080)], { host: other });
+  finish(mesh, results, one);
+  heal(mesh);
+  runFor(mesh, 60_000);
+  expect([imagesOf(mesh, 'app'), behind(mesh, 8080)]).toEqual([[], ['web:good-80']]);
+});
+
+it('what a service keeps changes neither its version nor its containers', () => {
+  const mesh = start(service('web:good-80', 8080));
+  const [before] = servicesIn(mesh);
+  deployFile(mesh, [service('app:bad-80', 8080)]);
+  const { version, updatedAt, generation } = before!;
+  expect(servicesIn(mesh).find(({ name }) => name === 's_web')).toMatchObject({
+    version,
+    updatedAt,
+    generation,
+  });
+});
+
+it('the dry run names what goes only after a success', () => {
+  const mesh = start(...migrating('good', 'one', 'first'), service('old:good-80', 9000));
+  const services = [...migrating('next', 'two', 'second'), service('new:good-80', 9000)];
+  services[2]!.EndpointSpec = { Ports: [{ PublishedPort: 8081, TargetPort: 80 }] };
+  const plans = planDeploy(stateOf(mesh.hosts[0]!), {
+    command: 'deploy',
+    stack: 's',
+    services,
+    prune: true,
+    waits: true,
+  });
+  const told = (plans as DeployPlan[]).map(({ service, kept = [] }) =>
+    [service, ...kept.map(({ name }) => name)].join(' '),
+  );
+  expect(told).toEqual([
+    's_db first',
+    's_migrate first',
+    's_web 8080/tcp first',
+    's_new',
+    's_old s_old 9000/tcp',
+  ]);
+});

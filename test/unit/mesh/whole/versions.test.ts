@@ -1,0 +1,119 @@
+/** A fallback and an automatic rollback return a whole release (rule C90). */
+
+import { expect, it } from 'vitest';
+import { DOMAINS_LABEL, INTERNAL_OPTION } from '../../../../protocol/base/formats/labels.ts';
+import { specBeforeStop } from '../../../../protocol/views/backups/version.ts';
+import { runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
+import {
+  addressesOfImage,
+  at,
+  behind,
+  behindDomain,
+  deployChecking,
+  deployFile,
+  on,
+  openPorts,
+  order,
+  overlayMesh,
+  RETURNS,
+  reaches,
+  reboot,
+  service,
+  servicesIn,
+  start,
+} from './stack.ts';
+
+const db = (network: string) => service('db:good-5432', undefined, on(network));
+
+it.each([{}, RETURNS])(
+  'the old release keeps its port, domain and network, also after a reboot (%j)',
+  (policy) => {
+    const mesh = start(
+      db('back'),
+      service('web:good-80', 8080, { ...at('a.test'), ...on('back'), ...policy }),
+    );
+    const answers = () => [behind(mesh, 8080), behindDomain(mesh, 'a.test'), reaches(mesh, 'web:good', 'db')];
+    const expected = [['web:good-80'], ['web:good-80'], true];
+    const failing = service('web:bad-3000', 8081, { ...at('b.test'), ...on('front'), ...policy });
+    failing.Labels = { [DOMAINS_LABEL]: 'b.test:3000' };
+    expect(deployChecking(mesh, [db('back'), failing], () => expect(answers()).toEqual(expected))).toBe(
+      false,
+    );
+    reboot(mesh);
+    expect(answers()).toEqual(expected);
+  },
+);
+
+it.each([true, false])(
+  'an update after an automatic rollback changes only the image (waits: %s)',
+  (waits) => {
+    const mesh = start(db('back'), service('web:good-80', 8080, { ...on('back'), ...RETURNS }));
+    deployFile(mesh, [db('other'), service('web:bad-3000', 8080, { ...on('other'), ...RETURNS })], { waits });
+    runFor(mesh, 30_000);
+    order(mesh, { command: 'update', service: 's_web', change: { image: 'web:fix-80' } });
+    runFor(mesh, 60_000);
+    expect([behind(mesh, 8080), reaches(mesh, 'web', 'db')]).toEqual([['web:fix-80'], true]);
+  },
+);
+
+it('the earlier image with the port of the failed release is a change', () => {
+  const mesh = start(service('web:good-80', 8080, RETURNS));
+  deployFile(mesh, [service('web:bad-80', 8081, RETURNS)]);
+  runFor(mesh, 30_000);
+  expect(openPorts(mesh)).toEqual([8080]);
+  expect(deployFile(mesh, [service('web:good-80', 8081, RETURNS)])).toBe(true);
+  expect([openPorts(mesh), behind(mesh, 8081)]).toEqual([[8081], ['web:good-80']]);
+});
+
+it('a rollback after a failure and good updates mixes nothing from before the failure in', () => {
+  const mesh = start(service('web:one-80', 8080));
+  deployFile(mesh, [service('web:bad-80', 8081)]);
+  for (const image of ['web:two-80', 'web:three-80']) {
+    order(mesh, { command: 'update', service: 's_web', change: { image } });
+    runFor(mesh, 40_000);
+  }
+  order(mesh, { command: 'rollback', service: 's_web' });
+  runFor(mesh, 40_000);
+  expect([openPorts(mesh), behind(mesh, 8081)]).toEqual([[8081], ['web:two-80']]);
+});
+
+it.each([{}, RETURNS])(
+  'beside a host of the previous release, only the container port returns (%j)',
+  (policy) => {
+    const mesh = overlayMesh({ older: ['h2'] });
+    const file = (image: string, published: number) => [
+      service(image, published, { Labels: { [DOMAINS_LABEL]: 'a.test' }, ...policy }),
+    ];
+    deployFile(mesh, file('web:good-80', 8080));
+    deployFile(mesh, file('web:bad-3000', 8081));
+    runFor(mesh, 30_000);
+    expect(openPorts(mesh)).toEqual([8081]);
+    expect(behindDomain(mesh, 'a.test')).toContain('web:good-80');
+    expect(servicesIn(mesh)[0]?.deferred).toBeUndefined();
+  },
+);
+
+it('old tasks still reach the internet after a failed release that is internal', () => {
+  const internal = { Networks: [{ Target: 'back', DriverOpts: { [INTERNAL_OPTION]: 'true' } }] };
+  const mesh = start(service('web:good-80', undefined, on('front')));
+  deployChecking(mesh, [service('web:bad-80', undefined, internal)], () => {
+    const residents = mesh.hosts.flatMap(({ net }) => net.plan?.residents ?? []);
+    const enclosure = (image: string) =>
+      residents
+        .filter(({ address }) => addressesOfImage(mesh, image).includes(address))
+        .map(({ isEnclosed }) => isEnclosed);
+    expect(enclosure('web:good')).toEqual([undefined]);
+    expect(enclosure('web:bad')).not.toContain(undefined);
+  });
+});
+
+it('a backup after a failed release has the old web and the database on one network', () => {
+  const mesh = start(db('back'), service('web:good-80', 8080, on('back')));
+  deployFile(mesh, [db('other'), service('web:bad-80', 8081, on('other'))]);
+  const [savedDb, savedWeb] = servicesIn(mesh).map((one) => specBeforeStop(stateOf(mesh.hosts[0]!), one));
+  expect(savedWeb).toMatchObject({
+    TaskTemplate: { ContainerSpec: { Image: 'web:good-80' } },
+    EndpointSpec: { Ports: [{ PublishedPort: 8080 }] },
+  });
+  for (const saved of [savedDb, savedWeb]) expect(saved?.Networks).toContainEqual({ Target: 'back' });
+});

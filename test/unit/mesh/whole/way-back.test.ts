@@ -1,0 +1,173 @@
+/** The advised rollback brings back the last release that worked (rules C51, C92). */
+
+import { expect, it } from 'vitest';
+import type { DeployPlan } from '../../../../protocol/base/contract/results.ts';
+import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import { DOMAINS_LABEL, EXPOSED_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { planDeploy } from '../../../../protocol/control/commands/dry-run.ts';
+import { usesOf } from '../../../../protocol/model/files/uses.ts';
+import { statusOf } from '../../../../protocol/views/overview/status.ts';
+import { rollbackOffer } from '../../../../protocol/views/problems/way-back.ts';
+import { type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
+import { lookAt } from '../deploy-and-wait.ts';
+import { infoOf } from '../releases.ts';
+import { content, secret } from '../users.ts';
+import {
+  at,
+  begin,
+  behind,
+  behindDomain,
+  deployChecking,
+  deployFile,
+  on,
+  order,
+  overlayMesh,
+  RETURNS,
+  service,
+  servicesIn,
+  start,
+} from './stack.ts';
+
+const adviceFor = (mesh: Mesh, name: string) =>
+  lookAt(stateOf(mesh.hosts[0]!)).services.find((one) => one.name === name)?.outcome?.rollback;
+
+function withSecret(spec: ServiceSpec, name = 's_password'): ServiceSpec {
+  Object.assign(spec.TaskTemplate.ContainerSpec, secret(name));
+  return spec;
+}
+
+const secretsIn = (mesh: Mesh): string[] =>
+  servicesIn(mesh).flatMap(({ spec }) => usesOf(spec).map(({ id }) => id));
+const STACK = { type: 'stack', name: 's' };
+
+it('the command and status advise the rollback of a service if the deploy has changed only that', () => {
+  const db = service('db:good-5432');
+  const mesh = start(db, service('web:good-80', 8080));
+  deployFile(mesh, [db, service('web:bad-80', 8081)]);
+  const stopped = statusOf(stateOf(mesh.hosts[0]!)).troubles.find(({ kind }) => kind === 'update-stopped');
+  expect([adviceFor(mesh, 's_web'), stopped?.rollback]).toEqual(
+    Array(2).fill({ type: 'service', name: 's_web' }),
+  );
+});
+
+it.each([{}, RETURNS])(
+  'they advise that of the stack if it has changed several services, also when repeated (%j)',
+  (policy) => {
+    const file = (web: string, network: string) => [
+      service('db:good-5432', undefined, on(network)),
+      service(`web:${web}-80`, 8080, { ...on(network), ...policy }),
+    ];
+    const mesh = start(...file('good', 'back'));
+    for (const _ of [1, 2]) {
+      deployFile(mesh, file('bad', 'other'));
+      expect(adviceFor(mesh, 's_web')).toEqual(STACK);
+    }
+    order(mesh, { command: 'rollbackStack', stack: 's' });
+    runFor(mesh, 30_000);
+    expect(servicesIn(mesh).map(({ name }) => infoOf(mesh, name))).toMatchObject(
+      Array(2).fill({ networks: ['back'] }),
+    );
+    expect(statusOf(stateOf(mesh.hosts[0]!))).toMatchObject({ isWell: true });
+    expect(statusOf(stateOf(mesh.hosts[0]!)).kept).toBeUndefined();
+  },
+);
+
+it('a deploy that only breaks the port of a domain is undone without the release before it', () => {
+  const web = (version: string, port: number) =>
+    service(`web:${version}-80`, undefined, { Labels: { [DOMAINS_LABEL]: `a.test:${port}` } });
+  const mesh = start(web('one', 80));
+  deployFile(mesh, [web('two', 80)]);
+  deployFile(mesh, [web('two', 81)]);
+  expect(rollbackOffer(stateOf(mesh.hosts[0]!), servicesIn(mesh)[0]!)).toEqual(STACK);
+  order(mesh, { command: 'rollbackStack', stack: 's' });
+  runFor(mesh, 30_000);
+  expect(behindDomain(mesh, 'a.test')).toEqual(['web:two-80']);
+});
+
+it('there is nothing to roll back if the deploy has only created the failing service', () => {
+  const mesh = start(service('web:good-80', 8080));
+  deployFile(mesh, [service('app:bad-80', 8080)]);
+  expect(adviceFor(mesh, 's_app')).toBeUndefined();
+});
+
+it.each([{}, RETURNS])('after two failed deploys, a shared secret has one value (%j)', (policy) => {
+  const mesh = overlayMesh();
+  const deploy = (web: string, password: string) =>
+    deployFile(
+      mesh,
+      [withSecret(service('db:good-5432')), withSecret(service(`web:${web}-80`, 8080, policy))],
+      {
+        files: [content('s_password', password)],
+      },
+    );
+  deploy('good', 'one');
+  const before = secretsIn(mesh);
+  deploy('bad', 'two');
+  runFor(mesh, 30_000);
+  deploy('bad2', 'two');
+  expect(adviceFor(mesh, 's_web')).toEqual(STACK);
+  order(mesh, { command: 'rollbackStack', stack: 's', force: true });
+  runFor(mesh, 60_000);
+  expect(secretsIn(mesh)).toEqual(before);
+});
+
+it('the dry run warns once when a shared secret changes', () => {
+  const mesh = overlayMesh();
+  const services = [withSecret(service('db:good-5432')), withSecret(service('web:good-80'))];
+  deployFile(mesh, services, { files: [content('s_password')] });
+  const warningsFor = (value: string) => {
+    const plans = planDeploy(stateOf(mesh.hosts[0]!), {
+      command: 'deploy',
+      stack: 's',
+      services,
+      files: [content('s_password', value)],
+    });
+    return (plans as DeployPlan[])
+      .flatMap(({ findings = [] }) => findings)
+      .filter(({ kind }) => kind === 'shared-secret');
+  };
+  expect([warningsFor('one').length, warningsFor('two').length]).toEqual([0, 1]);
+});
+
+it('an external secret keeps its value, unless the rollback undoes only its change', () => {
+  const mesh = overlayMesh();
+  const setKey = (value: string) => {
+    order(mesh, { command: 'setFile', file: content('key', value), stack: null });
+    runFor(mesh, 30_000);
+    return secretsIn(mesh);
+  };
+  setKey('one');
+  for (const version of ['one', 'two'])
+    deployFile(mesh, [withSecret(service(`web:${version}-80`, 8080), 'key')]);
+  const renewed = setKey('two');
+  order(mesh, { command: 'rollback', service: 's_web', to: 1 });
+  runFor(mesh, 30_000);
+  expect([behind(mesh, 8080), secretsIn(mesh)]).toEqual([['web:one-80'], renewed]);
+  expect(setKey('three')).not.toEqual(renewed);
+  order(mesh, { command: 'rollback', service: 's_web' });
+  expect(secretsIn(mesh)).toEqual(renewed);
+});
+
+function startExposed(): Mesh {
+  return start(
+    service('web:good-80', undefined, { Labels: { [EXPOSED_LABEL]: 'a.test:80' } }),
+    service('db:good-5432'),
+  );
+}
+
+it('a rename is refused until the file names the added domains, or the user agrees to lose them', () => {
+  const renamed = (more = {}) => [service('api:good-80', undefined, more), service('db:good-5432')];
+  const mesh = startExposed();
+  expect(() => begin(mesh, renamed())).toThrow(
+    /a.test would go offline with s_web: write `shoal.host: a.test:80`/,
+  );
+  const check = () => expect(behindDomain(mesh, 'a.test')).not.toEqual([]);
+  expect(deployChecking(mesh, renamed(at('a.test')), check)).toBe(true);
+  expect(behindDomain(mesh, 'a.test')).toEqual(['api:good-80']);
+  expect(deployFile(startExposed(), renamed(), { dropsDomains: true })).toBe(true);
+});
+
+it('without a successor, a prune only names the added domains', () => {
+  const results = begin(startExposed(), [service('db:good-5432')]);
+  expect(results.at(-1)?.notes).toContain('a.test will go offline with s_web');
+});
