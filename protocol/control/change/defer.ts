@@ -14,12 +14,15 @@ import {
   keepsAnything,
   NO_REMOVALS,
 } from '../../model/services/deferred.ts';
+import { serviceNamed } from '../../model/services/find.ts';
 import { askedSpec } from '../../model/services/owners.ts';
 import { publishedAddresses } from '../../model/services/published.ts';
 import { isGlobal, replicasOf, type Service } from '../../model/services/read.ts';
 import { writeGroup } from '../../model/services/write.ts';
 import { rowSizeFault } from '../../rows/records/write.ts';
+import { serviceInfo } from '../../views/queries/services.ts';
 import { updateInfo } from '../../views/queries/update.ts';
+import { crashesOf } from '../../views/trial/crashes.ts';
 import { type Change, type Step, untouchedBy } from '../guards/change.ts';
 import { keptAddresses, keptNetworks } from './kept-parts.ts';
 import { prunedLast } from './pruned-last.ts';
@@ -39,30 +42,68 @@ const isUnfinished = (state: State, service: Service): boolean =>
 const isUpdating = (state: State, { held, spec }: Step): boolean =>
   !held || makesVersion(groupsToWrite(state, held.id, spec)) || isUnfinished(state, held);
 
+function isFailing(state: State, service: Service): boolean {
+  const { running, desired } = serviceInfo(state, service);
+  return (
+    service.back !== undefined ||
+    running < desired ||
+    isUnfinished(state, service) ||
+    crashesOf(state, service) !== undefined
+  );
+}
+
+/** True if the service keeps something for another one that still fails, and that is none of these steps. */
+export function waitsForOthers(state: State, { deferred }: Service, steps: readonly Step[]): boolean {
+  return (deferred?.awaits ?? [])
+    .filter((name) => steps.every(({ spec }) => spec.Name !== name))
+    .flatMap((name) => serviceNamed(state, name) ?? [])
+    .some((other) => isFailing(state, other));
+}
+
 /** Call this before the change is written. */
 export function planDeferral(state: State, change: Change): Deferral {
-  const { origin, services: steps, stack = null } = change;
+  const { origin, services: steps, stack = null, waits } = change;
   const held = steps.flatMap((step) => step.held ?? []);
   const isDeploy = origin === 'file' && stack !== null;
-  const ending = new Map(isDeploy || origin === 'restore' ? held.map((one) => [one, NO_REMOVALS]) : []);
-  if (!isDeploy || meshLevel(state) < SINCE_0_8.level) return { removals: ending, awaits: [] };
+  if (origin === 'restore' || (isDeploy && meshLevel(state) < SINCE_0_8.level))
+    return { removals: new Map(held.map((one) => [one, NO_REMOVALS])), awaits: [] };
+  if (!isDeploy)
+    return origin === 'rollback' ? { removals: new Map(), awaits: [] } : keepYielded(state, held);
   const mates = untouchedBy(state, change).filter((one) => one.stack === stack);
-  const { removals, awaits } = deferRemovals(state, change, mates);
-  // With `--only`, the deploy that mends the last failed service also ends what the others keep for it.
-  const failing = mates.filter((one) => one.back || isUnfinished(state, one)).map(({ ownName }) => ownName);
-  for (const service of [...held, ...mates]) {
-    if (!service.deferred) continue;
-    const { stamp: _, ...before } = service.deferred;
-    const isBlocked = change.waits && before.awaits.some((name) => failing.includes(name));
-    const taken = steps.map(({ spec }) => spec.Name).filter((name) => before.awaits.includes(name));
-    if (held.includes(service)) {
-      if (isBlocked && !before.pruned) removals.delete(service);
-    } else if (!isBlocked && !before.pruned && taken.length > 0) {
-      removals.set(service, change.waits ? before : NO_REMOVALS);
-      awaits.push(...taken);
-    }
+  const deferral = deferRemovals(state, change, mates);
+  // With `--only`, a service goes on keeping what a failed one outside this deploy needs.
+  for (const service of held)
+    if (waits && !service.deferred?.pruned && waitsForOthers(state, service, steps))
+      deferral.removals.delete(service);
+  for (const mate of mates) takeOver(state, deferral, mate, change);
+  return { ...deferral, awaits: [...new Set(deferral.awaits)] };
+}
+
+/** The deploy that mends the last failed service also ends what a service outside it keeps for that one. */
+function takeOver(
+  state: State,
+  { removals, awaits }: Deferral,
+  mate: Service,
+  { services: steps, waits }: Change,
+): void {
+  if (!mate.deferred || mate.deferred.pruned) return;
+  const { stamp: _, ...kept } = mate.deferred;
+  const mended = steps.map(({ spec }) => spec.Name).filter((name) => kept.awaits.includes(name));
+  if (mended.length === 0 || waitsForOthers(state, mate, steps)) return;
+  removals.set(mate, waits ? kept : NO_REMOVALS);
+  awaits.push(...mended);
+}
+
+/** A change of a returned release writes it without the addresses that have a new owner, so it keeps those that it still serves. */
+function keepYielded(state: State, held: readonly Service[]): Deferral {
+  const removals = new Map<Service, DeferredRemovals>();
+  for (const service of held.filter(({ failedSpec, deferred }) => failedSpec && !deferred)) {
+    const mates = [...state.services.values()].filter(
+      (one) => one !== service && one.stack && one.stack === service.stack,
+    );
+    removals.set(service, keptAddresses(state, service, mates.map(askedSpec).flatMap(publishedAddresses)));
   }
-  return { removals, awaits: [...new Set(awaits)] };
+  return { removals, awaits: [] };
 }
 
 function deferRemovals(state: State, change: Change, mates: readonly Service[]): Deferral {
@@ -79,7 +120,12 @@ function deferRemovals(state: State, change: Change, mates: readonly Service[]):
   for (const service of waits ? prunedLast(state, change, updating, asked) : [])
     removals.set(service, { ...keptAddresses(state, service, asked), pruned: 'running' });
   const moved = [...removals.values()].flatMap((one) => one.moved);
-  const newOwners = owners.filter((spec) => publishedAddresses(spec).some((one) => moved.includes(one)));
+  // The command cannot wait for a new owner outside it, and the second request checks that one anyway.
+  const isAwaited = ({ Name }: ServiceSpec): boolean =>
+    mates.every((mate) => mate.ownName !== Name || isFailing(state, mate));
+  const newOwners = owners.filter(
+    (spec) => publishedAddresses(spec).some((one) => moved.includes(one)) && isAwaited(spec),
+  );
   const awaits = [...updating.map(({ spec }) => spec), ...newOwners].map(({ Name }) => Name);
   const networksOf = keptNetworks(change, updating, waits && awaits.length > 0);
   for (const step of steps)

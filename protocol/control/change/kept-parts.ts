@@ -3,7 +3,7 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { accessRuleText } from '../../base/formats/access.ts';
 import { DOMAINS_LABEL, ENCRYPTED_LABEL, OPTIONS_LABEL } from '../../base/formats/labels.ts';
-import { routeKey, routeText } from '../../base/formats/route.ts';
+import { routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { aliasesOf, networksOf } from '../../model/services/attachments.ts';
 import {
@@ -13,7 +13,7 @@ import {
   servedAliases,
   servedNetworks,
 } from '../../model/services/deferred.ts';
-import { portKey } from '../../model/services/published.ts';
+import { portKey, routesLabel } from '../../model/services/published.ts';
 import { type Service, shortName } from '../../model/services/read.ts';
 import { optionsOf } from '../../model/services/routes.ts';
 import {
@@ -35,13 +35,12 @@ export function keptAddresses(state: State, service: Service, asked: readonly st
   const routes = routesOfReleases(releases).filter((route) => asked.includes(routeKey(route)));
   const moved = [...Ports.map(portKey), ...routes.map(routeKey)];
   if (moved.length === 0 || servingClaims(state, service).length === 0) return NO_REMOVALS;
-  const domains = routes.map((route) => routeText(route.redirect ? { ...route, port: null } : route));
   const options = routes.flatMap((route) =>
     optionsOf(route.spec, route).map((option) => `${option}=${routeKey(route)}`),
   );
   const settings = {
     Ports,
-    [labelGroup(DOMAINS_LABEL)]: domains.join(),
+    [labelGroup(DOMAINS_LABEL)]: routesLabel(routes),
     [labelGroup(OPTIONS_LABEL)]: options.join(),
   };
   const accessRule = routes.map(({ spec }) => accessRuleText(spec)).find((rule) => rule !== undefined);
@@ -86,7 +85,7 @@ export function keptNetworks(
 }
 
 const encryptedNetworksOf = (service: Service): string[] =>
-  [service.spec, keptSpec(service) ?? service.spec].flatMap(encryptedOf);
+  [service.spec, keptSpec(service)].flatMap(encryptedOf);
 
 const without = (all: readonly string[], some: readonly string[]): string[] =>
   all.filter((one) => !some.includes(one));
@@ -104,8 +103,10 @@ function changesOf(
   const dropped = ({ held, spec }: Step): string[] => without(held ? before(held) : [], after(spec));
   const added = ({ held, spec }: Step): string[] => without(after(spec), held ? before(held) : []);
   const allAdded = steps.flatMap(added);
-  // A repeated deploy finds the name at its new owner already.
-  const earlier = steps.flatMap(({ held }) => held?.deferred?.handedOver ?? []);
+  // The repeat of a failed deploy finds the name at its new owner already.
+  const earlier = steps.flatMap(({ held }) =>
+    held?.back || held?.fallback || held?.next?.spec ? (held.deferred?.handedOver ?? []) : [],
+  );
   const passing = [...steps.flatMap(dropped).filter((name) => allAdded.includes(name)), ...earlier];
   return (step: Step) => ({
     dropped: without(dropped(step), passing),

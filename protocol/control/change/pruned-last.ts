@@ -37,9 +37,10 @@ function dependsOn({ spec, fallback }: Service, { ownName }: Service): boolean {
 }
 
 function canRunBeside(state: State, pruned: Service, steps: readonly Step[]): boolean {
-  if (pruned.schedule || servingClaims(state, pruned).length === 0) return false;
+  const tasks = servingClaims(state, pruned);
+  if (pruned.schedule || tasks.length === 0) return false;
   const runsAlone =
-    replacementOf(pruned).isStopFirst || pruned.slots.some((slot) => takesNoRequests(state, pruned, slot));
+    replacementOf(pruned).isStopFirst || tasks.some(({ row }) => takesNoRequests(state, pruned, row.id));
   // Any new service may be its successor.
   const isRival = ({ held, spec }: Step): boolean =>
     !held && (runsAlone || (reserves(spec) && reserves(pruned.spec)));

@@ -3,8 +3,8 @@
 import { failure } from '../../base/failures/errors.ts';
 import { accessRuleText } from '../../base/formats/access.ts';
 import { ACCESS_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
-import { routeKey, routeText } from '../../base/formats/route.ts';
-import { publishedAddresses } from '../../model/services/published.ts';
+import { routeKey } from '../../base/formats/route.ts';
+import { publishedAddresses, routesLabel } from '../../model/services/published.ts';
 import type { Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
 import { exposedDomains } from '../../network/domains/routes.ts';
@@ -23,14 +23,11 @@ export const addedDomains: Guard = (_, change) => {
   if (successor === undefined || change.dropsDomains) return [];
   return lostDomains(change).map(({ service, domains }) => {
     const routes = routesOf(service.spec).filter((route) => domains.includes(routeKey(route)));
-    const label = routes
-      .map((route) => routeText(route.redirect ? { ...route, port: null } : route))
-      .join(', ');
     const access = accessRuleText(service.spec);
     const rule = access === undefined ? '' : ` and \`${ACCESS_LABEL}: ${access}\``;
     return failure(
       'BAD_SPEC',
-      `${domains.join(', ')} would go offline with ${service.name}: write \`${DOMAINS_LABEL}: ${label}\`${rule} under the deploy.labels of its successor, such as ${successor}, or pass --yes to remove them`,
+      `${domains.join(', ')} would go offline with ${service.name}: write \`${DOMAINS_LABEL}: ${routesLabel(routes)}\`${rule} under the deploy.labels of its successor, such as ${successor}, or pass --yes to remove them`,
     );
   });
 };

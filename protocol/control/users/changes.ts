@@ -16,11 +16,19 @@ import { sameValue } from '../../base/wire/same.ts';
 import { readVersion } from '../../model/objects/files/versions.ts';
 import { changesOf } from '../../model/services/changes.ts';
 import { DEFERRED_GROUP } from '../../model/services/deferred.ts';
-import { asksRollback, previousVersion, withMade } from '../../model/services/history.ts';
+import {
+  asksRollback,
+  formerVersions,
+  lastWorking,
+  PREVIOUS_GROUP,
+  previousVersion,
+  withMade,
+} from '../../model/services/history.ts';
 import { KEPT_GROUP } from '../../model/services/kept-defaults.ts';
 import { ORIGINS_GROUP } from '../../model/services/origins.ts';
 import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
 import { GROUPS, readService, type Service } from '../../model/services/read.ts';
+import { specOfVersion } from '../../model/services/releases.ts';
 import { isRepeatedRow, isServiceRow } from '../../model/services/rows.ts';
 import { foundVolumes, isUnanswered, UNANSWERED } from '../../model/volumes/fresh.ts';
 import { nameOfReplica } from '../../model/volumes/of-slot.ts';
@@ -45,7 +53,15 @@ function specsToJudge({ table }: State, service: Service, rows: readonly Row[]):
     ({ id, group }) => id === service.id && [GROUPS.task, GROUPS.update].some((one) => one === group),
   );
   const former = updates && asksRollback(service.spec.UpdateConfig) && previousVersion(table, service.id);
-  return [...specsOf(service), ...(former ? [withMade(service.spec, former)] : [])];
+  if (!former) return specsOf(service);
+  // After a new version, the settings that would return are those that the service has had until now.
+  const makesVersion = rows.some(({ id, group }) => id === service.id && group === PREVIOUS_GROUP);
+  const older = makesVersion ? undefined : lastWorking(formerVersions(table, service.id));
+  return [
+    ...specsOf(service),
+    withMade(service.spec, former),
+    ...(older ? [specOfVersion(service.spec, older)] : []),
+  ];
 }
 
 const obstaclesOf = (place: Place, held: Service | undefined, spec: ServiceSpec): Obstacle[] => [

@@ -61,7 +61,7 @@ export interface Thing {
 
 const servicesWith = ({ state }: Place, has: (spec: ServiceSpec, service: Service) => boolean): Service[] =>
   [...state.services.values()].filter((service) =>
-    [...specsOf(service), keptSpec(service) ?? service.spec].some((spec) => has(spec, service)),
+    [...specsOf(service), keptSpec(service)].some((spec) => has(spec, service)),
   );
 
 const isOwn = ({ state, user, stack }: Place, service: Service): boolean =>

@@ -85,10 +85,10 @@ export function withServedNetworks(service: Service, spec: ServiceSpec): Service
   return withAttachments(spec, [...own, { ...own[0]!, aliases }, ...added]);
 }
 
-/** Returns a release that has only the kept addresses, and all present networks. Undefined: nothing is kept. */
-export function keptSpec(service: Service): ServiceSpec | undefined {
+/** Returns a release that has only the kept addresses, and all present networks. If nothing is kept, that is the wanted one. */
+export function keptSpec(service: Service): ServiceSpec {
   const { spec, deferred } = service;
-  if (!deferred) return undefined;
+  if (!deferred) return spec;
   const addressed = withSettings(spec, { ...deferred.settings, Networks: spec.Networks });
   return withServedNetworks(service, withFormerRule(addressed, deferred.accessRule));
 }

@@ -1,10 +1,10 @@
 /** Reads and removes the addresses of a release: its ports on every host, such as `8080/tcp`, and its domains with their paths. */
 
 import type { PortConfig, ServiceSpec } from '../../base/contract/spec.ts';
-import { DOMAINS_LABEL, EXPOSED_LABEL } from '../../base/formats/labels.ts';
-import { routeKey, routeText } from '../../base/formats/route.ts';
+import { DEFAULT_PORT_LABEL, DOMAINS_LABEL, EXPOSED_LABEL } from '../../base/formats/labels.ts';
+import { type Route, routeKey, routeText } from '../../base/formats/route.ts';
 import { portsOf, sharedPortsOf } from './parts.ts';
-import { routesIn, routesOf } from './routes.ts';
+import { defaultPort, routesIn, routesOf } from './routes.ts';
 
 export const portKey = ({ PublishedPort = 0, Protocol = 'tcp' }: PortConfig): string =>
   `${PublishedPort}/${Protocol}`;
@@ -42,3 +42,36 @@ function withoutRoutes(labels: Record<string, string>, gone: readonly string[]):
   }
   return others;
 }
+
+/** The proxy needs these ports on every host. */
+export const isProxyPort = (port: number | undefined, protocol = 'tcp'): boolean =>
+  port === 443 || (port === 80 && protocol === 'tcp');
+
+/** Writes routes as the label of a service has them, each with its port. */
+export const routesLabel = (routes: readonly Route[]): string =>
+  routes.map((route) => routeText(route.redirect ? { ...route, port: null } : route)).join(', ');
+
+/** Adds the ports and routes that the specification lacks. */
+export function withAddresses(
+  spec: ServiceSpec,
+  ports: readonly PortConfig[],
+  routes: readonly Route[],
+): ServiceSpec {
+  const own = publishedAddresses(spec);
+  const Ports = [...ports.filter((port) => !own.includes(portKey(port))), ...portsOf(spec)];
+  const added = routes.filter((route) => !own.includes(routeKey(route)));
+  const Labels = { ...spec.Labels };
+  if (added.length > 0) Labels[DOMAINS_LABEL] = routesLabel([...routesIn(Labels[DOMAINS_LABEL]), ...added]);
+  return { ...spec, Labels, EndpointSpec: { ...spec.EndpointSpec, Ports } };
+}
+
+/** Closes ports on every host. A route that names no port keeps the one that it had. */
+export function withoutPorts(spec: ServiceSpec, closed: readonly PortConfig[]): ServiceSpec {
+  if (closed.length === 0) return spec;
+  const rest = withoutAddresses(spec, closed.map(portKey));
+  return { ...rest, Labels: { ...rest.Labels, [DEFAULT_PORT_LABEL]: String(defaultPort(spec)) } };
+}
+
+/** Lists the ports that lead to one of the `locked` container ports, and so round their access rule. */
+export const bypassingPorts = (spec: ServiceSpec, locked: readonly number[]): PortConfig[] =>
+  sharedPortsOf(spec).filter(({ Protocol, TargetPort }) => Protocol !== 'udp' && locked.includes(TargetPort));

@@ -19,10 +19,7 @@ export function networksNeedingEncryption(state: State): string[] {
   const declared = list(state, network).filter(({ value }) =>
     asksForEncryption(value?.options?.['encrypted']),
   );
-  const specs = [...state.services.values()].flatMap((service) => [
-    service.spec,
-    keptSpec(service) ?? service.spec,
-  ]);
+  const specs = [...state.services.values()].flatMap((service) => [service.spec, keptSpec(service)]);
   const named = specs.flatMap(encryptedOf);
   return [...new Set([...declared.map(({ name }) => name), ...named])].sort();
 }

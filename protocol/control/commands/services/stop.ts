@@ -5,6 +5,7 @@ import { isStopped } from '../../../auction/slots/rollout-rows.ts';
 import { dataOf } from '../../../auction/slots/stopped-data.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Wanted } from '../../../base/contract/results.ts';
+import { failure } from '../../../base/failures/errors.ts';
 import { isFolder } from '../../../base/formats/folder.ts';
 import { STOPPED_LABEL } from '../../../base/formats/labels.ts';
 import { STOP } from '../../../base/formats/stop.ts';
@@ -48,7 +49,13 @@ export function stopServices(state: State, names: readonly string[], remove = fa
 export function startServices(state: State, names: readonly string[]): Wanted[] | Failure {
   const services = chosen(state, names);
   if (isFailure(services)) return services;
-  const all = new Set(services);
+  // A pruned service that a deploy could only stop is as good as removed (rule C91).
+  const all = new Set(services.filter(({ deferred }) => deferred?.pruned !== 'stopped'));
+  if (all.size === 0 && services[0])
+    return failure(
+      'BAD_REQUEST',
+      `${services[0].name} was pruned by a deploy: deploy a file that has it to start it again`,
+    );
   for (const { dependsOn } of all)
     for (const { service: name } of dependsOn) {
       const other = state.services.get(idOfName(state.table, name) ?? '');

@@ -5,9 +5,10 @@ import { accessRuleOf } from '../../../base/formats/access.ts';
 import type { State } from '../../../base/state.ts';
 import { read } from '../../../model/objects/store.ts';
 import { access, type Rule, signsIn } from '../../../model/objects/types/access.ts';
+import { isOnHostNetwork } from '../../../model/services/options/network-mode.ts';
+import { portsOf } from '../../../model/services/read.ts';
 import { consoleOf } from '../routes.ts';
 import { accessRulesOver, covers, type DomainAccessRule, domainAccessRules, routesUnder } from './names.ts';
-import { wayRound } from './way-round.ts';
 
 /** The rules as they are, or as a command would leave them. */
 export interface Policy {
@@ -19,6 +20,15 @@ export const policyOf = (state: State): Policy => ({
   locks: domainAccessRules(state),
   ruleOf: (name) => read(state, access, name),
 });
+
+/** Returns how visitors would reach these ports of a service without the proxy, or null. */
+export function wayRound(spec: ServiceSpec, ports: readonly number[]): string | null {
+  if (isOnHostNetwork(spec)) return 'network_mode: host bypasses the access rule: remove it';
+  const open = portsOf(spec).find((one) => one.Protocol !== 'udp' && ports.includes(one.TargetPort));
+  return open
+    ? `its published port ${open.TargetPort} bypasses the access rule: remove the port from \`ports\`, and put it after the domain, as in NAME:PORT`
+    : null;
+}
 
 export function passwordClash(
   { locks, ruleOf }: Policy,

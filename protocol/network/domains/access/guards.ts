@@ -23,9 +23,8 @@ import { type ClaimBody, isReleased } from '../../../rows/records/claim.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
 import { consoleOf, domainsOf } from '../routes.ts';
 import { admitsEverybody, askText, visitFault } from '../visits.ts';
-import { misfitsUnder, policyOf } from './fit.ts';
+import { misfitsUnder, policyOf, wayRound } from './fit.ts';
 import { type DomainAccessRule, domainAccessRules, routesUnder } from './names.ts';
-import { wayRound } from './way-round.ts';
 
 /** A service, a domain or the console, with its rule. */
 export interface Guard extends AccessRule {

@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import { ACCESS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { statusOf } from '../../../../protocol/views/overview/status.ts';
 import { listDomains } from '../../../../protocol/views/queries/domains.ts';
 import { type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -13,6 +14,7 @@ import {
   behindDomain,
   deployChecking,
   deployFile,
+  MIGRATED,
   openPorts,
   order,
   overlayMesh,
@@ -43,11 +45,11 @@ it('the first new replica of five shares the requests with the old ones', () => 
   expect(first?.length).toBeGreaterThanOrEqual(5);
 });
 
-function startWithRule(spec: ServiceSpec): Mesh {
+function startWithRule(...specs: ServiceSpec[]): Mesh {
   const mesh = overlayMesh();
   const value = { allow: ['192.0.2.0/24'], users: [], ask: null, headers: [] };
   order(mesh, { command: 'putObject', type: 'access-rule', name: 'staff', value });
-  deployFile(mesh, [spec]);
+  deployFile(mesh, specs);
   return mesh;
 }
 
@@ -131,4 +133,62 @@ it('status and the list of domains show what only the earlier release has', () =
     ['a.test', true],
     ['b.test', undefined],
   ]);
+});
+
+it.each([{}, RETURNS])(
+  'a port that a protected domain replaces stays closed, and the domain serves (%j)',
+  (policy) => {
+    const mesh = startWithRule(service('web:good-80', 8080, policy));
+    deployFile(mesh, [service('web:bad-80', undefined, { ...at('a.test', 'staff'), ...policy })]);
+    runFor(mesh, 30_000);
+    expect([openPorts(mesh), routeAt(mesh, 'a.test')?.lock?.rule]).toEqual([[], 'staff']);
+    expect(behindDomain(mesh, 'a.test')).toContain('web:good-80');
+  },
+);
+
+it.each(['bad', 'next'])(
+  'the port closes beside a new access rule while the migration %s runs, and afterwards',
+  (migration) => {
+    const web = (version: string, published?: number, rule?: string) =>
+      service(`web:${version}-80`, published, {
+        Labels: { ...at('a.test', rule).Labels, ...MIGRATED.Labels },
+        ...RETURNS,
+      });
+    const mesh = startWithRule(service('migrate:good'), web('good', 8080));
+    deployChecking(mesh, [service(`migrate:${migration}`), web('bad', undefined, 'staff')], () =>
+      expect([routeAt(mesh, 'a.test')?.lock?.rule, openPorts(mesh)]).toEqual(['staff', []]),
+    );
+  },
+);
+
+it('a port that leads round no rule returns beside a new one', () => {
+  const mesh = startWithRule(service('web:good-22', 2222, { ...at('a.test'), ...RETURNS }));
+  deployFile(mesh, [service('web:bad-22', 2223, { ...at('a.test', 'staff'), ...RETURNS })]);
+  runFor(mesh, 30_000);
+  expect(behind(mesh, 2222)).toEqual(['web:good-22']);
+});
+
+it('a failed release that drops the rule and publishes the port does not expose the protected tasks', () => {
+  const mesh = startWithRule(service('web:good-80', undefined, at('a.test', 'staff')));
+  const open = service('web:bad-80', 8080, { Labels: { [ACCESS_LABEL]: 'public' } });
+  deployChecking(mesh, [open], () => expect(behind(mesh, 8080)).not.toContain('web:good-80'));
+});
+
+it('after an automatic rollback, the domain serves in place of port 80', () => {
+  const mesh = start(service('web:good-80', 80, RETURNS), service('api:good-80'));
+  deployFile(mesh, [
+    service('web:bad-80', undefined, { ...at('a.test'), ...RETURNS }),
+    service('api:good-80', undefined, at('b.test')),
+  ]);
+  runFor(mesh, 30_000);
+  expect(behindDomain(mesh, 'a.test')).toEqual(['web:good-80']);
+});
+
+it('a restart after an automatic rollback keeps the port whose new owner fails', () => {
+  const mesh = start(service('web:good-80', 8080, RETURNS));
+  deployFile(mesh, [service('web:bad-80', 8081, RETURNS), service('edge:bad-80', 8080)], { waits: false });
+  runFor(mesh, 30_000);
+  order(mesh, { command: 'update', service: 's_web', change: { force: true } });
+  runFor(mesh, 40_000);
+  expect(behind(mesh, 8080)).toEqual(['web:good-80']);
 });

@@ -319,3 +319,61 @@ it('the dry run names what goes only after a success', () => {
     's_old s_old 9000/tcp',
   ]);
 });
+
+it.each([
+  { prune: false, waits: true },
+  { prune: false, waits: false },
+  { prune: true, waits: true },
+])('a deploy of only another service leaves what a failed one needs (%j)', (flags) => {
+  const mesh = start(
+    service('cache:good-6379'),
+    service('api:one-80', 9000),
+    service('web:good-80', 8080, needs('cache')),
+  );
+  deployFile(mesh, [service('api:two-80', 9000), service('web:bad-80', 8080)]);
+  const only = { ...flags, named: ['s_api'], alsoInFile: ['s_web'] };
+  expect(deployFile(mesh, [service('api:three-80', 9000)], only)).toBe(true);
+  expect(reaches(mesh, 'web:good', 'cache')).toBe(true);
+});
+
+it('the old service outlives the removal of its successor, and a later deploy without --prune', () => {
+  const mesh = start(service('api:one-80', 9000), service('web:good-80', 8080));
+  deployFile(mesh, [service('api:two-80', 9000), service('app:bad-80', 8080)]);
+  order(mesh, { command: 'removeServices', services: ['s_app'] });
+  expect(deployFile(mesh, [service('api:three-80', 9000)], { prune: false })).toBe(true);
+  expect(behind(mesh, 8080)).toEqual(['web:good-80']);
+});
+
+it('a pruned service is only stopped if an operator host is lost meanwhile, and the next deploy removes it', () => {
+  const mesh = start(service('web:good-80', 8080));
+  const results = begin(mesh, [service('app:good-80', 8080)]);
+  runFor(mesh, 2_000);
+  cutPower(mesh.hosts[1]!);
+  runFor(mesh, 70_000);
+  finish(mesh, results);
+  expect(() => order(mesh, { command: 'start', names: ['s_web'] })).toThrow(/s_web was pruned/);
+  runFor(mesh, 20_000);
+  expect([containersOf(mesh).length, behind(mesh, 8080)]).toEqual([1, ['app:good-80']]);
+  deployFile(mesh, [service('app:good-80', 8080)], { prune: false });
+  expect(namesIn(mesh)).toEqual(['s_app']);
+});
+
+it('an alias that has moved in a good deploy is kept in a later one that fails', () => {
+  const file = (version: string, ofOld: string[], ofNew: string[], web: string) => [
+    service(`old:${version}-5432`, undefined, on('back', ...ofOld)),
+    service(`new:${version}-5432`, undefined, on('back', ...ofNew)),
+    service(`web:${web}-80`, 8080, on('back')),
+  ];
+  const mesh = start(...file('one', ['pg'], [], 'one'));
+  expect(deployFile(mesh, file('two', [], ['pg'], 'one'))).toBe(true);
+  deployFile(mesh, file('two', [], ['db'], 'bad'));
+  expect(ownersOf(mesh, 'pg')).toEqual(['new']);
+});
+
+it('a renamed global service without a port is removed at once', () => {
+  const beat = (name: string) => service(`${name}:good`, undefined, { Mode: { Global: {} } });
+  const mesh = start(beat('beat'), service('web:one-80', 8080, needs('beat')));
+  runFor(mesh, 120_000);
+  begin(mesh, [beat('clock'), service('web:two-80', 8080, needs('clock'))]);
+  expect(namesIn(mesh)).toEqual(['s_clock', 's_web']);
+});

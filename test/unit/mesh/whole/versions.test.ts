@@ -117,3 +117,25 @@ it('a backup after a failed release has the old web and the database on one netw
   });
   for (const saved of [savedDb, savedWeb]) expect(saved?.Networks).toContainEqual({ Target: 'back' });
 });
+
+it('an automatic rollback takes `internal` off a network again', () => {
+  const mesh = start(service('web:good-80', undefined, { ...on('back'), ...RETURNS }));
+  const Networks = [{ Target: 'back', DriverOpts: { [INTERNAL_OPTION]: 'true' } }];
+  deployFile(mesh, [service('web:bad-80', undefined, { Networks, ...RETURNS })]);
+  runFor(mesh, 30_000);
+  const residents = mesh.hosts.flatMap(({ net }) => net.plan?.residents ?? []);
+  expect(residents.map(({ isEnclosed }) => isEnclosed)).toEqual([undefined]);
+});
+
+it.each([
+  ['rename', [service('app:bad-80', 8080, at('a.test'))]],
+  ['move of the addresses', [service('web:good-80'), service('edge:bad-80', 8080, at('a.test'))]],
+])('a backup after a failed %s restores to a site that answers', (_, file) => {
+  const mesh = start(service('web:good-80', 8080, at('a.test')));
+  deployFile(mesh, file);
+  const saved = servicesIn(mesh).map((one) => specBeforeStop(stateOf(mesh.hosts[0]!), one) ?? one.spec);
+  const fresh = overlayMesh();
+  order(fresh, { command: 'deploy', stack: null, exact: true, services: saved.toReversed() });
+  runFor(fresh, 60_000);
+  expect([behind(fresh, 8080), behindDomain(fresh, 'a.test')]).toEqual([['web:good-80'], ['web:good-80']]);
+});
