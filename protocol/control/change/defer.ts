@@ -1,6 +1,5 @@
 /** Decides what a deploy takes away last (rule C91). `commands/deploy/finish.ts` does that, once the deploy has worked. */
 
-import { viewsOf } from '../../auction/updates/watch.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { UnfinishedDeploy } from '../../base/contract/results.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
@@ -14,17 +13,14 @@ import {
   keepsAnything,
   NO_REMOVALS,
 } from '../../model/services/deferred.ts';
-import { serviceNamed } from '../../model/services/find.ts';
 import { askedSpec } from '../../model/services/owners.ts';
 import { publishedAddresses } from '../../model/services/published.ts';
 import { isGlobal, replicasOf, type Service } from '../../model/services/read.ts';
 import { writeGroup } from '../../model/services/write.ts';
 import { rowSizeFault } from '../../rows/records/write.ts';
-import { serviceInfo } from '../../views/queries/services.ts';
-import { updateInfo } from '../../views/queries/update.ts';
-import { crashesOf } from '../../views/trial/crashes.ts';
 import { type Change, type Step, untouchedBy } from '../guards/change.ts';
-import { keptAddresses, keptNetworks } from './kept-parts.ts';
+import { isFailing, isUnfinished, waitsForOthers } from './awaited-services.ts';
+import { droppedForSuccessors, keptAddresses, keptNetworks } from './kept-parts.ts';
 import { prunedLast } from './pruned-last.ts';
 import { groupsToWrite } from './spec-rows.ts';
 
@@ -35,30 +31,9 @@ export interface Deferral {
   awaits: string[];
 }
 
-const isUnfinished = (state: State, service: Service): boolean =>
-  updateInfo(state, service, viewsOf(state, service)).update !== null;
-
 /** An update that is unfinished or has failed counts too, so that a repeated deploy keeps the same things. */
 const isUpdating = (state: State, { held, spec }: Step): boolean =>
   !held || makesVersion(groupsToWrite(state, held.id, spec)) || isUnfinished(state, held);
-
-function isFailing(state: State, service: Service): boolean {
-  const { running, desired } = serviceInfo(state, service);
-  return (
-    service.back !== undefined ||
-    running < desired ||
-    isUnfinished(state, service) ||
-    crashesOf(state, service) !== undefined
-  );
-}
-
-/** True if the service keeps something for another one that still fails, and that is none of these steps. */
-export function waitsForOthers(state: State, { deferred }: Service, steps: readonly Step[]): boolean {
-  return (deferred?.awaits ?? [])
-    .filter((name) => steps.every(({ spec }) => spec.Name !== name))
-    .flatMap((name) => serviceNamed(state, name) ?? [])
-    .some((other) => isFailing(state, other));
-}
 
 /** Call this before the change is written. */
 export function planDeferral(state: State, change: Change): Deferral {
@@ -110,8 +85,11 @@ function deferRemovals(state: State, change: Change, mates: readonly Service[]):
   const { services: steps, waits = false } = change;
   const hasTasks = (spec: ServiceSpec): boolean => isGlobal(spec) || replicasOf(spec) > 0;
   const owners = waits ? [...steps.map(({ spec }) => spec), ...mates.map(askedSpec)].filter(hasTasks) : [];
-  const asked = owners.flatMap(publishedAddresses);
   const updating = steps.filter((step) => isUpdating(state, step));
+  const { successors, dropped } = waits
+    ? droppedForSuccessors(state, change)
+    : { successors: [], dropped: [] };
+  const asked = [...owners.flatMap(publishedAddresses), ...dropped];
   const removals = new Map<Service, DeferredRemovals>();
   for (const { held, spec } of steps) {
     const ofOthers = asked.filter((address) => !publishedAddresses(spec).includes(address));
@@ -126,7 +104,9 @@ function deferRemovals(state: State, change: Change, mates: readonly Service[]):
   const newOwners = owners.filter(
     (spec) => publishedAddresses(spec).some((one) => moved.includes(one)) && isAwaited(spec),
   );
-  const awaits = [...updating.map(({ spec }) => spec), ...newOwners].map(({ Name }) => Name);
+  const awaits = [...[...updating, ...successors].map(({ spec }) => spec), ...newOwners].map(
+    ({ Name }) => Name,
+  );
   const networksOf = keptNetworks(change, updating, waits && awaits.length > 0);
   for (const step of steps)
     if (step.held) removals.set(step.held, networksOf(step, removals.get(step.held)!));

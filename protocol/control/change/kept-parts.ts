@@ -13,8 +13,8 @@ import {
   servedAliases,
   servedNetworks,
 } from '../../model/services/deferred.ts';
-import { portKey, routesLabel } from '../../model/services/published.ts';
-import { type Service, shortName } from '../../model/services/read.ts';
+import { portKey, publishedAddresses, routesLabel } from '../../model/services/published.ts';
+import { hostPortsOf, type Service, shortName } from '../../model/services/read.ts';
 import { optionsOf } from '../../model/services/routes.ts';
 import {
   routesOfReleases,
@@ -25,6 +25,7 @@ import {
 import { encryptedOf } from '../../network/overlay/needs-encryption.ts';
 import { labelGroup } from '../../rows/records/label.ts';
 import type { Change, Step } from '../guards/change.ts';
+import { isFailing } from './awaited-services.ts';
 
 /** Keeps those of the service's addresses that other services have `asked` for, if it has a serving task. */
 export function keptAddresses(state: State, service: Service, asked: readonly string[]): DeferredRemovals {
@@ -45,6 +46,30 @@ export function keptAddresses(state: State, service: Service, asked: readonly st
   };
   const accessRule = routes.map(({ spec }) => accessRuleText(spec)).find((rule) => rule !== undefined);
   return { ...NO_REMOVALS, moved, settings, accessRule };
+}
+
+/** A new service with addresses may be a successor, so the addresses that the file drops stay until it works. */
+export function droppedForSuccessors(state: State, { services: steps, removed = [] }: Change) {
+  const former = [...steps.flatMap(({ held }) => held ?? []), ...removed];
+  const unproven = steps.filter(
+    ({ held, spec }) => publishedAddresses(spec).length > 0 && (!held || isFailing(state, held)),
+  );
+  const waitsFor = ({ deferred }: Service, { spec }: Step): boolean =>
+    deferred?.awaits.includes(spec.Name) ?? false;
+  // A repeated deploy keeps the same addresses, but a service that has failed for weeks holds up no further ones.
+  const keeping = former.filter(
+    (one) => one.deferred?.moved.length && unproven.some((step) => waitsFor(one, step)),
+  );
+  const fresh = unproven.some((step) => !step.held)
+    ? former.flatMap(({ spec }) => publishedAddresses(spec))
+    : [];
+  const onHosts = steps.flatMap(({ spec }) => hostPortsOf(spec).map(portKey));
+  return {
+    successors: unproven.filter((step) => keeping.some((one) => waitsFor(one, step))),
+    dropped: [...fresh, ...keeping.flatMap((one) => one.deferred?.moved ?? [])].filter(
+      (one) => !onHosts.includes(one),
+    ),
+  };
 }
 
 /** Lists the names by which others find a service. */

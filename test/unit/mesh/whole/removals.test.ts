@@ -377,3 +377,26 @@ it('a renamed global service without a port is removed at once', () => {
   begin(mesh, [beat('clock'), service('web:two-80', 8080, needs('clock'))]);
   expect(namesIn(mesh)).toEqual(['s_clock', 's_web']);
 });
+
+it.each([
+  ['renamed', (image: string) => [service(`app:${image}-80`, 8081)]],
+  ['still in the file', (image: string) => [service('web:good-80'), service(`app:${image}-80`, 8081)]],
+])('a service that is %s keeps its port until a successor with another one works', (_, file) => {
+  const mesh = start(service('web:good-80', 8080));
+  for (const _ of [1, 2])
+    expect(deployChecking(mesh, file('bad'), () => expect(behind(mesh, 8080)).toEqual(['web:good-80']))).toBe(
+      false,
+    );
+  expect(deployFile(mesh, file('fix'))).toBe(true);
+  expect([openPorts(mesh), keeping(mesh)]).toEqual([[8081], []]);
+});
+
+it('a published service that has crashed for weeks holds no port of another one open', () => {
+  const file = (published: number) => [
+    service('broken:bad-80', 7000),
+    service(`web:v${published}-80`, published),
+  ];
+  const mesh = start(...file(8080));
+  deployFile(mesh, file(8081));
+  expect(openPorts(mesh)).toEqual([7000, 8081]);
+});

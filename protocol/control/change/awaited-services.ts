@@ -1,0 +1,31 @@
+/** Tells whether the services that an earlier deploy has waited for work by now (rule C91). */
+
+import { viewsOf } from '../../auction/updates/watch.ts';
+import type { State } from '../../base/state.ts';
+import { serviceNamed } from '../../model/services/find.ts';
+import type { Service } from '../../model/services/read.ts';
+import { serviceInfo } from '../../views/queries/services.ts';
+import { updateInfo } from '../../views/queries/update.ts';
+import { crashesOf } from '../../views/trial/crashes.ts';
+import type { Step } from '../guards/change.ts';
+
+export const isUnfinished = (state: State, service: Service): boolean =>
+  updateInfo(state, service, viewsOf(state, service)).update !== null;
+
+export function isFailing(state: State, service: Service): boolean {
+  const { running, desired } = serviceInfo(state, service);
+  return (
+    service.back !== undefined ||
+    running < desired ||
+    isUnfinished(state, service) ||
+    crashesOf(state, service) !== undefined
+  );
+}
+
+/** True if the service keeps something for another one that still fails, and that is none of these steps. */
+export function waitsForOthers(state: State, { deferred }: Service, steps: readonly Step[]): boolean {
+  return (deferred?.awaits ?? [])
+    .filter((name) => steps.every(({ spec }) => spec.Name !== name))
+    .flatMap((name) => serviceNamed(state, name) ?? [])
+    .some((other) => isFailing(state, other));
+}
