@@ -99,10 +99,10 @@ it.each(SEEDS.flatMap((seed) => ['pause', 'rollback'].map((action) => [action, s
 );
 
 it.each([
-  ['alone', [], 'web:good-80', 9000],
-  ['after an automatic rollback', ['web:bad-8000'], 'web:good-80', 9000],
-  ['with a release that fails', [], 'web:bad-80', 80],
-])('a port that is corrected %s applies to the running tasks', (_, earlier, last, port) => {
+  ['alone', [], 'web:good-80', 9000, 9000],
+  ['after an automatic rollback', ['web:bad-8000'], 'web:good-80', 9000, 9000],
+  ['with a release that fails', [], 'web:bad-80', 80, 81],
+])('a port that is corrected %s applies to the running tasks', (_, earlier, last, port, saved) => {
   const mesh = releaseMesh(2, { ...FLAT, image });
   deploy(mesh, 'web:good-80', 81);
   runFor(mesh, 60_000);
@@ -112,7 +112,7 @@ it.each([
   runFor(mesh, 2_000);
   expectPorts(mesh, () => port);
   runFor(mesh, 90_000);
-  expectSaved(mesh, 'web:good-80', port);
+  expectSaved(mesh, 'web:good-80', saved);
 });
 
 const config = (byte: number) => ({
@@ -162,9 +162,9 @@ it.each<[string, Command | typeof editOfDocker]>([
 });
 
 it.each([
-  ['another tag', 'reg.test/shop:next', 80],
-  ['the same tag', TAG, 8000],
-])('an automatic update after a failed release of %s (%s) gets port %i', (_, failed, port) => {
+  ['another tag', 'reg.test/shop:next'],
+  ['the same tag', TAG],
+])('an automatic update after a failed release of %s (%s) gets the port of the returned one', (_, failed) => {
   const appOn = (TargetPort: number, Image = TAG): ServiceSpec => ({
     ...app(undefined, {}, { Image }),
     UpdateConfig: { Order: 'start-first', FailureAction: 'rollback' },
@@ -178,7 +178,7 @@ it.each([
   story.until(() => held().back !== undefined, 600_000);
   Object.assign(story.registry, { has: '2', isDown: false });
   story.until(() => story.runs('app') === '22', 600_000);
-  expect(held().spec.EndpointSpec?.Ports).toMatchObject([{ TargetPort: port }]);
+  expect(held().spec.EndpointSpec?.Ports).toMatchObject([{ TargetPort: 80 }]);
 });
 
 it('an automatic update keeps the running port if the failed release had the same image', () => {
