@@ -140,7 +140,9 @@ it('the history keeps the version that worked, and a second rollback undoes the 
   for (let at = 1; at <= 11; at++) deploy(mesh, withSecret(service(`app:exits.${at}`)), 5_000);
   expect(JSON.stringify(setSecret(mesh, 'second').result)).toContain('keep the earlier content');
   runFor(mesh, 5_000);
-  expect(JSON.stringify(rollBack(mesh).result)).toContain('earlier value of the secret key');
+  expect(rollBack(mesh).result).toMatchObject({
+    data: { changes: ['image app:exits.11 -> app:good'], notes: [] },
+  });
   runFor(mesh, 10_000);
   expect(infoOf(mesh, 'app')?.image).toBe('app:good');
   rollBack(mesh);

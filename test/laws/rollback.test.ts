@@ -161,6 +161,8 @@ describe.each([OF_STACK, OF_WEB, null])('%j', (rollback) => {
     deploy(web('web:2', { 'shoal.host': 'b.test', 'shoal.access': 'public' }), ...added);
     const before = stored();
     must(rollback ?? ofDocker());
-    expect(changesOf(before, stored())).toEqual(['image web:2 -> web:1']);
+    // The rollback of a stack takes a domain back from a service that its deploy has created.
+    const returned = rollback === OF_STACK && added.length > 0 ? ['label shoal.host'] : [];
+    expect(changesOf(before, stored())).toEqual(['image web:2 -> web:1', ...returned]);
   });
 });
