@@ -107,7 +107,7 @@ function fakeFiles(): void {
 }
 
 /** The folders in which the projects of tests may lie. All but the first two look like system paths. */
-export const PROJECTS = ['/project', '/home/user/shop', '/usr/local/src/shop', '/etc/shop', '/library/shop'];
+export const PROJECTS = ['/project', '/srv/shop', '/usr/local/src/shop', '/etc/shop', '/library/shop'];
 
 /** Each path below a project is like a link into the host's own root. */
 function fakeBindMounts(): void {
