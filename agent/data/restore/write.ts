@@ -125,7 +125,7 @@ async function restore(
 /** The files are restored and verified beside the volume, and take its place by a rename (rule G8). */
 async function writeFolder(writing: Writing, into: VolumeTarget): Promise<string | undefined> {
   const { member, wanted } = writing;
-  const { volume, mayReplace, isInner, batch, hostnames = [] } = into;
+  const { volume, mayReplace, batch, hostnames = [] } = into;
   const arrival = await beginArrival(member.engine, volume, true);
   const { real } = arrival;
   let isWhole = false;
@@ -139,7 +139,10 @@ async function writeFolder(writing: Writing, into: VolumeTarget): Promise<string
     const note = await swap(member.engine, volume, arrival, {
       isRestore: true,
       // Without `mayReplace` the folder has only placeholders, which stay in it.
-      keeper: mayReplace && !isInner ? { engine: member.engine, loop: member.loop, batch } : undefined,
+      keeper:
+        mayReplace && !isJustRestored(real, into)
+          ? { engine: member.engine, loop: member.loop, batch }
+          : undefined,
       whileStopped() {
         if (mayReplace) return;
         // A task may have written its first files while restic was running.
@@ -181,7 +184,7 @@ async function writeFile(writing: Writing, into: VolumeTarget): Promise<string |
       if (found && (found.isDirectory() || !mayReplace)) refuseData(real);
       await freeze.commit();
       if (found?.isDirectory()) rmdirSync(real);
-      const kept = found?.isFile() && !into.isInner ? pathBeside(member, real) : null;
+      const kept = found?.isFile() && !isJustRestored(real, into) ? pathBeside(member, real) : null;
       if (kept !== null) linkSync(real, kept);
       renameSync(join(source, basename(wanted.path)), real);
       if (kept !== null) note = keptAtNote(volume, kept);
@@ -194,6 +197,10 @@ async function writeFile(writing: Writing, into: VolumeTarget): Promise<string |
     rmSync(source, { recursive: true, force: true });
   }
 }
+
+/** True if an outer bind mount has just brought these files. A link there may lead to older ones. `batch` is the start of the restore. */
+const isJustRestored = (real: string, { isInner = false, batch = 0 }: VolumeTarget): boolean =>
+  isInner && statSync(real).birthtimeMs >= batch;
 
 function refuseData(folder: string): void {
   if (!isEmptyFolder(folder, opendirSync))

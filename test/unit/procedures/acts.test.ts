@@ -5,6 +5,7 @@ import { basename, join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { askStep } from '../../../agent/data/clone/steps.ts';
 import { deleteExpired } from '../../../agent/data/expired.ts';
+import { writeFromBackup } from '../../../agent/data/restore/write.ts';
 import { ask, type Order } from './ask.ts';
 import { from, newMesh, service } from './crm.ts';
 import { folderOf, hasVolume, runningOn } from './fakes/engine.ts';
@@ -132,6 +133,22 @@ it('a restore keeps the replaced files beside their folder if no set-aside volum
   expect(basename(kept)).toMatch(/^_data-aside-/);
   expect(answer).toContain(kept);
   expect(fs.readdirSync(first.docker.root).filter((name) => name.includes('aside'))).toEqual([]);
+});
+
+it.each([
+  ['this restore has made', -1_000, 0],
+  ['is older than this restore, as behind a link', 1_000, 1],
+])('the restore of an inner bind mount whose folder %s', async (_, laterMs, keptCount) => {
+  const { mesh, bed, first, folderOn, runOn } = await sceneOf(FOLDER);
+  await mesh.backUp('crm');
+  writeFiles(folderOn(first), { rows: 'found' });
+  const { id, paths } = bed.repository.snapshots!.find(({ files }) => files['rows'] === 'saved')!;
+  const batch = Math.floor(fs.statSync(folderOn(first)).birthtimeMs) + laterMs;
+  const target = { volume: FOLDER, bytes: 1, isFile: false, mayReplace: true, isInner: true, batch };
+  const body = { repository: from, snapshot: id, path: paths[0], target };
+  const write = writeFromBackup(first.member as never, body, new AbortController().signal);
+  expect(await runOn(first, () => write(() => undefined))).toBeTypeOf('object');
+  expect(foldersWith(first, 'rows', 'found')).toHaveLength(keptCount);
 });
 
 describe('`volume rm`', () => {
