@@ -9,6 +9,8 @@ const PARTS = [
   'protocol',
   'sim',
   'agent',
+  'cli',
+  'test/laws',
   'test/script',
   'test/unit/mesh',
   'test/unit/procedures',
