@@ -101,9 +101,9 @@ it.each<[Protection, StepName[], string[]]>([
   [
     'none',
     ['backup', 'cut', 'obey', 'repair', 'cut', 'obey', 'repair'],
-    [`volume restore ${DB} --at latest --host HOST --overwrite`],
+    [`volume use ${DB} h1`, `volume restore ${DB} --at latest --host h1 --overwrite`],
   ],
-  ['manual', ['backup'], ['failover shop']],
+  ['manual', ['backup'], ['failover shop', `volume restore ${DB} --at latest --host h3`]],
 ])('names the way out for a failed primary with the standby %s: %j', async (protection, before, advice) => {
   const week = await beginWeek(0, protection);
   for (const name of [...before, 'cut'] as const) await take(week, name);

@@ -1,4 +1,5 @@
 /** What an operator may do, and what may happen to a host. */
+import type { Problem } from '../../../../protocol/base/contract/problems.ts';
 import { isoText } from '../../../../protocol/base/time.ts';
 import { allAside, allFailovers } from '../../../../protocol/model/volumes/aside.ts';
 import { boot } from '../../../../sim/machine/host.ts';
@@ -7,6 +8,7 @@ import { type Machine, play, pullPlug } from '../mesh.ts';
 import { DB, UPLOADS } from '../shop.ts';
 import { checkPromise, run } from './laws.ts';
 import { wallOf } from './oracle.ts';
+import { adviceIn } from './reading.ts';
 import {
   attempt,
   isWell,
@@ -116,7 +118,15 @@ export const STEPS = {
   remove: command(ifBroken(2), (week) => `host rm ${brokenIn(week)!.host.name}`),
   obey: {
     weight: ({ advice }) => (advice.length > 0 ? 4 : 0),
-    take: (week, advice) => run(week, week.pick(advice).replace('HOST', anyHost(week)), { isAdvised: true }),
+    async take(week, advice) {
+      const line = week.pick(advice).replace('HOST', anyHost(week));
+      await run(week, line, { isAdvised: true });
+      if (!/^volume (use|restore) /.test(line)) return;
+      // If that has brought back only one volume of the task, the status names the command for the other.
+      const waiting = JSON.parse(problemsIn(week)).filter(({ kind }: Problem) => kind === 'waits-for-data');
+      const [next] = adviceIn(JSON.stringify(waiting)).filter((one) => !one.includes('HOST'));
+      if (next) await run(week, next, { isAdvised: true });
+    },
   },
   cut: mishap(cutPower, true),
   cutOther: mishap(cutPower, false),
