@@ -11,7 +11,9 @@ export const spansIn = (text: string, lastWrite: number, now: number): Span[] =>
   ...matches(text, `from ${TIME} to ${TIME}`).map(
     ([, from, to]): Span => [Date.parse(from!), Date.parse(to!)],
   ),
-  ...matches(text, `writes since ${TIME}`).map(([, from]): Span => [Date.parse(from!), now]),
+  ...matches(text, String.raw`(?:writes|written on \S+) since ${TIME}`).map(
+    ([, from]): Span => [Date.parse(from!), now],
+  ),
   ...matches(text, String.raw`the last (\d+) (s|min)`).map(
     ([, count, unit]): Span => [lastWrite - Number(count) * (unit === 's' ? 1_000 : 60_000), now],
   ),
