@@ -104,7 +104,7 @@ async function copyOnHost(
   for (const { volume: original, as: volume, isShared } of copies) {
     const hostnames = member.loop.read((state) => hostnamesOf(state, original));
     await commandAt(member, { command: 'nameTasks', volume, hostnames });
-    await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
+    await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared, isImplied: true });
   }
 }
 

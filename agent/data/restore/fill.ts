@@ -57,7 +57,7 @@ export async function fillVolume(
     },
   );
   const isInPlace = member.loop.read((state) => homeOf(state, volume) === host);
-  await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
+  await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared, isImplied: true });
   // A new volume beside the original, as that of a clone, has no past to record.
   if (volume === saved.name || mayReplace || member.loop.read((state) => usersOf(state, volume).length > 0))
     await commandAt(member, {

@@ -1,6 +1,6 @@
 /** Words the choice between a backup and files that a restore has found, which may be newer or older (rule G7). */
 
-import type { Repository } from '../../../protocol/base/contract/backups.ts';
+import type { BackupChoice } from '../../../protocol/base/contract/recover.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { shellWord } from '../../../protocol/base/text/shell-word.ts';
 import { secondText } from '../../../protocol/base/words/volume-info.ts';
@@ -26,7 +26,7 @@ export interface FoundFiles {
 async function choiceText(
   member: Restoring,
   { name, saved, hosts }: FoundFiles,
-  from: Repository | undefined,
+  { from, atMs }: BackupChoice,
 ): Promise<string> {
   const asked = await lastWriteCall.ask(member, hosts, SCAN_MS, { volume: name }, { isOptional: true });
   const [latest] = answersOf(asked).toSorted((a, b) => b.answer.at - a.answer.at);
@@ -37,7 +37,7 @@ async function choiceText(
     `shoal volume restore ${shellWord(saved.name)}`,
     name === saved.name ? [] : `--as ${shellWord(name)}`,
     from ? `--from ${shellWord(from.to)}` : [],
-    `--at ${secondOf(saved.takenAt)} --host ${word} --overwrite`,
+    `--at ${atMs === undefined ? 'latest' : secondOf(saved.takenAt)} --host ${word} --overwrite`,
   ];
   const found = `${name} has files on ${peerOf(member, host).name}${changed}, and the backup is from ${secondText(saved.takenAt)}`;
   return `${found}: \`shoal volume use ${shellWord(name)} ${word}\` keeps these files, or \`${restore.flat().join(' ')}\` sets them aside and restores the backup`;
@@ -46,10 +46,10 @@ async function choiceText(
 export async function foundFilesError(
   member: Restoring,
   all: readonly FoundFiles[],
-  from: Repository | undefined,
+  choice: BackupChoice,
 ): Promise<ApiError> {
-  const choices = await Promise.all(all.map((found) => choiceText(member, found, from)));
-  const access = from ? ', with the same flags for the password and credentials' : '';
+  const choices = await Promise.all(all.map((found) => choiceText(member, found, choice)));
+  const access = choice.from ? ', with the same flags for the password and credentials' : '';
   return new ApiError(
     'BAD_REQUEST',
     `${choices.join('; ')}. Choose one${all.length > 1 ? ' for each volume' : ''}${access}, and repeat this command if anything is still missing`,

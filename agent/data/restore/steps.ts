@@ -95,7 +95,7 @@ export async function planSteps(
     refuseTarget(member, supply, supply.name, refill.host);
     return { ...supply, ...refill, action: 'fill' };
   });
-  if (undecided.length > 0) throw await foundFilesError(member, undecided, work.from);
+  if (undecided.length > 0) throw await foundFilesError(member, undecided, work);
   const fills = steps.flatMap((step, at) =>
     step.action === 'fill' ? { ...step, isReplacing: plan[at]?.action === 'keep' } : [],
   );
@@ -137,7 +137,14 @@ export async function restoreVolumes(
       hosts.set(volume, host);
       filled.push(volume);
     } else if (member.loop.read((state) => homeOf(state, volume) !== host))
-      await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
+      await commandAt(member, {
+        command: 'useVolume',
+        volume,
+        host,
+        isThere: true,
+        isShared,
+        isImplied: true,
+      });
   }
   return notes;
 }

@@ -1,8 +1,7 @@
 /** The operation that fills one volume from a scheduled backup. */
 
 import { z } from 'zod';
-import type { Repository } from '../../../protocol/base/contract/backups.ts';
-import type { RestoredVolume } from '../../../protocol/base/contract/recover.ts';
+import type { BackupChoice, RestoredVolume } from '../../../protocol/base/contract/recover.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Refill } from '../../../protocol/control/commands/volumes/refill.ts';
 import { refuseAnonymous } from '../../../protocol/control/commands/volumes/volumes.ts';
@@ -63,7 +62,7 @@ export function beginVolumeRestore(
       const plan = await planData(member, [], [wanted]);
       const refill = plan[0]!;
       if (refill.action === 'keep' && !overwrite) throw keptError(member, volume, refill);
-      const host = given ?? (await plannedHost(member, refill, { name: volume, saved }, choice.from));
+      const host = given ?? (await plannedHost(member, refill, { name: volume, saved }, choice));
       refuseTarget(member, wanted, volume, host);
       orFail(member.loop.read((state) => refuseHandover(state, volume, host)));
       warnBefore(member, [{ name: volume, host, saved, isReplacing: refill.action === 'keep' }], report);
@@ -105,10 +104,10 @@ async function plannedHost(
   member: Restoring,
   refill: Refill,
   volume: Omit<FoundFiles, 'hosts'>,
-  from: Repository | undefined,
+  choice: BackupChoice,
 ): Promise<HostId> {
   if (refill.action === 'refuse') throw new ApiError('BAD_REQUEST', refill.why);
   if (refill.action === 'choose')
-    throw await foundFilesError(member, [{ ...volume, hosts: refill.hosts }], from);
+    throw await foundFilesError(member, [{ ...volume, hosts: refill.hosts }], choice);
   return refill.host;
 }

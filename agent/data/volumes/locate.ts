@@ -50,7 +50,7 @@ export async function locateVolume(member: Core & Looking, request: RouteRequest
     member,
     isGlobal
       ? { command: 'forgetVolume', caller, volume }
-      : { command: 'useVolume', caller, volume, host: hosts[0]!, isThere, ...sharing },
+      : { command: 'useVolume', caller, volume, host: hosts[0]!, isThere, ...sharing, isImplied: true },
   );
   return { ...kept, data: 'found' };
 }

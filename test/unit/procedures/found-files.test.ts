@@ -84,6 +84,12 @@ describe.each(['crm_db', '/project/data'])('%s', (volume) => {
   );
 });
 
+it('unknown files are refused although another stack mounts a folder above them', async () => {
+  const { fresh } = await successorWith(FOUND, ['/project/data']);
+  await fresh.deploy('tools', [service('tools_browser', 'v1', ['/project'])]);
+  expect(await refusalOf(RESTORES.stack(fresh))).toContain('/project/data has files on h1');
+});
+
 it('one refusal names all volumes with unknown files', async () => {
   const { fresh } = await successorWith(FOUND, ['crm_db', '/project/data']);
   expect(commandsIn(await refusalOf(RESTORES.stack(fresh)))).toHaveLength(4);

@@ -78,7 +78,13 @@ export async function beginVolumeData(request: Request<Parts>): Promise<ExecSess
       const isChosen =
         becomesHome || (found.role === 'operator' && read(request, (state) => beganEmpty(state, volume)));
       if (code === 0 && isChosen)
-        await command(request, { command: 'useVolume', volume, host: found.hostId, isThere: true });
+        await command(request, {
+          command: 'useVolume',
+          volume,
+          host: found.hostId,
+          isThere: true,
+          isImplied: true,
+        });
       // A tar does not tell the moment of its data. The files are in place, so a refusal must not fail the restore.
       if (code === 0 && found.role === 'operator')
         await command(request, { command: 'volumeRestored', volume, since: 0 })

@@ -27,6 +27,7 @@ import { withLabels } from '../../../model/services/write.ts';
 import { isDatabasePath } from '../../../model/volumes/anonymous.ts';
 import { possibleDataOf } from '../../../model/volumes/folders.ts';
 import { homeOf, writeHome } from '../../../model/volumes/home.ts';
+import { isLostHome } from '../../../model/volumes/lost.ts';
 import { isOfSource, nameOfReplica, sourcesOf, usersOf } from '../../../model/volumes/of-slot.ts';
 import { filledHosts, specsAfter, type VolumeFindings } from '../../../model/volumes/search.ts';
 import { isBarred } from './defaults.ts';
@@ -77,9 +78,21 @@ function newFoldersOf(deciding: Deciding, spec: ServiceSpec): string[] {
   const { state, command } = deciding;
   // A new label would be a change that this deployer may not make.
   if (isBarred(state, command, serviceNamed(state, spec.Name))) return [];
-  return possibleDataOf(spec).filter(
-    (path) => holdsData(deciding, path) && hostsFor(deciding, path, spec).length > 0,
-  );
+  const isPlaceable = (path: string): boolean =>
+    returnsToData(deciding, path, spec) || hostsFor(deciding, path, spec).length > 0;
+  // A global service has its own files on each host, so only a mark makes a difference.
+  const paths = possibleDataOf(spec).filter((path) => !isGlobal(spec) || dataFoldersOf(spec).includes(path));
+  return paths.filter((path) => holdsData(deciding, path) && isPlaceable(path));
+}
+
+/** True if the service comes back to data that the mesh knows. If it can't reach that data, the deploy is refused. */
+function returnsToData({ state, command }: Deciding, path: string, spec: ServiceSpec): boolean {
+  const isMarked = dataFoldersOf(spec).includes(path);
+  if (isMarked && command.exact) return true;
+  const home = homeOf(state, path);
+  const isOnlyUser = !serviceNamed(state, spec.Name) && usersOf(state, path).length === 0;
+  const runsElsewhere = hostsMounting(state, path).some((host) => host !== home);
+  return home !== null && (isMarked || isOnlyUser) && !runsElsewhere;
 }
 
 function holdsData({ state, command, specs }: Deciding, path: string): boolean {
@@ -92,7 +105,9 @@ function holdsData({ state, command, specs }: Deciding, path: string): boolean {
     .some(
       (mount) => mount.Type === 'bind' && mount.Source === path && isDatabasePath(cleanPath(mount.Target)),
     );
-  return isOfProject || isOfDatabase || onlyLooksLikeSystemPath(path) || isEmptyEverywhere(command, path);
+  const isReplicated = specs.some((spec) => bindsPath(spec, path) && replicasOf(spec) > 1);
+  const isNewFolder = isEmptyEverywhere(command, path) && !isReplicated;
+  return isOfProject || isOfDatabase || onlyLooksLikeSystemPath(path) || isNewFolder;
 }
 
 const isEmptyEverywhere = ({ volumes }: Deploy, path: string): boolean =>
@@ -115,14 +130,26 @@ function hostsFor(deciding: Deciding, path: string, joining?: ServiceSpec): Host
   // Each replica has a folder of its own, and no single home can stand for those in use.
   if (hasTemplate(path)) return running.length > 0 ? [] : [state.self];
   const ofData = users.flatMap((spec) => hostsOfData(deciding, spec));
-  const tied = new Set([homeOf(state, path) ?? [], running, ofData].flat());
+  const tied = new Set([homeOf(state, path) ?? [], running, ofData].flat().filter((one) => !isLostHome(one)));
   if (tied.size > 1) return [];
+  if (tied.size === 0 && isAmbiguous(deciding, path, users)) return [];
   const suits = (host: HostId, { TaskTemplate }: ServiceSpec): boolean =>
     unmetConstraint(bareCandidate(state, host), TaskTemplate.Placement?.Constraints ?? []) === null;
   // A service that suits no host waits for a new one, or for a label.
   const placeable = users.filter((spec) => knownHosts(state).some((host) => suits(host, spec)));
   const hosts = tied.size > 0 ? [...tied] : knownHosts(state);
   return hosts.filter((host) => placeable.every((spec) => suits(host, spec)));
+}
+
+/** True if services that exist have no task now, so that nothing tells which host's files they have used. */
+function isAmbiguous({ state, command }: Deciding, path: string, users: ServiceSpec[]): boolean {
+  const isMarked = users.some((spec) => dataFoldersOf(spec).includes(path));
+  const wasUsed = users.some(({ Name }) => {
+    const held = serviceNamed(state, Name);
+    return held && bindsPath(held.spec, path);
+  });
+  const filled = command.volumes ? filledHosts(command.volumes, path) : [];
+  return wasUsed && !isMarked && filled.length > 1;
 }
 
 /** Lists the homes of a service's volumes, and those that its other system paths are about to get. */

@@ -16,7 +16,7 @@ import { isFailure, serviceNamed } from '../../../model/services/find.ts';
 import { joinsOf } from '../../../model/services/options/joins.ts';
 import { isAnonymous, type Mount, mounts } from '../../../model/services/options/mounts.ts';
 import { isGlobal, replicasOf } from '../../../model/services/read.ts';
-import { isScratchPath } from '../../../model/volumes/anonymous.ts';
+import { isDatabasePath, isScratchPath } from '../../../model/volumes/anonymous.ts';
 import {
   type ComposeContainer,
   type Handover,
@@ -160,9 +160,10 @@ function ownData({ container, spec }: Pair, pairs: readonly Pair[]): ComposeCont
   const lent = pairs
     .filter((other) => hasVolumesFrom(spec) && !hasVolumesFrom(other.spec))
     .flatMap((other) => other.container.data.map(({ source }) => source));
-  return container.data.filter(
-    ({ source }) => !lent.includes(source) && !(isFolder(source) && isSystemPath(source)),
-  );
+  const ofProject = checkoutOf([container]);
+  const isOfSystem = ({ source, target }: ComposeContainer['data'][number]): boolean =>
+    isFolder(source) && isSystemPath(source) && !ofProject[source] && !isDatabasePath(target);
+  return container.data.filter((mount) => !lent.includes(mount.source) && !isOfSystem(mount));
 }
 
 function handoversOf(pair: Pair, pairs: readonly Pair[]): Handover[] {

@@ -17,7 +17,7 @@ import { readService } from '../../../model/services/read.ts';
 import { beginCommand } from '../../../model/services/write.ts';
 import { refuseHandover } from '../../../model/volumes/handover.ts';
 import { holdersOf, homeOf, isCreated, writeHome } from '../../../model/volumes/home.ts';
-import { isOnEachHost, namesOfVolumes } from '../../../model/volumes/known.ts';
+import { isOnEachHost } from '../../../model/volumes/known.ts';
 import { isLostHome } from '../../../model/volumes/lost.ts';
 import { usersOf } from '../../../model/volumes/of-slot.ts';
 import { failoverAdvice, isLostHost } from '../../../model/volumes/standbys.ts';
@@ -72,7 +72,7 @@ export function planRefill(
   after.foundLacks = findings.lacks;
   beginCommand(after);
   for (const { host, set } of labels ?? []) labelHost(after, host, set, []);
-  const plan = volumes.map((volume) => presentOf(state, volume.name, findings));
+  const plan = volumes.map((volume) => presentOf(state, volume.name, volumes, findings));
   for (const [at, { name: volume, hostName: former, isShared }] of volumes.entries()) {
     loseVolume(after, { command: 'loseVolume', volume, hostName: former, isShared });
     const present = plan[at];
@@ -122,13 +122,19 @@ function homeWithData(state: State, volume: string): HostId | null {
 }
 
 /** A restore that broke off has listed its copy, and with an outer bind mount it has brought the files of the inner ones. */
-const isRecorded = (state: State, volume: string, host: HostId): boolean =>
-  namesOfVolumes(state)
+const isRecorded = (state: State, volume: string, host: HostId, restored: readonly SavedData[]): boolean =>
+  restored
+    .map(({ name }) => name)
     .filter((name) => name === volume || (isFolder(name) && isBelow(volume, name)))
     .some((name) => homeOf(state, name) === host || holdersOf(state, name).includes(host));
 
 /** Decides by the data that the mesh has. Null: it has none, so the volume needs a host. */
-function presentOf(state: State, volume: string, { filled, heard }: DataFindings): Refill | null {
+function presentOf(
+  state: State,
+  volume: string,
+  restored: readonly SavedData[],
+  { filled, heard }: DataFindings,
+): Refill | null {
   const home = homeWithData(state, volume);
   const [first, ...others] = filled[volume] ?? [];
   if (home !== null) {
@@ -146,7 +152,12 @@ function presentOf(state: State, volume: string, { filled, heard }: DataFindings
   }
   if (first === undefined) return null;
   if (others.length === 0)
-    return { action: 'keep', host: first, isSeen: true, isUnknown: !isRecorded(state, volume, first) };
+    return {
+      action: 'keep',
+      host: first,
+      isSeen: true,
+      isUnknown: !isRecorded(state, volume, first, restored),
+    };
   const names = [first, ...others].map((host) => hostName(state, host)).sort();
   const why = `${volume} has data on each of ${names.join(', ')}: choose one with \`shoal volume use ${volume} HOST\``;
   return { action: 'refuse', why };

@@ -6,14 +6,17 @@ import type { HostId } from '../../../base/identity.ts';
 import { slotOf } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
 import { shellWord } from '../../../base/text/shell-word.ts';
+import { saveFirstText } from '../../../base/words/volume-info.ts';
 import { confirmedSiteOf } from '../../../membership/verdict/sites.ts';
-import { hostName, presentHosts } from '../../../membership/verdict/view.ts';
+import { hostName, hostWord, presentHosts } from '../../../membership/verdict/view.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { volumesAt } from '../../../model/volumes/advice.ts';
-import { homeOf } from '../../../model/volumes/home.ts';
+import { homeOf, mayHaveOwnWrites } from '../../../model/volumes/home.ts';
+import { isOnEachHost, namesOfVolumes } from '../../../model/volumes/known.ts';
 import {
   anonymousUseOf,
   isOfSource,
+  isRemoteVolume,
   isUsedBy,
   ownVolumesOf,
   sourcesOf,
@@ -61,7 +64,7 @@ export function hostForIdle(state: State, volume: string, from: HostId): HostId 
 /** Names the data that would go with this host, one line for each volume. The last host keeps its data anyway. */
 export function dataLeftLines(state: State, host: HostId): string[] {
   if (presentHosts(state).every((one) => one === host)) return [];
-  return volumesAt(state, host).flatMap((volume) => {
+  const inUse = volumesAt(state, host).flatMap((volume) => {
     const anonymous = anonymousUseOf(state, volume);
     if (anonymous?.holds === 'nothing') return [];
     const word = shellWord(volume);
@@ -69,4 +72,9 @@ export function dataLeftLines(state: State, host: HostId): string[] {
     const what = anonymous ? `${anonymous.path} of ${anonymous.task}` : volume;
     return `the data of ${what} stays on ${hostName(state, host)}: ${move}save it with \`shoal volume backup ${word} > FILE\``;
   });
+  const unused = namesOfVolumes(state)
+    .filter((volume) => mayHaveOwnWrites(state, volume, host))
+    .filter((volume) => !isRemoteVolume(state, volume) && !isOnEachHost(state, volume))
+    .map((volume) => `the unused copy of ${volume} ${saveFirstText(volume, hostWord(state, host))}`);
+  return [...inUse, ...unused];
 }

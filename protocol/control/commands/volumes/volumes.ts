@@ -46,7 +46,7 @@ export function refuseAnonymous(state: State, volume: string): Failure | null {
 /** Makes one host's copy the volume that tasks use. Other copies stay as they are. */
 export function useVolume(
   state: State,
-  { volume, host: name, isThere, isShared }: CommandOf<'useVolume'>,
+  { volume, host: name, isThere, isShared, isImplied }: CommandOf<'useVolume'>,
 ): Failure | null {
   const host = findHost(state, name);
   if (isFailure(host)) return host;
@@ -66,7 +66,7 @@ export function useVolume(
       'UNREACHABLE',
       `${hostName(state, host)} does not answer, and is not known to have ${volume}`,
     );
-  closeLostWrites(state, volume, host);
+  if (!isImplied) closeLostWrites(state, volume, host);
   if (homeOf(state, volume) !== host) {
     closeFailoversOf(state, [volume]);
     noteAbandoned(state, volume);

@@ -1,0 +1,74 @@
+/** A system path that holds data keeps its host while no task runs, and other system paths tie nothing (rule D6). */
+
+import { expect, it } from 'vitest';
+import { DATA_FOLDERS_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { planRefill } from '../../../../protocol/control/commands/volumes/refill.ts';
+import { renew } from '../../../../sim/faults/upgrade.ts';
+import { type Mesh, runFor } from '../../../../sim/mesh/mesh.ts';
+import { DATABASE, foldersMesh, hostsOf, mounting } from './system-folders.ts';
+
+const ALL = ['h1', 'h2', 'h3'];
+const PROJECT = '/usr/local/src/wiki';
+const DATA = `${PROJECT}/data`;
+const Labels = { [DATA_FOLDERS_LABEL]: JSON.stringify([DATA]) };
+const databaseOn = (host: string) => mounting('db', [`${DATA}:${DATABASE}`], { host, Labels });
+
+function upgrade(mesh: Mesh): void {
+  for (const host of mesh.hosts) renew(host);
+  runFor(mesh, 15_000);
+}
+
+it.each([
+  ['a constraint names another host', [databaseOn('h2')]],
+  ['a reader needs another host', [mounting('db', [DATA]), mounting('dump', [`${DATA}:ro`], { host: 'h3' })]],
+])('a removed stack does not start again on an empty folder if %s', (_name, services) => {
+  const { mesh, disks, deploy, tell } = foldersMesh(3, {}, PROJECT);
+  disks.put(DATA, ALL, 'empty');
+  deploy([databaseOn('h1')]);
+  tell({ command: 'removeStack', stack: 'wiki' });
+  runFor(mesh, 20_000);
+  const { refusal } = deploy(services);
+  expect(hostsOf(mesh, 'db')).toEqual(refusal ? [] : ['h1']);
+});
+
+it.each([0, 1, 2])('a restore brings the data to the host that the constraint names (%i)', (at) => {
+  const { mesh, state } = foldersMesh(3, {}, PROJECT);
+  const ids = mesh.hosts.map(({ id }) => id);
+  const findings = { filled: {}, heard: ids, able: { [DATA]: ids } };
+  const plan = planRefill(state(), [databaseOn(ALL[at]!)], [{ name: DATA, hostName: 'old' }], findings);
+  expect(plan).toEqual([{ action: 'fill', host: ids[at] }]);
+});
+
+it('a restored service waits for its lost path', () => {
+  const { mesh, disks, deploy, tell } = foldersMesh(3, {}, PROJECT);
+  disks.put(DATA, ALL, 'empty');
+  tell({ command: 'loseVolume', volume: DATA, hostName: 'old' });
+  expect(deploy([databaseOn('h2')], { exact: true }).refusal).toBe('');
+  expect(hostsOf(mesh, 'db')).toEqual([]);
+});
+
+it('a global service gets no label', () => {
+  const { disks, deploy, held } = foldersMesh(3, {}, PROJECT);
+  disks.put('/library', ['h1'], 'filled');
+  expect(deploy([{ ...mounting('media', ['/library']), Mode: { Global: {} } }]).refusal).toBe('');
+  expect(held('media')?.spec.Labels?.[DATA_FOLDERS_LABEL]).toBeUndefined();
+});
+
+it('replicas that mount an empty system folder still spread', () => {
+  const { mesh, disks, deploy } = foldersMesh(3);
+  const path = '/usr/local/share/ca-certificates';
+  disks.put(path, ALL, 'empty');
+  const web = mounting('web', [path], { replicas: 3 });
+  web.TaskTemplate.Placement = { MaxReplicas: 1 };
+  deploy([web]);
+  expect(hostsOf(mesh, 'web')).toEqual(ALL);
+});
+
+it('the same file is accepted after an upgrade, although a service has no task and two hosts have files', () => {
+  const { mesh, disks, deploy } = foldersMesh(3, { older: ALL }, PROJECT);
+  disks.put(DATA, ['h2', 'h3'], 'filled');
+  const services = [mounting('worker', [DATA], { replicas: 0 }), mounting('web', [])];
+  deploy(services);
+  upgrade(mesh);
+  expect(deploy(services).refusal).toBe('');
+});
