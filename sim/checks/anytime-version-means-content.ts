@@ -1,3 +1,4 @@
+import { DEFERRED_GROUP } from '../../protocol/model/services/deferred.ts';
 import type { Service } from '../../protocol/model/services/read.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { type Check, remembering } from './check.ts';
@@ -29,7 +30,9 @@ export const versionMeansContent: Check = {
         if (seen.has(service) && seen.get(service) === changedAt) continue;
         seen.set(service, changedAt);
         if (isCountedAnew(mesh, state, id)) continue;
+        // What a deploy takes away last is no part of the specification, and makes no version (rule C91).
         const content = entriesOf(state.table, 'service', id)
+          .filter(({ row }) => row.group !== DEFERRED_GROUP)
           .map(({ row }) => `${row.group} ${row.hlc} ${row.origin}`)
           .sort()
           .join();
