@@ -1,6 +1,7 @@
 import type { HostId } from '../../protocol/base/identity.ts';
 import { slotService } from '../../protocol/base/slot.ts';
 import { hostBody } from '../../protocol/membership/verdict/view.ts';
+import { hasVolumes } from '../../protocol/model/volumes/of-slot.ts';
 import { isServedWithout } from '../../protocol/reconcile/containers/gates/make-way.ts';
 import { isRemovedService } from '../../protocol/rows/records/service.ts';
 import type { Host } from '../machine/host.ts';
@@ -37,7 +38,9 @@ export const drainedBeforeStop: Check = {
     if (!state.services.has(service)) return [];
     // A fixed port or a volume must be freed for the new version at once, unless other tasks serve meanwhile.
     const { ports, volumes = [] } = container.plan;
-    const isExclusive = volumes.length > 0 || ports.some((port) => port.published > 0);
+    // A version that gains its first volume stops first too (rule D8).
+    const hasData = volumes.length > 0 || hasVolumes(state.services.get(service)!);
+    const isExclusive = hasData || ports.some((port) => port.published > 0);
     // So must the place of a sidecar that stops first in order to join a new container (rules C40, C58).
     const isRejoining =
       Boolean(container.seen.joined) && state.local.work.get(op.claim)?.phase === 'clearing';
