@@ -53,6 +53,7 @@ const DATA = 'deploy-data';
 const ORDER = 'deploy-order';
 const REVOKE = 'revoke-host';
 const NOTIFY = 'notify';
+const RELEASE = 'deploy-release';
 const STORES = Object.keys(ON_STORES);
 const STANDBYS = Object.keys(ON_STANDBYS);
 const JOBS = Object.keys(ON_JOBS);
@@ -93,12 +94,22 @@ function unlikeOf(seed: number, { operations, faults }: PlanOptions): string[] {
   return [NEEDS, NEEDS, NEEDS, NEEDS, 'join', LOOKS];
 }
 
+/**
+ * A sixth of the seeds with equal hosts has failing releases, by a random stream of its own, unless the caller chooses
+ * what happens. Hosts that differ get sidecars, whose addresses on the overlay network are not simulated.
+ */
+function hasReleases(seed: number, options: PlanOptions): boolean {
+  if (options.operations || options.faults || options.unlike || unlikeOf(seed, options).length > 0)
+    return false;
+  return nextBelow(createRandom(hash32(`releases of ${seed}`)), 6) === 0;
+}
+
 export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const random = createRandom(seed * 2_654_435_761);
   const hosts = options.hosts ?? 1 + nextBelow(random, 7);
   const names = Array.from({ length: hosts }, (_, i) => `h${i + 1}`);
   const usual = Object.keys(OPERATIONS).filter(
-    (name) => ![DATA, NEEDS, ORDER, REVOKE, NOTIFY, ...STORES, ...JOBS, ...STANDBYS].includes(name),
+    (name) => ![DATA, NEEDS, ORDER, REVOKE, NOTIFY, RELEASE, ...STORES, ...JOBS, ...STANDBYS].includes(name),
   );
   const operations = someOf(random, usual, 0.7);
   const volumes = createRandom(hash32(`volumes of ${seed}`));
@@ -144,9 +155,11 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
       ...(nextBelow(jobs, 4) === 0 ? JOBS : []),
       // Each of these comes twice, since a failover needs several of them in a row.
       ...(hosts > 1 && nextBelow(standbys, 4) === 0 ? [...STANDBYS, ...STANDBYS] : []),
+      ...(hasReleases(seed, options) ? [RELEASE, RELEASE, RELEASE, RELEASE] : []),
     ],
     rest: (rest.length < hosts ? rest : rest.slice(1)).map((name) => `${name} ${pick(ways, BROKEN)}`),
-    isFlat: false,
+    // Ports on every host and networks exist only on the overlay network.
+    isFlat: hasReleases(seed, options),
     hasLoads: true,
     slowdowns: slowdownsOf(seed, hosts),
     unlike: unlikeOf(seed, options),

@@ -9,6 +9,7 @@ import { deployHeavy } from './deploy-heavy.ts';
 import { deployNeeds } from './deploy-needs.ts';
 import { deployOrder } from './deploy-order.ts';
 import { deployPorts } from './deploy-ports.ts';
+import { deployRelease } from './deploy-release.ts';
 import { deployStack } from './deploy-stack.ts';
 import { deployStore } from './deploy-store.ts';
 import { deployTwins } from './deploy-twins.ts';
@@ -60,6 +61,7 @@ export const OPERATIONS: Record<string, Action> = {
   'deploy-ports': deployPorts,
   'deploy-order': deployOrder,
   'deploy-needs': deployNeeds,
+  'deploy-release': deployRelease,
   rollback,
   'revoke-host': revokeHost,
   notify,
