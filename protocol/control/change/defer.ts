@@ -24,7 +24,7 @@ import { droppedForSuccessors, keptAddresses, keptNetworks } from './kept-parts.
 import { prunedLast } from './pruned-last.ts';
 import { groupsToWrite } from './spec-rows.ts';
 
-export interface Deferral {
+interface Deferral {
   /** they replace what these services keep at present */
   removals: Map<Service, DeferredRemovals>;
   /** names of the services that must work before anything is taken away */

@@ -20,7 +20,7 @@ import {
   servingClaims,
 } from '../../network/domains/served.ts';
 
-export function keptParts(state: State, service: Service): KeptPart[] {
+function keptParts(state: State, service: Service): KeptPart[] {
   const { name, stack, earlier, deferred, failedSpec, next } = service;
   if (!earlier?.length && !deferred && !failedSpec && !next?.spec) return [];
   const file = { stack, spec: next?.spec && !deferred?.pruned ? next.spec : askedSpec(service) };

@@ -26,5 +26,5 @@ export function isWithdrawn(state: State, job: Service): boolean {
   return hasFailedRun(state, job);
 }
 
-export const hasFailedRun = (state: State, job: Service): boolean =>
+const hasFailedRun = (state: State, job: Service): boolean =>
   job.slots.some((slot) => wantedClaims(state, job, slot).some(({ body }) => hasEndedBadly(body)));
