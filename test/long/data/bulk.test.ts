@@ -59,9 +59,11 @@ describe.skipIf(!available().ok)('bulk data between two hosts', () => {
 
   /** Counts how often Docker on h2 pauses a container during an action. */
   async function pausesDuring(action: () => Promise<unknown>): Promise<number> {
-    const since = `--since=${(Date.now() / 1_000).toFixed(3)}`;
+    // Docker rounds `--until=0s` down to a whole second.
+    const now = (): string => (Date.now() / 1_000).toFixed(3);
+    const since = `--since=${now()}`;
     await action();
-    const events = ok(await bed.docker(2, 'events', since, '--until=0s', '--format={{.Action}}'));
+    const events = ok(await bed.docker(2, 'events', since, `--until=${now()}`, '--format={{.Action}}'));
     return events.split('\n').filter((event) => event === 'pause').length;
   }
 
