@@ -104,7 +104,7 @@ describe('the command', () => {
     ['contains a login', [...WORKER, '--package', X64.replace('//', '//me:password@')]],
     ['not a package', [...WORKER, '--package', X64.replace('x64', 'package/dist/package.json')]],
     ['cannot join by itself', [...WORKER, '--package', servePackage('old', '0.6.0')]],
-    ['can share a mesh only', [...WORKER, '--package', servePackage('new', '0.8.0')]],
+    ['can share a mesh only', [...WORKER, '--package', servePackage('new', '0.9.0')]],
     ['write NAME or NAME:PORT', [...WORKER, '--seed', 'two words.test']],
     ['write NAME or NAME:PORT', [...WORKER, '--seed', 'mesh.test:65536']],
   ])('makes no invite, and says: %s', async (words, flags) => {

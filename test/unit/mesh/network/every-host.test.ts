@@ -80,7 +80,7 @@ describe('a port on every host', () => {
     expect(as('shop_new', false)).toMatchObject({
       failure: {
         kind: 'ports',
-        message: expect.stringMatching(/shop_old.*--prune.*no rollback.*old name first/),
+        message: expect.stringMatching(/shop_old.*--prune/),
       },
     });
     expect(as('shop_new', true)).toMatchObject({ ok: true });
