@@ -3,10 +3,12 @@
 import type { State } from '../../base/state.ts';
 import { generationFloor } from '../../rows/records/rollout.ts';
 import type { Table } from '../../rows/records/table.ts';
+import type { Made } from './changes.ts';
 import {
   alikeGenerations,
   formerVersions,
   isOnlyForced,
+  isSameMade,
   lastWorking,
   madeOf,
   type Version,
@@ -32,6 +34,13 @@ export function skipFailed(table: Table, id: string, from: Version): Version {
   return versions.findLast((one) => one === working || one.updateFailure === undefined) ?? from;
 }
 
+const withoutSecrets = ({ task, hostPorts }: Made): Made => ({
+  task: { ...task, ContainerSpec: { ...task.ContainerSpec, Secrets: [] } },
+  hostPorts,
+});
+
+const isSameButForSecrets = (a: Made, b: Made): boolean => isSameMade(withoutSecrets(a), withoutSecrets(b));
+
 /** A second rollback undoes the first, even if that has left a failed version. */
 export function rollbackTarget(
   state: State,
@@ -40,9 +49,12 @@ export function rollbackTarget(
   const before = versionBefore(state, id);
   if (!before) return undefined;
   const alike = alikeGenerations(state.table, id);
-  const again = formerVersions(state.table, id).find(({ generations }) =>
-    generations.some((one) => alike.includes(one)),
-  );
+  const wanted = madeOf(state.table, id);
+  // A rollback keeps the present value of an external secret, so it may differ in that from the version that it returned to.
+  const isAgain = (version: Version): boolean =>
+    version.generations.some((one) => alike.includes(one)) ||
+    (wanted !== null && isSameButForSecrets(version, wanted) && !isSameButForSecrets(before, wanted));
+  const again = formerVersions(state.table, id).find(isAgain);
   const isSecond = !back && again !== undefined && again.updateFailure === undefined;
   return isSecond ? before : skipFailed(state.table, id, before);
 }
