@@ -2,6 +2,7 @@
  * The law of guarded changes (rule C52). Operators of a connected mesh give random commands that compete for a few ports and
  * domains. Whenever a guard then finds a fault in the services, the answer to some command must have warned of it.
  */
+
 import { parseRange } from '../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { DEPENDS_ON_LABEL, DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';
@@ -12,6 +13,7 @@ import { createRandom, nextBelow } from '../../protocol/base/random.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { GUARDS } from '../../protocol/control/guards/index.ts';
 import { upcomingSpecs } from '../../protocol/control/guards/upcoming.ts';
+import { withoutYielded } from '../../protocol/model/services/owners.ts';
 import type { ImageModel } from '../engine/engine.ts';
 import { command, createMesh, runFor, runUntilTrue, stateOf } from '../mesh/mesh.ts';
 
@@ -73,11 +75,12 @@ function drawCommand(pick: Choose, version: number): Command {
   return pick<Command>(deploy, deploy, deploy, rollback, rollback, rare);
 }
 
-/** Asks every guard about every service as it is now. */
+/** Asks every guard about every service as it is now. A release that has returned yields its addresses to other stacks (rule E28). */
 function faultsIn(state: State): string[] {
-  const faults = [...state.services.values()].flatMap((held) =>
-    GUARDS.flatMap(([guard]) => guard(state, { origin: 'update', services: [{ held, spec: held.spec }] })),
-  );
+  const faults = [...state.services.values()].flatMap((held) => {
+    const spec = withoutYielded(state, held, held.spec);
+    return GUARDS.flatMap(([guard]) => guard(state, { origin: 'update', services: [{ held, spec }] }));
+  });
   return faults.map(({ message }) => message);
 }
 
