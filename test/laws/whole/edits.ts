@@ -112,6 +112,7 @@ const OTHER_EDITS: Edit[] = [
   ofLabel(label.UPDATE_LABEL, 'false'),
   ofLabel(label.SHARED_FOLDERS_LABEL, JSON.stringify([FOLDER]), folder(false), FRONT),
   ofLabel(label.READS_FOLDERS_LABEL, JSON.stringify([FOLDER]), folder(true), FRONT),
+  ofLabel(label.DATA_FOLDERS_LABEL, JSON.stringify(['/usr/local/data'])),
   ofLabel(label.DEPENDS_ON_LABEL, 's_migrate:service_completed_successfully,s_db:service_started'),
   ofLabel(label.PULL_POLICY_LABEL, 'missing'),
   ofLabel(label.EXTERNAL_LABEL, 's_archive'),
