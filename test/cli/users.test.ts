@@ -64,6 +64,7 @@ async function ask(name: Name, route: keyof Routes, stack: string): Promise<stri
       'POST /deploy': deploy,
       'POST /deploy/plan': deploy,
       'POST /deploy/tags': deploy,
+      'POST /stacks/:stack/finish': { stamp: 1 },
       'POST /deploy/local-files': { ...deploy, local: [] },
     },
     ...{ 'POST /stop': { names: [stack] }, 'POST /start': { names: [stack] }, 'POST /run': { service } },
