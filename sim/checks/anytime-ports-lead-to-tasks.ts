@@ -18,7 +18,8 @@ export const portsLeadToTasks: Check = {
     const wrong = begun(mesh).flatMap(({ host, state }) => {
       const { entries = [], backends = [] } = host.agent?.process.ports ?? {};
       const led = [...entries, ...backends].flatMap(({ to }) => to);
-      if (led.length === 0) return [];
+      // A host whose write has failed changes nothing until its disk works again (rule R8).
+      if (led.length === 0 || host.disk.isFull) return [];
       const reported = reportedIn(state);
       const gone = led.filter((address) => !reported.has(address));
       return gone.map((address) => `${host.name} leads a port to ${address}, which is gone`);
