@@ -1,16 +1,15 @@
 /** Says what a service keeps until a deploy has worked, in the words that the command line and the console share. */
 
-import { isServiceItself, type KeptPart } from '../contract/results.ts';
+import type { KeptPart } from '../contract/results.ts';
 
 /** `port 8080/tcp, network shop_back` */
 export const keptPartsText = (parts: readonly KeptPart[]): string =>
-  parts
-    .map((part) => (isServiceItself(part) ? 'the service itself' : `${part.kind} ${part.name}`))
-    .join(', ');
+  parts.map(({ kind, name }) => (kind === 'service' ? 'the service itself' : `${kind} ${name}`)).join(', ');
 
 export function keptLine(service: string, parts: readonly KeptPart[]): string {
-  const others = keptPartsText(parts.filter((part) => !isServiceItself(part)));
-  if (!parts.some(isServiceItself)) return `${service} keeps ${others} until a deploy has worked`;
+  const others = keptPartsText(parts.filter(({ kind }) => kind !== 'service'));
+  if (parts.every(({ kind }) => kind !== 'service'))
+    return `${service} keeps ${others} until a deploy has worked`;
   const answers = others && `, and still answers at ${others}`;
   return `${service} is not removed until a deploy has worked${answers}`;
 }
