@@ -2,7 +2,7 @@
  * Keeps iptables rules that accept packets which other programs' rules would drop. They stand in the chain that
  * drops, since an accept in a table of our own would not help. The chain DOCKER-USER is the administrator's, and decides first (rule E2).
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { METRICS_PORT } from '../../../protocol/base/contract/names.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
 import { ECHO_PORTS, PORT_MARKS, TUNNEL, TUNNEL_PORT, WIREGUARD } from './link-names.ts';
@@ -121,8 +121,14 @@ const TOOLS = ['iptables', 'iptables-nft', 'iptables-legacy'] as const;
 const LEGACY_TABLES = '/proc/net/ip_tables_names';
 
 /** True once somebody has used the older flavour of iptables. */
-export const hasLegacyTables = (): boolean =>
-  existsSync(LEGACY_TABLES) && readFileSync(LEGACY_TABLES, 'utf8').trim() !== '';
+export function hasLegacyTables(): boolean {
+  try {
+    return readFileSync(LEGACY_TABLES, 'utf8').trim() !== '';
+  } catch {
+    // The kernel lacks the module, or this user isn't root and could not use those tables anyway.
+    return false;
+  }
+}
 
 /**
  * Brings the openings with this mark to `wanted`. Docker's rules may be in the tables of either flavour of iptables,

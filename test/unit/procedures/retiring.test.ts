@@ -16,7 +16,7 @@ const placed = (spec: ServiceSpec, Replicas: number, ...Constraints: string[]): 
   Mode: { Replicated: { Replicas } },
   TaskTemplate: { ...spec.TaskTemplate, Placement: { Constraints } },
 });
-const VOLUMES = ['crm_db', '/srv/crm/uploads'];
+const VOLUMES = ['crm_db', '/srv/shop/uploads'];
 const APP = service('crm_app', 'v1', VOLUMES);
 
 /** The service has written its volumes on h1, and is now scaled to 0 with these constraints. */
@@ -67,7 +67,7 @@ it('a drain goes on if they cannot move, and names them, as `leave` does', async
 
 it('a drain goes on if the move fails', async () => {
   const { mesh, drain } = await resting('node.hostname==h2');
-  writeFiles(folderOf(mesh.bed.machines.get('h2')!.docker, '/srv/crm/uploads'), { a: 'other files' });
+  writeFiles(folderOf(mesh.bed.machines.get('h2')!.docker, '/srv/shop/uploads'), { a: 'other files' });
   expect(await drain()).toMatch(
     /\/srv\/crm\/uploads was not moved.*shoal volume backup \/srv\/crm\/uploads/s,
   );
