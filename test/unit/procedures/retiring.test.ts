@@ -69,7 +69,7 @@ it('a drain goes on if the move fails', async () => {
   const { mesh, drain } = await resting('node.hostname==h2');
   writeFiles(folderOf(mesh.bed.machines.get('h2')!.docker, '/srv/shop/uploads'), { a: 'other files' });
   expect(await drain()).toMatch(
-    /\/srv\/crm\/uploads was not moved.*shoal volume backup \/srv\/crm\/uploads/s,
+    /\/srv\/shop\/uploads was not moved.*shoal volume backup \/srv\/shop\/uploads/s,
   );
 });
 
