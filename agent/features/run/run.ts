@@ -6,6 +6,7 @@ import { isOneOff } from '../../../protocol/auction/slots/one-off.ts';
 import type { RunNews, RunResult } from '../../../protocol/base/contract/run.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';
 import { limited } from '../../../protocol/base/formats/rights.ts';
+import { secondCopyWarning } from '../../../protocol/views/queries/second-server.ts';
 import { hasFailedUpdate } from '../../../protocol/views/queries/update-outcome.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
@@ -20,7 +21,7 @@ import { readBody } from '../inputs/body.ts';
 import { namedService } from '../inputs/named-service.ts';
 import { checkFromFile, deployFromFile, fromFileBody } from './from-file.ts';
 import { removeLeftovers } from './leftovers.ts';
-import { type AskingImages, refuseSecondServer, secondCopyWarning } from './second-server.ts';
+import { type AskingImages, refuseSecondServer } from './second-server.ts';
 import { oneOffSpec } from './spec.ts';
 import { awaitEnd } from './wait.ts';
 

@@ -84,8 +84,8 @@ export function keptNetworks(
   updating: readonly Step[],
   keeps: boolean,
 ) {
-  const networksIn = changesOf(steps, servedNetworks, (spec) => networksOf({ spec, stack }));
-  const aliasesIn = changesOf(
+  const networksIn = compareNames(steps, servedNetworks, (spec) => networksOf({ spec, stack }));
+  const aliasesIn = compareNames(
     steps,
     (held) => [shortName(held), ...servedAliases(held)],
     (spec) => dnsNamesOf(spec, stack),
@@ -119,7 +119,7 @@ const without = (all: readonly string[], some: readonly string[]): string[] =>
  * Compares the networks or aliases of all steps. A name is handed over if one service drops it and another one adds it, and
  * is then neither `dropped` nor `missing`.
  */
-function changesOf(
+function compareNames(
   steps: readonly Step[],
   before: (held: Service) => string[],
   after: (spec: ServiceSpec) => string[],

@@ -72,6 +72,6 @@ export function withoutPorts(spec: ServiceSpec, closed: readonly PortConfig[]): 
   return { ...rest, Labels: { ...rest.Labels, [DEFAULT_PORT_LABEL]: String(defaultPort(spec)) } };
 }
 
-/** Lists the ports that lead to one of the `locked` container ports, and so round their access rule. */
+/** Lists the ports that lead to one of the `locked` container ports, and so bypass their access rule. */
 export const bypassingPorts = (spec: ServiceSpec, locked: readonly number[]): PortConfig[] =>
   sharedPortsOf(spec).filter(({ Protocol, TargetPort }) => Protocol !== 'udp' && locked.includes(TargetPort));

@@ -82,7 +82,7 @@ export function noteLastWrite(state: State, volume: string, writtenAt: Millis): 
 }
 
 /** After a later failover, the host has set its copy aside, and the set-aside volume has the time. */
-function lastWriteOf(state: State, abandoned: AbandonedCopy): Omit<LostWrites, keyof AbandonedCopy> {
+function writesOn(state: State, abandoned: AbandonedCopy): Omit<LostWrites, keyof AbandonedCopy> {
   const { volume, host, at } = abandoned;
   if (isStillThere(state, abandoned))
     return { wroteUntil: copyOn(state, volume, host)?.wroteUntil ?? 0, keptIn: volume };
@@ -94,7 +94,7 @@ function lastWriteOf(state: State, abandoned: AbandonedCopy): Omit<LostWrites, k
 
 export const allLostWrites = (state: State): LostWrites[] =>
   allAbandoned(state)
-    .map((one) => ({ ...one, ...lastWriteOf(state, one) }))
+    .map((one) => ({ ...one, ...writesOn(state, one) }))
     .filter(({ wroteUntil, at }) => wroteUntil > at);
 
 export const lostWritesOf = (state: State, volume: string): LostWrites[] =>

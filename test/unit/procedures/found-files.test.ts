@@ -60,6 +60,7 @@ describe.each(['crm_db', '/project/data'])('%s', (volume) => {
     const refusal = await refusalOf(RESTORES[kind](fresh));
     expect(refusal).toContain(`last changed at ${secondText(changedAt)}`);
     expect(refusal).toMatch(/the backup is from 2026-\S+ \S+ UTC/);
+    expect(commandsIn(refusal)[1]).toContain('--at latest');
     expect(fresh.running()).toEqual([]);
     await paste(fresh, commandsIn(refusal)[way]!);
     expect(missingIn(await RESTORES[kind](fresh))).toEqual([]);

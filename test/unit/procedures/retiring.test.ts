@@ -80,6 +80,17 @@ it('the volumes of a removed service are named, and stay', async () => {
   expect(homes()).toEqual(['h1', 'h1']);
 });
 
+it('an unused copy that may have writes of its own is named', async () => {
+  const { mesh, losses } = await resting();
+  const choose = (host: string) => mesh.order('POST /volumes/:volume/use', { host }, { volume: 'crm_db' });
+  await mesh.order('DELETE /services/:service', undefined, { service: 'crm_app' });
+  await mesh.order('POST /volumes/:volume/move', { to: 'h2' }, { volume: 'crm_db' });
+  expect(await losses()).not.toContain('crm_db');
+  await choose('h1');
+  await choose('h2');
+  expect(await losses()).toContain('shoal volume backup crm_db --host h1');
+});
+
 it('a drain for maintenance moves and names nothing', async () => {
   const { drain, homes } = await resting();
   expect([await drain({}), homes()]).toEqual(['', ['h1', 'h1']]);

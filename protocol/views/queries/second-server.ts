@@ -1,0 +1,66 @@
+/** Tells whether a one-off command would be a second server on the files of a running service (rule D16). */
+
+import { isOneOff } from '../../auction/slots/one-off.ts';
+import { hasLiveTasks } from '../../auction/slots/task-hosts.ts';
+import type { RunSettings } from '../../base/contract/run.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { cleanPath } from '../../base/formats/folder.ts';
+import { repositoryOf } from '../../base/formats/image-name.ts';
+import { ONE_OFF_LABEL } from '../../base/formats/labels.ts';
+import type { State } from '../../base/state.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { serviceNamed } from '../../model/services/find.ts';
+import { imageIn } from '../../model/services/image.ts';
+import { allMountsIn } from '../../model/services/options/mounts.ts';
+import type { Service } from '../../model/services/read.ts';
+import { isDatabasePath } from '../../model/volumes/anonymous.ts';
+import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
+import { allowsOtherWriters } from '../../model/volumes/writers.ts';
+
+const databaseVolumesOf = ({ TaskTemplate }: ServiceSpec): string[] =>
+  allMountsIn(TaskTemplate).flatMap((mount) =>
+    mount.Type !== 'tmpfs' && mount.Source && !mount.ReadOnly && isDatabasePath(cleanPath(mount.Target))
+      ? mount.Source
+      : [],
+  );
+
+/** A tool with an image of its own, such as one for backups, may mount the database's folder too. */
+const hasSameProgram = (oneOff: ServiceSpec, { ownName, spec }: Service): boolean =>
+  oneOff.Labels?.[ONE_OFF_LABEL] === ownName || repositoryOf(imageIn(oneOff)) === repositoryOf(imageIn(spec));
+
+/** Lists the running databases whose files the command would write with the same program. */
+export function databasesBeside(state: State, oneOff: ServiceSpec): { server: Service; volume: string }[] {
+  if (allowsOtherWriters(oneOff)) return [];
+  const own = databaseVolumesOf(oneOff);
+  return [...state.services.values()].flatMap((server) => {
+    const volume = databaseVolumesOf(server.spec).find((source) => own.includes(source));
+    if (volume === undefined || isOneOff(server) || !hasSameProgram(oneOff, server)) return [];
+    return hasLiveTasks(state, server) ? { server, volume } : [];
+  });
+}
+
+/** `ofImage` has the default commands of the server's image. */
+export function startsServer(oneOff: ServiceSpec, server: ServiceSpec, ofImage: string[][]): boolean {
+  const { Command: entrypoint = [], Args: args = [] } = oneOff.TaskTemplate.ContainerSpec;
+  const { Command: serverEntrypoint = [], Args: serverArgs = [] } = server.TaskTemplate.ContainerSpec;
+  const ownEntrypoint = sameValue(entrypoint, serverEntrypoint) ? [] : entrypoint;
+  // Docker's API writes `[""]` for no entrypoint.
+  const words = [...ownEntrypoint.filter(Boolean), ...args];
+  // The entrypoints of database images hand leading options to the server.
+  if (words[0] === undefined || words[0].startsWith('-')) return true;
+  return [serverArgs, [...serverEntrypoint, ...serverArgs], ...ofImage].some(
+    (command) => command.length > 0 && command.every((word, at) => words[at] === word),
+  );
+}
+
+/** Returns a warning if the service's own command is to run beside its tasks, on their data. */
+export function secondCopyWarning(state: State, oneOff: ServiceSpec, settings: RunSettings): string | null {
+  if (settings.command?.length || settings.entrypoint || allowsOtherWriters(oneOff)) return null;
+  const service = serviceNamed(state, oneOff.Labels?.[ONE_OFF_LABEL] ?? '');
+  if (!service || !hasLiveTasks(state, service)) return null;
+  const volumes = writtenSourcesOf(oneOff).filter((source) =>
+    writtenSourcesOf(service.spec).includes(source),
+  );
+  if (volumes.length === 0) return null;
+  return `without a command this starts a second copy of ${service.name}, and both write to ${volumes.join(', ')}`;
+}
