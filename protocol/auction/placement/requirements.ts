@@ -7,8 +7,10 @@
 import type { EngineEvent, Requirement } from '../../base/engine.ts';
 import { askEngine, type State } from '../../base/state.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
+import type { Service } from '../../model/services/read.ts';
 import type { Item } from '../filters/filter.ts';
 import { reportLook } from '../images/reports.ts';
+import { serviceAt } from '../slots/rollout-rows.ts';
 
 /** Returns whether this host has all that a task and its required followers need; null: its engine has not answered yet. */
 export function meetsRequirements(state: State, task: Pick<Item, 'requirements' | 'required'>) {
@@ -47,6 +49,12 @@ export function onLooked(
   publishHost(state);
 }
 
+/** The last version that worked may start again, so its requirements count until the update is complete (rule C75). */
+function requirementsInUse(state: State, service: Service): Requirement[] {
+  const earlier = serviceAt(state, service, service.fallback?.generations.at(-1) ?? null);
+  return [...service.requirements, ...earlier.requirements];
+}
+
 /**
  * Checks the requirements again, since devices get plugged in and files get copied. Forgets requirements that
  * no service has any more.
@@ -56,7 +64,9 @@ export function lookAgain(state: State): void {
   const { known, asked } = local.requirements;
   if (now < local.requirements.lookAt || known.size === 0 || asked.size > 0) return;
   local.requirements.lookAt = now + state.config.tunables.lookAgainMs;
-  const wanted = new Set([...state.services.values()].flatMap(({ requirements }) => requirements));
+  const wanted = new Set(
+    [...state.services.values()].flatMap((service) => requirementsInUse(state, service)),
+  );
   for (const requirement of known.keys()) if (!wanted.has(requirement)) known.delete(requirement);
   publishHost(state);
   look(state, [...wanted]);

@@ -70,6 +70,26 @@ it.each(UNPLACEABLE)(
   },
 );
 
+it('no host rewrites its record while the old version waits for a path that the new one does not need', () => {
+  const before = service('web:good-80', 8080);
+  const Mounts = [{ Type: 'bind', Source: '/etc/shop', Target: '/in', ReadOnly: true }];
+  before.TaskTemplate.ContainerSpec['Mounts'] = Mounts;
+  const mesh = start(before);
+  const next = service('web:next-80', 8080);
+  Object.assign(next.TaskTemplate, UNPLACEABLE[0]![1]);
+  deployFile(mesh, [next]);
+  const home = mesh.hosts.find((host) => runningOn(host).length > 0)!;
+  const others = mesh.hosts.filter((host) => host !== home);
+  for (const { engine } of others) engine.lacks.add('path:/etc/shop');
+  cutPower(home);
+  runFor(mesh, 60_000);
+  const records = () =>
+    [...others[0]!.disk.rows.values()].flatMap(({ kind, seq }) => (kind === 'host' ? seq : []));
+  const atRest = records();
+  runFor(mesh, 30_000);
+  expect(records()).toEqual(atRest);
+});
+
 it('an earlier version returns with `order: stop-first` too', () => {
   const file = (image: string) => [service(image, 8080, { UpdateConfig: { Order: 'stop-first' } })];
   const mesh = start(...file('web:one-80'));
