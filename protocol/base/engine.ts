@@ -44,8 +44,6 @@ export interface ContainerPlan {
   image: string;
   /** start the ended container with this name again; if it does not fit this plan, the start fails and it stays (rule C70) */
   isKept?: true;
-  /** it follows a container of another version, so its first health checks come early (rule C89) */
-  isReplacement?: true;
   /** replaces the image's entrypoint; an empty list removes it */
   command?: string[];
   /** replaces the image's command */
@@ -238,6 +236,10 @@ export interface ObservedContainer {
    * the health check as the engine applies it: the plan's values override the image's; absent: as in the plan
    */
   healthcheck?: Healthcheck;
+  /** the shell of its image, which runs a check of the kind `CMD-SHELL`; absent: `/bin/sh -c` */
+  shell?: string[];
+  /** it has ended or closed a port right after an early check (rule C89) */
+  isHarmedByCheck?: true;
   /** content of its label `shoal.check` (rule C31) */
   check?: string;
   /** content of its label `shoal.check-origins` */

@@ -207,6 +207,10 @@ export const EVENT_KINDS = {
     when: 'A task has got a new container, since its stopped one could not start again. `detail` names the stopped one.',
     words: (it) => `${it.task} has a new container on ${it.host}, without the files of ${it.detail}`,
   },
+  'task.checked-too-early': {
+    when: "A container has ended or closed a port right after shoal tried its health check. On that host, its version now waits for Docker's checks.",
+    words: (it) => `the health check of ${it.task} on ${it.host} may have interrupted its start`,
+  },
   'task.healthy': {
     when: 'A task has passed its health check, or runs without one.',
     words: (it) => `${it.task} is ready on ${it.host}`,

@@ -5,7 +5,7 @@ import type { EngineEvent } from '../../protocol/base/engine.ts';
 import { containerOptions } from '../../protocol/model/services/options/index.ts';
 import { MADE, specWith } from '../unit/services/option-values.ts';
 import { dockerBed, plan } from './beds.ts';
-import { eventually, whyNoDockerd } from './dockerd.ts';
+import { whyNoDockerd } from './dockerd.ts';
 import { isInventory, type Recorder, record } from './record.ts';
 
 const without = whyNoDockerd();
@@ -66,28 +66,5 @@ test.skipIf(without).each([
     }
     for (const [key, [, wanted]] of made)
       if (!DROPPED.test(key)) expect({ ...Config, MacAddress, HostConfig }).toMatchObject(wanted);
-  },
-);
-
-test.skipIf(without)(
-  'a replacement is healthy long before its first interval ends, from Docker 25 on',
-  async () => {
-    const Healthcheck = { Test: ['CMD', 'true'], Interval: 3_600e9 };
-    const from = seen.mark();
-    const container = plan('early.1', 'sleep 1000', { options: { Healthcheck }, isReplacement: true });
-    engine.perform({ op: 'start', container });
-    const answer = await seen.until('answer', (event): event is Answer => isAnswer(event), { from });
-    expect(answer).toHaveProperty('container.healthcheck', Healthcheck);
-    const { docker } = bed.daemon;
-    const inspect = () => docker.getContainer('early.1').inspect();
-    const isOld = Number.parseInt((await docker.version()).Version, 10) < 25;
-    const added = isOld ? {} : { StartInterval: 1e9, StartPeriod: 3_600e9 };
-    expect((await inspect()).Config.Healthcheck).toEqual({ ...Healthcheck, ...added });
-    if (!isOld)
-      await eventually(
-        'a passed check',
-        120_000,
-        async () => (await inspect()).State.Health?.Status === 'healthy',
-      );
   },
 );

@@ -10,6 +10,7 @@ import { firstVisitFault, visitUntilWell } from '../../agent/features/checks/fir
 import { type Finding, watchOf } from '../../agent/features/checks/watches.ts';
 import { visitPages } from '../../agent/features/domains/visit.ts';
 import { checkedOf } from '../../protocol/views/queries/checks.ts';
+import type { FirstVisit } from '../../protocol/views/queries/first-visit.ts';
 import { frontPages } from '../../protocol/views/queries/front-pages.ts';
 import { runFor } from '../../sim/mesh/mesh.ts';
 import { deploying, spec, usersMesh } from '../unit/mesh/users.ts';
@@ -103,13 +104,21 @@ const healthOf = async (labels?: Record<string, string>) => (await findingOf(() 
 
 const servedBy = (at: number) =>
   frontPages(state(), held('s_web')!).map((page) => ({ ...page, serving: [`${address}:${portOf(at)}`] }));
-const visitOf = (warmUpMs?: number) => ({ address, pages: servedBy(0), signIns: [], warmUpMs });
+const visitOf = (warmUpMs?: number) => ({
+  address,
+  pages: servedBy(0),
+  signIns: [],
+  warmUpMs,
+  silentMs: 0,
+  awaitedPorts: [],
+});
+const faultText = async (visit: FirstVisit) => (await firstVisitFault(visit))?.text ?? null;
 
 async function released(old: App, next: App) {
   apps = [old, next];
   return {
     health: await healthOf(),
-    update: await firstVisitFault(visitOf(0)),
+    update: await faultText(visitOf(0)),
     firstDeploy: (await visitPages(servedBy(1)))[0]!.fault,
   };
 }
@@ -159,7 +168,7 @@ it('status 500 stops a release only if the old version works and no migration ma
       fc.boolean(),
       async (traits, before, mayBeDue) => {
         apps = [before, 500].map((status) => appOf(traits, 200, () => [status]));
-        const fault = await firstVisitFault(visitOf(mayBeDue ? undefined : 0));
+        const fault = await faultText(visitOf(mayBeDue ? undefined : 0));
         expect(fault).toEqual(before < 500 && !mayBeDue ? expect.stringContaining('status 500') : null);
       },
     ),
@@ -194,5 +203,5 @@ it('a failing check reports its latest result', async () => {
 
 it('a rejected version answers for status 500 even if the old one does not work', async () => {
   apps = [() => [500], () => [500]];
-  expect(await firstVisitFault({ ...visitOf(0), isRetry: true })).toContain('status 500');
+  expect(await faultText({ ...visitOf(0), isRetry: true })).toContain('status 500');
 });

@@ -1,75 +1,20 @@
-/** An update waits for no first health check (rule C89), a rollback takes the requests at once, and a wait is never silent. */
+/** A rollback takes the requests at once, and a wait is never silent. */
 
 import { PassThrough } from 'node:stream';
 import fc from 'fast-check';
 import { afterEach, expect, it, vi } from 'vitest';
-import type { Connection } from '../../agent/drivers/engine/docker/connection.ts';
-import { givenCheck, withEarlyChecks } from '../../agent/drivers/engine/docker/early-checks.ts';
 import { joinCopy } from '../../cli/actions/copy/there.ts';
 import { createProgress, showTransfer } from '../../cli/base/output/progress.ts';
 import { watchSilence } from '../../cli/base/output/silence.ts';
 import { createContext } from '../../cli/connection/context.ts';
 import { publishedClaim } from '../../protocol/auction/slots/slots.ts';
-import type { Healthcheck } from '../../protocol/base/contract/spec.ts';
-import type { ContainerPlan } from '../../protocol/base/engine.ts';
 import { slotOf } from '../../protocol/base/slot.ts';
-import { running } from '../../sim/engine/engine.ts';
 import { commandOk, runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { startFakeAgent } from '../cli/fake-agent.ts';
-import { answering } from '../engine/requests.ts';
 import { imagesOf, infoOf, release, releaseMesh, service } from '../unit/mesh/releases.ts';
 import { draw, SEEDS } from './projects.ts';
 
 afterEach(() => void vi.useRealTimers());
-
-const time = fc.constantFrom(0.5e9, 1e9, 3e9, 31e9);
-const Test = fc.constantFrom<string[]>(['CMD', 'true'], ['NONE']);
-const check = fc.record(
-  { Test, Interval: time, StartPeriod: time, StartInterval: time },
-  { requiredKeys: [] },
-);
-
-/** Docker's schedule for a check that always fails: the first one, and the first one that counts. */
-function scheduleOf({ Interval = 30e9, StartPeriod = 0, StartInterval = 5e9 }: Healthcheck) {
-  if (StartPeriod === 0) return { first: Interval, counted: Interval };
-  return { first: StartInterval, counted: Math.ceil(StartPeriod / StartInterval) * StartInterval };
-}
-
-it.each(SEEDS)(
-  'a replacement is checked within a second, and fails no sooner, with seed %i',
-  async (seed) => {
-    const cases = fc.tuple(check, check, fc.constantFrom('1.43', '1.44', '1.52'));
-    for (const [own, ofImage, ApiVersion] of fc.sample(cases, { seed, numRuns: 1_000 })) {
-      const call = answering(({ path }) =>
-        path === '/version' ? { ApiVersion } : { Id: 'a', Config: { Healthcheck: ofImage } },
-      );
-      const plan = { image: 'app', isReplacement: true, options: { Healthcheck: own } } as ContainerPlan;
-      const made = await withEarlyChecks({ call } as Connection, plan, 1_000);
-      const before = { ...ofImage, ...own };
-      const after = { ...ofImage, ...made.options.Healthcheck };
-      if (ApiVersion === '1.43' || before.StartInterval || before.Test?.[0] !== 'CMD')
-        expect(made).toBe(plan);
-      else expect(scheduleOf(after).first).toBeLessThanOrEqual(1e9);
-      expect(scheduleOf(after).counted).toBeGreaterThanOrEqual(scheduleOf(before).counted);
-      expect(givenCheck(after, made.labels)).toEqual(before);
-    }
-  },
-);
-
-it.each(['start-first', 'stop-first'] as const)(
-  'only the containers of an update are replacements: %s',
-  (Order) => {
-    const mesh = releaseMesh(2);
-    const marks = ['app:1', 'app:2'].flatMap((image) => {
-      release(mesh, mesh.hosts[0]!, [{ ...service(image, 2), UpdateConfig: { Order } }]);
-      runFor(mesh, 60_000);
-      return mesh.hosts.flatMap(({ engine }) =>
-        running(engine).map(({ name }) => engine.containers.get(name)?.plan.isReplacement),
-      );
-    });
-    expect(marks).toEqual([undefined, undefined, true, true]);
-  },
-);
 
 it.each(SEEDS)('a rollback takes the requests before its monitoring ends, with seed %i', (seed) => {
   const mesh = releaseMesh(draw(fc.integer({ min: 1, max: 3 }), seed), { seed });

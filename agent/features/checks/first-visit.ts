@@ -1,50 +1,67 @@
 /** Visits a new version's container at its front pages, which a health check at `localhost` does not prove (rule C57). */
 
 import { IF_INTENDED } from '../../../protocol/base/formats/check.ts';
-import { flawText, works } from '../../../protocol/base/formats/probed.ts';
+import { flawText, NO_ANSWER, works } from '../../../protocol/base/formats/probed.ts';
 import type { FirstVisit } from '../../../protocol/views/queries/first-visit.ts';
 import type { FrontPage } from '../../../protocol/views/queries/front-pages.ts';
 import type { SignInTarget } from '../../../protocol/views/queries/visits.ts';
 import { delay } from '../../base/waiting.ts';
+import { probeTcp } from '../../drivers/mesh/probe.ts';
 import { judgePage } from '../domains/front-page.ts';
+import { probe } from '../domains/probe.ts';
 import { visitSignIn } from '../domains/visit.ts';
 import { MIN_REJECTIONS } from './page-watch.ts';
+import { CONNECT_MS } from './watches.ts';
 
 const AFTER_FAULT_MS = 5_000;
 const AGAIN_MS = 1_000;
+/** A slow page gets this long before it counts as silent. */
+const SILENCE_MS = 30_000;
+
+export interface VisitFault {
+  text: string;
+  /** how long after the first visit it may still go away by itself */
+  allowedMs: number;
+}
+
+/** True if the container accepts connections, and leaves a request unanswered. */
+async function isSilent(address: string, page: FrontPage): Promise<boolean> {
+  if ((await probeTcp(address, page.port, CONNECT_MS)) !== 'open') return false;
+  return (await probe(`${address}:${page.port}`, page, SILENCE_MS)).isTimedOut === true;
+}
 
 /** Only a change counts, since servers for WebSockets or S3 answer 400 in every version. */
-async function pageFault(address: string, page: FrontPage, visit: FirstVisit): Promise<string | null> {
+async function pageFault(address: string, page: FrontPage, visit: FirstVisit): Promise<VisitFault | null> {
   const answer = await judgePage(`${address}:${page.port}`, page, true);
+  const isFlawed = page.route !== undefined && answer.flaw !== undefined;
   const isError = visit.warmUpMs !== undefined && answer.status === 500;
-  const isFaulty = (page.route && answer.flaw) || isError;
-  if (!isFaulty) return null;
+  if (!isFlawed && !isError && answer.status !== NO_ANSWER) return null;
   const before = await Promise.all(page.serving.map((endpoint) => judgePage(endpoint, page, false)));
+  const hasWorked = before.some(works);
   const name = page.route ? page.url : `the front page at port ${page.port}`;
-  if (before.some(works)) return `${flawText(name, answer)}, unlike the running version`;
-  return isError && visit.isRetry ? flawText(name, answer) : null;
+  if (answer.status === NO_ANSWER) {
+    const text = `${name} does not answer within ${SILENCE_MS / 1_000} s, unlike the running version`;
+    return hasWorked && (await isSilent(address, page)) ? { text, allowedMs: visit.silentMs } : null;
+  }
+  const allowedMs = isFlawed ? 0 : (visit.warmUpMs ?? 0);
+  if (hasWorked) return { text: `${flawText(name, answer)}, unlike the running version`, allowedMs };
+  return isError && visit.isRetry ? { text: flawText(name, answer), allowedMs } : null;
 }
 
-async function signInFault(address: string, target: SignInTarget): Promise<string | null> {
+async function signInFault(address: string, target: SignInTarget): Promise<VisitFault | null> {
   const { isForAnyName } = await visitSignIn({ ...target, endpoints: [`${address}:${target.ask.port}`] });
-  return isForAnyName ? 'this version of the sign-in service admits everybody' : null;
+  return isForAnyName ? { text: 'this version of the sign-in service admits everybody', allowedMs: 0 } : null;
 }
 
-/** Silence is no fault: an agent that cannot reach the container must hold no update up. */
-export async function firstVisitFault(visit: FirstVisit | null): Promise<string | null> {
+/** Returns the most urgent fault. An agent that cannot reach the container finds none, and so holds no update up. */
+export async function firstVisitFault(visit: FirstVisit | null): Promise<VisitFault | null> {
   if (!visit?.address) return null;
   const { address, pages, signIns } = visit;
   const faults = await Promise.all([
     ...signIns.map((target) => signInFault(address, target)),
     ...pages.map((page) => pageFault(address, page, visit)),
   ]);
-  return faults.find(Boolean) ?? null;
-}
-
-/** Only status 500 gets time to warm up. */
-async function isWarmingUp(visit: FirstVisit | null, sinceMs: number): Promise<boolean> {
-  if (!visit || sinceMs >= (visit.warmUpMs ?? 0)) return false;
-  return (await firstVisitFault({ ...visit, warmUpMs: undefined })) === null;
+  return faults.filter((fault) => fault !== null).sort((a, b) => a.allowedMs - b.allowedMs)[0] ?? null;
 }
 
 /** Tells a fault that lasts, and null once there is none. A container that is left running may still recover. */
@@ -59,10 +76,10 @@ export async function visitUntilWell(
     const fault = await firstVisitFault(visit());
     if (signal.aborted) return;
     if (fault === null) return tell(null);
-    const isLasting = tries >= MIN_REJECTIONS && !(await isWarmingUp(visit(), performance.now() - begunAt));
-    if (isLasting && fault !== told) {
-      told = fault;
-      tell(`${fault} ${IF_INTENDED}`);
+    const isLasting = tries >= MIN_REJECTIONS && performance.now() - begunAt >= fault.allowedMs;
+    if (isLasting && fault.text !== told) {
+      told = fault.text;
+      tell(`${fault.text} ${IF_INTENDED}`);
     }
     await delay(isLasting ? AFTER_FAULT_MS : AGAIN_MS, signal, false);
   }

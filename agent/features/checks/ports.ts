@@ -16,36 +16,52 @@ const MAX_AWAITED_PAUSE_MS = 1_000;
 /** Programs mostly open their ports early, so each pause is this share of the time so far. */
 const PAUSE_SHARE = 0.25;
 
-/** Calls `tell` whenever the ports have changed, at first from `known`. */
-export async function watchPorts(
+export const growingPauseMs = (begunAt: number, minMs: number, maxMs: number): number =>
+  Math.min(maxMs, Math.max(minMs, PAUSE_SHARE * (performance.now() - begunAt)));
+
+/** Calls `tell` whenever the ports have changed, at first from `known`. The returned function reads them at once. */
+export function watchPorts(
   subject: Pick<Subject, 'container' | 'checked' | 'signal'>,
   open: NonNullable<Engine['listening']>,
   known: Ports,
   tell: (ports: Ports) => void,
-): Promise<void> {
+): () => Promise<Ports> {
   const { container, checked, signal } = subject;
-  const begunAt = performance.now();
   let last = known;
   let read: (() => Promise<Ports>) | undefined;
-  for (let isRetry = false; !signal.aborted; isRetry = true) {
-    let ports = last;
+  let isRetry = false;
+  let reading: Promise<Ports> | undefined;
+
+  async function readOnce(): Promise<Ports> {
+    const before = last;
     try {
       read ??= (await open(container.id, isRetry)) ?? (() => probeNamed(subject, last));
-      ports = await read();
+      last = await read();
     } catch {
       // The engine is busy, or the container has ended or has another process by now.
       read = undefined;
+      isRetry = true;
     }
-    if (signal.aborted) return;
-    if (!sameValue(ports, last)) tell(ports);
-    last = ports;
-    const pauseMs = Math.max(MIN_PAUSE_MS, PAUSE_SHARE * (performance.now() - begunAt));
-    await delay(
-      Math.min(pauseMs, checked()?.mustListen ? MAX_AWAITED_PAUSE_MS : MAX_PAUSE_MS),
-      signal,
-      false,
-    );
+    reading = undefined;
+    if (!signal.aborted && !sameValue(before, last)) tell(last);
+    return last;
   }
+
+  function readNow(): Promise<Ports> {
+    reading ??= readOnce();
+    return reading;
+  }
+
+  async function keepReading(): Promise<void> {
+    for (const begunAt = performance.now(); !signal.aborted; ) {
+      await readNow();
+      const maxMs = checked()?.mustListen ? MAX_AWAITED_PAUSE_MS : MAX_PAUSE_MS;
+      await delay(growingPauseMs(begunAt, MIN_PAUSE_MS, maxMs), signal, false);
+    }
+  }
+
+  void keepReading();
+  return readNow;
 }
 
 /** Connects to the ports that the service names, where the container's sockets cannot be read. An open port is left alone from then on. */

@@ -1,14 +1,17 @@
-/** Wraps an engine, and adds to its reports what the agent itself finds out about running containers (rules C31, C32, C57, E24). */
+/** Wraps an engine, and adds to its reports what the agent itself finds out about running containers (rules C31, C32, C57, C89, E24). */
 
 import type { EngineEvent, ObservedContainer } from '../../../protocol/base/engine.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
+import { planEarlyCheck } from '../../../protocol/reconcile/containers/early-check.ts';
 import { checkedOf } from '../../../protocol/views/queries/checks.ts';
 import { type FirstVisit, firstVisitOf } from '../../../protocol/views/queries/first-visit.ts';
 import { knownProbes, probePlanner } from '../../../protocol/views/queries/probed.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
+import { delay } from '../../base/waiting.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { Loop } from '../../loop/loop.ts';
+import { checkEarly, type EarlyResult, isEndedByCheck } from './early.ts';
 import { visitUntilWell } from './first-visit.ts';
 import { type PageWatch, probeIfDue } from './page-watch.ts';
 import { type Ports, watchPorts } from './ports.ts';
@@ -17,6 +20,7 @@ import { type Finding, type Subject, watchOf } from './watches.ts';
 interface Visit {
   beginIfReady(): void;
   hasBegun?: true;
+  isSlow?: true;
   fault?: string;
 }
 
@@ -24,7 +28,9 @@ interface Watched {
   /** the engine's own last report */
   seen: ObservedContainer;
   found: Finding;
+  early: EarlyResult;
   listening?: Ports;
+  readPorts(): Promise<Ports>;
   /** present until the container of a new version has passed its first visit */
   visit?: Visit;
   pages?: PageWatch;
@@ -36,10 +42,16 @@ interface Watched {
 /** A container with two checks is as well as the worse one says. */
 const RANKS = ['none', 'healthy', 'starting', 'unhealthy'];
 
-function withFindings({ seen, found, listening, pages }: Watched): ObservedContainer {
-  const isOutranked = found.health && RANKS.indexOf(found.health) < RANKS.indexOf(seen.health);
+/** From then on, the claim of a container says what its first visit waits for. */
+const SLOW_VISIT_MS = 3_000;
+
+function withFindings({ seen, found, early, listening, pages }: Watched): ObservedContainer {
+  const health = early.hasPassed && seen.health === 'starting' ? 'healthy' : seen.health;
+  const isOutranked = found.health && RANKS.indexOf(found.health) < RANKS.indexOf(health);
   return {
     ...seen,
+    health,
+    ...(early.hasClosedPort && { isHarmedByCheck: true }),
     ...(!isOutranked && found),
     ...(listening && { listening }),
     ...(pages && { probed: pages.probed }),
@@ -52,6 +64,8 @@ function shown(one: Watched): ObservedContainer {
   const container = withFindings(one);
   if (!one.visit?.hasBegun) return container;
   if (one.visit.fault) return { ...container, health: 'unhealthy', probe: one.visit.fault };
+  if (one.visit.isSlow && container.health !== 'unhealthy')
+    return { ...container, health: 'starting', probe: 'its front page does not work yet' };
   if (container.health === 'none') return { ...container, listening: [] };
   return container.health === 'healthy' ? { ...container, health: 'starting' } : container;
 }
@@ -62,13 +76,19 @@ function planVisit(one: Watched, read: () => FirstVisit | null, changed: () => v
   const ports = [...planned.pages, ...planned.signIns.map(({ ask }) => ask)].map(({ port }) => port);
   const visit: Visit = {
     beginIfReady() {
-      const { health, listening = [] } = withFindings(one);
+      const { health, listening } = withFindings(one);
       const isReady =
-        health === 'none' ? ports.every((port) => listening.includes(port)) : health === 'healthy';
+        health === 'none'
+          ? ports.every((port) => listening?.includes(port))
+          : health === 'healthy' && planned.awaitedPorts.every((port) => listening?.includes(port) ?? true);
       if (visit.hasBegun || !isReady) return;
       // A container without a check may have been accepted before it opened these ports.
       if (!read()) return;
       visit.hasBegun = true;
+      void delay(SLOW_VISIT_MS, one.stop.signal, false).then(() => {
+        visit.isSlow = true;
+        if (one.visit === visit) changed();
+      });
       void visitUntilWell(read, one.stop.signal, (fault) => {
         one.visit = fault === null ? undefined : { ...visit, fault };
         changed();
@@ -106,7 +126,13 @@ function begin(
   seen: ObservedContainer,
   changed: (one: Watched) => void,
 ): Watched {
-  const one: Watched = { seen, found: {}, stop: new AbortController() };
+  const one: Watched = {
+    seen,
+    found: {},
+    early: {},
+    readPorts: async () => undefined,
+    stop: new AbortController(),
+  };
   const subject: Subject = {
     container: seen,
     checked: () => core.read?.((state) => checkedOf(state, one.seen)) ?? null,
@@ -123,12 +149,34 @@ function begin(
   planVisit(one, readVisit, () => changed(one));
   if (engine.listening) {
     one.listening = subject.checked()?.listened ?? [];
-    void watchPorts(subject, engine.listening, one.listening, (ports) => {
+    one.readPorts = watchPorts(subject, engine.listening, one.listening, (ports) => {
       one.listening = ports;
       changed(one);
     });
   }
+  if (seen.health === 'starting') beginEarlyCheck(engine, core, one, subject, () => changed(one));
   return one;
+}
+
+const isBeingStopped = ({ read }: Core, name: string): boolean =>
+  read?.(({ local }) => local.ending.has(name)) === true;
+
+function beginEarlyCheck(
+  engine: Engine,
+  core: Core,
+  one: Watched,
+  subject: Subject,
+  changed: () => void,
+): void {
+  // The agent has restarted, and the claim remembers the pass.
+  if (subject.checked()?.wasHealthy) one.early.hasPassed = true;
+  const plan = !one.early.hasPassed && core.read?.((state) => planEarlyCheck(state, one.seen));
+  if (!plan) return;
+  const isStarting = (): boolean =>
+    !subject.signal.aborted && one.seen.health === 'starting' && !isBeingStopped(core, one.seen.name);
+  void checkEarly(engine, { ...subject, isStarting, readPorts: one.readPorts }, plan, one.early).then(
+    changed,
+  );
 }
 
 export function withChecks(engine: Engine, core: Core): Engine {
@@ -148,10 +196,16 @@ export function withChecks(engine: Engine, core: Core): Engine {
   }
 
   function mark(seen: ObservedContainer): ObservedContainer {
-    if (watched.get(seen.name)?.seen.id !== seen.id || seen.state !== 'running') forget(seen.name);
-    if (seen.state !== 'running') return seen;
-    const one = watched.get(seen.name) ?? begin(engine, core, seen, changed);
+    const known = watched.get(seen.name)?.seen.id === seen.id ? watched.get(seen.name) : undefined;
+    if (!known || seen.state !== 'running') forget(seen.name);
+    if (seen.state !== 'running') {
+      const isHarmed = known && isEndedByCheck(known.early, seen) && !isBeingStopped(core, seen.name);
+      return isHarmed ? { ...seen, isHarmedByCheck: true } : seen;
+    }
+    const one = known ?? begin(engine, core, seen, changed);
     watched.set(seen.name, one);
+    // The list of ports may be half a minute old.
+    if (seen.health === 'healthy' && one.seen.health === 'starting') void one.readPorts();
     one.seen = seen;
     return shown(one);
   }

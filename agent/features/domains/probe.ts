@@ -21,6 +21,7 @@ const LENIENT = { insecureHTTPParser: true, maxHeaderSize: MAX_BYTES, rejectUnau
 export interface ProbeAnswer extends PageAnswer {
   /** why there is no answer */
   error?: string;
+  isTimedOut?: boolean;
 }
 
 type Cookies = Map<string, string>;
@@ -45,7 +46,7 @@ export async function probe(endpoint: string, target: Target, ms: number): Promi
     }
   } catch (thrown) {
     const error = signal.aborted ? `no answer within ${ms / 1000} s` : textOf(thrown);
-    return { status: NO_ANSWER, to, flaw: undefined, error };
+    return { status: NO_ANSWER, to, flaw: undefined, error, isTimedOut: signal.aborted };
   }
 }
 

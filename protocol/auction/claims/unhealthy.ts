@@ -14,6 +14,11 @@ export function failedCheckIn({ run, container, reason }: ClaimBody): FailedChec
 /** True if the container was healthy, and no longer is. */
 export const hasTurnedUnhealthy = (body: ClaimBody): boolean => failedCheckIn(body)?.kind === 'unhealthy';
 
+/** True if an update waits for the ports of the container, and not for its health check (rule C57). */
+export const isAwaitedAtPorts = ({ listenedBefore, isChecked, reason }: ClaimBody): boolean =>
+  listenedBefore !== undefined &&
+  (!isChecked || (reason !== undefined && 'ports' in reason && !!reason.ports));
+
 /** True if the container listens, but not on all the ports that its update waits for (rule C57). */
-export const listensInPart = ({ listenedBefore, listening, isChecked }: ClaimBody): boolean =>
-  listenedBefore !== undefined && listening !== undefined && !isChecked;
+export const listensInPart = (body: ClaimBody): boolean =>
+  body.listening !== undefined && isAwaitedAtPorts(body);

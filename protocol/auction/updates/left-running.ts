@@ -9,7 +9,7 @@ import { writesData } from '../../model/volumes/of-slot.ts';
 import { isStarting } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
-import { failedCheckIn } from '../claims/unhealthy.ts';
+import { failedCheckIn, isAwaitedAtPorts } from '../claims/unhealthy.ts';
 import { serviceInSlot } from '../slots/rollout-rows.ts';
 import type { SlotView } from '../slots/slots.ts';
 
@@ -24,9 +24,7 @@ export function whyNeverStopped(state: State, service: Service, slot: Slot): 'se
 
 /** `unhealthy: restart` is about health checks, so it does not apply to such a task (rule C57). */
 const isAwaitedToListen = ({ table }: State, slot: Slot): boolean =>
-  entriesOf(table, 'claim', slot).some(
-    ({ body }) => isStarting(body) && body.listenedBefore && !body.isChecked,
-  );
+  entriesOf(table, 'claim', slot).some(({ body }) => isStarting(body) && isAwaitedAtPorts(body));
 
 /** True if the container of this claim fails its check, and will not be stopped for that. */
 export const isLeftRunning = (state: State, service: Service, { row, body }: ClaimEntry): boolean =>

@@ -28,6 +28,7 @@ export type GuardKind =
   | 'auto-updates'
   | 'backup-settings'
   | 'bypass'
+  | 'closed-port'
   | 'data-apart'
   | 'domains'
   | 'drills'

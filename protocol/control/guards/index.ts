@@ -11,6 +11,7 @@ import { autoUpdates } from './auto-updates.ts';
 import { backups } from './backups.ts';
 import { bypass } from './bypass.ts';
 import { type Change, type Fault, type Guard, ORIGINS, unchanged } from './change.ts';
+import { closedPort } from './closed-port.ts';
 import { dataApart } from './data-apart.ts';
 import { domains } from './domains.ts';
 import { drills } from './drills.ts';
@@ -86,6 +87,7 @@ export const GUARDS: readonly Line[] = [
   [releaseSize,       'release-size',     REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,    REFUSE, REFUSE,   REFUSE],
   [startOrder,        'start-order',      REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [ports,             'ports',            REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [closedPort,        'closed-port',      REFUSE, WARN,   SKIP,   WARN,   SKIP,   REFUSE, SKIP,    SKIP,   SKIP,     SKIP],
   [reserved,          'reserved',         REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
   [agentChecks,       'agent-checks',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [unhealthySetting,  'unhealthy',        REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],

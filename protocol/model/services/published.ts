@@ -16,6 +16,18 @@ export const containerPortsOf = (spec: ServiceSpec): Map<string, number> =>
     ...routesOf(spec).map((route) => [routeKey(route), route.port] as const),
   ]);
 
+/** Returns the container port behind each published TCP port, also those of the task's own host, and behind each domain. */
+export function tcpTargets(spec: ServiceSpec): Map<string, number> {
+  const ports = portsOf(spec).filter(({ Protocol }) => Protocol !== 'udp');
+  const routes = routesOf(spec).filter(({ redirect }) => redirect === null);
+  // A port whose number Docker chooses is known only by its target.
+  const addressOf = (port: PortConfig) => (port.PublishedPort ? portKey(port) : `:${port.TargetPort}`);
+  return new Map([
+    ...ports.map((port) => [addressOf(port), port.TargetPort] as const),
+    ...routes.map((route) => [routeKey(route), route.port] as const),
+  ]);
+}
+
 export const publishedAddresses = (spec: ServiceSpec): string[] => [...containerPortsOf(spec).keys()];
 
 export function withoutAddresses(spec: ServiceSpec, gone: readonly string[]): ServiceSpec {

@@ -1,16 +1,18 @@
-/** Decides whether a new task without a health check listens as its predecessor did. Until then it counts as starting (rule C57). */
+/** Decides whether a new task listens as its predecessor did. Until then it counts as starting (rule C57). */
 
 import { viewSlot } from '../../auction/slots/slots.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import { DEFAULT_PORT_LABEL, LISTENS_LABEL } from '../../base/formats/labels.ts';
-import type { Slot } from '../../base/slot.ts';
+import { type Slot, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { isRollback } from '../../model/services/history.ts';
 import { joinsOf } from '../../model/services/options/joins.ts';
 import { hasNoNetwork } from '../../model/services/options/network-mode.ts';
-import { portsOf, type Service } from '../../model/services/read.ts';
+import { tcpTargets } from '../../model/services/published.ts';
+import { portsOf, type Service, sharedPortsOf } from '../../model/services/read.ts';
+import { specOfTask } from '../../model/services/releases.ts';
 import { routedPorts } from '../../model/services/routes.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 
@@ -32,22 +34,53 @@ export const namesOtherPorts = (before: ServiceSpec, after: ServiceSpec): boolea
   before.Labels?.[LISTENS_LABEL] !== after.Labels?.[LISTENS_LABEL] ||
   !sameValue(namedPorts(before), namedPorts(after));
 
+/** The ports of a service's domains, or else those that open on every host. */
+export function clientPorts(spec: ServiceSpec): number[] {
+  const routed = routedPorts(spec);
+  const shared = sharedPortsOf(spec).filter(({ Protocol }) => Protocol !== 'udp');
+  return routed.length > 0 ? routed : shared.map(({ TargetPort }) => TargetPort);
+}
+
+/** Returns the container ports to which the wanted release leads those addresses that led to an open port before. */
+export function portsOfWorkingAddresses(
+  state: State,
+  service: Service,
+  slot: Slot,
+  listenedBefore: readonly number[],
+): number[] {
+  const running = viewSlot(state, service, slot).older.map(({ row }) => row.group);
+  const former = running.sort()[0] ?? service.fallback?.generations.at(-1) ?? service.generation;
+  const before = tcpTargets(specOfTask(state.table, service, former));
+  const working = [...tcpTargets(service.spec)].filter(([address]) =>
+    listenedBefore.includes(before.get(address) ?? 0),
+  );
+  return working.map(([, port]) => port);
+}
+
 /** Returns the ports that the container has yet to listen on. Empty: any port will do. Undefined: nothing is missing. */
 export function missingPorts(
   state: State,
   service: Service,
   { listenedBefore }: ClaimBody,
-  { health, listening }: ObservedContainer,
+  { claim, health, listening }: ObservedContainer,
 ): number[] | undefined {
-  if (!listenedBefore || !listening || health !== 'none') return undefined;
+  if (!listenedBefore || !listening || (health !== 'none' && health !== 'healthy')) return undefined;
   if (hasNoNetwork(service.spec) || lendsNetwork(state, service)) return undefined;
-  const named = namedPorts(service.spec);
-  const awaited = listenedBefore.filter((port) =>
-    named.some(({ first, last }) => first <= port && port <= last),
-  );
-  const missing = awaited.filter((port) => !listening.includes(port));
+  const named = health === 'none' ? namedPorts(service.spec) : [];
+  const awaited = new Set([
+    ...listenedBefore.filter((port) => named.some(({ first, last }) => first <= port && port <= last)),
+    ...portsOfWorkingAddresses(state, service, splitClaimId(claim).slot, listenedBefore),
+  ]);
+  const missing = [...awaited].filter((port) => !listening.includes(port));
   if (missing.length > 0) return missing;
-  return listening.length > 0 || service.spec.Labels?.[LISTENS_LABEL] === 'none' ? undefined : [];
+  const needsAnyPort = health === 'none' && service.spec.Labels?.[LISTENS_LABEL] !== 'none';
+  return needsAnyPort && listening.length === 0 ? [] : undefined;
+}
+
+/** True if the container has passed its check, but has none of the ports that clients use. It is then the last choice (rule C32). */
+export function isHealthyButClosed(spec: ServiceSpec, { health, listening }: ObservedContainer): boolean {
+  const ports = health === 'healthy' && listening ? clientPorts(spec) : [];
+  return ports.length > 0 && !ports.some((port) => listening?.includes(port));
 }
 
 /** A rollback never fails for its ports, but the task that it replaces serves for a while until it listens (rule C32). */

@@ -157,6 +157,8 @@ export interface LocalState {
   ending: Map<string, Ending>;
   /** names of the containers that were killed at the end of their grace period */
   killed: Set<string>;
+  /** the versions that an early check has harmed on this host, by service id and generation (rule C89) */
+  harmedByCheck: Set<string>;
   /** failures by claim, for pauses and crash loops; a new version of a service begins without any */
   failures: Map<ClaimId, Failures>;
   /** host requirements of services: which are met here, which checks are pending, and when to check again */
@@ -214,6 +216,7 @@ export const createLocal = (): LocalState => ({
   work: new Map(),
   ending: new Map(),
   killed: new Set(),
+  harmedByCheck: new Set(),
   failures: new Map(),
   requirements: { known: new Map(), asked: new Set(), lookAt: 0 },
   usage: { cpuMille: 0, memoryMille: 0, disks: [] },

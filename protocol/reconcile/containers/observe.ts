@@ -19,15 +19,17 @@ import { log, type State } from '../../base/state.ts';
 import { happened } from '../../membership/verdict/happened.ts';
 import { listedAddress } from '../../membership/verdict/view.ts';
 import { type Service, sharedPortsOf } from '../../model/services/read.ts';
+import { specOfTask } from '../../model/services/releases.ts';
 import { noteCopies } from '../../model/volumes/home.ts';
 import { claimedHostname } from '../../network/dns/task-names.ts';
 import { giveUpAddress } from '../../network/overlay/address-owners.ts';
 import { type ClaimPort, isHealthy, isReleased, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
+import { noteHarmedByCheck } from './early-check.ts';
 import { failWork } from './failed.ts';
 import { endReason } from './failures.ts';
 import { noteHostname } from './hostname.ts';
 import { joinedBy } from './joined.ts';
-import { isRollbackStarting, missingPorts } from './listening.ts';
+import { isHealthyButClosed, isRollbackStarting, missingPorts } from './listening.ts';
 import { serviceOfWork } from './put-back.ts';
 import { noteStarted } from './record-anonymous.ts';
 import { restartPolicyOf } from './restart-policy.ts';
@@ -81,6 +83,7 @@ export function onContainer(state: State, container: ObservedContainer): void {
   if (!work || !found || work.container !== container.name) return;
   if (container.state === 'created' || isFormerEnd(work, container)) return;
   if (work.phase === 'starting') noteStarted(state, container);
+  if (container.isHarmedByCheck) noteHarmedByCheck(state, work);
   noteResumed(state, found.service, work, found.entry);
   const entry = ownClaim(state, work) ?? found.entry;
   if (container.state === 'running') onRunning(state, found.service, work, entry, container);
@@ -147,7 +150,8 @@ function onRunning(
   const hasBegun = work.phase !== 'up' || entry.body.reason?.kind === 'other-writer';
   const isFormerServing = work.replaces !== undefined && !healthy;
   if (healthy) Object.assign(work, { replaces: undefined, inherited: undefined });
-  if (hasBegun) work.startedAt = state.now;
+  if (hasBegun) Object.assign(work, { startedAt: state.now, passedAt: undefined });
+  if (seen.health === 'healthy') work.passedAt ??= state.now;
   if (hasBegun) setPhase(work, 'up');
   const wasHealthy = !hasBegun && isHealthy(entry.body) && entry.body.container === seen.name;
   if (!healthy) work.dueAt = Number.POSITIVE_INFINITY;
@@ -156,6 +160,7 @@ function onRunning(
   if (!failure) work.replacedAt = undefined;
   else if (isStoppedFor(state, service, work, entry, failure)) return failWork(state, work, entry, failure);
   if (isFormerServing) return;
+  const isClosed = healthy && isHealthyButClosed(specOfTask(state.table, service, work.generation), seen);
   updateClaim(state, entry, {
     run: healthy ? RUN.healthy : RUN.started,
     ran: true,
@@ -168,11 +173,11 @@ function onRunning(
     // The service that awaits a job may have arrived after the bid.
     ...(work.generation === service.generation && { isJob: runsToEnd(state, service) || undefined }),
     isChecked: seen.health !== 'none' || undefined,
-    isNotListening: isRollbackStarting(state, service, work.slot, seen) || seen.isNotListening,
+    isNotListening: isRollbackStarting(state, service, work.slot, seen) || isClosed || seen.isNotListening,
     listening: seen.listening?.length ? seen.listening.slice(0, MAX_LISTENING) : undefined,
     hasNoPorts: seen.listening?.length === 0 || undefined,
     probed: seen.probed,
-    startLimitMs: healthy || failure ? undefined : startLimitMs(state, service, entry.body, seen),
+    startLimitMs: healthy || failure ? undefined : startLimitMs(state, service, work, entry.body, seen),
     imageId: seen.image?.id,
     digests: digestOf(entry.body.image) === null ? seen.image?.digests : undefined,
     address: seen.address ?? sharedAddress(state, service, work),
@@ -243,8 +248,8 @@ function onEnded(
       return startOver(state, service, work, entry, { reason: { kind: 'other-writer', text } });
     // Many servers exit with 0 at their stop signal, which does not mean that their work is done.
     const wouldFinish = seen.exitCode === 0 && restartPolicyOf(service.spec)?.Condition === 'on-failure';
-    if (seen.isInterrupted && wouldFinish && work.replaces === undefined)
-      return startOver(state, service, work, entry);
+    const isBlameless = seen.isHarmedByCheck || (seen.isInterrupted && wouldFinish);
+    if (isBlameless && work.replaces === undefined) return startOver(state, service, work, entry);
   }
   const reason = endReason(seen, service.spec.TaskTemplate.Resources?.Limits?.MemoryBytes);
   failWork(state, work, entry, reason, seen.exitCode === 0 ? 'ended well' : 'crash');

@@ -40,26 +40,29 @@ export function failedCheckOf(
   if (known) return { ...known, output: output ?? known.output };
   if (health === 'unhealthy' && isClaimed && isHealthy(body)) return { kind: 'unhealthy', output };
   const afterMs = Math.round(state.now - work.startedAt);
-  if (afterMs < startLimitMs(state, service, body, seen)) return undefined;
+  if (afterMs < startLimitMs(state, service, work, body, seen)) return undefined;
   return { kind: 'never-healthy', afterMs, ports, output, isRefused };
 }
 
-/** Returns how long a container may take to become healthy, or to listen if it has no check. */
+/** Returns how long a container may take to become healthy and to listen. */
 export function startLimitMs(
   state: State,
   service: Service,
+  work: Work,
   body: ClaimBody,
   seen: ObservedContainer,
 ): Millis {
-  const usualMs = Math.min(Number.MAX_SAFE_INTEGER, Math.ceil(usualStartMs(state, service, seen)));
+  const usualMs = Math.min(Number.MAX_SAFE_INTEGER, Math.ceil(usualStartMs(state, service, work, seen)));
   return Math.max(usualMs, doubledStartMs(body));
 }
 
-function usualStartMs(state: State, service: Service, { name, health }: ObservedContainer): Millis {
+function usualStartMs(state: State, service: Service, work: Work, seen: ObservedContainer): Millis {
+  const { name, health, healthcheck = service.spec.TaskTemplate.ContainerSpec.Healthcheck } = seen;
   if (health === 'unhealthy') return 0;
-  if (health !== 'none') return startAllowanceMs(state, service, name);
-  const { Healthcheck } = service.spec.TaskTemplate.ContainerSpec;
-  return state.config.tunables.startDeadlineMs + fromNanos(Healthcheck?.StartPeriod);
+  if (health === 'starting') return startAllowanceMs(state, service, name);
+  // With a check, the time for the ports begins when that has passed.
+  const checkMs = (work.passedAt ?? work.startedAt) - work.startedAt;
+  return checkMs + state.config.tunables.startDeadlineMs + fromNanos(healthcheck?.StartPeriod);
 }
 
 /** Returns twice the time of the previous start if that ran out of time, on whatever host, and otherwise 0 (rule C55). */

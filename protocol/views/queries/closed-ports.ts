@@ -1,8 +1,9 @@
-/** Compares the ports of a service's domains with those that its tasks listen on (rule C32). */
+/** Compares the ports of a service's domains and its published ports with those that its tasks listen on (rule C32). */
 
 import { LISTEN_MS } from '../../auction/placement/release-claim.ts';
 import type { SlotView } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { DOMAINS_LABEL } from '../../base/formats/labels.ts';
 import { NO_ANSWER } from '../../base/formats/probed.ts';
 import { type Route, routeKey, routeText } from '../../base/formats/route.ts';
@@ -15,7 +16,8 @@ import { fromNanos, type Millis } from '../../base/time.ts';
 import { pastTime } from '../../membership/verdict/past.ts';
 import { isRollback } from '../../model/services/history.ts';
 import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
-import type { Service } from '../../model/services/read.ts';
+import { hasOwnRuntime } from '../../model/services/options/runtime.ts';
+import { portsOf, type Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
 import { exposedDomains } from '../../network/domains/routes.ts';
 import { type ProbedTask, probedTasks } from './probed.ts';
@@ -45,6 +47,24 @@ export function closedPorts(state: State, service: Service, views?: SlotView[]):
         isLasting: state.wall - pastTime(state, since) >= startMs(state, service, listensElsewhere),
         text: `nothing is listening on port ${route.port} of ${taskName(state, task.claim.row.id)}${advice(service, route, listening)}`,
       }));
+  });
+}
+
+/** On a shared network, or with a runtime that has its own kernel, the agent only knows the ports that the service names. */
+export const hasVisiblePorts = (spec: ServiceSpec): boolean => isOnMeshNetwork(spec) && !hasOwnRuntime(spec);
+
+/** Returns a warning for each published port that a task does not use although it listens. Unused ports are common, so none is a problem. */
+export function unusedPortWarnings(state: State, service: Service): string[] {
+  const published = portsOf(service.spec).filter(
+    ({ Protocol, PublishedPort }) => Protocol !== 'udp' && PublishedPort,
+  );
+  const tasks = published.length > 0 ? probedTasks(state, service) : [];
+  return published.flatMap(({ PublishedPort, TargetPort }) => {
+    const { claim } =
+      tasks.find((task) => task.claim.body.listening && isClosed(service, task, TargetPort)) ?? {};
+    if (!claim?.body.listening) return [];
+    const open = fewOf(claim.body.listening.map(String), 5);
+    return `port ${PublishedPort} leads to port ${TargetPort} of ${taskName(state, claim.row.id)}, which so far listens only on ${open}`;
   });
 }
 

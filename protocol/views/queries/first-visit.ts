@@ -9,6 +9,7 @@ import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { fromNanos, type Millis } from '../../base/time.ts';
 import type { Service } from '../../model/services/read.ts';
+import { portsOfWorkingAddresses } from '../../reconcile/containers/listening.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { watchesRequests } from '../trial/failing-path.ts';
 import { checkedOf } from './checks.ts';
@@ -22,6 +23,10 @@ export interface FirstVisit {
   signIns: SignInTarget[];
   /** how long its pages may answer with status 500; absent: for ever, since a migration may be due */
   warmUpMs?: Millis | undefined;
+  /** how long its pages may leave requests unanswered */
+  silentMs: Millis;
+  /** the container ports of the addresses that worked before; the visit waits until they are open */
+  awaitedPorts: number[];
   /** a visit or check has already failed this update, so status 500 counts even if no old task works */
   isRetry?: boolean;
 }
@@ -58,15 +63,14 @@ export function firstVisitOf(state: State, container: ObservedContainer): FirstV
   const wasRejected = hasFailedCheck(state, service);
   const isExcused = mayAwaitMigration(state, service, container, wasRejected);
   const isRetry = wasRejected && !isExcused;
-  const served = servedPages(state, service).filter(
-    (page) => page.route || (!isExcused && hasWorked(state, service, page)),
-  );
+  const served = servedPages(state, service).filter((page) => page.route || hasWorked(state, service, page));
   const ports = ownClaim(state, claim)?.body.listenedBefore ?? [];
   const pages = isRetry && served.length === 0 ? unservedPages(state, service, ports) : served;
   const check = container.healthcheck ?? service.spec.TaskTemplate.ContainerSpec.Healthcheck;
   const warmUpMs = isExcused ? undefined : Math.max(MIN_WARM_UP_MS, fromNanos(check?.StartPeriod));
   const signIns = signInTargets(state).filter(({ ask }) => ask.mustRefuse && ask.service === service.name);
-  return pages.length + signIns.length > 0
-    ? { address: checked.address, pages, signIns, warmUpMs, isRetry }
-    : null;
+  if (pages.length + signIns.length === 0) return null;
+  const silentMs = state.config.tunables.startDeadlineMs + fromNanos(check?.StartPeriod);
+  const awaitedPorts = portsOfWorkingAddresses(state, service, claim.slot, ports);
+  return { address: checked.address, pages, signIns, warmUpMs, silentMs, awaitedPorts, isRetry };
 }

@@ -2,6 +2,7 @@
 
 import { isOneOff } from '../../auction/slots/one-off.ts';
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
+import type { Finding } from '../../base/contract/findings.ts';
 import type { Problem } from '../../base/contract/problems.ts';
 import type { Outcome, ServiceInfo, Weight } from '../../base/contract/services.ts';
 import { PROBLEM_KINDS } from '../../base/formats/problem-kinds.ts';
@@ -11,7 +12,7 @@ import { type Domain, domainsOf } from '../../network/domains/routes.ts';
 import { domainProblems, serviceProblems } from '../problems/index.ts';
 import { alarmsOf } from '../problems/requests-fail.ts';
 import { rollbackOffer } from '../problems/way-back.ts';
-import { closedPorts } from '../queries/closed-ports.ts';
+import { closedPorts, unusedPortWarnings } from '../queries/closed-ports.ts';
 import { routeFaults } from '../queries/domains.ts';
 import { earlierServing } from '../queries/kept.ts';
 import { rejectionOf } from '../queries/probed.ts';
@@ -86,7 +87,11 @@ export function outcomeOf(state: State, report: ServiceReport): Outcome {
   const has = (weight: Weight): boolean => problems.some((one) => one.weight === weight);
   const awaited = awaitedProbe(state, service);
   const differences = info.trialEndsAt || info.update ? differencesOf(state, service) : [];
-  const findings = [...fillCrashesOf(state, service), ...differences];
+  const subject = { type: 'service', name: service.name } as const;
+  const unused = unusedPortWarnings(state, service).map(
+    (text): Finding => ({ kind: 'closed-port', subject, level: 'warning', text }),
+  );
+  const findings = [...fillCrashesOf(state, service), ...differences, ...unused];
   const details = { awaited, domains: domains.map(({ name }) => name), problems, findings };
   const isOnItsWay = info.update !== null || info.running < info.desired || awaited !== null;
   if (!has('fails') && !isOnItsWay && !has('delays')) return { state: 'good', ...details };

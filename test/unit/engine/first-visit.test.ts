@@ -8,6 +8,7 @@ import { firstVisitFault } from '../../../agent/features/checks/first-visit.ts';
 import { serverErrorsOf, visitPages } from '../../../agent/features/domains/visit.ts';
 
 const address = '127.0.0.1';
+const visit = { address, pages: [], signIns: [], silentMs: 0, awaitedPorts: [] };
 const url = 'https://a.test/';
 const page = {
   service: 'web',
@@ -38,8 +39,8 @@ it.each([
 ])('judges %s', async (_, before, after, headers, fault) => {
   const old = `${address}:${await serving(before)}`;
   const pages = [{ ...page, port: await serving(after, headers), serving: [old] }];
-  expect(await firstVisitFault({ address, pages, signIns: [] })).toEqual(
-    fault && expect.stringContaining(fault),
+  expect(await firstVisitFault({ ...visit, pages })).toEqual(
+    fault && { text: expect.stringContaining(fault), allowedMs: 0 },
   );
 });
 
@@ -61,7 +62,7 @@ it.each([
 it('finds a sign-in service that admits everybody', async () => {
   const ask = { service: 'auth', port: await serving(200), path: '', mustRefuse: true };
   const signIns = [{ ask, endpoints: [], names: ['a.test'] }];
-  expect(await firstVisitFault({ address, pages: [], signIns })).toContain('admits everybody');
+  expect((await firstVisitFault({ ...visit, signIns }))?.text).toContain('admits everybody');
 });
 
 it('reads the status of each page', async () => {

@@ -124,7 +124,7 @@ function watching(open: Parameters<typeof watchPorts>[1], namedPorts: number[] =
   onTestFinished(() => stop.abort());
   const checked = () => ({ address: '127.0.0.1', namedPorts, mustListen: true }) as Checked;
   const container = { id: 'c1' } as ObservedContainer;
-  void watchPorts({ container, checked, signal: stop.signal }, open, [], (ports) => told.push(ports));
+  watchPorts({ container, checked, signal: stop.signal }, open, [], (ports) => told.push(ports));
   return told;
 }
 

@@ -1,13 +1,12 @@
 import type { Healthcheck } from '../../../../protocol/base/contract/spec.ts';
 import type { ObservedContainer, ObservedPort } from '../../../../protocol/base/engine.ts';
-import { CONTAINER_LABEL, HOST_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { CONTAINER_LABEL, GIVEN_PERIOD_LABEL, HOST_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { semaphore } from '../../../base/semaphore.ts';
 import { probeText } from '../last-words.ts';
 import { areInherited, claimOf, factsOf, isOurs, type Labels, type Owner } from '../owner.ts';
 import { signalNumber } from '../process/group.ts';
 import { anonymousIn, borrowsData, type WithMounts } from './anonymous.ts';
 import { CallFailed, type Connection, isStatus } from './connection.ts';
-import { givenCheck } from './early-checks.ts';
 import { MAX_IMAGE_AGE_MS, showImage } from './image.ts';
 import { lastLineReader } from './last-line.ts';
 import { type MainProcess, mainOf, type WithProcess } from './main-process.ts';
@@ -27,6 +26,7 @@ interface Inspected {
     Hostname?: string;
     Labels: Labels | null;
     Healthcheck?: Healthcheck | null;
+    Shell?: string[] | null;
     StopSignal?: string;
     StopTimeout?: number | null;
   };
@@ -197,6 +197,7 @@ export function fromInspected(found: Inspected, oomSeen: boolean): ObservedConta
   const probe = probeOf(State.Health, state === 'exited');
   if (probe) container.probe = probe;
   if (Config.Healthcheck) container.healthcheck = givenCheck(Config.Healthcheck, Config.Labels);
+  if (Config.Shell?.length) container.shell = Config.Shell;
   if (typeof Config.StopTimeout === 'number') container.stopGraceMs = Config.StopTimeout * 1000;
   if (found.HostConfig.Dns?.length) container.resolvers = found.HostConfig.Dns;
   const address = addressIn(NetworkSettings.Networks);
@@ -210,6 +211,14 @@ export function fromInspected(found: Inspected, oomSeen: boolean): ObservedConta
     oomKilled: oom,
     endedAt: Date.parse(State.FinishedAt) || 0,
   };
+}
+
+/** 0.7 gave the containers of an update a start period and interval of its own. This returns the check without them. */
+export function givenCheck(check: Healthcheck, labels: Labels | null): Healthcheck {
+  const period = Number(labels?.[GIVEN_PERIOD_LABEL]);
+  if (!Number.isInteger(period)) return check;
+  const { StartPeriod, StartInterval, ...others } = check;
+  return period > 0 ? { ...others, StartPeriod: period } : others;
 }
 
 /** Reads a container from the list alone. `Status` reads like "Up 3 minutes (unhealthy)" or "Exited (137) 2 seconds ago". */

@@ -21,7 +21,6 @@ import { withBody } from './client.ts';
 import { bindSources, explainSnap, forRoot, withLabels } from './confinement.ts';
 import { CallFailed, type Connection, type DockerTarget, isStatus } from './connection.ts';
 import { createOptions } from './create.ts';
-import { withEarlyChecks } from './early-checks.ts';
 import { expectFitting } from './fitting.ts';
 import { foldersLabel, mountedNow } from './folders.ts';
 import type { Freezes } from './freezes.ts';
@@ -113,9 +112,8 @@ async function startNew(
   { labels, caller, unwanted }: { labels: Labels; caller: Caller | null; unwanted: () => boolean },
 ): Promise<ObservedContainer> {
   const { whole, mounted } = await prepare(starter, plan, labels);
-  const checked = await withEarlyChecks(starter.connection, whole, starter.timing.callMs);
-  const options = createOptions(withLabels(checked, starter.confinement()), {
-    ...checked.labels,
+  const options = createOptions(withLabels(whole, starter.confinement()), {
+    ...whole.labels,
     ...labels,
     ...foldersLabel(mounted),
   });

@@ -1,0 +1,38 @@
+/** Finds an address that a change would lead from an open container port to a closed one, without a new container (rule C57). */
+
+import { viewsOf } from '../../auction/updates/watch.ts';
+import { MAX_LISTENING } from '../../base/reasons/reason.ts';
+import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { makesVersion } from '../../base/wait/standing.ts';
+import { tcpTargets } from '../../model/services/published.ts';
+import type { Service } from '../../model/services/read.ts';
+import { isHealthy } from '../../rows/records/claim.ts';
+import { hasVisiblePorts } from '../../views/queries/closed-ports.ts';
+import { groupsToWrite } from '../change/spec-rows.ts';
+import { faultsOfEach, type Guard } from './change.ts';
+
+/** Returns nothing unless the ports of all serving tasks are known. */
+function openPorts(state: State, service: Service): number[] {
+  const serving = viewsOf(state, service).flatMap(({ holder }) =>
+    holder && isHealthy(holder.body) ? holder.body : [],
+  );
+  const areKnown = serving.every(({ listening }) => listening && listening.length < MAX_LISTENING);
+  if (!areKnown || !hasVisiblePorts(service.spec)) return [];
+  return [...new Set(serving.flatMap(({ listening = [] }) => listening))];
+}
+
+export const closedPort: Guard = (state, change) =>
+  faultsOfEach(change, ({ held, spec }) => {
+    if (!held) return null;
+    const before = tcpTargets(held.spec);
+    const moved = [...tcpTargets(spec)].filter(([address, port]) => (before.get(address) ?? port) !== port);
+    if (moved.length === 0 || makesVersion(groupsToWrite(state, held.id, spec))) return null;
+    const open = openPorts(state, held);
+    return moved
+      .filter(([address, port]) => open.includes(before.get(address) ?? 0) && !open.includes(port))
+      .map(
+        ([address, port]) =>
+          `${address} would lead to container port ${port}, but its tasks listen only on ${fewOf(open.map(String), 5)}: correct the port, or change it together with the image or setting that opens it`,
+      );
+  });
