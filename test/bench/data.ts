@@ -130,19 +130,25 @@ async function standby(bed: Bed, pg: Postgres, runs: number, add: Add): Promise<
   try {
     await nextCopy();
     for (let run = 0; run < runs; run++) add('standby_pause_s', 's', await gapOf(load, nextCopy));
-    const takenAt = await nextCopy();
-    let askedAt = 0;
-    const failOver = async (): Promise<void> => {
-      await bed.kill(3 - standbyHost.index);
-      await until('the takeover is accepted', HEAL_MS, async () => {
-        askedAt = Date.now();
-        return (await cli(standbyHost, 'volume', 'use', pg.volume, standbyHost.name)).code === 0;
-      });
-    };
-    add('failover_from_loss_s', 's', await gapOf(load, failOver));
-    add('failover_s', 's', (load.rows.find(({ atMs }) => atMs > askedAt)!.atMs - askedAt) / 1_000);
-    await pg.check(load.rows.filter(({ atMs }) => atMs < takenAt));
+    await failOver(bed, pg, load, add);
   } finally {
     await load.stop();
   }
+}
+
+/** Waits for a new standby copy, cuts the power of the database's host, and has the other one take over. */
+export async function failOver(bed: Bed, pg: Postgres, load: Load, add: Add): Promise<void> {
+  const standbyHost = bed.host(3 - (await pg.place()));
+  const takenAt = (await untilCopied(bed, standbyHost.index, Date.now())).takenAtMs;
+  let askedAt = 0;
+  const takeOver = async (): Promise<void> => {
+    await bed.kill(3 - standbyHost.index);
+    await until('the takeover is accepted', HEAL_MS, async () => {
+      askedAt = Date.now();
+      return (await cli(standbyHost, 'volume', 'use', pg.volume, standbyHost.name)).code === 0;
+    });
+  };
+  add('failover_from_loss_s', 's', await gapOf(load, takeOver));
+  add('failover_s', 's', (load.rows.find(({ atMs }) => atMs > askedAt)!.atMs - askedAt) / 1_000);
+  await pg.check(load.rows.filter(({ atMs }) => atMs < takenAt));
 }

@@ -17,6 +17,7 @@ import { deploy } from './deploy.ts';
 import { DNS_TOOLS } from './dns/servers.ts';
 import { dns, dnsAlone } from './dns.ts';
 import { dockerApi } from './docker-api.ts';
+import { downtime } from './downtime.ts';
 import { encrypt } from './encrypt.ts';
 import { entry, entryDomain } from './entry.ts';
 import { createFigures, type Figures } from './figures.ts';
@@ -57,6 +58,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   start: { run: start, hosts: 1 },
   console: { run: webConsole, hosts: 3, tools: ['chromium'] },
   loss: { run: loss, hosts: 5 },
+  downtime: { run: downtime, hosts: 2, images: ['postgres'] },
   idle: { run: idle, hosts: 5 },
   soak: { run: soak, hosts: 3, isExtra: true, runs: 180 },
   network: { run: network, hosts: 5, tools: NETWORK_TOOLS },

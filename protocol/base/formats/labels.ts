@@ -103,7 +103,7 @@ export const BORROWS_LABEL = 'shoal.borrows-data';
 export const ANONYMOUS_LABEL = 'shoal.unnamed';
 /** the files and folders that its bind mounts led to at its start, as JSON */
 export const FOLDERS_LABEL = 'shoal.folders';
-/** the start period that the service or image sets, in nanoseconds, if shoal has added early health checks */
+/** the start period that the service or image sets, in nanoseconds, if 0.7 has given the container another one */
 export const GIVEN_PERIOD_LABEL = 'shoal.given-start-period';
 /** the containers whose network, processes or volumes this one shares, if any */
 export const JOINED_LABEL = 'shoal.joined';

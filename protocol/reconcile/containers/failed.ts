@@ -74,7 +74,8 @@ export function failWork(
   const failures = noteFailure(state, claimId(work.slot, work.generation), reason, kind);
   const loop = crashLoop(state, service);
   const keepsFailing = !hasStarted || loop !== undefined;
-  failures.retryAt = state.now + pauseMs(policy, backOffMs(state, failures), keepsFailing);
+  const usualMs = backOffMs(state, failures, kind === 'crash' ? ranMs : 0);
+  failures.retryAt = state.now + pauseMs(policy, usualMs, keepsFailing);
   const lastFailure: Failed = { host: state.self, times: failures.at.length, loop, reason };
   const end = { reason, kind, ranMs, retryAt: failures.retryAt };
   const news = {

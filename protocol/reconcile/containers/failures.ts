@@ -34,8 +34,10 @@ export function noteFailure(state: State, claim: ClaimId, reason: Failure, kind:
   return failures;
 }
 
-export function backOffMs(state: State, { inRow }: Failures): Millis {
-  const { restartFirstMs, restartCeilingMs } = state.config.tunables;
+export function backOffMs(state: State, { inRow }: Failures, crashedAfterMs = 0): Millis {
+  const { restartFirstMs, restartCeilingMs, steadyMs } = state.config.tunables;
+  // Clients wait during the pause, and a container that has run steadily is in no crash loop.
+  if (inRow === 1 && crashedAfterMs >= steadyMs) return restartFirstMs / 5;
   return Math.min(restartCeilingMs, restartFirstMs * 2 ** Math.min(20, inRow - 1));
 }
 
