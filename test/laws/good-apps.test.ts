@@ -110,7 +110,7 @@ const visitOf = (warmUpMs?: number) => ({
   signIns: [],
   warmUpMs,
   silentMs: 0,
-  awaitedPorts: [],
+  workingPorts: [],
 });
 const faultText = async (visit: FirstVisit) => (await firstVisitFault(visit))?.text ?? null;
 

@@ -23,6 +23,7 @@ import {
   runAt,
   runUntil,
   STEP_MS,
+  UNNOTICED_MS,
   type World,
 } from './ready/programs.ts';
 import { openAddresses } from './whole/clients.ts';
@@ -120,12 +121,13 @@ async function settle(release: Release): Promise<void> {
   await wait(20_000);
 }
 
-const CRASHING: Program = { opensMs: {}, worksMs: 1e9, crashMs: 500 };
+const CRASHING: Program = { opensMs: {}, worksMs: 1e9, endsMs: 500 };
 const TIMES = fc.constantFrom<Healthcheck>(
   {},
   { Interval: 10e9 },
   { Interval: 300e9 },
   { StartPeriod: 60e9 },
+  { Interval: 60e9, Timeout: 2e9 },
 );
 const BAD_STATES = fc.constantFrom('none', 'a host is down', 'the last release has failed');
 
@@ -164,7 +166,7 @@ const stories = (kinds: CheckKind[]) =>
       times: TIMES,
       opensMs: fc.constantFrom(0, 1_000, 4_000, 20_000, 60_000),
       laterMs: fc.constantFrom(0, 500, 3_000, 20_000),
-      stopMs: fc.constantFrom(0, 2_000, 8_000),
+      stopMs: fc.constantFrom(0, UNNOTICED_MS, 2_000, 8_000),
       listensWhileStopping: fc.boolean(),
       hasVolume: fc.boolean(),
       hasUnusedPort: fc.boolean(),
@@ -211,7 +213,9 @@ it.each(seeds(16))('whatever becomes ready under Docker alone becomes ready, wit
 });
 
 it.each(seeds(12))('an honest check passes as soon as the program works, with seed %i', async (seed) => {
-  const known = stories(['honest']).filter(({ start, hasUnusedPort }) => start !== 'first' || !hasUnusedPort);
+  const known = stories(['honest', 'hanging']).filter(
+    ({ start, hasUnusedPort }) => start !== 'first' || !hasUnusedPort,
+  );
   const story = draw(known, seed);
   const { serving } = await play(story, seed);
   const lateMs = ageOf(world, serving) - serving.program.worksMs;
@@ -283,6 +287,15 @@ describe.each(seeds(2))('with seed %i, no address stops answering, and a release
   );
 });
 
+it('a hanging release fails although the old version is slow for a while', async () => {
+  world = openWorld(1, 1);
+  const old = { program: { ...OLD }, addresses: ADDRESSES };
+  await settle(old);
+  old.program.pageMs = 6_000;
+  await deploy(specOf({ ...old, program: { ...OLD, pageMs: 1e9 } }));
+  expect(await runUntil(world, 300_000, () => infoOf(world.mesh, 'web')?.update === 'paused')).toBe(true);
+});
+
 describe('a change of only an address', () => {
   const old = { program: OLD, addresses: ADDRESSES };
 
@@ -344,6 +357,47 @@ describe('the early check', () => {
     expect(await runUntil(world, 5_000, () => eventsOf('task.healthy').length === 2)).toBe(true);
   });
 
+  it('does not make a task run twice that finishes by itself', async () => {
+    world = openWorld(1, 1);
+    for (const _ of [1, 2]) {
+      const spec = specOf({
+        program: { opensMs: {}, worksMs: 0, endsMs: 35_000, exitCode: 0 },
+        addresses: {},
+        check,
+      });
+      await deploy({
+        ...spec,
+        TaskTemplate: { ...spec.TaskTemplate, RestartPolicy: { Condition: 'on-failure' } },
+      });
+      await wait(50_000);
+    }
+    expect(world.runs).toHaveLength(2);
+  });
+
+  it.each([
+    [
+      'a database that has only opened another port',
+      { opensMs: { 9187: 2_000, 80: 60_000 }, worksMs: 60_000 },
+      true,
+    ],
+    ['a new server that names no port', { opensMs: { 80: 10_000 }, worksMs: 10_000 }, false],
+  ])('does not interrupt %s', async (_name, program: Program, hasVolume) => {
+    world = openWorld(1, 1);
+    const addresses = hasVolume ? web.addresses : {};
+    await deploy(specOf({ program, addresses, hasVolume, check: { ...check, Test: CHECKS.hiddenKilling } }));
+    await wait(65_000);
+    expect(eventsOf('task.healthy')).toHaveLength(1);
+    expect(world.runs).toHaveLength(1);
+  });
+
+  it('does not pass once the process has gone', async () => {
+    world = openWorld(1, 1);
+    const program = { ...web.program, worksMs: 3_000, stopMs: UNNOTICED_MS };
+    await deploy(specOf({ ...web, program, check: { Test: CHECKS.hiddenKilling } }));
+    await wait(10_000);
+    expect(eventsOf('task.healthy')).toEqual([]);
+  });
+
   it('names start_interval once it has ended a container', async () => {
     world = openWorld(1, 1);
     await settle({
@@ -367,10 +421,26 @@ describe('the early check', () => {
     expect(world.runs.map(({ execs }) => execs)).toEqual([1, 1]);
   });
 
+  it('still runs after a crash that came right after its pass', async () => {
+    world = openWorld(1, 1);
+    await deploy(specOf(web));
+    await runUntil(world, 5_000, () => isServed('port 8080'));
+    await STARTS.crash();
+    await wait(3_000);
+    expect(isServed('port 8080')).toBe(true);
+  });
+
+  it('gives way to Docker if a program ends long after it', async () => {
+    world = openWorld(1, 1);
+    const program = { ...web.program, worksMs: 9_000, stopMs: 12_000, listensWhileStopping: true };
+    await deploy(specOf({ ...web, program, check: { Test: CHECKS.hiddenKilling } }));
+    expect(await runUntil(world, 200_000, () => isServed('port 8080'))).toBe(true);
+  });
+
   it('lets a release fail that crashes right after it', async () => {
     world = openWorld(1, 1);
     await settle(web);
-    await deploy(specOf({ ...web, program: { ...web.program, crashMs: 3_000 } }));
+    await deploy(specOf({ ...web, program: { ...web.program, endsMs: 3_000 } }));
     expect(await runUntil(world, 30_000, () => infoOf(world.mesh, 'web')?.update === 'paused')).toBe(true);
     expect(answering('port 8080')).toEqual([world.runs[0]]);
   });
@@ -379,17 +449,21 @@ describe('the early check', () => {
     ["Docker's socket", { [ENGINE_SOCKET_LABEL]: 'true' }, {}, 0],
     ["shoal's socket, if the containers have labels", {}, { 'traefik.enable': 'true' }, 0],
     ["shoal's socket, unless it can only follow tasks", {}, {}, 1],
-  ])('leaves an update to Docker beside a proxy on %s', async (_name, ofProxy, Labels, execs) => {
-    world = openWorld(1, 1);
-    const proxy = specOf({ program: { opensMs: {}, worksMs: 0 }, addresses: {} }, 'proxy');
-    const Mounts = [{ Type: 'bind', Source: '/var/run/docker.sock', Target: '/var/run/docker.sock' }];
-    Object.assign(proxy.TaskTemplate.ContainerSpec, { Mounts, Labels: ofProxy });
-    await deploy(proxy);
-    await settle(web);
-    const next = specOf({ ...web, program: { ...web.program } });
-    Object.assign(next.TaskTemplate.ContainerSpec, { Labels });
-    await deploy(next);
-    await wait(20_000);
-    expect(world.runs.slice(1).map((run) => run.execs)).toEqual([1, execs]);
-  });
+    ["Docker's socket, unless the old container has stopped", { [ENGINE_SOCKET_LABEL]: 'true' }, {}, 1, true],
+  ])(
+    'leaves an update to Docker beside a proxy on %s',
+    async (_name, ofProxy, Labels, execs, hasVolume = false) => {
+      world = openWorld(1, 1);
+      const proxy = specOf({ program: { opensMs: {}, worksMs: 0 }, addresses: {} }, 'proxy');
+      const Mounts = [{ Type: 'bind', Source: '/var/run/docker.sock', Target: '/var/run/docker.sock' }];
+      Object.assign(proxy.TaskTemplate.ContainerSpec, { Mounts, Labels: ofProxy });
+      await deploy(proxy);
+      await settle({ ...web, hasVolume });
+      const next = specOf({ ...web, hasVolume, program: { ...web.program } });
+      Object.assign(next.TaskTemplate.ContainerSpec, { Labels });
+      await deploy(next);
+      await wait(20_000);
+      expect(world.runs.slice(1).map((run) => run.execs)).toEqual([1, execs]);
+    },
+  );
 });

@@ -5,12 +5,13 @@ import { fromNanos } from '../../../protocol/base/time.ts';
 import { type EarlyCheck, FIRST_EPHEMERAL_PORT } from '../../../protocol/reconcile/containers/early-check.ts';
 import { delay, settledWithin } from '../../base/waiting.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { growingPauseMs, type Ports } from './ports.ts';
+import { growingPauseMs, type PortReader } from './ports.ts';
 import type { Subject } from './watches.ts';
 
 /** After this time a port that is unused, late or invisible no longer holds the check up. */
 const PORTS_MS = 30_000;
 const WORKER_MS = 1_000;
+const FIRST_LOOK_MS = 100;
 const LOOK_MS = 250;
 const LATE_LOOK_MS = 500;
 const MAX_CHECK_PAUSE_MS = 4_000;
@@ -32,7 +33,7 @@ export interface EarlyResult {
 interface Starting extends Pick<Subject, 'container' | 'isPaused' | 'signal'> {
   /** true while Docker has no result, and the agent does not stop the container */
   isStarting(): boolean;
-  readPorts(): Promise<Ports>;
+  readPorts: PortReader;
 }
 
 export async function checkEarly(
@@ -42,22 +43,22 @@ export async function checkEarly(
   result: EarlyResult,
 ): Promise<void> {
   const { container, signal, isStarting, isPaused, readPorts } = subject;
+  const timeoutMs = fromNanos(container.healthcheck?.Timeout) || DOCKER_TIMEOUT_MS;
   const ports = await waitForPorts(subject, plan);
   const begunAt = performance.now();
   for (let hasPassed = false; isStarting(); ) {
     const open = await readPorts();
     if (!isStarting()) return;
     if (open && ports.some((port) => !open.includes(port))) result.hasClosedPort = true;
-    else if (hasPassed) result.hasPassed = true;
+    else if (hasPassed && open !== null) result.hasPassed = true;
     if (result.hasClosedPort || result.hasPassed) return;
-    if (!isPaused()) {
+    hasPassed = false;
+    if (open !== null && !isPaused()) {
       // The command may end the container at any moment while it runs.
-      result.lastCheckAt = Number.POSITIVE_INFINITY;
-      const outcome = await runCheck(engine, container, plan.command);
+      const dueAt = performance.now() + timeoutMs;
+      result.lastCheckAt = dueAt;
+      hasPassed = (await succeeds(engine, subject, plan.command)) && performance.now() <= dueAt;
       result.lastCheckAt = performance.now();
-      // Docker cannot end the command, so another one would run beside it.
-      if (outcome === 'timeout') return;
-      hasPassed = outcome === 'passed';
     }
     await delay(hasPassed ? CONFIRM_MS : growingPauseMs(begunAt, LOOK_MS, MAX_CHECK_PAUSE_MS), signal, false);
   }
@@ -70,40 +71,58 @@ async function waitForPorts(
 ): Promise<number[]> {
   const begunAt = performance.now();
   while (isStarting()) {
-    const open = (await readPorts()) ?? [];
+    const open = ((await readPorts()) ?? []).filter(
+      (port) => port < FIRST_EPHEMERAL_PORT || plan.expectedPorts.includes(port),
+    );
     const waitedMs = performance.now() - begunAt;
-    const hasAll = open.length > 0 && plan.expectedPorts.every((port) => open.includes(port));
+    const expected = plan.expectedPorts.length > 0 ? plan.expectedPorts : open;
+    const found = expected.filter((port) => open.includes(port)).length;
     const isOverdue = waitedMs >= (plan.isWorker ? WORKER_MS : PORTS_MS);
-    if (hasAll || (isOverdue && (open.length > 0 || !plan.writesData)))
-      return open.filter((port) => port < FIRST_EPHEMERAL_PORT);
-    await delay(growingPauseMs(begunAt, 100, waitedMs < PORTS_MS ? LOOK_MS : LATE_LOOK_MS), signal, false);
+    if (found > 0 && found === expected.length) return open;
+    if (isOverdue && (found > 0 || !plan.needsOpenPort)) return open;
+    await delay(
+      growingPauseMs(begunAt, FIRST_LOOK_MS, waitedMs < PORTS_MS ? LOOK_MS : LATE_LOOK_MS),
+      signal,
+      false,
+    );
   }
   return [];
 }
 
-async function runCheck(
+/** Docker cannot end the command, so this waits for it beyond its timeout, and no second one runs beside it. */
+async function succeeds(
   engine: Engine,
-  { name, healthcheck }: ObservedContainer,
+  { container, isStarting }: Starting,
   command: string[],
-): Promise<'passed' | 'failed' | 'timeout'> {
-  const session = await engine.exec(name, { command, env: [], tty: false, input: false }).catch(() => null);
-  if (!session) return 'failed';
-  const run = async (): Promise<boolean> => {
+): Promise<boolean> {
+  const session = await engine
+    .exec(container.name, { command, env: [], tty: false, input: false })
+    .catch(() => null);
+  if (!session) return false;
+  let code: number | undefined;
+  const run = async (): Promise<void> => {
     for await (const _ of session.output);
-    return (await session.exitCode()) === 0;
+    code = await session.exitCode();
   };
-  const passes = run().catch(() => false);
-  const hasEnded = await settledWithin(passes, fromNanos(healthcheck?.Timeout) || DOCKER_TIMEOUT_MS, {
-    ref: false,
-  });
+  const running = run();
+  while (!(await settledWithin(running, LATE_LOOK_MS, { ref: false })) && isStarting());
   session.close();
-  if (!hasEnded) return 'timeout';
-  return (await passes) ? 'passed' : 'failed';
+  return code === 0;
 }
 
-/** True if an early check may have ended the container. A program may take its grace period to end at a signal. */
-export function isEndedByCheck({ lastCheckAt }: EarlyResult, ended: ObservedContainer): boolean {
+/**
+ * True if an early check may have ended the container. An orderly end may take its time, so it counts until Docker has a
+ * result and the grace period is over. Any other end after a pass is a crash of its own.
+ */
+export function isEndedByCheck(
+  { lastCheckAt, hasPassed }: EarlyResult,
+  before: ObservedContainer,
+  ended: ObservedContainer,
+): boolean {
   if (lastCheckAt === undefined || ended.isInterrupted || ended.isHalted || ended.oomKilled) return false;
-  const graceMs = ORDERLY_ENDS.includes(ended.exitCode ?? -1) ? (ended.stopGraceMs ?? DOCKER_GRACE_MS) : 0;
-  return performance.now() - lastCheckAt <= Math.max(HARM_MS, graceMs);
+  const afterMs = performance.now() - lastCheckAt;
+  const isOrderly = ORDERLY_ENDS.includes(ended.exitCode ?? -1);
+  if (isOrderly)
+    return before.health === 'starting' || afterMs <= Math.max(HARM_MS, ended.stopGraceMs ?? DOCKER_GRACE_MS);
+  return !hasPassed && afterMs <= HARM_MS;
 }

@@ -24,28 +24,34 @@ export interface VisitFault {
   allowedMs: number;
 }
 
-/** True if the container accepts connections, and leaves a request unanswered. */
-async function isSilent(address: string, page: FrontPage): Promise<boolean> {
-  if ((await probeTcp(address, page.port, CONNECT_MS)) !== 'open') return false;
-  return (await probe(`${address}:${page.port}`, page, SILENCE_MS)).isTimedOut === true;
+const pageName = ({ route, url, port }: FrontPage): string =>
+  route ? url : `the front page at port ${port}`;
+
+async function worksInOldVersion(page: FrontPage, ms?: number): Promise<boolean> {
+  const answers = await Promise.all(page.serving.map((endpoint) => judgePage(endpoint, page, false, ms)));
+  return answers.some(works);
+}
+
+/** Finds a container that accepts connections, and leaves a request unanswered. */
+async function silenceFault(address: string, page: FrontPage, visit: FirstVisit): Promise<VisitFault | null> {
+  if ((await probeTcp(address, page.port, CONNECT_MS)) !== 'open') return null;
+  const { isTimedOut } = await probe(`${address}:${page.port}`, page, SILENCE_MS);
+  if (!isTimedOut || !(await worksInOldVersion(page, SILENCE_MS))) return null;
+  const text = `${pageName(page)} does not answer within ${SILENCE_MS / 1_000} s, unlike the running version`;
+  return { text, allowedMs: visit.silentMs };
 }
 
 /** Only a change counts, since servers for WebSockets or S3 answer 400 in every version. */
 async function pageFault(address: string, page: FrontPage, visit: FirstVisit): Promise<VisitFault | null> {
   const answer = await judgePage(`${address}:${page.port}`, page, true);
+  if (answer.status === NO_ANSWER) return silenceFault(address, page, visit);
   const isFlawed = page.route !== undefined && answer.flaw !== undefined;
   const isError = visit.warmUpMs !== undefined && answer.status === 500;
-  if (!isFlawed && !isError && answer.status !== NO_ANSWER) return null;
-  const before = await Promise.all(page.serving.map((endpoint) => judgePage(endpoint, page, false)));
-  const hasWorked = before.some(works);
-  const name = page.route ? page.url : `the front page at port ${page.port}`;
-  if (answer.status === NO_ANSWER) {
-    const text = `${name} does not answer within ${SILENCE_MS / 1_000} s, unlike the running version`;
-    return hasWorked && (await isSilent(address, page)) ? { text, allowedMs: visit.silentMs } : null;
-  }
+  if (!isFlawed && !isError) return null;
+  const text = flawText(pageName(page), answer);
   const allowedMs = isFlawed ? 0 : (visit.warmUpMs ?? 0);
-  if (hasWorked) return { text: `${flawText(name, answer)}, unlike the running version`, allowedMs };
-  return isError && visit.isRetry ? { text: flawText(name, answer), allowedMs } : null;
+  if (await worksInOldVersion(page)) return { text: `${text}, unlike the running version`, allowedMs };
+  return isError && visit.isRetry ? { text, allowedMs } : null;
 }
 
 async function signInFault(address: string, target: SignInTarget): Promise<VisitFault | null> {

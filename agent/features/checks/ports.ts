@@ -8,6 +8,8 @@ import { CONNECT_MS, type Subject } from './watches.ts';
 
 /** Undefined: this host cannot tell. */
 export type Ports = number[] | undefined;
+/** Resolves with null if the reading has failed. */
+export type PortReader = () => Promise<Ports | null>;
 
 const MIN_PAUSE_MS = 100;
 const MAX_PAUSE_MS = 30_000;
@@ -25,14 +27,14 @@ export function watchPorts(
   open: NonNullable<Engine['listening']>,
   known: Ports,
   tell: (ports: Ports) => void,
-): () => Promise<Ports> {
+): PortReader {
   const { container, checked, signal } = subject;
   let last = known;
   let read: (() => Promise<Ports>) | undefined;
   let isRetry = false;
-  let reading: Promise<Ports> | undefined;
+  let reading: Promise<Ports | null> | undefined;
 
-  async function readOnce(): Promise<Ports> {
+  async function readOnce(): Promise<Ports | null> {
     const before = last;
     try {
       read ??= (await open(container.id, isRetry)) ?? (() => probeNamed(subject, last));
@@ -44,10 +46,10 @@ export function watchPorts(
     }
     reading = undefined;
     if (!signal.aborted && !sameValue(before, last)) tell(last);
-    return last;
+    return read ? last : null;
   }
 
-  function readNow(): Promise<Ports> {
+  function readNow(): Promise<Ports | null> {
     reading ??= readOnce();
     return reading;
   }

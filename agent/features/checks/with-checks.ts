@@ -14,7 +14,7 @@ import type { Loop } from '../../loop/loop.ts';
 import { checkEarly, type EarlyResult, isEndedByCheck } from './early.ts';
 import { visitUntilWell } from './first-visit.ts';
 import { type PageWatch, probeIfDue } from './page-watch.ts';
-import { type Ports, watchPorts } from './ports.ts';
+import { type PortReader, type Ports, watchPorts } from './ports.ts';
 import { type Finding, type Subject, watchOf } from './watches.ts';
 
 interface Visit {
@@ -30,7 +30,7 @@ interface Watched {
   found: Finding;
   early: EarlyResult;
   listening?: Ports;
-  readPorts(): Promise<Ports>;
+  readPorts: PortReader;
   /** present until the container of a new version has passed its first visit */
   visit?: Visit;
   pages?: PageWatch;
@@ -80,7 +80,7 @@ function planVisit(one: Watched, read: () => FirstVisit | null, changed: () => v
       const isReady =
         health === 'none'
           ? ports.every((port) => listening?.includes(port))
-          : health === 'healthy' && planned.awaitedPorts.every((port) => listening?.includes(port) ?? true);
+          : health === 'healthy' && planned.workingPorts.every((port) => listening?.includes(port) ?? true);
       if (visit.hasBegun || !isReady) return;
       // A container without a check may have been accepted before it opened these ports.
       if (!read()) return;
@@ -199,7 +199,8 @@ export function withChecks(engine: Engine, core: Core): Engine {
     const known = watched.get(seen.name)?.seen.id === seen.id ? watched.get(seen.name) : undefined;
     if (!known || seen.state !== 'running') forget(seen.name);
     if (seen.state !== 'running') {
-      const isHarmed = known && isEndedByCheck(known.early, seen) && !isBeingStopped(core, seen.name);
+      const isHarmed =
+        known && isEndedByCheck(known.early, known.seen, seen) && !isBeingStopped(core, seen.name);
       return isHarmed ? { ...seen, isHarmedByCheck: true } : seen;
     }
     const one = known ?? begin(engine, core, seen, changed);

@@ -1,16 +1,23 @@
 /** Finds an address that a change would lead from an open container port to a closed one, without a new container (rule C57). */
 
 import { viewsOf } from '../../auction/updates/watch.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { MAX_LISTENING } from '../../base/reasons/reason.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { makesVersion } from '../../base/wait/standing.ts';
-import { tcpTargets } from '../../model/services/published.ts';
+import { sameValue } from '../../base/wire/same.ts';
+import { tcpPortsByAddress } from '../../model/services/published.ts';
 import type { Service } from '../../model/services/read.ts';
+import { groupsOf } from '../../model/services/write.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
 import { hasVisiblePorts } from '../../views/queries/closed-ports.ts';
-import { groupsToWrite } from '../change/spec-rows.ts';
 import { faultsOfEach, type Guard } from './change.ts';
+
+const replacesContainers = (before: ServiceSpec, after: ServiceSpec): boolean => {
+  const [old, wanted] = [groupsOf(before), groupsOf(after)];
+  return makesVersion([...wanted.keys()].filter((group) => !sameValue(old.get(group), wanted.get(group))));
+};
 
 /** Returns nothing unless the ports of all serving tasks are known. */
 function openPorts(state: State, service: Service): number[] {
@@ -25,9 +32,11 @@ function openPorts(state: State, service: Service): number[] {
 export const closedPort: Guard = (state, change) =>
   faultsOfEach(change, ({ held, spec }) => {
     if (!held) return null;
-    const before = tcpTargets(held.spec);
-    const moved = [...tcpTargets(spec)].filter(([address, port]) => (before.get(address) ?? port) !== port);
-    if (moved.length === 0 || makesVersion(groupsToWrite(state, held.id, spec))) return null;
+    const before = tcpPortsByAddress(held.spec);
+    const moved = [...tcpPortsByAddress(spec)].filter(
+      ([address, port]) => (before.get(address) ?? port) !== port,
+    );
+    if (moved.length === 0 || replacesContainers(held.spec, spec)) return null;
     const open = openPorts(state, held);
     return moved
       .filter(([address, port]) => open.includes(before.get(address) ?? 0) && !open.includes(port))

@@ -16,8 +16,8 @@ export const containerPortsOf = (spec: ServiceSpec): Map<string, number> =>
     ...routesOf(spec).map((route) => [routeKey(route), route.port] as const),
   ]);
 
-/** Returns the container port behind each published TCP port, also those of the task's own host, and behind each domain. */
-export function tcpTargets(spec: ServiceSpec): Map<string, number> {
+/** Like `containerPortsOf`, but without UDP and redirects, and with the ports that open only on the task's own host. */
+export function tcpPortsByAddress(spec: ServiceSpec): Map<string, number> {
   const ports = portsOf(spec).filter(({ Protocol }) => Protocol !== 'udp');
   const routes = routesOf(spec).filter(({ redirect }) => redirect === null);
   // A port whose number Docker chooses is known only by its target.

@@ -13,23 +13,27 @@ import { isDockerSocket, mountsOf } from '../../model/services/options/mesh-sock
 import type { Service } from '../../model/services/read.ts';
 import { specOfTask } from '../../model/services/releases.ts';
 import { writesData } from '../../model/volumes/of-slot.ts';
+import { servingClaims } from '../../network/domains/served.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { namedPorts, namesOtherPorts } from './listening.ts';
+import { lendsNetwork, namedPorts, namesOtherPorts } from './listening.ts';
 import { mayRestart, restartPolicyOf } from './restart-policy.ts';
 
 /** The kernel chooses ports from here on, so they differ from one start to the next. */
 export const FIRST_EPHEMERAL_PORT = 32_768;
-const STOPPING_COMMANDS = /\b(p?kill|killall5?|reboot|halt|poweroff|shutdown)\b/;
+/** After this many failures in a row, the check may be their cause in a way that the agent has not recognised. */
+const MAX_FAILURES = 3;
+/** Signal 0 only asks whether a process exists. */
+const STOPPING_COMMANDS = /\b(p?kill|killall5?|reboot|halt|poweroff|shutdown)\b(?! +-0\b)/;
 const SYSTEM_LABEL = /^(shoal|com\.docker)\./;
 
 export interface EarlyCheck {
   command: string[];
   /** the check begins once all of these are open, or any port if there are none */
   expectedPorts: number[];
-  /** the task's last container listened nowhere, and its service names no port */
+  /** the task's last container listened nowhere */
   isWorker: boolean;
-  /** it may be running an init script that must not be interrupted, so it is never checked before it listens */
-  writesData: boolean;
+  /** it may run an init script or finish by itself, so it is never checked before it listens */
+  needsOpenPort: boolean;
 }
 
 const versionKey = ({ slot, generation }: Work): string => `${slotService(slot)} ${generation}`;
@@ -40,19 +44,21 @@ export function planEarlyCheck(state: State, seen: ObservedContainer): EarlyChec
   const service = state.services.get(slotService(seen.claim));
   const command = checkCommand(seen);
   if (!work || !service || !command || state.local.harmedByCheck.has(versionKey(work))) return null;
+  if ((state.local.failures.get(seen.claim)?.inRow ?? 0) >= MAX_FAILURES) return null;
   const spec = specOfTask(state.table, service, work.generation);
-  const mayStartAgain = mayRestart(restartPolicyOf(spec), null, 0);
-  if (!mayStartAgain || service.schedule || runsToEnd(state, service)) return null;
-  if (isUpdate(state, work) && mayProxyFollowDocker(state, spec)) return null;
-  const named = namedPorts(spec).map(({ first }) => first);
+  const policy = restartPolicyOf(spec);
+  if (!mayRestart(policy, null, 0) || service.schedule || runsToEnd(state, service)) return null;
+  if (isOlderServing(state, service, work) && mayProxyFollowDocker(state, spec)) return null;
   const last = lastPorts(state, service, work, spec);
   const lasting = last?.filter((port) => port < FIRST_EPHEMERAL_PORT) ?? [];
-  return {
-    command,
-    expectedPorts: lasting.length > 0 ? lasting : named,
-    isWorker: last?.length === 0 && named.length === 0,
-    writesData: writesData({ spec }) || seen.unnamed !== undefined,
-  };
+  const expectedPorts = lasting.length > 0 ? lasting : namedPorts(spec).map(({ first }) => first);
+  const hasData = writesData({ spec }) || seen.unnamed !== undefined;
+  // Until its own ports are known, an open one may be a sidecar's.
+  if (hasData && lasting.length === 0 && lendsNetwork(state, service)) return null;
+  // An end right after the check would be taken for its doing, and the task would run twice.
+  const mayFinish = !mayRestart(policy, 0, 0);
+  if (mayFinish && expectedPorts.length === 0) return null;
+  return { command, expectedPorts, isWorker: last?.length === 0, needsOpenPort: hasData || mayFinish };
 }
 
 function checkCommand({ healthcheck, shell = ['/bin/sh', '-c'] }: ObservedContainer): string[] | null {
@@ -64,15 +70,18 @@ function checkCommand({ healthcheck, shell = ['/bin/sh', '-c'] }: ObservedContai
 
 /** Returns the ports of the slot's last container, unless its release named others. Ports that nobody can see count as none. */
 function lastPorts(state: State, service: Service, work: Work, spec: ServiceSpec): number[] | undefined {
-  const claims = entriesOf(state.table, 'claim', work.slot).toSorted((a, b) => b.body.since - a.body.since);
+  const claims = entriesOf(state.table, 'claim', work.slot)
+    .filter(({ body }) => !body.finished)
+    .toSorted((a, b) => b.body.since - a.body.since);
   // A container that has crashed before it listened says little about the next one.
-  const last = claims.find(({ body }) => body.listening) ?? claims.find(({ body }) => body.ran);
+  const last =
+    claims.find(({ body }) => body.listening) ?? claims.find(({ body }) => body.hasNoPorts || body.isChecked);
   if (!last || namesOtherPorts(specOfTask(state.table, service, last.row.group), spec)) return undefined;
   return last.body.listening ?? [];
 }
 
-const isUpdate = ({ table }: State, { slot, generation }: Work): boolean =>
-  entriesOf(table, 'claim', slot).some(({ row, body }) => row.group !== generation && body.ran);
+const isOlderServing = (state: State, service: Service, { generation }: Work): boolean =>
+  servingClaims(state, service).some(({ row }) => row.group !== generation);
 
 /**
  * A proxy that lists containers skips one until Docker calls it healthy, so an update must wait for that. On shoal's socket

@@ -7,10 +7,11 @@ import { DEFAULT_PORT_LABEL, LISTENS_LABEL } from '../../base/formats/labels.ts'
 import { type Slot, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
+import { meshLevel, SINCE_0_8 } from '../../membership/verdict/level.ts';
 import { isRollback } from '../../model/services/history.ts';
 import { joinsOf } from '../../model/services/options/joins.ts';
 import { hasNoNetwork } from '../../model/services/options/network-mode.ts';
-import { tcpTargets } from '../../model/services/published.ts';
+import { tcpPortsByAddress } from '../../model/services/published.ts';
 import { portsOf, type Service, sharedPortsOf } from '../../model/services/read.ts';
 import { specOfTask } from '../../model/services/releases.ts';
 import { routedPorts } from '../../model/services/routes.ts';
@@ -50,8 +51,8 @@ export function portsOfWorkingAddresses(
 ): number[] {
   const running = viewSlot(state, service, slot).older.map(({ row }) => row.group);
   const former = running.sort()[0] ?? service.fallback?.generations.at(-1) ?? service.generation;
-  const before = tcpTargets(specOfTask(state.table, service, former));
-  const working = [...tcpTargets(service.spec)].filter(([address]) =>
+  const before = tcpPortsByAddress(specOfTask(state.table, service, former));
+  const working = [...tcpPortsByAddress(service.spec)].filter(([address]) =>
     listenedBefore.includes(before.get(address) ?? 0),
   );
   return working.map(([, port]) => port);
@@ -78,9 +79,13 @@ export function missingPorts(
 }
 
 /** True if the container has passed its check, but has none of the ports that clients use. It is then the last choice (rule C32). */
-export function isHealthyButClosed(spec: ServiceSpec, { health, listening }: ObservedContainer): boolean {
-  const ports = health === 'healthy' && listening ? clientPorts(spec) : [];
-  return ports.length > 0 && !ports.some((port) => listening?.includes(port));
+export function isHealthyButClosed(state: State, service: Service, seen: ObservedContainer): boolean {
+  const { claim, health, listening } = seen;
+  if (health !== 'healthy' || !listening) return false;
+  const ports = clientPorts(specOfTask(state.table, service, splitClaimId(claim).generation));
+  const isClosed = ports.length > 0 && !ports.some((port) => listening.includes(port));
+  // Hosts of 0.7 would report a problem, although the port may just be unused.
+  return isClosed && meshLevel(state) >= SINCE_0_8.level;
 }
 
 /** A rollback never fails for its ports, but the task that it replaces serves for a while until it listens (rule C32). */
@@ -95,7 +100,7 @@ export function isRollbackStarting(
 }
 
 /** The ports of such a container may be those of the services that join it, and they start after it (rule C40). */
-const lendsNetwork = ({ groups, services }: State, { name }: Service): boolean =>
+export const lendsNetwork = ({ groups, services }: State, { name }: Service): boolean =>
   groups.size > 0 &&
   [...services.values()].some(({ spec }) =>
     joinsOf(spec).some(({ part, service }) => part === 'network' && service === name),

@@ -19,7 +19,6 @@ import { log, type State } from '../../base/state.ts';
 import { happened } from '../../membership/verdict/happened.ts';
 import { listedAddress } from '../../membership/verdict/view.ts';
 import { type Service, sharedPortsOf } from '../../model/services/read.ts';
-import { specOfTask } from '../../model/services/releases.ts';
 import { noteCopies } from '../../model/volumes/home.ts';
 import { claimedHostname } from '../../network/dns/task-names.ts';
 import { giveUpAddress } from '../../network/overlay/address-owners.ts';
@@ -160,7 +159,7 @@ function onRunning(
   if (!failure) work.replacedAt = undefined;
   else if (isStoppedFor(state, service, work, entry, failure)) return failWork(state, work, entry, failure);
   if (isFormerServing) return;
-  const isClosed = healthy && isHealthyButClosed(specOfTask(state.table, service, work.generation), seen);
+  const isClosed = healthy && isHealthyButClosed(state, service, seen);
   updateClaim(state, entry, {
     run: healthy ? RUN.healthy : RUN.started,
     ran: true,

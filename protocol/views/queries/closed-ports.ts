@@ -53,19 +53,22 @@ export function closedPorts(state: State, service: Service, views?: SlotView[]):
 /** On a shared network, or with a runtime that has its own kernel, the agent only knows the ports that the service names. */
 export const hasVisiblePorts = (spec: ServiceSpec): boolean => isOnMeshNetwork(spec) && !hasOwnRuntime(spec);
 
-/** Returns a warning for each published port that a task does not use although it listens. Unused ports are common, so none is a problem. */
-export function unusedPortWarnings(state: State, service: Service): string[] {
+/** Names the published ports that a task does not use although it listens. Unused ports are common, so they are no problem. */
+export function unusedPortsWarning(state: State, service: Service): string | undefined {
   const published = portsOf(service.spec).filter(
     ({ Protocol, PublishedPort }) => Protocol !== 'udp' && PublishedPort,
   );
-  const tasks = published.length > 0 ? probedTasks(state, service) : [];
-  return published.flatMap(({ PublishedPort, TargetPort }) => {
-    const { claim } =
-      tasks.find((task) => task.claim.body.listening && isClosed(service, task, TargetPort)) ?? {};
-    if (!claim?.body.listening) return [];
-    const open = fewOf(claim.body.listening.map(String), 5);
-    return `port ${PublishedPort} leads to port ${TargetPort} of ${taskName(state, claim.row.id)}, which so far listens only on ${open}`;
-  });
+  for (const task of published.length > 0 ? probedTasks(state, service) : []) {
+    const { row, body } = task.claim;
+    const unused = published.filter(({ TargetPort }) => isClosed(service, task, TargetPort));
+    if (!body.listening || unused.length === 0) continue;
+    const ports = fewOf(
+      unused.map(({ PublishedPort, TargetPort }) => `${PublishedPort}:${TargetPort}`),
+      3,
+    );
+    return `nothing answers at ${ports} yet, since ${taskName(state, row.id)} listens only on ${fewOf(body.listening.map(String), 5)}`;
+  }
+  return undefined;
 }
 
 /** The list of ports lags behind, and on a shared network it only has the named ones. So an answer to the probe outweighs it. */

@@ -26,7 +26,7 @@ export interface FirstVisit {
   /** how long its pages may leave requests unanswered */
   silentMs: Millis;
   /** the container ports of the addresses that worked before; the visit waits until they are open */
-  awaitedPorts: number[];
+  workingPorts: number[];
   /** a visit or check has already failed this update, so status 500 counts even if no old task works */
   isRetry?: boolean;
 }
@@ -71,6 +71,6 @@ export function firstVisitOf(state: State, container: ObservedContainer): FirstV
   const signIns = signInTargets(state).filter(({ ask }) => ask.mustRefuse && ask.service === service.name);
   if (pages.length + signIns.length === 0) return null;
   const silentMs = state.config.tunables.startDeadlineMs + fromNanos(check?.StartPeriod);
-  const awaitedPorts = portsOfWorkingAddresses(state, service, claim.slot, ports);
-  return { address: checked.address, pages, signIns, warmUpMs, silentMs, awaitedPorts, isRetry };
+  const workingPorts = portsOfWorkingAddresses(state, service, claim.slot, ports);
+  return { address: checked.address, pages, signIns, warmUpMs, silentMs, workingPorts, isRetry };
 }

@@ -2,6 +2,7 @@
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimText, reasonText } from '../../auction/claims/texts.ts';
+import { isAwaitedAtPorts } from '../../auction/claims/unhealthy.ts';
 import { endsFormerRuns, formerRunOf } from '../../auction/jobs/former-runs.ts';
 import { waitFor } from '../../auction/slots/dependencies.ts';
 import {
@@ -121,7 +122,7 @@ function whyPaused(state: State, service: Service, why: string | null): string {
 
 function leftRunningText(state: State, { row, body }: ClaimEntry): string {
   const task = `${taskName(state, row.id)} on ${hostName(state, row.origin)}`;
-  return `the update continues once ${task} is ${body.isChecked ? 'healthy' : 'listening'}: ${claimText(state, body)}`;
+  return `the update continues once ${task} is ${body.isChecked && !isAwaitedAtPorts(body) ? 'healthy' : 'listening'}: ${claimText(state, body)}`;
 }
 
 const returnText = ({ back }: Service, isOnItsWay: boolean): string =>

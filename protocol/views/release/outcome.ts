@@ -2,7 +2,6 @@
 
 import { isOneOff } from '../../auction/slots/one-off.ts';
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
-import type { Finding } from '../../base/contract/findings.ts';
 import type { Problem } from '../../base/contract/problems.ts';
 import type { Outcome, ServiceInfo, Weight } from '../../base/contract/services.ts';
 import { PROBLEM_KINDS } from '../../base/formats/problem-kinds.ts';
@@ -12,7 +11,7 @@ import { type Domain, domainsOf } from '../../network/domains/routes.ts';
 import { domainProblems, serviceProblems } from '../problems/index.ts';
 import { alarmsOf } from '../problems/requests-fail.ts';
 import { rollbackOffer } from '../problems/way-back.ts';
-import { closedPorts, unusedPortWarnings } from '../queries/closed-ports.ts';
+import { closedPorts, unusedPortsWarning } from '../queries/closed-ports.ts';
 import { routeFaults } from '../queries/domains.ts';
 import { earlierServing } from '../queries/kept.ts';
 import { rejectionOf } from '../queries/probed.ts';
@@ -87,11 +86,15 @@ export function outcomeOf(state: State, report: ServiceReport): Outcome {
   const has = (weight: Weight): boolean => problems.some((one) => one.weight === weight);
   const awaited = awaitedProbe(state, service);
   const differences = info.trialEndsAt || info.update ? differencesOf(state, service) : [];
-  const subject = { type: 'service', name: service.name } as const;
-  const unused = unusedPortWarnings(state, service).map(
-    (text): Finding => ({ kind: 'closed-port', subject, level: 'warning', text }),
-  );
-  const findings = [...fillCrashesOf(state, service), ...differences, ...unused];
+  const findings = [...fillCrashesOf(state, service), ...differences];
+  const text = unusedPortsWarning(state, service);
+  if (text)
+    findings.push({
+      kind: 'closed-port',
+      subject: { type: 'service', name: service.name },
+      level: 'warning',
+      text,
+    });
   const details = { awaited, domains: domains.map(({ name }) => name), problems, findings };
   const isOnItsWay = info.update !== null || info.running < info.desired || awaited !== null;
   if (!has('fails') && !isOnItsWay && !has('delays')) return { state: 'good', ...details };

@@ -82,7 +82,8 @@ function isChanging(state: State, service: Service, isNeeded: boolean): boolean 
 
 function excuseOf(state: State, services: readonly Service[]): Application['excuse'] {
   const tasks = services.flatMap((one) => servingOf(state, one)).filter(({ body }) => !body.lastExit);
-  if (tasks.some((task) => mayBeStarting(state, task) || task.body.isNotListening))
+  const isOpening = ({ body }: (typeof tasks)[number]) => body.isNotListening && !body.isChecked;
+  if (tasks.some((task) => mayBeStarting(state, task) || isOpening(task)))
     return (answers) => ({ ...answers, none: 0, gateway: 0 });
   const isYoung = tasks.some((task) => ageOf(state, task) < SETTLE_MS);
   return (answers) => (isYoung ? { ...answers, none: 0 } : answers);

@@ -16,6 +16,8 @@ import { releaseMesh } from '../../unit/mesh/releases.ts';
 
 export const STEP_MS = 100;
 const NEVER_MS = 1e9;
+/** As `stopMs`: the program ends at once, but Docker reports that this much later. */
+export const UNNOTICED_MS = 800;
 
 /** All times count from the container's start. */
 export interface Program {
@@ -26,7 +28,8 @@ export interface Program {
   listensWhileStopping?: boolean;
   /** how long its front page takes */
   pageMs?: number;
-  crashMs?: number;
+  endsMs?: number;
+  exitCode?: number;
 }
 
 export const CHECKS = {
@@ -112,7 +115,7 @@ function runDocker(world: World, run: Run): void {
   const { name, health } = container.seen;
   const healthcheck = container.plan.options.Healthcheck;
   const ageMs = ageOf(world, run);
-  if (ageMs >= (program.crashMs ?? NEVER_MS)) return die(host.engine, name, 1);
+  if (ageMs >= (program.endsMs ?? NEVER_MS)) return die(host.engine, name, program.exitCode ?? 1);
   if (ageMs >= (run.killedAtMs ?? NEVER_MS) + (program.stopMs ?? 0)) return die(host.engine, name, 143);
   if (!healthcheck || health === 'healthy' || ageMs < dockerCheckMs(healthcheck, run.dockerChecks + 1))
     return;
@@ -151,13 +154,18 @@ function fakeEngine(world: World, host: Host, started: (report: Driver['report']
     run.openExecs += 1;
     const code = passes(world, run, kindOf(command)) ? 0 : 1;
     const output = (async function* () {
-      await delay(code === 1 && kindOf(command) === 'hanging' ? NEVER_MS : 50);
+      await delay(kindOf(command) === 'hanging' ? Math.max(50, run.program.worksMs - ageOf(world, run)) : 50);
       run.openExecs -= 1;
       yield { stream: 'stdout', bytes: Buffer.from('checked') };
     })();
     return { output, exitCode: async () => code, close: () => undefined };
   };
-  const listening = async (id: string) => async () => openPorts(world, find(id));
+  const listening = async (id: string) => async () => {
+    const run = find(id);
+    if (run.killedAtMs !== undefined && run.program.stopMs === UNNOTICED_MS)
+      throw new Error('no such process');
+    return openPorts(world, run);
+  };
   return { start: started, exec, listening, close: async () => undefined } as unknown as Engine;
 }
 

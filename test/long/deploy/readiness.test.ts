@@ -39,17 +39,22 @@ function proxyFile({ port, provider, settings }: (typeof PROXIES)[number], relea
   const labels = {
     'traefik.enable': 'true',
     'traefik.http.routers.web.rule': 'PathPrefix(`/`)',
+    'traefik.http.routers.web.middlewares': 'again',
+    'traefik.http.middlewares.again.retry.attempts': '4',
     'traefik.http.services.web.loadbalancer.server.port': '80',
   };
   const traefik = {
     image: BUSYBOX_IMAGE,
     entrypoint: ['/traefik', '--global.checkNewVersion=false', '--entrypoints.web.address=:80'],
-    command: [`--providers.${provider}.exposedByDefault=false`],
+    command: [
+      `--providers.${provider}.exposedByDefault=false`,
+      '--providers.providersThrottleDuration=100ms',
+    ],
     ports: [`${port}:80`],
     volumes: [`${SOCKET}:${SOCKET}`, `${TRAEFIK}:/traefik:ro`],
     'x-shoal': settings,
   };
-  if (provider === 'swarm') traefik.command.push('--providers.swarm.refreshSeconds=2');
+  if (provider === 'swarm') traefik.command.push('--providers.swarm.refreshSeconds=1');
   const web = {
     image: WEB_IMAGE,
     hostname: `v${release}`,
@@ -91,7 +96,7 @@ describe.skipIf(!available().ok)('the early check', () => {
   it('makes a crashed server ready while Docker has not checked it yet', async () => {
     const healthcheck = { test: 'wget -qO- http://127.0.0.1/', interval: '1h' };
     const web = { image: WEB_IMAGE, healthcheck, ports: ['8080:80'] };
-    await scene.deploy(bed, 1, 'site', JSON.stringify({ services: { web } }), '--monitor', '15s');
+    await scene.deploy(bed, 1, 'site', JSON.stringify({ services: { web } }));
     const [crashed] = await running(bed, 'site_web');
     ok(await bed.docker(1, 'kill', crashed!.id));
     const status = () =>

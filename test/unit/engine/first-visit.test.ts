@@ -8,7 +8,7 @@ import { firstVisitFault } from '../../../agent/features/checks/first-visit.ts';
 import { serverErrorsOf, visitPages } from '../../../agent/features/domains/visit.ts';
 
 const address = '127.0.0.1';
-const visit = { address, pages: [], signIns: [], silentMs: 0, awaitedPorts: [] };
+const visit = { address, pages: [], signIns: [], silentMs: 0, workingPorts: [] };
 const url = 'https://a.test/';
 const page = {
   service: 'web',

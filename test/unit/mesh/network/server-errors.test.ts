@@ -43,7 +43,7 @@ it.each<[string, boolean, (at: number) => object, ((at: number) => number)?]>([
   const containers = [...state().local.containers.values()].filter((one) => one.state === 'running');
   expect(containers.map((one) => firstVisitOf(state(), one))).toMatchObject([
     null,
-    isBlamed ? { warmUpMs: 30_000, pages: [{ port: 80, serving: [expect.any(String)] }] } : null,
+    { warmUpMs: isBlamed ? 30_000 : undefined, pages: [{ port: 80, serving: [expect.any(String)] }] },
   ]);
 });
 
