@@ -63,7 +63,7 @@ function proxyFile({ port, provider, settings }: (typeof PROXIES)[number], relea
     healthcheck: { test: 'wget -qO- http://127.0.0.1/', interval: release === 1 ? '1s' : '20s' },
     ...(provider === 'swarm' ? { deploy: { labels } } : { labels }),
   };
-  return JSON.stringify({ services: { traefik, web } });
+  return JSON.stringify({ services: { traefik, ...(release > 0 && { web }) } });
 }
 
 describe.skipIf(!available().ok)('the early check', () => {
@@ -114,6 +114,9 @@ describe.skipIf(!available().ok)('the early check', () => {
       const { address } = bed.host(1);
       const url = `http://proxy.test:${proxy.port}/cgi-bin/host`;
       const page = () => visit(address, url).then(({ text }) => text.trim(), String);
+      // Traefik lists the containers before it follows their events, and misses a change in between.
+      await scene.deploy(bed, 1, 'proxy', proxyFile(proxy, 0));
+      await expect.poll(page, WAIT).toBe('404 page not found');
       await scene.deploy(bed, 1, 'proxy', proxyFile(proxy, 1));
       await expect.poll(page, WAIT).toBe('v1');
       const visitors = startVisitors([address], url, { pauseMs: 50, keepAlive: false, page: 'v' });
