@@ -1,5 +1,7 @@
 /** `shoal alerts`: shows what is wrong now, whether or not a target is told, and mutes known problems. */
+
 import { MAX_PAUSE_MS } from '../../protocol/base/contract/notify.ts';
+import { withShownFixes } from '../../protocol/base/formats/problem-groups.ts';
 import { span } from '../base/output/output.ts';
 import { type Context, show } from '../connection/context.ts';
 import { describeProblem } from '../follow/problem-text.ts';
@@ -38,7 +40,9 @@ export const define: CommandModule['define'] = (command, act) => {
       show(context, await context.call('GET /alerts', {}), (all) =>
         all.length === 0
           ? 'nothing is wrong'
-          : all.map((one) => describeProblem(one, context.style)).join('\n'),
+          : withShownFixes(all)
+              .map((one) => describeProblem(one, context.style))
+              .join('\n'),
       ),
     ),
   );

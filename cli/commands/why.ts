@@ -6,6 +6,7 @@ import { comparedHosts, whySentences } from '../../protocol/base/words/why.ts';
 import { mille, oneLine, type Style, span } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
+import { fixLines } from '../follow/problem-text.ts';
 import { tellIfScheduled } from '../follow/schedule-hint.ts';
 import type { CommandModule } from './command.ts';
 
@@ -45,6 +46,11 @@ function explain(info: WhyInfo, context: Context): string {
   ].join('\n');
 }
 
+function explainAll(infos: readonly WhyInfo[], context: Context): string {
+  const fixes = fixLines(infos.map((info) => info.fixes ?? [])).join('\n');
+  return [...infos.map((info) => explain(info, context)), fixes].filter(Boolean).join('\n\n');
+}
+
 export const examples: CommandModule['examples'] = [
   ['shoal why shop_web', 'explain where the tasks of a service run'],
   ['shoal why shop_web.2', 'explain one task: which hosts could run it, and which could not'],
@@ -55,9 +61,7 @@ export const define: CommandModule['define'] = (command, act) => {
     act(async (context) => {
       const envelope = await context.call('GET /why/:target', { params: { target } });
       show(context, envelope, (infos) =>
-        infos.length === 0
-          ? `${target} has no tasks`
-          : infos.map((info) => explain(info, context)).join('\n\n'),
+        infos.length === 0 ? `${target} has no tasks` : explainAll(infos, context),
       );
       if (envelope.data.length === 0) await tellIfScheduled(context, target);
     }),

@@ -104,13 +104,13 @@ describe('a failed deploy', () => {
 
   it('advises a rollback of the stack if that takes back the failing service', async () => {
     const err = await fail(['shop_web', 'shop_worker'], ['shop_worker'], PAUSED);
-    expect(err).toContain('or roll back with `shoal rollback shop`\n');
+    expect(err).toContain('\nfix:   shoal rollback shop\n');
     expect(err).not.toContain('does not change');
   });
 
   it('advises a rollback of the failing service if an earlier deploy has changed it', async () => {
     const err = await fail(['shop_web'], ['shop_worker'], PAUSED);
-    expect(err).toContain('or roll back with `shoal rollback shop_worker`\n');
+    expect(err).toContain('\nfix:   shoal rollback shop_worker\n');
     expect(err).toMatch(/`shoal rollback shop` does not change shop_worker.*`shoal history shop`/);
   });
 
@@ -122,8 +122,8 @@ describe('a failed deploy', () => {
 
   it('advises a rollback of its own service if another deploy has changed the stack since', async () => {
     const err = await fail(['shop_web'], ['shop_web'], PAUSED, undefined, ['shop_worker']);
-    expect(err).toContain('`shoal rollback shop_web`');
-    expect(err).not.toContain('`shoal rollback shop`');
+    expect(err).toContain('shoal rollback shop_web\n');
+    expect(err).not.toMatch(/shoal rollback shop\b/);
   });
 
   it('advises no rollback of a job that has failed', async () => {
@@ -140,7 +140,7 @@ describe('a failed deploy', () => {
 
   it('names every service whose update has paused', async () => {
     const err = await fail([], ['shop_app', 'shop_worker'], PAUSED);
-    expect(err).toContain('roll back with `shoal rollback shop_app` and `shoal rollback shop_worker`\n');
+    expect(err).toMatch(/\nfix: +shoal rollback shop_app\n.*\nand: +shoal rollback shop_worker\n/);
   });
 
   it('points to the versions of a failing service whose update is complete', async () => {

@@ -111,7 +111,11 @@ describe('the wait after a deploy', () => {
   });
 
   it.each([
-    ['paused', true, /^shop_web\.1 was left running.*wait.*`shoal rollback shop_web`.*`start_period`/m],
+    [
+      'paused',
+      true,
+      /^shop_web\.1 was left running.*wait.*`start_period`.*\nfix: +shoal rollback shop_web$/m,
+    ],
     [null, true, /^shop_web\.1 was left running.*wait.*`shoal logs shop_web\.1`.*`start_period`/m],
     [null, false, /shows the reason; its container was left running$/m],
   ] as const)(
@@ -134,7 +138,7 @@ describe('the wait after a deploy', () => {
       'GET /tasks': () => [task({ state: 'unhealthy', isLeftRunning: true, isCheckRefused: true })],
     };
     const { err } = await deploy();
-    expect(err).toMatch(/correct the check.*`shoal rollback shop_web`/);
+    expect(err).toMatch(/correct the check.*\nfix: +shoal rollback shop_web\n/);
     expect(err).not.toMatch(/wait for it|start_period/);
   });
 

@@ -1,7 +1,9 @@
 /** Each sender of alerts before a receiver on loopback: the form, the limits, users' text, and faults. */
+
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { deliver } from '../../agent/drivers/notify/deliver.ts';
 import { readTarget } from '../../agent/drivers/notify/target.ts';
+import { longBodyOf } from '../../agent/drivers/notify/text.ts';
 import type { AlertItem, AlertMessage, TargetKind } from '../../protocol/base/contract/notify.ts';
 import { MAIL_LOGIN, type Receiver, startMailServer, startReceiver } from '../receivers.ts';
 
@@ -232,4 +234,23 @@ it.each([
   ['https://hooks.slack.com.example.test/x', 'webhook'],
 ])('%s is of kind %s', (url, kind) => {
   expect(readTarget({ url })).toMatchObject({ kind, url });
+});
+
+it('gives the command of a fix a line of its own, and names it once', () => {
+  const command = 'shoal failover shop';
+  const fixes = [
+    { command: null, does: 'bring h2 back', loses: null },
+    { command, does: 'fails over', loses: 'the last 5 s of writes' },
+  ];
+  const item = {
+    key: 'k',
+    kind: 'waits-for-data',
+    state: 'firing',
+    text: 't',
+    cause: null,
+    done: null,
+  } as const;
+  expect(longBodyOf({ id: '1', at: 0, from: 'h1', items: [{ ...item, command, fixes }] })).toContain(
+    't\nFix: bring h2 back\nOr: shoal failover shop\nEffect: fails over, and loses the last 5 s of writes\n\nSent',
+  );
 });

@@ -92,7 +92,7 @@ describe('a stack', () => {
     const { code, err } = await deploy('shop', shop('2', 'echo no table; exit 3'));
     expect([code, err]).toEqual([1, expect.stringMatching(/^shoal: .*exited with code 3: no table/m)]);
     expect(err).toContain(
-      'shop_worker got the new version, and the update is still pending for shop_app: `shoal rollback shop` rolls it back',
+      'shop_worker got the new version, and the update is still pending for shop_app\nfix:   shoal rollback shop\n',
     );
   });
 });

@@ -7,10 +7,10 @@ import { foreignBackupNotes } from '../../cli/actions/deploy/foreign-backups.ts'
 import type { Context } from '../../cli/connection/context.ts';
 import type { DeployResult } from '../../protocol/base/contract/api.ts';
 import { BACKUP_LABEL } from '../../protocol/base/formats/labels.ts';
-import { tasksOf } from '../../protocol/views/queries/tasks.ts';
 import { running } from '../../sim/engine/engine.ts';
 import { cutPower } from '../../sim/machine/host.ts';
-import { command, commandOk, deploy, runFor, serviceSpec, stateOf } from '../../sim/mesh/mesh.ts';
+import { command, commandOk, deploy, runFor, serviceSpec } from '../../sim/mesh/mesh.ts';
+import { dataAdviceAt } from './mesh/advice.ts';
 import { readyMesh } from './mesh/scenario.ts';
 
 it('a first deploy names the backups of another mesh, and the command that restores them', async () => {
@@ -58,8 +58,7 @@ it('the removal of a host names the command that lets its task begin empty, and 
   runFor(mesh, 4_000);
   const advice = `\`shoal volume forget data --host ${home.name}\` lets its task start empty`;
   expect(JSON.stringify(removal.result)).toContain(advice);
-  const [service] = stateOf(other).services.values();
-  expect(tasksOf(stateOf(other), service!)[0]?.message).toContain(advice);
+  expect(dataAdviceAt(other)).toContain(advice);
   commandOk(mesh, other, { command: 'forgetVolume', volume: 'data', host: home.name });
   runFor(mesh, 10_000);
   expect(running(other.engine)).toHaveLength(1);

@@ -1,6 +1,8 @@
 /** Words a message for people, within the length that its receiver takes. */
+
 import type { AlertItem, AlertMessage } from '../../../protocol/base/contract/notify.ts';
 import { shorten } from '../../../protocol/base/text/shorten.ts';
+import { effectText } from '../../../protocol/base/words/fixes.ts';
 
 const FIELD_CHARACTERS = 400;
 const TITLE_CHARACTERS = 150;
@@ -15,9 +17,21 @@ function headOf({ state, severity, text }: AlertItem): string {
   return line(`${{ firing, resolved: 'Resolved', test: 'Test' }[state]}: ${text}`);
 }
 
-function detailsOf({ state, cause, done, command, link }: AlertItem): string[] {
-  const details = { Cause: cause, Done: done, See: state === 'resolved' ? null : command, Open: link };
-  return Object.entries(details).flatMap(([word, text]) => (text ? `${word}: ${line(text)}` : []));
+function detailsOf({ state, cause, done, fixes = [], command, link }: AlertItem): string[] {
+  const labelled = (details: Record<string, string | null | undefined>): string[] =>
+    Object.entries(details).flatMap(([word, text]) => (text ? `${word}: ${line(text)}` : []));
+  const ofFixes = fixes.flatMap((fix, index) =>
+    labelled({
+      [index === 0 ? 'Fix' : 'Or']: fix.command ?? effectText(fix),
+      Effect: fix.command && effectText(fix),
+    }),
+  );
+  const hasMore = state !== 'resolved' && fixes.every((fix) => fix.command !== command);
+  return [
+    ...labelled({ Cause: cause, Done: done }),
+    ...ofFixes,
+    ...labelled({ See: hasMore ? command : null, Open: link }),
+  ];
 }
 
 /** Returns one line for a header. Receivers would decode what follows `=?` (RFC 2047). */

@@ -1,10 +1,12 @@
 /** Names the way back after a deploy has failed. */
+
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { StackDeploy } from '../../../protocol/base/contract/stacks.ts';
 import { fewOf } from '../../../protocol/base/text/few-of.ts';
 import type { Standing } from '../../../protocol/base/wait/standing.ts';
+import { rollbackFix } from '../../../protocol/base/words/rollback.ts';
 import { CommandError } from '../../base/failure.ts';
-import { isResumable, rollbackCommands } from '../../base/words/end-words.ts';
+import { isResumable } from '../../base/words/end-words.ts';
 import type { Context } from '../../connection/context.ts';
 import type { WayBack } from '../../follow/wait/settle.ts';
 
@@ -19,7 +21,7 @@ function missedLines(stack: string, missed: readonly Standing[]): string[] {
   const misses = `\`shoal rollback ${stack}\` does not change`;
   if (paused.length > 0)
     return [
-      `${misses} ${paused.map(({ name }) => name).join(', ')}, whose update began earlier: use ${rollbackCommands(paused)}, and see \`shoal history ${stack}\` for other services of that deploy`,
+      `${misses} ${paused.map(({ name }) => name).join(', ')}, whose update began earlier: see \`shoal history ${stack}\` for other services of that deploy`,
     ];
   if (!failing) return [];
   return [
@@ -63,10 +65,9 @@ export async function wayBack(
     const created = results.filter(({ result }) => result === 'created');
     const covered = [...plan.returns, ...created].map(({ service }) => service);
     const missed = causes.filter((one) => !covered.includes(one.name) && mayGoBack(one));
-    const offering = causes.filter((one) => covered.includes(one.name) && one.outcome?.rollback);
-    const command = offering.length > 0 ? rollbackCommands(offering) : `\`shoal rollback ${name}\``;
-    const line = `${parts.join(', and ')}: ${command} rolls it back`;
-    return { name: missed.some(isResumable) ? undefined : name, lines: [line, ...missedLines(name, missed)] };
+    const lines = [parts.join(', and '), ...missedLines(name, missed)];
+    const fix = rollbackFix({ type: 'stack', name: stack, ...(name !== stack && { isAmbiguous: true }) });
+    return { name: missed.some(isResumable) ? undefined : name, lines, fix };
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
     return null;

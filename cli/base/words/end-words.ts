@@ -1,12 +1,13 @@
 /** Says how a wait for services has ended, in the words that the command line and the console share. */
 
-import type { Problem, RollbackOffer } from '../../../protocol/base/contract/problems.ts';
+import type { Fix, Problem } from '../../../protocol/base/contract/problems.ts';
 import type { TaskInfo } from '../../../protocol/base/contract/services.ts';
 import { problemLine } from '../../../protocol/base/wait/scope.ts';
 import type { Standing } from '../../../protocol/base/wait/standing.ts';
 import { taskText } from '../../../protocol/base/wait/wait-rows.ts';
+import { fixText, hasCommand } from '../../../protocol/base/words/fixes.ts';
 import { goAheadText } from '../../../protocol/base/words/held-back.ts';
-import { rollbackCommand } from '../../../protocol/base/words/rollback.ts';
+import { rollbackFix } from '../../../protocol/base/words/rollback.ts';
 
 /** `all 3 tasks are running` */
 export function doneText(standings: readonly Standing[]): string {
@@ -24,6 +25,8 @@ interface Shortfall {
   problems: string[];
   why: string;
   advice: string;
+  /** a list for each service, first for those that wait for their data */
+  fixes: Fix[][];
 }
 
 /** Returns the services that have made a wait fail. */
@@ -41,8 +44,9 @@ export function problemsOf(standings: readonly Standing[]): Problem[] {
 }
 
 function warningLine(problem: Problem): string {
-  const advice = problem.kind === 'server-error' && problem.done ? `; ${problem.done}` : '';
-  return `${problemLine(problem)}${advice}; see \`${problem.command}\``;
+  const { kind, fixes = [], done, command } = problem;
+  const advice = kind === 'server-error' ? [...fixes.filter(hasCommand).map(fixText), done] : [];
+  return [problemLine(problem), ...advice, `see \`${command}\``].filter(Boolean).join('; ');
 }
 
 /** Returns the differences from the previous version, and the problems that the command does not answer for. */
@@ -60,12 +64,26 @@ export function warningsOf(standings: readonly Standing[]): string[] {
 export const isResumable = ({ update, progress }: Standing): boolean =>
   update === 'paused' && progress !== null;
 
-/** Names the rollbacks that the agent offers. An agent of 0.7 offers none, so `stack` or else the service is named. */
-export function rollbackCommands(failed: readonly Standing[], stack?: string): string {
-  const offers = failed.map(
-    ({ name, outcome }): RollbackOffer => outcome?.rollback ?? { type: 'service', name: stack ?? name },
+const dataFixes = ({ outcome, isDone }: Standing): Fix[][] =>
+  (isDone ? [] : (outcome?.problems ?? [])).flatMap(({ kind, fixes }) =>
+    kind === 'waits-for-data' && fixes ? [fixes] : [],
   );
-  return [...new Set(offers.map(rollbackCommand))].join(' and ');
+
+/** Returns the fixes that `shoal status` shows for a service that has its data, if one of them is a command. */
+function fixesFor(standing: Standing, stack?: string): Fix[] {
+  const { name, outcome, isReplaced, heldBackBy } = standing;
+  // `pendingAdvice` has one command for all updates that are held back.
+  if (isReplaced || heldBackBy || dataFixes(standing).length > 0) return [];
+  const problems = outcome?.problems ?? [];
+  const problem =
+    problems.find(({ rollback }) => rollback) ??
+    standing.problems.find(({ fixes }) => fixes?.some(hasCommand));
+  if (problem?.fixes) return problem.fixes;
+  if (outcome?.rollback && (stack !== undefined || isResumable(standing)))
+    return [rollbackFix(outcome.rollback)];
+  // An agent of 0.7 names neither fixes nor a rollback.
+  if (problems.some(({ fixes }) => fixes) || !isResumable(standing)) return [];
+  return [rollbackFix(stack === undefined ? { type: 'service', name } : { type: 'stack', name: stack })];
 }
 
 /** Explains a wait that has ended before all services were done. `stack`: the one whose rollback would end the failed updates. */
@@ -81,7 +99,8 @@ export function shortfallOf(standings: readonly Standing[], stack?: string): Sho
     problems,
     what,
     why: [...new Set(causes.map(causeLine))].join('; '),
-    advice: [adviceFor(causes, stack), ...pendingAdvice(standings, causes)].join('; '),
+    advice: [adviceFor(causes), ...pendingAdvice(standings, causes)].join('; '),
+    fixes: [...standings.flatMap(dataFixes), ...causes.map((one) => fixesFor(one, stack))],
   };
 }
 
@@ -121,7 +140,7 @@ const causeLine = (standing: Standing): string => {
   return `${standingLine(standing)} (${told.name}: ${why})`;
 };
 
-const adviceFor = (causes: readonly Standing[], stack?: string): string => {
+const adviceFor = (causes: readonly Standing[]): string => {
   const troubled = causes.flatMap((standing) => standing.troubled);
   const over = troubled.find(
     ({ state, exitCode, isFormer }) => state === 'failed' && exitCode !== null && !isFormer,
@@ -135,10 +154,8 @@ const adviceFor = (causes: readonly Standing[], stack?: string): string => {
   const left = troubled.find(
     ({ state, isLeftRunning, isFormer }) => state === 'unhealthy' && isLeftRunning && !isFormer,
   );
-  if (left) return leftRunningAdvice(left, paused);
-  const resumable = causes.filter(isResumable);
-  if (resumable.length > 0)
-    return `repeat this command to resume the update, or roll back with ${rollbackCommands(resumable, stack)}`;
+  if (left) return leftRunningAdvice(left);
+  if (causes.some(isResumable)) return 'the update has stopped: repeating this command resumes it';
   const down = paused.find(({ running }) => running === 0);
   if (down)
     return `the update has stopped, and no task is running: \`shoal why ${down.name}\` shows the reason`;
@@ -153,13 +170,8 @@ const adviceFor = (causes: readonly Standing[], stack?: string): string => {
 };
 
 /** A deploy with another `start_period` replaces the container, so that advice is for the next release. */
-function leftRunningAdvice(
-  { name, serviceId, isCheckRefused }: TaskInfo,
-  paused: readonly Standing[],
-): string {
-  const updating = paused.filter(({ id }) => id === serviceId);
-  const other =
-    updating.length > 0 ? `roll back with ${rollbackCommands(updating)}` : `check \`shoal logs ${name}\``;
+function leftRunningAdvice({ name, isCheckRefused }: TaskInfo): string {
+  const other = `check \`shoal logs ${name}\``;
   if (isCheckRefused)
     return `${name} is running, but refuses the request of its check: correct the check and deploy again, or ${other}`;
   return `${name} was left running, since it may only be slow: wait for it, or ${other}; if it needs this long, raise \`start_period\` in your next release`;

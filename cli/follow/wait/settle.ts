@@ -1,17 +1,21 @@
 /** Waits until services run as specified and shows the progress. Ctrl-C ends only the wait. */
+
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Envelope } from '../../../protocol/base/contract/api.ts';
+import type { Fix } from '../../../protocol/base/contract/problems.ts';
 import type { Downtime, Monitor, Wanted } from '../../../protocol/base/contract/results.ts';
 import type { Scope } from '../../../protocol/base/wait/scope.ts';
 import { type Standing, wantedAsItIs } from '../../../protocol/base/wait/standing.ts';
 import { shownState, taskText } from '../../../protocol/base/wait/wait-rows.ts';
 import { DEFAULT_TIMEOUT_MS, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
+import { labelFixes } from '../../../protocol/base/words/fixes.ts';
 import { EXIT } from '../../base/failure.ts';
 import { oneLine, span } from '../../base/output/output.ts';
 import { parseMillis } from '../../base/text/duration.ts';
 import { endNotes } from '../../base/words/end-notes.ts';
 import { causesOf, doneText, problemsOf, shortfallOf, warningsOf } from '../../base/words/end-words.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
+import { fixLines } from '../problem-text.ts';
 import { taskTable } from '../task-table.ts';
 import { waitForServices } from './converge.ts';
 import { detachable } from './detachable.ts';
@@ -43,6 +47,8 @@ export interface WayBack {
   /** the name that `shoal rollback` takes for the stack; undefined if that would miss a failed update */
   name: string | undefined;
   lines: string[];
+  /** the rollback of the stack */
+  fix: Fix;
 }
 
 export const parseTimeout = (text: string): number => {
@@ -99,17 +105,30 @@ async function wait(context: Context, wanted: Wanted[], limits: WaitLimits & Sco
   return { standings, isDone: standings.every(({ isDone }) => isDone), waitedMs: performance.now() - start };
 }
 
-/** The problems of `shoal status`, then the reason and the next command. */
-function failureLines(standings: Standing[], waitedMs: number, stack?: string): string[] {
-  const { problems, what, why, advice } = shortfallOf(standings, stack);
-  return [...problems, `shoal: ${what} after ${span(waitedMs)}: ${why}`, advice].map(oneLine);
+/** The problems of `shoal status`, then the reason, and last the fixes. */
+function failureLines(standings: Standing[], waitedMs: number, back?: WayBack | null): string[] {
+  const { problems, what, why, advice, fixes } = shortfallOf(standings, back?.name);
+  const lines = [
+    ...problems,
+    `shoal: ${what} after ${span(waitedMs)}: ${why}`,
+    advice,
+    ...(back?.lines ?? []),
+  ];
+  // A deploy that has merely run out of time has no problem yet, but can be taken back all the same.
+  const lists = fixes.flat().length === 0 && back ? [[back.fix]] : fixes;
+  return [...lines.map(oneLine), ...fixLines(lists)];
 }
 
 /** The keys of `--json`. */
 function outcomeKeys(standings: readonly Standing[]) {
   const problems = problemsOf(standings);
   const differences = standings.flatMap(({ outcome }) => outcome?.findings ?? []);
-  return { ...(problems.length > 0 && { problems }), ...(differences.length > 0 && { differences }) };
+  const fixes = labelFixes(shortfallOf(standings).fixes).map(({ fix }) => fix);
+  return {
+    ...(problems.length > 0 && { problems }),
+    ...(fixes.length > 0 && { fixes }),
+    ...(differences.length > 0 && { differences }),
+  };
 }
 
 /** Waits for the outcome of services whose version the command has not changed. `failure` has its last lines, if it fails. */
@@ -148,7 +167,7 @@ export const settle = async (
   const failure = (await finish?.(isDone, standings)) ?? [];
   if (!isDone) {
     const back = await wayBack?.(causesOf(standings));
-    failure.push(...failureLines(standings, waitedMs, back?.name), ...(back?.lines ?? []));
+    failure.push(...failureLines(standings, waitedMs, back));
   }
   if (context.json)
     sayJson(context, { ...envelope, converged: failure.length === 0, tasks, ...outcomeKeys(standings) });

@@ -73,16 +73,46 @@ export interface Problem {
   cause: string | null;
   /** what shoal has done or does about it; null: nothing */
   done: string | null;
+  /** the ways to end it, the best first; absent before 0.8 */
+  fixes?: Fix[];
   /** the command that tells more, quoted for a shell */
   command: string;
   /** the `key` of the problem that has brought this one about, which has no `causedBy` itself; absent before 0.7 */
   causedBy?: string;
   /** what `POST /failovers/:stack` can do about it */
   failover?: { stack: string; actions: FailoverAction[] };
-  /** the rollback that `done` offers; absent before 0.7 */
+  /** the rollback among its fixes; absent before 0.7 */
   rollback?: RollbackOffer;
   /** Unix ms until which no target is told; absent: it is not muted */
   mutedUntil?: number;
+}
+
+/** One way to end a problem. */
+export interface Fix {
+  /** can be pasted into a shell as it is; null: the fix is to wait, or needs more than a command */
+  command: string | null;
+  /** what the command does, such as `restores the latest backup`; without a command, what you do */
+  does: string;
+  /** such as `all writes since 2026-03-01 14:05:09 UTC`; null: nothing */
+  loses: string | null;
+  /** the request that does the same as the command, if the console can send it */
+  request?: FixRequest;
+}
+
+export interface FixRequest {
+  route:
+    | 'POST /failovers/:stack'
+    | 'POST /hosts/:host/availability'
+    | 'POST /services/:service/rollback'
+    | 'POST /stacks/:stack/restore'
+    | 'POST /stacks/:stack/rollback'
+    | 'POST /start'
+    | 'POST /volumes/:volume/accept'
+    | 'POST /volumes/:volume/restore'
+    | 'POST /volumes/:volume/revert'
+    | 'POST /volumes/:volume/use';
+  params: Record<string, string>;
+  body?: Record<string, unknown>;
 }
 
 /** The rollback that brings back the last release that worked. */

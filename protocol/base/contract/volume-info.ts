@@ -1,6 +1,8 @@
 /** A volume as the API describes it. */
+
 import type { HostId } from '../identity.ts';
 import type { HostState } from './hosts.ts';
+import type { FixRequest } from './problems.ts';
 import type { StandbyHost } from './standby.ts';
 
 /** The time for which a copy has made the tasks of a volume stand still. */
@@ -26,6 +28,8 @@ export interface Recovery {
   obstacle: string | null;
   /** quoted for a shell */
   command: string;
+  /** the request that does the same; absent before 0.8 */
+  request?: FixRequest;
 }
 
 /**

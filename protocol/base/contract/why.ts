@@ -3,12 +3,15 @@
 import type { Load } from '../load.ts';
 import type { TaskState } from './api.ts';
 import type { Strain } from './hosts.ts';
+import type { Fix } from './problems.ts';
 
 export interface WhyInfo {
   task: string;
   holder: string | null;
   state: TaskState;
   message: string | null;
+  /** the fixes that `shoal status` shows for its service, the best first; absent before 0.8 */
+  fixes?: Fix[];
   /** why `holder` got the task, in words that follow its name; missing if that is not known */
   choice?: string | undefined;
   /** what chose the host among several: `container`, `memory`, `zones`, `replicas`, `ports`, `alike`, `well`, `paths` or `score`; `tie`; or `late` if a better host did not bid in time */

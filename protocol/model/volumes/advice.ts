@@ -1,20 +1,22 @@
 /** Words the ways out when the copy in use is lost. Each says whether it leads to older data or to none (rule D20). */
 
+import type { Fix } from '../../base/contract/problems.ts';
 import type { Recovery } from '../../base/contract/volume-info.ts';
 import { isFolder } from '../../base/formats/folder.ts';
 import { isSetAside } from '../../base/formats/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { shellWord } from '../../base/text/shell-word.ts';
 import type { Millis } from '../../base/time.ts';
+import { fixText } from '../../base/words/fixes.ts';
 import { isOffered, recoveryName, secondText } from '../../base/words/volume-info.ts';
-import { expectedShutdown } from '../../membership/verdict/shutdown.ts';
 import { hostName, hostState, hostWord, presentHosts } from '../../membership/verdict/view.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { copiesOf, homeOf, isCreated, isNoted, mayHaveOwnWrites } from './home.ts';
 import { isOnEachHost, namesOfVolumes } from './known.ts';
 import { isRemoteVolume, usersOf } from './of-slot.ts';
-import { copyUntil, firstToRecover, hasLostHome, lostWith, recoveriesOf } from './recoveries.ts';
+import { copyUntil, firstToRecover, lostWith, recoveriesOf } from './recoveries.ts';
 import { bestStandby, failoverAdvice, isFailoverDue, volumeToFailOver } from './standbys.ts';
 
 /** True for a host that no task may wait for, since it does not come back by itself. */
@@ -38,7 +40,7 @@ function offerText(state: State, volume: string, recovery: Recovery): string {
   return `\`${command}\` ${verb} ${nameOf(state, recovery)}, and loses all writes since then`;
 }
 
-function heldBackText(state: State, recovery: Recovery): string {
+export function heldBackText(state: State, recovery: Recovery): string {
   const { kind, host, obstacle, command } = recovery;
   if (host === null) return `\`${command}\` restores ${nameOf(state, recovery)}, but ${obstacle}`;
   return kind === 'standby'
@@ -108,23 +110,12 @@ export function withMissingAdvice(state: State, text: string, host: HostId | und
   });
 }
 
-/** Tells what an operator can do about a volume whose host has failed, but may still return. Null: waiting is the only way. */
-export function failedHomeAdvice(state: State, volume: string): string | null {
-  const home = homeOf(state, volume);
-  if (home === null || !hasLostHome(state, volume) || isOut(state, home)) return null;
-  const advice = expectedShutdown(state, home) ? null : recoveryAdvice(state, volume);
-  return (
-    advice &&
-    `If ${hostName(state, home)} will come back, wait for it and lose nothing. If it is gone for good, ${advice}`
-  );
-}
-
 /** Tells what an operator can do about a volume whose home has left the mesh or was removed. */
 export function lostHomeAdvice(state: State, volume: string, lost: HostId): string {
-  const again = rejoinAdvice(state, volume, lost);
+  const again = rejoinFix(state, volume, lost);
   const other = recoveryAdvice(state, volume) ?? (again ? null : forgetAdvice(state, volume, lost));
   const rest = withUnknownBackup(state, volume, other, ' --host HOST');
-  return again ? `${again}; if that is a new machine, ${rest}` : rest;
+  return again ? `${fixText(again)}; if that is a new machine, ${rest}` : rest;
 }
 
 /** Returns the volume by whose standby a waiting task comes back. Undefined: it has none, or other data is newer and no failover is due. */
@@ -137,19 +128,17 @@ export function volumeForFailover(state: State, slot: Slot): string | undefined 
   return isFirst || (standby && isFailoverDue(standby)) ? lost : undefined;
 }
 
-/** Names the failover, and the next newest data if the standby is the newest. */
-export function standbyAdvice(state: State, volume: string): string | null {
-  const [first] = recoveriesOf(state, volume);
-  const isNewest = first?.kind === 'standby' && isOffered(first);
-  return isNewest ? recoveryAdvice(state, volume) : failoverAdvice(state, volume);
-}
-
 /** A host that joins again has a new id, and its Docker still has the volume. */
-export function rejoinAdvice(state: State, volume: string, lost: HostId): string | null {
+export function rejoinFix(state: State, volume: string, lost: HostId): Fix | null {
   const name = hostName(state, lost);
-  const again = presentHosts(state).find((host) => host !== lost && hostName(state, host) === name);
-  if (again === undefined || !isOut(state, lost)) return null;
-  return `${name} has joined again, and \`shoal volume use ${volume} ${hostWord(state, again)}\` continues with its data`;
+  const host = presentHosts(state).find((one) => one !== lost && hostName(state, one) === name);
+  if (host === undefined || !isOut(state, lost)) return null;
+  return {
+    command: `shoal volume use ${shellWord(volume)} ${hostWord(state, host)}`,
+    does: `continues with the data of ${name}, which has joined again, if it has its old disk`,
+    loses: null,
+    request: { route: 'POST /volumes/:volume/use', params: { volume }, body: { host } },
+  };
 }
 
 /** True if this host's files may have writes of their own. If it has joined again, they are listed under its former id. */

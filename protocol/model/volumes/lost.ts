@@ -4,10 +4,9 @@ import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { lostAdvice } from '../../base/words/lost-advice.ts';
 import { MAX_FORGOTTEN, volumeId } from '../../rows/records/volume.ts';
 import { writeAt } from '../../rows/records/write.ts';
-import { isGlobal, type Service } from '../services/read.ts';
+import type { Service } from '../services/read.ts';
 import { latestHome, latestSharing } from './home-row.ts';
 import { foldersReadBy, volumesOf } from './of-slot.ts';
 
@@ -32,10 +31,10 @@ export const lostVolumesOf = (state: State, service: Service, slot: Slot): strin
     (name) => lostOn(state, name) !== null,
   );
 
-/** Returns why the task waits, in one line with what to do. Null: none of its volumes is lost. */
+/** Returns why the task waits. Null: none of its volumes is lost. */
 export function whyLost(state: State, service: Service, slot: Slot): string | null {
   const [lost] = lostVolumesOf(state, service, slot);
-  return lost === undefined ? null : `waiting for its data: ${lostAdvice(lost, isGlobal(service.spec))}`;
+  return lost === undefined ? null : `waiting for its data: ${lost} is lost`;
 }
 
 /** Ends the wait for a lost volume. The row keeps the time, so that the same backup does not begin the wait again. */

@@ -21,7 +21,7 @@ import { describeHost } from '../services/constraints/describe.ts';
 import { unmetConstraint } from '../services/constraints/parse.ts';
 import { slotsWith } from '../services/groups.ts';
 import { allAside, allFailovers } from './aside.ts';
-import { failoverCommand } from './failover-name.ts';
+import { failoverCommand, failoverNameOf } from './failover-name.ts';
 import { refuseHandover, whyTwoWriters } from './handover.ts';
 import { copiesOf, holdersOf, homeOf, isCreated, leftBehindAt } from './home.ts';
 import { isOnEachHost, namesOfVolumes } from './known.ts';
@@ -88,6 +88,11 @@ function standbysIn(state: State, volume: string): Kept[] {
       isRejected: isUndoneStandby(state, volume, standby) || (!isCurrent && wasLeft(state, volume, takenAt)),
       obstacle: whyTwoWriters(state, [volume], host) ?? (isBest ? null : fault),
       command: failoverCommand(state, volume) + (isBest ? '' : ` --to ${hostWord(state, host)}`),
+      request: {
+        route: 'POST /failovers/:stack',
+        params: { stack: failoverNameOf(state, volume) },
+        body: { action: 'start', to: isBest ? undefined : host },
+      },
       along: beside.filter((one) => standbysOf(state, one).some((held) => held.host === host)),
     };
   });
@@ -104,6 +109,7 @@ function copiesIn(state: State, volume: string): Kept[] {
       isRejected: wasLeft(state, volume, until),
       obstacle: refuseHandover(state, volume, host)?.message ?? null,
       command: `shoal volume use ${shellWord(volume)} ${hostWord(state, host)}`,
+      request: { route: 'POST /volumes/:volume/use', params: { volume }, body: { host } },
       along: null,
     };
   });
@@ -122,6 +128,7 @@ function asidesIn(state: State, volume: string): Kept[] {
       isRejected: kind === 'restore' || undone.includes(name) || wasLeft(state, volume, until),
       obstacle: whyTwoWriters(state, [volume], host),
       command: `shoal volume revert ${name}`,
+      request: { route: 'POST /volumes/:volume/revert', params: { volume: name } },
       along: asideWith(state, aside).map(({ of }) => of),
     };
   });
@@ -200,13 +207,23 @@ function backupIn(state: State, volume: string): Recovery[] {
   const [host = null] = targetsFor(state, volume, backup);
   const nowhere = 'no live host accepts its tasks, meets their constraints and has their other volumes';
   const obstacle = host === null ? nowhere : (refuseHandover(state, volume, host)?.message ?? null);
-  const overwrite = host !== null && hasCopy(state, volume, host) ? ' --overwrite' : '';
-  const flags = ` --host ${host === null ? 'HOST' : hostWord(state, host)}${overwrite}`;
-  const command =
-    stack !== null && suitsStackRestore(state, volume, stack)
-      ? `shoal restore ${stack}`
-      : `shoal volume restore ${shellWord(volume)} --at latest${flags}`;
-  return [{ kind: 'backup', host, until, isRejected, obstacle, command }];
+  const found = { kind: 'backup', host, until, isRejected, obstacle } as const;
+  if (stack !== null && suitsStackRestore(state, volume, stack)) {
+    const request = {
+      route: 'POST /stacks/:stack/restore',
+      params: { stack },
+      body: { resume: true },
+    } as const;
+    return [{ ...found, command: `shoal restore ${stack}`, request }];
+  }
+  const overwrite = host !== null && hasCopy(state, volume, host);
+  const flags = ` --host ${host === null ? 'HOST' : hostWord(state, host)}${overwrite ? ' --overwrite' : ''}`;
+  const request = {
+    route: 'POST /volumes/:volume/restore',
+    params: { volume },
+    body: { host, overwrite },
+  } as const;
+  return [{ ...found, command: `shoal volume restore ${shellWord(volume)} --at latest${flags}`, request }];
 }
 
 /** Lists all data of the volume besides the copy in use, the newest first, and last a backup whose time is not known. */

@@ -2,6 +2,7 @@
 
 import { askedVolumes } from '../../auction/standby/sets.ts';
 import type { State } from '../../base/state.ts';
+import { manualFix } from '../../base/words/fixes.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import { hostOfCopy } from '../../model/volumes/advice.ts';
@@ -33,7 +34,11 @@ export const beganEmpty: Check<ServiceReport> = (state, { service }) => {
     severity: 'warning',
     text: `${lost.task} has started with an empty ${lost.path}`,
     cause: `its files are in an anonymous volume on ${hostName(state, lost.host)}, which is lost`,
-    done: `shoal keeps that volume; \`${forget}\` clears this alert. With a named volume, the task would wait for its data instead`,
+    done: 'shoal keeps that volume. With a named volume, the task would wait for its data instead',
+    fixes: [
+      manualFix(`bring ${hostName(state, lost.host)} back`),
+      { command: forget, does: 'gives that volume up', loses: `the earlier files of ${lost.path}` },
+    ],
     command: shoal('volume', 'ls'),
   };
 };
@@ -55,7 +60,7 @@ export const unsavedData: Check<ServiceReport> = (state, { service }) => {
     severity: 'warning',
     text: `${found.task} keeps data in ${found.path}, which no standby or backup covers`,
     cause: `that path is an anonymous volume, and not part of ${saved}`,
-    done: `shoal copies only named volumes: mount one at ${found.path}, and restore the files of ${found.volume} into it`,
+    done: `shoal copies only named volumes, and these files are in ${found.volume}`,
     command: shoal('volume', 'ls'),
   };
 };

@@ -3,6 +3,7 @@
 import type { Address, HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
+import { manualFix } from '../../base/words/fixes.ts';
 import { addressOf, hostBody, hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
 import { outerAddressOf, wayBetween } from '../../membership/verdict/way.ts';
 import { blockOf } from '../../model/leases.ts';
@@ -23,6 +24,7 @@ export function noHeartbeats(state: State): Check<HostId> {
       text: `${hostName(state, host)} is not responding to ${namesOf(state, reports)}`,
       cause: 'other hosts still reach it, so a firewall or a broken route probably blocks that path',
       done: 'its tasks keep running, and other hosts pass changes on',
+      fixes: [manualFix('repair the network between the hosts')],
       command: shoal('doctor', '--network'),
     };
   };
@@ -72,8 +74,7 @@ export function largePackets(state: State): Check<HostId> {
       kind: 'large-packets',
       severity: 'critical',
       text: `large packets from ${namesOf(state, reports)} to the containers of ${hostName(state, host)} are lost`,
-      cause:
-        'the network between the hosts has a smaller MTU than configured: start their agents with a lower --mtu, such as 1400',
+      cause: 'the network between the hosts has a smaller MTU than configured',
       done: null,
       command: shoal('doctor', '--network'),
     };

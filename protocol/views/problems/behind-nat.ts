@@ -1,8 +1,10 @@
 /** A host is behind NAT, and its site does not make up for that (rules V35, T14). */
+
 import { SITE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { shellWord } from '../../base/text/shell-word.ts';
+import { manualFix } from '../../base/words/fixes.ts';
 import {
   callBackAdvice,
   hostsOutOfReach,
@@ -19,8 +21,9 @@ export const noCallBack: Check<HostId> = (state, host) => {
     kind: 'behind-nat',
     severity: 'critical',
     text: `other hosts cannot connect to ${hostName(state, host)}`,
-    cause: callBackAdvice(state, host),
+    cause: null,
     done: null,
+    fixes: [manualFix(callBackAdvice(state, host))],
     command: shoal('doctor', '--network'),
   };
 };
@@ -35,8 +38,15 @@ export const secondSite: Check<HostId> = (state, host) => {
     kind: 'behind-nat',
     severity: 'warning',
     text: `${hostName(state, host)} is at another site than ${fewOf(sortedNames(state, others))}, and neither side has a public address`,
-    cause: `${ONE_SITE_TEXT}: if they are on one network, run \`shoal host label ${hostWord(state, host)} ${SITE_LABEL}=${site}\``,
+    cause: ONE_SITE_TEXT,
     done: null,
+    fixes: [
+      {
+        command: `shoal host label ${hostWord(state, host)} ${SITE_LABEL}=${site}`,
+        does: 'puts them at one site, which is right if they are on one network',
+        loses: null,
+      },
+    ],
     command: shoal('hosts'),
   };
 };

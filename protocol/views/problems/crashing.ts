@@ -4,7 +4,7 @@ import type { ServiceReport } from '../queries/services.ts';
 import { crashesOf } from '../trial/crashes.ts';
 import { versionText } from '../trial/info.ts';
 import { type Check, endsBy, severityOf, shoal } from './finding.ts';
-import { withWayBack } from './way-back.ts';
+import { releaseFixes } from './way-back.ts';
 
 /** One rule finds both kinds. They differ only in how long the last container had run. */
 const ofKind =
@@ -19,7 +19,8 @@ const ofKind =
       severity: crashes.isSlow ? 'warning' : severityOf(info),
       text: `${subject} keeps crashing`,
       cause: crashes.last.text,
-      ...withWayBack(state, service, retries),
+      done: retries,
+      ...releaseFixes(state, service),
       command: shoal('logs', '--previous', info.name),
     };
   };

@@ -1,9 +1,11 @@
 /** A disk that a host's agent or engine needs, or one with the data of its tasks, is nearly full. */
 
+import type { Fix } from '../../base/contract/problems.ts';
 import { isFolder } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
+import { manualFix } from '../../base/words/fixes.ts';
 import { saveFirstText } from '../../base/words/volume-info.ts';
 import { fullDiskOf } from '../../membership/verdict/full-disk.ts';
 import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts';
@@ -12,6 +14,8 @@ import { allAside } from '../../model/volumes/aside.ts';
 import { usersOf } from '../../model/volumes/of-slot.ts';
 import { type Check, shoal } from './finding.ts';
 
+const MORE_SPACE = manualFix('delete files on that disk, or make it larger');
+
 /** Names the volumes that services use on a host. Null: there are none. */
 export function dataText(state: State, host: HostId): string | null {
   const used = volumesAt(state, host).filter((volume) => usersOf(state, volume).length > 0);
@@ -19,12 +23,12 @@ export function dataText(state: State, host: HostId): string | null {
 }
 
 /** No prune deletes set-aside volumes, so they pile up. */
-function asideAdvice(state: State, host: HostId): string[] {
+function asideFixes(state: State, host: HostId): Fix[] {
   const [oldest] = allAside(state)
     .filter((one) => one.host === host && !one.isGone && !isFolder(one.name))
     .sort((a, b) => a.at - b.at);
   if (!oldest) return [];
-  return [`its oldest set-aside volume ${saveFirstText(oldest.name, hostName(state, host))}`];
+  return [manualFix(`its oldest set-aside volume ${saveFirstText(oldest.name, hostName(state, host))}`)];
 }
 
 export const diskFull: Check<HostId> = (state, host) => {
@@ -33,17 +37,14 @@ export const diskFull: Check<HostId> = (state, host) => {
   // `dataDiskFull` names this disk.
   if (hostBody(state, host)?.fullDataDisks?.some((one) => one.isOfVolumes && one.usedMille >= disk.usedMille))
     return null;
-  const ways = [
-    disk.isFull ? 'the host accepts no new tasks' : 'shoal prefers other hosts for new tasks',
-    `\`${shoal('image', 'prune')}\` deletes unused images`,
-    ...asideAdvice(state, host),
-  ];
+  const prune = { command: shoal('image', 'prune'), does: 'deletes unused images', loses: null };
   return {
     kind: 'disk-full',
     severity: disk.isFull ? 'critical' : 'warning',
     text: `the disk of ${hostName(state, host)} is ${disk.usedMille / 10} % full`,
     cause: dataText(state, host),
-    done: ways.join('; '),
+    done: disk.isFull ? 'the host accepts no new tasks' : 'shoal prefers other hosts for new tasks',
+    fixes: [prune, ...asideFixes(state, host), MORE_SPACE],
     command: shoal('volume', 'ls', '--size'),
   };
 };
@@ -53,14 +54,11 @@ export const dataDiskFull: Check<HostId> = (state, host) => {
   const [first] = disks;
   if (!first || hostState(state, host) === 'failed') return null;
   const name = hostName(state, host);
+  const grow = manualFix(
+    `grow the file that holds the volumes with \`${shoal('host', 'volumes', name)} SIZE\``,
+  );
   const causes = [
     ...(first.isOfFiles ? ['it has too many files, and few inodes are left'] : []),
-    ...(first.isOfVolumes
-      ? [
-          `\`${shoal('host', 'volumes', name)} SIZE\` grows the file that holds the volumes`,
-          ...asideAdvice(state, host),
-        ]
-      : []),
     ...disks.slice(1).map(({ names, usedMille }) => `the disk of ${names} is ${usedMille / 10} % full`),
   ];
   return {
@@ -69,6 +67,7 @@ export const dataDiskFull: Check<HostId> = (state, host) => {
     text: `the disk of ${first.names} on ${name} is ${first.usedMille / 10} % full`,
     cause: causes.join('; ') || null,
     done: first.isOfVolumes && first.isFull && !first.isOfFiles ? 'the host accepts no new tasks' : null,
+    fixes: first.isOfVolumes ? [grow, ...asideFixes(state, host)] : [MORE_SPACE],
     command: shoal('volume', 'ls', '--size'),
   };
 };

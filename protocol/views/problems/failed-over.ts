@@ -1,5 +1,7 @@
 /** The failover of a stack has given up writes, and no person has dealt with that (rules F10, D27). */
 
+import type { FailoverAction } from '../../base/contract/failovers.ts';
+import type { Fix } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { hlcWall } from '../../base/time.ts';
@@ -40,17 +42,22 @@ export const failedOver: Check<Failover> = (state, { stack, from, takeovers }) =
   const copies = takeovers.flatMap(({ volume, since, stamp, isUndo }) =>
     isUndo || since === null ? [] : { volume, since, until: hlcWall(stamp) },
   );
-  const ways = [
-    `\`${shoal('failover', stack, '--keep')}\` accepts the loss`,
-    canUndo ? `\`${shoal('failover', stack, '--undo')}\` goes back to the data of ${from}` : [],
-    mayReturn ? `shoal sets the data of ${from} aside when that host is back` : [],
-  ];
+  const fixBy = (action: FailoverAction, does: string, loses: string | null): Fix => ({
+    command: shoal('failover', stack, `--${action}`),
+    does,
+    loses,
+    request: { route: 'POST /failovers/:stack', params: { stack }, body: { action } },
+  });
+  const keep = fixBy('keep', 'accepts the loss', null);
+  const undo = fixBy('undo', `goes back to the data of ${from}`, 'the writes since the failover');
+  const done = mayReturn ? [`shoal sets the data of ${from} aside when that host is back`] : [];
   return {
     kind: isBack ? 'set-aside' : 'taken-over',
     severity: jobs.failures.length > 0 ? 'critical' : 'warning',
     text: `${stack} has failed over from ${from} to ${hosts}, and is missing ${lostWritesText(takeovers)}`,
     cause: [...jobs.failures, where, ...lostRestoreWarnings(state, copies)].join('; '),
-    done: [...ways.flat(), ...jobs.notes].join('; '),
+    done: [...done, ...jobs.notes].join('; ') || null,
+    fixes: canUndo ? [keep, undo] : [keep],
     command: shoal('volume', 'ls'),
     failover: { stack, actions: canUndo ? ['keep', 'undo'] : ['keep'] },
   };

@@ -15,7 +15,7 @@ import { entriesOf } from '../../rows/records/table.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { ageOf } from '../queries/update.ts';
 import { type Check, endsBy, severityOf, shoal } from './finding.ts';
-import { withWayBack } from './way-back.ts';
+import { releaseFixes } from './way-back.ts';
 
 export const isOfStart = ({ reason }: Failed): boolean =>
   ['image-failed', 'start-failed', 'port-held'].includes(reason.kind);
@@ -45,11 +45,8 @@ export const failingStarts: Check<ServiceReport> = (state, { service, info, slot
     severity: severityOf(info),
     text: `${info.name} ${hasNotStarted ? 'keeps failing to start' : 'keeps crashing'}`,
     cause: lastFailureText(state, loop),
-    ...withWayBack(
-      state,
-      service,
-      `shoal retries with increasing delays, on another host if one can run the task${end}`,
-    ),
+    done: `shoal retries with increasing delays, on another host if one can run the task${end}`,
+    ...releaseFixes(state, service),
     command: hasNotStarted ? shoal('ps', info.name) : shoal('logs', '--previous', info.name),
   };
 };

@@ -1,12 +1,19 @@
 /** The form of a check, and the words that several checks share. */
 
-import type { Problem } from '../../base/contract/problems.ts';
+import type { Fix, Problem, ProblemKind } from '../../base/contract/problems.ts';
 import type { ServiceInfo, TaskInfo } from '../../base/contract/services.ts';
+import type { KindWithFixes } from '../../base/formats/cures.ts';
 import type { State } from '../../base/state.ts';
 import { shellWord } from '../../base/text/shell-word.ts';
 import { isoText, LAST_DATE_MS, type Millis } from '../../base/time.ts';
+import { manualFix } from '../../base/words/fixes.ts';
 
-type Finding = Omit<Problem, 'key' | 'subject'>;
+export type Fixes = [Fix, ...Fix[]] | [...Fix[], Fix];
+
+type Finding = Omit<Problem, 'key' | 'subject' | 'kind' | 'fixes'> &
+  ({ kind: KindWithFixes; fixes: Fixes } | { kind: Exclude<ProblemKind, KindWithFixes>; fixes?: never });
+
+export const NEW_VERSION = manualFix('correct the program or its settings, and deploy again');
 
 /** Returns null if the subject does not have this kind of problem. */
 export type Check<Subject> = (state: State, subject: Subject) => Finding | null;

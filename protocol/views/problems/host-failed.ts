@@ -6,11 +6,13 @@ import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
+import { manualFix } from '../../base/words/fixes.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { shutdownOf } from '../../membership/verdict/shutdown.ts';
-import { hostName, hostState, isDrained } from '../../membership/verdict/view.ts';
+import { hostName, hostState, hostWord, isDrained } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isActive } from '../../rows/records/claim.ts';
+import { homesOfTask, returnFix } from './data-fixes.ts';
 import { type Check, shoal } from './finding.ts';
 
 export const hostFailed: Check<HostId> = (state, host) => {
@@ -22,6 +24,10 @@ export const hostFailed: Check<HostId> = (state, host) => {
     text: `${name} ${fateOf(state, host)}`,
     cause: 'it sends no heartbeats and accepts no connection, so it is off or disconnected',
     done: failedOver(state, host),
+    fixes: [
+      returnFix(name),
+      manualFix(`if it is gone for good, remove it with \`${shoal('host', 'rm', hostWord(state, host))}\``),
+    ],
     command: shoal('events', '--host', name),
   };
 };
@@ -48,15 +54,21 @@ export const areTasksMoving = (state: State, host: HostId): boolean =>
   );
 
 function failedOver(state: State, host: HostId): string | null {
-  const slots = slotsOf(state, host).map(({ slot }) => slot);
-  if (slots.length === 0) return null;
-  const waiting = slots.filter((slot) => !publishedClaim(state, slot)).map((slot) => taskName(state, slot));
-  if (slots.length === 1)
-    return waiting.length === 0
-      ? 'its task is running on another host'
-      : 'its task is not running anywhere else yet';
-  if (waiting.length === 0) return `other hosts are running all of its ${slots.length} tasks`;
-  if (waiting.length === slots.length)
-    return `none of its tasks is running anywhere else yet: ${fewOf(waiting.sort(), 5)}`;
-  return `other hosts are running ${slots.length - waiting.length} of its ${slots.length} tasks, but not yet ${fewOf(waiting.sort(), 5)}`;
+  const slots = slotsOf(state, host);
+  const down = slots.filter(({ slot }) => !publishedClaim(state, slot));
+  const isBound = ({ slot, service }: (typeof slots)[number]): boolean =>
+    homesOfTask(state, service, slot).includes(host);
+  const named = (some: typeof slots): string =>
+    fewOf(some.map(({ slot }) => taskName(state, slot)).sort(), 5);
+  const bound = down.filter(isBound);
+  const moving = down.filter((one) => !isBound(one));
+  if (slots.length === 1 && bound.length === 0)
+    return `its task is ${moving.length === 0 ? 'running on another host' : 'not running anywhere else yet'}`;
+  const moved = slots.length - down.length;
+  const parts = [
+    moved > 0 && `other hosts are running ${down.length === 0 ? 'all' : moved} of its ${slots.length} tasks`,
+    moving.length > 0 && `not running anywhere else yet: ${named(moving)}`,
+    bound.length > 0 && `no other host can run the tasks that need its data: ${named(bound)}`,
+  ];
+  return parts.filter(Boolean).join('; ') || null;
 }

@@ -1,9 +1,11 @@
 /** A live host has the name or address of a dead one. That proves nothing (rule T4), so the advice is conditional and uses ids. */
 
+import type { Fix } from '../../base/contract/problems.ts';
 import { isPublic } from '../../base/formats/public-address.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
+import { manualFix } from '../../base/words/fixes.ts';
 import { hostBody, hostName, hostState, liveHosts, viewOf } from '../../membership/verdict/view.ts';
 import { volumesAt } from '../../model/volumes/advice.ts';
 import { usersOf } from '../../model/volumes/of-slot.ts';
@@ -19,15 +21,17 @@ export const hostReplaced: Check<HostId> = (state, host) => {
   const finding = hostFailed(state, host) ?? hostSilent(state, host);
   if (!finding) return null;
   const { next, shared } = found;
-  const sentences = [
-    `the live host ${hostName(state, next)} (${next}) has the same ${shared}`,
-    `If the old host is gone for good, ${removalAdvice(state, [host])}`,
-    ...dataAdvice(state, host, next),
-  ];
+  const removal = {
+    command: shoal('host', 'rm', host),
+    does: 'removes the old host if it is gone for good',
+    loses: 'everything that is stored only there',
+  };
   return {
     ...finding,
     text: `${finding.text}, and may have been replaced`,
-    cause: sentences.join('. '),
+    kind: finding.kind === 'host-failed' ? 'host-failed' : 'host-silent',
+    cause: `the live host ${hostName(state, next)} (${next}) has the same ${shared}`,
+    fixes: [removal, ...oldDiskFixes(state, host, next)],
     command: shoal('host', 'inspect', next),
   };
 };
@@ -60,12 +64,13 @@ export function removalAdvice(state: State, hosts: readonly HostId[]): string {
   return `run ${commands.join(' and ')}`;
 }
 
-function dataAdvice(state: State, host: HostId, next: HostId): string[] {
+function oldDiskFixes(state: State, host: HostId, next: HostId): Fix[] {
   const volumes = volumesAt(state, host).filter((volume) => usersOf(state, volume).length > 0);
   if (volumes.length === 0) return [];
   const commands = volumes.map((volume) => `\`${shoal('volume', 'use', volume, next)}\``);
   return [
-    'That prints how to recover each volume',
-    `If the live host has the old disk, you can then continue with its data: ${fewOf(commands, 5)}`,
+    manualFix(
+      `remove it, and if the live host has the old disk, continue with its data: ${fewOf(commands, 5)}`,
+    ),
   ];
 }

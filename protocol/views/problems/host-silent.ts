@@ -1,6 +1,8 @@
 /** The agent of a host is not heard, but the host does not count as failed. */
+
 import type { HostState } from '../../base/contract/hosts.ts';
 import type { HostId } from '../../base/identity.ts';
+import { manualFix } from '../../base/words/fixes.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
 import { dataText } from './disk-full.ts';
 import { type Check, shoal } from './finding.ts';
@@ -28,6 +30,7 @@ export const hostSilent: Check<HostId> = (state, host) => {
     text: `${name} is not responding`,
     cause: data ? `${cause}; ${data}` : cause,
     done,
+    fixes: [manualFix(`check that ${name} is on and connected, and that its agent runs`)],
     command: shoal('inspect', name),
   };
 };

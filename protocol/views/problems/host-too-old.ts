@@ -2,6 +2,7 @@
 
 import { PREVIOUS_RELEASE } from '../../base/formats/releases.ts';
 import type { HostId } from '../../base/identity.ts';
+import { manualFix } from '../../base/words/fixes.ts';
 import { isTooOld, TOO_OLD_RISK } from '../../membership/verdict/level.ts';
 import { hostName, hostState, hostWord } from '../../membership/verdict/view.ts';
 import type { Check } from './finding.ts';
@@ -10,13 +11,16 @@ export const hostTooOld: Check<HostId> = (state, host) => {
   if (!isTooOld(state, host)) return null;
   const word = hostWord(state, host);
   const isFailed = hostState(state, host) === 'failed';
-  const advice = isFailed ? `; start it first, or remove it with \`shoal host rm ${word}\`` : '';
+  const upgrade = { command: `shoal host upgrade ${word}`, does: 'upgrades its agent', loses: null };
   return {
     kind: 'host-too-old',
     severity: 'critical',
     text: `${hostName(state, host)} runs a version before ${PREVIOUS_RELEASE}, which is too old for this mesh`,
-    cause: `it ${TOO_OLD_RISK}${advice}`,
+    cause: `it ${TOO_OLD_RISK}`,
     done: 'containers keep running; changes to services are refused, and automatic failover, updates and expiry are suspended',
-    command: `shoal host upgrade ${word}`,
+    fixes: isFailed
+      ? [manualFix(`start it and upgrade it, or remove it with \`shoal host rm ${word}\``)]
+      : [upgrade],
+    command: upgrade.command,
   };
 };

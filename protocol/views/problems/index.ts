@@ -1,15 +1,20 @@
-/** Lists what is wrong in the mesh now. To add a kind, write its file, and name it here, in `ProblemKind` and in `PROBLEM_KINDS`. */
+/** Lists what is wrong in the mesh now. To add a kind, write its file, and name it here, in `ProblemKind`, `PROBLEM_KINDS` and `CURES`. */
 
 import { isOneOff } from '../../auction/slots/one-off.ts';
-import type { Problem } from '../../base/contract/problems.ts';
+import { stackMates } from '../../auction/start-order/dependency-down.ts';
+import type { Fix, Problem } from '../../base/contract/problems.ts';
+import { CURES } from '../../base/formats/cures.ts';
+import { groupProblems, problemsToFix } from '../../base/formats/problem-groups.ts';
+import { subjectId } from '../../base/formats/problem-kinds.ts';
 import { byKey } from '../../base/formats/state.ts';
 import type { State } from '../../base/state.ts';
 import { isDrillStack } from '../../base/words/clones.ts';
+import { manualFix } from '../../base/words/fixes.ts';
 import { hostName, presentHosts } from '../../membership/verdict/view.ts';
 import { mutesOf } from '../../model/objects/mutes.ts';
 import { list } from '../../model/objects/store.ts';
 import { target } from '../../model/objects/types/target.ts';
-import { isAtStop } from '../../model/services/read.ts';
+import { isAtStop, type Service } from '../../model/services/read.ts';
 import { allLostWrites } from '../../model/volumes/abandoned.ts';
 import { openFailovers } from '../../model/volumes/failovers.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
@@ -145,7 +150,9 @@ function findIn<T>(
   return Object.entries(topics).flatMap(([topic, checks]) => {
     for (const check of checks) {
       const found = check(state, about);
-      if (found) return { key: `${topic}:${id}`, subject, ...found };
+      if (!found) continue;
+      const fixes = found.fixes ?? [manualFix(CURES[found.kind])];
+      return { key: `${topic}:${id}`, subject, ...found, fixes };
     }
     return [];
   });
@@ -156,6 +163,21 @@ export const serviceProblems = (state: State, report: ServiceReport): Problem[] 
 
 export const domainProblems = (state: State, domain: Domain): Problem[] =>
   findIn(state, OF_DOMAINS, domain, domain.name, { type: 'domain', name: domain.name });
+
+/** Reads the problems of these services' stacks once, and returns a function for the fixes that `shoal status` shows for one of them. */
+export function serviceFixes(state: State, services: readonly Service[]): (service: Service) => Fix[] {
+  const mates = new Set(services.flatMap((service) => [service, ...stackMates(state, service)]));
+  const reports = [...mates].map((one) => serviceReport(state, one));
+  const groups = groupProblems(listProblems(state, reports)).sort((a, b) =>
+    a.severity.localeCompare(b.severity),
+  );
+  return ({ id }) => {
+    const isOwn = (problem: Problem): boolean => subjectId(problem) === id;
+    const group = groups.find(({ cause, effects }) => [cause, ...effects].some(isOwn));
+    const toFix = group ? problemsToFix(group) : [];
+    return (toFix.find(isOwn) ?? toFix[0])?.fixes ?? [];
+  };
+}
 
 export function listProblems(
   state: State,

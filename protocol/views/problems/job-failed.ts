@@ -1,23 +1,34 @@
 /** A task has ended with an error, and its restart policy allows no further try. */
 
+import { manualFix } from '../../base/words/fixes.ts';
+import { rollbackFix } from '../../base/words/rollback.ts';
 import { isJob } from '../../model/services/read.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, severityOf, shoal, taskText } from './finding.ts';
 import { missingTasks } from './late.ts';
+import { releaseFixes } from './way-back.ts';
 
-export const jobFailed: Check<ServiceReport> = (_, report) => {
+export const jobFailed: Check<ServiceReport> = (state, report) => {
   const { service, info } = report;
   const failed = missingTasks(report).find(
     ({ state, exitCode, isFormer }) => state === 'failed' && exitCode !== null && !isFormer,
   );
   if (!failed) return null;
   const runsOnce = isJob(service.spec) || service.spec.TaskTemplate.RestartPolicy?.Condition === 'none';
+  const offer = releaseFixes(state, service).rollback;
+  // Only the rollback of its stack runs no old migration on the present data.
+  const rollback = !runsOnce || offer?.type === 'stack' ? offer : undefined;
+  const again = manualFix(
+    `remove the cause, then deploy again or run \`${shoal('update', '--force', info.name)}\``,
+  );
   return {
     kind: runsOnce ? 'job-failed' : 'crashing',
     severity: severityOf(info),
     text: `${failed.name} has failed`,
     cause: taskText(failed),
     done: 'shoal does not start it again, because of its restart policy',
+    ...(rollback && { rollback }),
+    fixes: rollback ? [rollbackFix(rollback), again] : [again],
     command: shoal('logs', info.name),
   };
 };

@@ -27,16 +27,16 @@ function largestTasks(state: State, host: HostId): string | null {
 
 export const noMemory: Check<HostId> = (state, host) => {
   if (!isOutOfMemory(state, host)) return null;
-  const advice =
+  const done =
     presentHosts(state).length > 1
-      ? 'shoal prefers other hosts for new tasks, and moves none: use `shoal update --force SERVICE`, or `shoal volume move` for a task with data'
-      : 'shoal stops nothing: stop a service, or add memory or a host';
+      ? 'shoal prefers other hosts for new tasks, and moves none'
+      : 'shoal stops nothing';
   return {
     kind: 'no-memory',
     severity: 'warning',
     text: `${hostName(state, host)} is running out of memory`,
     cause: largestTasks(state, host),
-    done: `${advice}; this clears five minutes after memory is available again`,
+    done: `${done}; this clears five minutes after memory is available again`,
     command: shoal('top'),
   };
 };

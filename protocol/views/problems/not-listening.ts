@@ -3,7 +3,7 @@
 import { closedPorts } from '../queries/closed-ports.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, shoal } from './finding.ts';
-import { withWayBack } from './way-back.ts';
+import { releaseFixes } from './way-back.ts';
 
 export const notListening: Check<ServiceReport> = (state, { service, info }) =>
   info.notListening === undefined
@@ -13,6 +13,7 @@ export const notListening: Check<ServiceReport> = (state, { service, info }) =>
         severity: closedPorts(state, service).some(({ isLasting }) => isLasting) ? 'critical' : 'warning',
         text: `${info.name} is running, but does not answer`,
         cause: info.notListening,
-        ...withWayBack(state, service, null),
+        done: null,
+        ...releaseFixes(state, service),
         command: shoal('logs', info.name),
       };

@@ -3,6 +3,7 @@
 import { runningClaims } from '../../auction/slots/slots.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
+import { manualFix } from '../../base/words/fixes.ts';
 import { hostName, isOnlyMember } from '../../membership/verdict/view.ts';
 import { usesOf } from '../../model/files/uses.ts';
 import type { Service } from '../../model/services/read.ts';
@@ -32,8 +33,9 @@ export const outdatedFiles: Check<ServiceReport> = (state, { service }) => {
     kind: 'outdated-files',
     severity: 'warning',
     text: `${service.name} does not see the changes to ${fewOf(paths)}`,
-    cause: `a task has the copy of a deploy, or a file that was replaced since: run \`${up}\` in the project's folder`,
+    cause: 'a task has the copy of a deploy, or a file that was replaced since',
     done: null,
+    fixes: [manualFix(`run \`${up}\` in the project's folder`)],
     command: shoal('ps', service.name),
   };
 };

@@ -1,10 +1,11 @@
 /** A path that worked before a release has mostly failed since (rule C59). */
 
+import { rollbackFix } from '../../base/words/rollback.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { failingPathOf, pathText } from '../trial/failing-path.ts';
 import { versionText } from '../trial/info.ts';
-import { type Check, endsBy, shoal } from './finding.ts';
-import { offerText, rollbackOffer } from './way-back.ts';
+import { type Check, endsBy, NEW_VERSION, shoal } from './finding.ts';
+import { rollbackOffer } from './way-back.ts';
 
 export const pathFails: Check<ServiceReport> = (state, { service }) => {
   const path = failingPathOf(state, service);
@@ -16,7 +17,8 @@ export const pathFails: Check<ServiceReport> = (state, { service }) => {
     severity: 'critical',
     text: `${pathText(path)} has been failing since ${versionText(state, service)} of ${service.name} was deployed`,
     cause: `${path.failed} of its last ${path.failed + path.good} requests hung or returned an error (status 400 or 5xx), and it worked before`,
-    done: offer ? `shoal does not roll back by itself; ${offerText(offer)}; ${end}` : end,
+    done: offer ? `shoal does not roll back by itself; ${end}` : end,
+    fixes: offer ? [rollbackFix(offer), NEW_VERSION] : [NEW_VERSION],
     ...(offer && { rollback: offer }),
     command: shoal('logs', service.stack ?? service.name),
   };

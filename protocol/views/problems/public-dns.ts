@@ -45,6 +45,6 @@ export const publicDnsFault: Check<Zone> = (state, zone) => {
   }
   const cause = tries >= TRIES ? error : (memory?.refusal ?? null);
   if (cause === null) return null;
-  const done = `shoal keeps trying, and you can set a new key with \`${shoal('domain', 'zone', 'add', zone.name)}\``;
+  const done = 'shoal keeps trying';
   return { ...common, severity: 'warning', text: `shoal cannot use the zone ${zone.name}`, cause, done };
 };

@@ -1,6 +1,5 @@
 /** A host reboots in good order. That and what follows from it are listed, but muted for a while (rule V27). */
 
-import { awaitedDatabase } from '../../auction/candidates/anonymous-home.ts';
 import { publishedClaim } from '../../auction/slots/slots.ts';
 import { askedVolumes } from '../../auction/standby/sets.ts';
 import type { ProblemKind } from '../../base/contract/problems.ts';
@@ -22,12 +21,13 @@ import {
 import { hostBody, hostName, hostState, isDrained, presentHosts } from '../../membership/verdict/view.ts';
 import { isAtStop, isGlobal, isJob, type Service } from '../../model/services/read.ts';
 import { recordedFailovers } from '../../model/volumes/aside.ts';
-import { homeOf, homesElsewhere, isSuperseded } from '../../model/volumes/home.ts';
+import { homeOf, isSuperseded } from '../../model/volumes/home.ts';
 import { latestHome } from '../../model/volumes/home-row.ts';
 import { planOf, standbysOf } from '../../model/volumes/standbys.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
 import { inStateMs } from '../../network/domains/zones/hosts.ts';
 import { isActive } from '../../rows/records/claim.ts';
+import { homesOfTask } from './data-fixes.ts';
 import { type Check, shoal } from './finding.ts';
 
 /** The record of a host that returns may arrive this long before its heartbeats. */
@@ -37,12 +37,7 @@ const UNHEARD_MS = 15_000;
 function slotsAt(state: State, host: HostId): Slot[] {
   const held = claimsOfHost(state, host).filter(({ body }) => isActive(body));
   const bound = [...state.services.values()].flatMap((service) =>
-    service.slots.filter(
-      // No host has the empty id, so this lists all homes.
-      (slot) =>
-        homesElsewhere(state, service, slot, '').includes(host) ||
-        awaitedDatabase(state, slot)?.host === host,
-    ),
+    service.slots.filter((slot) => homesOfTask(state, service, slot).includes(host)),
   );
   return [...held.map(({ row }) => row.id), ...bound];
 }

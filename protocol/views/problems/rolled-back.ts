@@ -1,10 +1,11 @@
 /** An update has failed and was rolled back. The problem lasts until the next version, since the service does not run what was deployed. */
 
 import { stampedAt } from '../../base/time.ts';
+import { rollbackFix } from '../../base/words/rollback.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { undoneChange } from '../trial/withdrawn.ts';
-import { type Check, shoal } from './finding.ts';
-import { offerText, rollbackOffer, twoReleasesText } from './way-back.ts';
+import { type Check, NEW_VERSION, shoal } from './finding.ts';
+import { rollbackOffer, twoReleasesText } from './way-back.ts';
 
 export const rolledBack: Check<ServiceReport> = (state, { service, info }) => {
   const { back, auto } = service;
@@ -19,7 +20,8 @@ export const rolledBack: Check<ServiceReport> = (state, { service, info }) => {
     severity: 'warning',
     text: `the ${isAutomatic ? 'automatic ' : ''}update of ${info.name} has failed`,
     cause: back.why || null,
-    done: `shoal ${info.update === null ? 'has rolled' : 'is rolling'} it back to the previous version${isAutomatic ? ', and does not try this image again' : ''}: a new version, from \`shoal deploy\` or \`${shoal('update', info.name)}\`, clears this alert${ahead}${rollback ? `${ahead ? ':' : ';'} ${offerText(rollback)}` : ''}`,
+    done: `shoal ${info.update === null ? 'has rolled' : 'is rolling'} it back to the previous version${isAutomatic ? ', and does not try this image again' : ''}${ahead}`,
+    fixes: rollback ? [rollbackFix(rollback), NEW_VERSION] : [NEW_VERSION],
     ...(rollback && { rollback }),
     command: shoal('history', info.name),
   };

@@ -1,21 +1,27 @@
 /** A run of a scheduled job cannot begin, or the last one has not succeeded. The problem lasts until a later run succeeds. */
+
 import { specifiedSlots } from '../../auction/slots/slots.ts';
 import { slotIndex } from '../../base/slot.ts';
 import { isoText } from '../../base/time.ts';
+import { manualFix } from '../../base/words/fixes.ts';
 import { dueTasks } from '../../model/schedules/due.ts';
 import { type Run, runsOf } from '../../model/schedules/runs.ts';
 import { jobTime } from '../../model/schedules/ticks.ts';
 import { isGlobal } from '../../model/services/read.ts';
 import { jobRun, whyWaiting } from '../queries/jobs.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type Check, shoal } from './finding.ts';
+import { type Check, type Fixes, shoal } from './finding.ts';
 
 /** A task that is due may take this long to begin. */
 const START_MS = 60_000;
 /** A task that nothing is known to hinder, such as one that pulls its image, may take this long. */
 const SLOW_START_MS = 15 * 60_000;
 const SLOW = `it has been due for more than ${SLOW_START_MS / 60_000} minutes`;
-const ABOUT = { kind: 'job-failed', severity: 'warning' } as const;
+const ABOUT = {
+  kind: 'job-failed' as const,
+  severity: 'warning' as const,
+  fixes: [manualFix('remove the cause, and wait for the next run')] satisfies Fixes,
+};
 
 export const runStuck: Check<ServiceReport> = (state, { service }) => {
   const { schedule, name } = service;

@@ -2,7 +2,7 @@
 
 import { runsToEnd } from '../../auction/jobs/former-runs.ts';
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
-import type { Problem } from '../../base/contract/problems.ts';
+import type { Fix } from '../../base/contract/problems.ts';
 import { IF_INTENDED } from '../../base/formats/check.ts';
 import type { State } from '../../base/state.ts';
 import { isAtStop, releaseOf, type Service } from '../../model/services/read.ts';
@@ -14,7 +14,7 @@ import { type ServiceReport, serviceReport } from '../queries/services.ts';
 import { latestRelease } from '../trial/failing-path.ts';
 import { type Check, shoal } from './finding.ts';
 import { requestsFail } from './requests-fail.ts';
-import { withWayBack } from './way-back.ts';
+import { releaseFixes } from './way-back.ts';
 
 function isDown(state: State, service: Service): boolean {
   const { running, desired } = serviceReport(state, service).info;
@@ -26,14 +26,12 @@ const hasFailingDomain = (state: State, { id }: Service): boolean =>
     (one) => one.routes.some(({ service }) => service.id === id) && requestsFail(state, one),
   );
 
-function likelyCause(state: State, stack: readonly Service[]): Pick<Problem, 'done' | 'rollback'> {
-  const stopped = stack.find(isAtStop);
-  const start = stopped
-    ? `${stopped.name} is stopped, and \`${shoal('start', stopped.name)}\` starts it`
-    : null;
-  const latest = stack.find((one) => releaseOf(one) === latestRelease(stack));
-  return latest ? withWayBack(state, latest, start, latest.name) : { done: start };
-}
+const startFix = ({ name }: Service): Fix => ({
+  command: shoal('start', name),
+  does: `starts ${name}, which is stopped`,
+  loses: null,
+  request: { route: 'POST /start', params: {}, body: { names: [name] } },
+});
 
 export const serverError: Check<ServiceReport> = (state, { service, info }) => {
   const failed = probeResults(state, service).find(({ answer }) => answer.flaw === 'server-error');
@@ -45,14 +43,14 @@ export const serverError: Check<ServiceReport> = (state, { service, info }) => {
     failed.before && passesCheck(failed.before) && releaseOf(service) === latestRelease(stack);
   const check =
     isOfOwnRelease && `once the page works again, \`${checkLine(service, failed.page)}\` stops such releases`;
-  const advice = likelyCause(state, stack);
+  const latest = stack.find((one) => releaseOf(one) === latestRelease(stack)) ?? service;
   return {
-    ...advice,
     kind: 'server-error',
     severity: 'critical',
     text: `${info.name} is running, but its front page fails`,
     cause: `${errorText(info.name, failed.page, failed.answer.status)} ${IF_INTENDED}`,
-    done: [advice.done, check].filter(Boolean).join('; ') || null,
+    done: check || null,
+    ...releaseFixes(state, latest, stack.filter(isAtStop).slice(0, 1).map(startFix)),
     command: shoal('logs', service.stack === null ? service.name : `stack:${service.stack}`),
   };
 };

@@ -7,6 +7,7 @@ import { homeOf } from '../../model/volumes/home.ts';
 import { lostOn } from '../../model/volumes/lost.ts';
 import { isRemoteVolume } from '../../model/volumes/of-slot.ts';
 import type { ServiceReport } from '../queries/services.ts';
+import { volumeAdvice } from './data-fixes.ts';
 import { type Check, shoal } from './finding.ts';
 
 function whyGone(state: State, volume: string): string | null {
@@ -24,12 +25,14 @@ export const stoppedData: Check<ServiceReport> = (state, { service }) => {
   for (const volume of dataOf(state, service)) {
     const why = whyGone(state, volume);
     if (why === null) continue;
+    const advice = volumeAdvice(state, volume);
     return {
       kind: 'waits-for-data',
       severity: 'critical',
       text: `${service.name} is stopped, and could not start without its data`,
       cause: `${volume} ${why}`,
-      done: null,
+      done: advice.notes.join('; ') || null,
+      fixes: advice.fixes,
       command: shoal('volume', 'ls'),
     };
   }

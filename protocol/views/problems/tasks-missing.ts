@@ -1,9 +1,22 @@
 /** A service runs fewer tasks than it should. */
 
-import { isGlobal } from '../../model/services/read.ts';
+import type { TaskInfo } from '../../base/contract/services.ts';
+import { slotOf } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { manualFix } from '../../base/words/fixes.ts';
+import { isGlobal, type Service } from '../../model/services/read.ts';
+import { volumeToFailOver } from '../../model/volumes/standbys.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type Check, runsText, severityOf, shoal, taskText } from './finding.ts';
+import { failoverFixes } from './data-fixes.ts';
+import { type Check, type Fixes, runsText, severityOf, shoal, taskText } from './finding.ts';
 import { isLate, missingTasks } from './late.ts';
+
+/** The host of its data may be alive and yet unable to run the task, as with a full disk. A standby is then a way out. */
+function missingFixes(state: State, service: Service, { hostId, slot }: TaskInfo): Fixes {
+  const copied = hostId === null ? volumeToFailOver(state, slotOf(service.id, slot)) : undefined;
+  const cure = manualFix('remove the cause, or wait if it will pass');
+  return [cure, ...(copied === undefined ? [] : failoverFixes(state, copied))];
+}
 
 export const tasksMissing: Check<ServiceReport> = (state, report) => {
   const { service, info } = report;
@@ -15,6 +28,7 @@ export const tasksMissing: Check<ServiceReport> = (state, report) => {
       text: `${info.name} is not running on any host`,
       cause: 'no active host meets its constraints',
       done: null,
+      fixes: [manualFix('change its constraints, or the labels of a host')],
       command: shoal('inspect', info.name),
     };
   const late = missingTasks(report).filter((task) => isLate(state, service, task));
@@ -28,6 +42,7 @@ export const tasksMissing: Check<ServiceReport> = (state, report) => {
     done: isTaken
       ? `shoal is starting ${told.name} on ${told.host}`
       : `shoal starts ${told.name} as soon as it can`,
+    fixes: missingFixes(state, service, told),
     command: shoal(told.host === null ? 'why' : 'ps', info.name),
   };
 };

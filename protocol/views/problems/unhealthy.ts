@@ -10,7 +10,7 @@ import { entriesOf } from '../../rows/records/table.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, severityOf, shoal, taskText } from './finding.ts';
 import { missingTasks } from './late.ts';
-import { withWayBack } from './way-back.ts';
+import { releaseFixes } from './way-back.ts';
 
 const WHY_KEPT: Record<Keeping, string> = {
   setting: 'the service has `unhealthy: keep`',
@@ -24,6 +24,8 @@ export const unhealthy: Check<ServiceReport> = (state, report) => {
   if (!task) return null;
   const fault = (whose: string): string =>
     task.hasHealthCheck ? `failing ${whose} health check` : 'not listening';
+  const whyLeft = whyLeftRunning(state, service, task);
+  const restart = { command: shoal('restart', service.name), does: 'replaces the containers', loses: null };
   return {
     kind: 'unhealthy',
     severity: severityOf(info),
@@ -32,18 +34,18 @@ export const unhealthy: Check<ServiceReport> = (state, report) => {
         ? `${task.name} is ${fault('its')}`
         : `${others.length + 1} tasks of ${info.name} are ${fault('their')}`,
     cause: taskText(task),
-    ...withWayBack(state, service, whatFollows(state, service, task)),
+    done: whyLeft ?? 'shoal replaces unhealthy tasks one at a time',
+    ...releaseFixes(state, service, whyLeft === null ? [] : [restart]),
     command: shoal('logs', info.name),
   };
 };
 
-function whatFollows(state: State, service: Service, task: TaskInfo): string {
+function whyLeftRunning(state: State, service: Service, task: TaskInfo): string | null {
   const [kept] = entriesOf(state.table, 'claim', slotOf(service.id, task.slot)).flatMap((claim) => {
     const failure = claim.row.origin === task.hostId ? failedCheckIn(claim.body) : undefined;
     return (failure && whyKept(state, service, claim, failure)) ?? [];
   });
-  const byHand = `\`${shoal('restart', service.name)}\` replaces the containers`;
-  if (kept) return `shoal leaves ${task.name} running, since ${WHY_KEPT[kept]}; ${byHand}`;
-  if (hasHealthyReplica(state, service)) return 'shoal replaces unhealthy tasks one at a time';
-  return `no replica is healthy, so shoal keeps them in service: the cause may be something that they depend on; ${byHand}`;
+  if (kept) return `shoal leaves ${task.name} running, since ${WHY_KEPT[kept]}`;
+  if (hasHealthyReplica(state, service)) return null;
+  return 'no replica is healthy, so shoal keeps them in service: the cause may be something that they depend on';
 }

@@ -3,10 +3,10 @@
 import { runsToEnd } from '../../auction/jobs/former-runs.ts';
 import { isStopped } from '../../auction/slots/rollout-rows.ts';
 import { viewsOf } from '../../auction/updates/watch.ts';
-import type { Problem, RollbackOffer } from '../../base/contract/problems.ts';
+import type { Fix, RollbackOffer } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
-import { rollbackCommand } from '../../base/words/rollback.ts';
+import { rollbackFix } from '../../base/words/rollback.ts';
 import { usesOf } from '../../model/files/uses.ts';
 import { read } from '../../model/objects/store.ts';
 import { stackDeploys } from '../../model/objects/types/stack-deploys.ts';
@@ -19,6 +19,7 @@ import { isUndone, membersOf } from '../queries/stacks.ts';
 import { updateInfo } from '../queries/update.ts';
 import { hasFailedUpdate } from '../queries/update-outcome.ts';
 import { crashesOf } from '../trial/crashes.ts';
+import { type Fixes, NEW_VERSION } from './finding.ts';
 
 const NEW_MS = 24 * 3_600_000;
 
@@ -101,14 +102,6 @@ function splitsFile({ id, spec, fallback }: Service, members: readonly Service[]
   );
 }
 
-export function offerText(offer: RollbackOffer): string {
-  const command = rollbackCommand(offer);
-  if (offer.to !== undefined) return `${command} goes back to the last version without problems`;
-  return offer.type === 'stack'
-    ? `${command} undoes that deploy`
-    : `${command} goes back to the previous version`;
-}
-
 /** Returns the offer if the release is so new that it may be the cause of a problem. */
 function recentOffer(state: State, service: Service): RollbackOffer | null {
   if (state.wall - service.updatedAt > NEW_MS && !service.back) return null;
@@ -117,17 +110,11 @@ function recentOffer(state: State, service: Service): RollbackOffer | null {
   return since && state.wall - since <= NEW_MS ? offer : null;
 }
 
-/** Adds the offer to what shoal has done, if the release is new. */
-export function withWayBack(
-  state: State,
-  service: Service,
-  done: string | null,
-  subject = 'the service',
-): Pick<Problem, 'done' | 'rollback'> {
+/** Returns the fixes of a service that fails: first the rollback if its release is new, then the `others`, and last a new version. */
+export function releaseFixes(state: State, service: Service, others: Fix[] = []) {
   const rollback = recentOffer(state, service);
-  if (rollback === null) return { done };
-  const offer = `${subject} was updated recently, and ${offerText(rollback)}`;
-  return { done: done === null ? offer : `${done}; ${offer}`, rollback };
+  const fixes: Fixes = [...(rollback ? [rollbackFix(rollback)] : []), ...others, NEW_VERSION];
+  return rollback ? { fixes, rollback } : { fixes };
 }
 
 /** Returns a clause for the problem of a failed update, if other services of its deploy have kept the new version. */

@@ -21,15 +21,7 @@ import { isoText } from '../../base/time.ts';
 import { hostName, presentHosts } from '../../membership/verdict/view.ts';
 import { servicesWith } from '../../model/services/groups.ts';
 import { concurrencyOf, reservationsOf, type Service } from '../../model/services/read.ts';
-import {
-  failedHomeAdvice,
-  forgetAdvice,
-  isOut,
-  lostHomeAdvice,
-  rejoinAdvice,
-  standbyAdvice,
-  volumeForFailover,
-} from '../../model/volumes/advice.ts';
+import { isOut } from '../../model/volumes/advice.ts';
 import { homeOf, homesElsewhere } from '../../model/volumes/home.ts';
 import { whyLost } from '../../model/volumes/lost.ts';
 import { firstToRecover } from '../../model/volumes/recoveries.ts';
@@ -160,18 +152,11 @@ function awaitedHost(
   const database = named ? undefined : awaitedDatabase(state, slot);
   const home = named ?? database?.host;
   if (home === undefined) return undefined;
-  const ifGone = volume && failedHomeAdvice(state, volume);
   // A host that has joined again may have lost its labels too.
-  if (!isOut(state, home) && !ifGone && refused.some(({ filter }) => filter !== 'data')) return undefined;
+  if (!isOut(state, home) && !volume && refused.some(({ filter }) => filter !== 'data')) return undefined;
   const waits = `waiting for ${hostName(state, home)}, which has its data`;
-  if (database)
-    return `${waits} in ${database.path}: ${rejoinAdvice(state, database.volume, home) ?? `if that host is lost, ${forgetAdvice(state, database.volume, home)}`}`;
-  const copied = volumeForFailover(state, slot);
-  if (copied !== undefined && !rejoinAdvice(state, copied, home))
-    return `${waits}: ${standbyAdvice(state, copied)}`;
-  if (!isOut(state, home)) return ifGone ? `${waits}. ${ifGone}` : waits;
-  const advice = volume ? lostHomeAdvice(state, volume, home) : '`shoal volume ls` shows the volume';
-  return `${waits} but is no longer in the mesh: ${advice}`;
+  if (database) return `${waits} in ${database.path}`;
+  return isOut(state, home) ? `${waits} but is no longer in the mesh` : waits;
 }
 
 /** Maximum number of reasons in one line. `shoal why` shows them all. */

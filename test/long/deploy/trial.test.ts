@@ -100,7 +100,7 @@ describe.skipIf(!ready.ok)('a shop on two hosts', () => {
       {
         kind: 'path-fails',
         subject: { name: 'shop_app' },
-        done: expect.stringContaining('`shoal rollback shop`'),
+        fixes: expect.arrayContaining([expect.objectContaining({ command: 'shoal rollback shop' })]),
       },
     ]);
     await expectExit(1, deployAgain());

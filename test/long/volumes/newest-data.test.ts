@@ -27,7 +27,11 @@ describe.skipIf(!available().ok)('PostgreSQL in ./data', () => {
       const { out } = await cli(bed.host(index), 'status');
       if (!out.includes(words)) return undefined;
       console.info(out);
-      return out.slice(out.indexOf(words)).match(/(?<=`)shoal [^`]+(?=`)/g) ?? [];
+      return (
+        out
+          .slice(out.indexOf(words), out.indexOf('see:', out.indexOf(words)))
+          .match(/(?<=^ +(?:fix|or): +)shoal .+/gm) ?? []
+      );
     });
 
   async function paste(index: number, command = ''): Promise<string> {
@@ -69,7 +73,7 @@ describe.skipIf(!available().ok)('PostgreSQL in ./data', () => {
     await db.sql('insert into ledger values (3)');
     await bed.kill(2);
 
-    const [first, next] = await printed(3, 'wait for it and lose nothing');
+    const [first, next] = await printed(3, 'wait for it, and lose nothing');
     expect([first, next]).toEqual([`shoal volume use ${data} h1`, expect.stringContaining('restore')]);
     await paste(3, first);
     expect([await db.place(), await rows()]).toEqual([1, '1 2']);
@@ -79,7 +83,7 @@ describe.skipIf(!available().ok)('PostgreSQL in ./data', () => {
     await db.sql('insert into ledger values (4)');
     await tell(bed.host(1), 'backups', 'run', 'pg');
     await bed.partition([[1], [3]]);
-    const [restore] = await printed(3, 'If h1 will come back');
+    const [restore] = await printed(3, 'bring h1 back');
     expect(await paste(3, restore)).toContain('make sure that h1 is off');
     const [old] = (await running(bed, db.service)).filter(({ host }) => host === 1);
     ok(await bed.docker(1, 'exec', old!.id, 'psql', '-U', 'postgres', '-c', 'insert into ledger values (5)'));

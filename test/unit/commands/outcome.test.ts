@@ -36,7 +36,7 @@ it.concurrent('the failure of a migration ends with the rollback of its stack', 
   await run('deploy', shop(0));
   expect(await run('deploy', shop(3))).toMatchObject({ code: 1 });
   const { out } = await run('status shop');
-  expect(out).toContain('`shoal rollback shop`');
+  expect(out).toContain('fix:   shoal rollback shop\n');
   expect(out).not.toContain('shoal rollback shop_migrate');
   for (const line of ['rollback shop', 'status shop', 'compose stop', 'compose start', 'compose restart'])
     expect(await run(line), line).toMatchObject({ code: 0 });
@@ -54,11 +54,12 @@ it.concurrent('a bad worker ends with its reason, and `status` names the two rel
   });
   expect([code, err]).toEqual([
     1,
-    expect.stringMatching(/shoal: .*1 of 1 running.*code 1.*\n.*\n.*`shoal rollback two`.*\n$/),
+    expect.stringMatching(/shoal: .*1 of 1 running.*code 1.*\n.*\n.*\nfix: +shoal rollback two\n/),
   ]);
+  expect(err.match(/shoal rollback/g)).toHaveLength(1);
   const { troubles } = JSON.parse((await run('status two --wait --json')).out).data;
   expect(troubles).toMatchObject([
-    { kind: 'update-stopped', done: expect.stringContaining('`shoal rollback two`') },
+    { kind: 'update-stopped', fixes: [{ command: 'shoal rollback two' }, { command: null }] },
   ]);
   expect(err).toContain(troubles[0].text);
 });
@@ -73,7 +74,7 @@ it.concurrent('an automatic rollback is a problem until the rest of its stack ha
   expect(await run('deploy', { web, worker: { image: 'worker:2' } })).toMatchObject({ code: 1 });
   expect(await run('status back')).toMatchObject({
     code: 1,
-    out: expect.stringContaining('`shoal rollback back`'),
+    out: expect.stringContaining('fix:   shoal rollback back\n'),
   });
   for (const line of ['rollback back', 'status back'])
     expect(await run(line), line).toMatchObject({ code: 0 });

@@ -41,7 +41,7 @@ it('announces what goes last, keeps it after a failure, and removes it with the 
   const failed = await deploy('shop', FAILING, '--json');
   expect(failed.code).toBe(1);
   expect(failed.err).toContain('note: shop_web is serving version 1 (web:1)');
-  expect(failed.err).toContain('`shoal rollback shop`');
+  expect(failed.err).toContain('fix:   shoal rollback shop\n');
   expect(JSON.parse(failed.out).notRemoved).toEqual([
     { service: 'shop_cache', parts: [{ kind: 'service', name: 'shop_cache' }] },
     { service: 'shop_web', parts: [{ kind: 'network', name: 'shop_back' }] },

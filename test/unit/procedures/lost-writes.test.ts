@@ -1,10 +1,12 @@
 /** An alert names the writes of a host that was only cut off when an operator gave up its copy (rule D5). */
+
 import { describe, expect, it } from 'vitest';
 import { secondText } from '../../../protocol/base/words/volume-info.ts';
 import { listProblems } from '../../../protocol/views/problems/index.ts';
 import { TRUE_WALL_MS } from '../../../sim/machine/clocks.ts';
 import { boot } from '../../../sim/machine/host.ts';
 import { heal, split, stateOf } from '../../../sim/mesh/mesh.ts';
+import { fixesText } from '../mesh/advice.ts';
 import { ask, carryOut, type Order } from './ask.ts';
 import { from, newMesh, service } from './crm.ts';
 import { folderOf, runningOn } from './fakes/engine.ts';
@@ -59,9 +61,9 @@ describe.each(['crm_db', '/project/data'])('%s', (volume) => {
     const { old, order, problems, wroteAt } = await withLostWrites(volume);
     expect(runningOn(old.docker)).toEqual([]);
     expect(problems()).toMatchObject([{ kind: 'lost-writes' }]);
-    const [{ text, done }] = problems() as [ReturnType<typeof problems>[number]];
-    expect(text).toContain(`to ${secondText(wroteAt + 999)}`);
-    expect(done).toContain(`\`shoal volume backup ${volume} --host ${old.host.name} > FILE\``);
+    const [problem] = problems();
+    expect(problem?.text).toContain(`to ${secondText(wroteAt + 999)}`);
+    expect(fixesText(problem)).toContain(`\`shoal volume backup ${volume} --host ${old.host.name} > FILE\``);
     await order('POST /volumes/:volume/accept');
     expect(problems()).toEqual([]);
   });

@@ -1,10 +1,13 @@
 /** Single cases of rule D20 that its law does not draw: what holds data back, and what the commands say besides their first offer. */
+
 import { expect, it } from 'vitest';
+import type { WhyInfo } from '../../../protocol/base/contract/why.ts';
+import { fixText } from '../../../protocol/base/words/fixes.ts';
 import { recoveriesOf } from '../../../protocol/model/volumes/recoveries.ts';
 import { listProblems } from '../../../protocol/views/problems/index.ts';
-import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
 import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
 import { commandOk } from '../../../sim/mesh/mesh.ts';
+import { fixesText } from '../mesh/advice.ts';
 import { ask } from './ask.ts';
 import { from, newMesh, service } from './crm.ts';
 import { folderOf } from './fakes/engine.ts';
@@ -30,7 +33,8 @@ async function moved() {
   async function lose(...machines: Machine[]): Promise<string> {
     for (const machine of machines) pullPlug(mesh.bed, machine);
     await play(mesh.bed, 60_000);
-    return listProblems(mesh.state()).find(({ kind }) => kind === 'waits-for-data')?.done ?? '';
+    const problem = listProblems(mesh.state()).find(({ kind }) => kind === 'waits-for-data');
+    return `${problem?.done}; ${fixesText(problem)}`;
   }
   return { mesh, old, home, free, lose };
 }
@@ -40,12 +44,12 @@ it('status, why and the volume name the same data: waiting, the newest, and the 
   expect(volumeInfo(mesh.state(), volume)).not.toHaveProperty('recoveries');
   const done = await lose(home);
   expect(done).toMatch(
-    /wait for it and lose nothing.* volume use .*, or .* restores the backup of 2026-\S+ \S+ UTC, and loses/,
+    /wait for it, and lose nothing.* volume use .* restores the latest backup, and loses all writes since 2026-\S+ \S+ UTC/,
   );
   const { recoveries = [] } = volumeInfo(mesh.state(), volume);
   expect(recoveries).toMatchObject([{ kind: 'copy', host: old.host.id }, { kind: 'backup' }]);
-  const [task] = tasksOf(mesh.state(), [...mesh.state().services.values()][0]!);
-  for (const text of [done, task!.message!])
+  const [why] = await mesh.order<WhyInfo[]>('GET /why/:target', undefined, { target: 'crm_db' });
+  for (const text of [done, why!.fixes!.map(fixText).join()])
     expect(commandsIn(text)).toEqual(recoveries.map(({ command }) => command));
 });
 

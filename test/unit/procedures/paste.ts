@@ -6,9 +6,10 @@ import { from } from './crm.ts';
 export const commandsIn = (text: string): string[] => text.match(/(?<=`)shoal [^`]+(?=`)/g) ?? [];
 
 const VALUE = { type: 'string' } as const;
-const OPTIONS = { at: VALUE, from: VALUE, host: VALUE, to: VALUE, overwrite: { type: 'boolean' } } as const;
+const FLAG = { type: 'boolean' } as const;
+const OPTIONS = { at: VALUE, from: VALUE, host: VALUE, to: VALUE, overwrite: FLAG, keep: FLAG } as const;
 
-/** Throws for a command or a flag that no advice about lost data should have. */
+/** Throws for a command or a flag that no advice about lost data or a failed release should have. */
 export function orderOf(command: string): Order {
   const args = command.split(' ').slice(1);
   const { positionals, values } = parseArgs({ args, options: OPTIONS, allowPositionals: true });
@@ -17,7 +18,25 @@ export function orderOf(command: string): Order {
   if (first === 'restore')
     return { route: 'POST /stacks/:stack/restore', params: { stack: second }, body: { resume: true } };
   if (first === 'failover')
-    return { route: 'POST /failovers/:stack', params: { stack: second }, body: { action: 'start', to } };
+    return {
+      route: 'POST /failovers/:stack',
+      params: { stack: second },
+      body: { action: values.keep ? 'keep' : 'start', to },
+    };
+  if (first === 'rollback')
+    return second.includes('_')
+      ? {
+          route: 'POST /services/:service/rollback',
+          params: { service: second },
+          body: { to: to && Number(to) },
+        }
+      : { route: 'POST /stacks/:stack/rollback', params: { stack: second }, body: {} };
+  if (first === 'host' && second === 'activate')
+    return {
+      route: 'POST /hosts/:host/availability',
+      params: { host: volume },
+      body: { availability: 'active' },
+    };
   const params = { volume };
   if (second === 'use') return { route: 'POST /volumes/:volume/use', params, body: { host: target } };
   if (second === 'revert') return { route: 'POST /volumes/:volume/revert', params };

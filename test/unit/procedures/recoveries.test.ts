@@ -1,125 +1,28 @@
 /**
  * The law of rule D20: once the host of a task is lost, the first command that shoal offers, pasted, brings the newest data that a live
- * host or the repository has, unless a person went back from it. Each write is a numbered file, so the disks are the oracle.
+ * host or the repository has, unless a person went back from it.
  */
-import { existsSync, readdirSync } from 'node:fs';
+
+import { readdirSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
-import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
 import { listProblems } from '../../../protocol/views/problems/index.ts';
-import { boot } from '../../../sim/machine/host.ts';
 import { commandOk } from '../../../sim/mesh/mesh.ts';
-import type { Order } from './ask.ts';
-import { from, newMesh, service } from './crm.ts';
-import { folderOf, runningOn } from './fakes/engine.ts';
-import { fakeFileTimes, writeDatedFiles } from './fakes/file-times.ts';
+import { folderOf } from './fakes/engine.ts';
+import { fakeFileTimes } from './fakes/file-times.ts';
 import { fakeMachine } from './fakes/machine.ts';
-import { type Machine, play, pullPlug } from './mesh.ts';
-import { commandsIn, orderOf } from './paste.ts';
+import { play, pullPlug } from './mesh.ts';
+import { orderOf } from './paste.ts';
+import { copiesOf, type Scene, STEPS, sceneOf, seeds, writesIn } from './pasts.ts';
 
 fakeMachine();
 fakeFileTimes();
 
-const FIRST_SEED = Number(process.env['SHOAL_TEST_SEED'] ?? 1);
-const SEEDS = Array.from(
-  { length: Number(process.env['SHOAL_TEST_SEQUENCES'] ?? 12) },
-  (_, at) => FIRST_SEED + at,
-);
-const MOUNTS = [
-  ['crm_db'],
-  ['crm_db'],
-  ['crm_db', 'crm_uploads'],
-  ['/project/data'],
-  ['crm_db', '/project/data'],
-];
-
-const markOf = (volume: string): string => `${volume.replace(/\W/g, '')}@`;
-
-/** Returns the numbers of a volume's writes among these names of files. */
-const writesIn = (volume: string, files: readonly string[]): number[] =>
-  files.filter((name) => name.startsWith(markOf(volume))).map((name) => Number(name.split('@')[1]));
-
-async function sceneOf(seed: number) {
-  const random = createRandom(seed);
-  const pick = <T>(all: readonly T[]): T => all[nextBelow(random, all.length)]!;
-  const mesh = await newMesh(pick([2, 3, 4, 4]), { seed });
-  const { bed } = mesh;
-  const volumes = pick(MOUNTS);
-  const hasStandby = volumes.every((name) => !name.startsWith('/')) && pick([true, true, false]);
-  const hasBackups = pick([true, true, true, false]);
-  const live = () => [...bed.machines.values()].filter(({ life }) => !life.isDead);
-  const home = () => live().find(({ docker }) => runningOn(docker).length > 0);
-  let count = 0;
-  function write({ docker }: Machine): void {
-    count++;
-    for (const volume of volumes)
-      writeDatedFiles(bed.mesh.world, folderOf(docker, volume), { [markOf(volume) + count]: 'row' });
-  }
-  bed.onStart = write;
-  if (hasBackups) await mesh.order('POST /backups', { repository: from });
-  const labels = hasStandby ? standbyLabels({ crm_db: { copies: 1, everyMs: pick([5_000, 600_000]) } }) : {};
-  await mesh.deploy('crm', [service('crm_db', 'v1', volumes, {}, labels)]);
-  const inUse = (volume: string) => writesIn(volume, readdirSync(folderOf(home()!.docker, volume)));
-  const others = () => live().filter((one) => one !== home());
-  /** the writes that a person went back from */
-  const rejected = new Set<number>();
-  return { mesh, bed, pick, volumes, hasStandby, hasBackups, live, home, others, write, inUse, rejected };
-}
-type Scene = Awaited<ReturnType<typeof sceneOf>>;
-
-/** A refusal is one more past to recover from. */
-const attempt = ({ mesh, volumes }: Scene, route: Order['route'], body: object): Promise<unknown> =>
-  mesh.order(route, body, { volume: volumes[0], stack: 'crm' }).catch(String);
-
-async function goBack(scene: Scene, route: Order['route'], body: object): Promise<void> {
-  const [volume = ''] = scene.volumes;
-  const before = scene.inUse(volume);
-  await attempt(scene, route, body);
-  for (const write of before) if (!scene.inUse(volume).includes(write)) scene.rejected.add(write);
-}
-
-const STEPS = {
-  move: (scene: Scene) =>
-    attempt(scene, 'POST /volumes/:volume/move', { to: scene.pick(scene.others()).host.name }),
-  backUp: ({ mesh, hasBackups }: Scene) => hasBackups && mesh.backUp('crm'),
-  async failOver(scene: Scene) {
-    if (!scene.hasStandby) return;
-    const former = scene.home()!;
-    pullPlug(scene.bed, former);
-    await play(scene.bed, 20_000);
-    await attempt(scene, 'POST /failovers/:stack', { action: 'start' });
-    boot(former.host);
-    await play(scene.bed, 30_000);
-    if (scene.pick([true, false, false])) await goBack(scene, 'POST /failovers/:stack', { action: 'undo' });
-  },
-  restore: (scene: Scene) =>
-    scene.volumes.length > 1
-      ? goBack(scene, 'POST /stacks/:stack/restore', { overwrite: true })
-      : goBack(scene, 'POST /volumes/:volume/restore', {
-          overwrite: true,
-          host: scene.pick(scene.live()).host.name,
-        }),
-};
-
-/** Lists the writes of each copy on a live host, whatever it is called, and of each backup. */
-function copiesOf({ bed, live }: Scene, volume: string): number[][] {
-  const entries = live().flatMap(({ docker: { root } }) =>
-    existsSync(root) ? readdirSync(root, { recursive: true, withFileTypes: true }) : [],
-  );
-  const folders = [...Map.groupBy(entries, ({ parentPath }) => parentPath).values()];
-  const backups = (bed.repository.snapshots ?? []).map(({ files }) => Object.keys(files));
-  return [...folders.map((all) => all.map(({ name }) => name)), ...backups]
-    .map((files) => writesIn(volume, files))
-    .filter((writes) => writes.length > 0);
-}
-
 function firstOffer({ mesh }: Scene): string | undefined {
   const problem = listProblems(mesh.state()).find(({ kind }) => kind === 'waits-for-data');
-  const { cause, done, command } = problem ?? {};
-  return commandsIn(`${done} ${cause} \`${command}\``).find((one) => !one.startsWith('shoal why'));
+  return problem?.fixes?.find(({ command }) => command !== null)?.command ?? undefined;
 }
 
-it.each(SEEDS)('the first offer brings the newest data that a live host has (seed %i)', async (seed) => {
+it.each(seeds(12))('the first offer brings the newest data that a live host has (seed %i)', async (seed) => {
   const scene = await sceneOf(seed);
   const { mesh, bed, pick, volumes, home, rejected } = scene;
   const story = [`${volumes} on ${scene.live().length} hosts, standby: ${scene.hasStandby}`];

@@ -1,4 +1,5 @@
 /** A failover by hand honours the fence, and a stack's failover is one incident that is kept or undone (rules D27 to D31). */
+
 import { describe, expect, it } from 'vitest';
 import type { GivenStandby } from '../../../protocol/base/contract/standby.ts';
 import type { Command } from '../../../protocol/base/input.ts';
@@ -23,8 +24,9 @@ import {
   stateOf,
 } from '../../../sim/mesh/mesh.ts';
 import { withStandbys } from '../../../sim/workload/standbys.ts';
+import { dataAdviceAt } from '../mesh/advice.ts';
 import { readyMesh } from '../mesh/scenario.ts';
-import { AUTO, asideOn, FENCED, problemsAt, story, taskAt, watch, writerNames } from './story.ts';
+import { AUTO, asideOn, FENCED, problemsAt, story, watch, writerNames } from './story.ts';
 
 /** No failover comes by itself within a test. */
 const PATIENT = { ...FENCED, afterMs: 3_600_000 };
@@ -64,7 +66,7 @@ describe('a failover by hand', () => {
     const { mesh, primary, standbyHost, other } = story(3, PATIENT);
     split(mesh, [primary], [standbyHost, other]);
     runFor(mesh, 8_000);
-    expect(taskAt(other)?.message).toMatch(/will take over by itself.*wait, or run `shoal failover db`/);
+    expect(dataAdviceAt(other)).toMatch(/will fail over to \S+ by itself.*wait for it.*`shoal failover db`/);
     expect(refusalOf(mesh, standbyHost, failOver(standbyHost))).toContain(
       'may not have paused its tasks yet',
     );

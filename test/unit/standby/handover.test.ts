@@ -1,4 +1,5 @@
 /** One guard stands before the end of a primary's role, and advice is about the mesh after the command (rules D28, D30). */
+
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Command } from '../../../protocol/base/input.ts';
@@ -11,7 +12,8 @@ import { refuseHandover } from '../../../protocol/model/volumes/handover.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
 import { command, commandOk, heal, runFor, runUntilTrue, split, stateOf } from '../../../sim/mesh/mesh.ts';
-import { AUTO, FENCED, problemsAt, story, taskAt, watch } from './story.ts';
+import { dataAdviceAt } from '../mesh/advice.ts';
+import { AUTO, FENCED, problemsAt, story, watch } from './story.ts';
 
 const failOver = ({ name }: Host): Command => ({ command: 'takeOver', volume: 'data', host: name });
 const alertsAt = (host: Host) => problemsAt(host, 'taken-over', 'set-aside');
@@ -75,14 +77,14 @@ it.each([3, 4])('the removal of the dead primary among %i hosts advises a failov
   const { mesh, primary, standbyHost, other } = story(hosts, { ...FENCED, afterMs: 120_000 });
   cutPower(primary);
   runFor(mesh, 25_000);
-  expect(taskAt(other)?.message).toContain('by itself');
+  expect(dataAdviceAt(other)).toContain('by itself');
   const said = JSON.stringify(commandOk(mesh, other, { command: 'removeHost', host: primary.name }).result);
   expect(said).not.toMatch(/by itself|restore/);
   expect(said).toContain('`shoal failover db`');
   runFor(mesh, 5_000);
   commandOk(mesh, standbyHost, failOver(standbyHost));
   expect(watch(mesh, 10_000).at(-1)).toBe(standbyHost.name);
-  expect(alertsAt(other)).toMatchObject([{ done: expect.not.stringContaining('is back') }]);
+  expect(alertsAt(other).map(({ done }) => done ?? '')).toEqual([expect.not.stringContaining('is back')]);
   expect(planUndo(stateOf(other), 'db')).toMatchObject({ code: 'NOT_FOUND' });
 });
 

@@ -1,10 +1,12 @@
 /** A dead host's replacement is recognised, and so is the failover that a dead host prevents (rules T4, F7). */
+
 import { expect, it } from 'vitest';
 import { listRisks } from '../../../protocol/views/risks/index.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import { addHost, commandOk, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { pick } from '../../../sim/run/event.ts';
 import { streamOf } from '../../../sim/world/world.ts';
+import { fixesText } from '../mesh/advice.ts';
 import { FENCED, problemsAt, story, writers } from './story.ts';
 
 const riskAt = (host: Host) => listRisks(stateOf(host)).find(({ kind }) => kind === 'no-failover');
@@ -25,10 +27,12 @@ it.each([1, 2, 3, 4, 5])('a host with the name or address of a dead one is named
   runFor(mesh, 30_000);
   const [problem, ...more] = problemsAt(other, 'host-failed', 'host-silent');
   expect([problem?.key, ...more]).toEqual([`host:${primary.id}`]);
-  expect(removalIn(problem?.cause)).toEqual(shared.length > 0 ? [primary.id] : []);
+  expect(removalIn(problem?.fixes?.map(({ command }) => `\`${command}\``).join())).toEqual(
+    shared.length > 0 ? [primary.id] : [],
+  );
   if (shared.length === 0) return;
-  expect(problem?.cause).toContain(`has the same ${shared.join(' and ')}.`);
-  expect(problem?.cause).toContain(`\`shoal volume use data ${next.id}\``);
+  expect(problem?.cause).toMatch(new RegExp(`has the same ${shared.join(' and ')}$`));
+  expect(fixesText(problem)).toContain(`\`shoal volume use data ${next.id}\``);
   commandOk(mesh, other, { command: 'removeHost', host: primary.id });
   expect(problemsAt(other, 'host-failed', 'host-silent')).toEqual([]);
 });

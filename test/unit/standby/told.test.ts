@@ -11,6 +11,7 @@ import { listRisks } from '../../../protocol/views/risks/index.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import { commandOk, deploy, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { withStandbys } from '../../../sim/workload/standbys.ts';
+import { fixesText } from '../mesh/advice.ts';
 import { readyMesh } from '../mesh/scenario.ts';
 
 function story(hosts: number, given: Partial<GivenStandby> = {}) {
@@ -58,10 +59,9 @@ it('names the data on a full disk, and what can be deleted there', () => {
     return listProblems(stateOf(host)).find(({ key }) => key === `disk:${host.id}`);
   };
   expect(problemOf(standbyHost)?.cause).toMatch(/ of data$/);
-  expect(problemOf(primary)).toMatchObject({
-    cause: null,
-    done: expect.stringMatching(/may have writes.*volume backup data-aside-.*volume rm data-aside-/),
-  });
+  const problem = problemOf(primary);
+  expect(problem?.cause).toBeNull();
+  expect(fixesText(problem)).toMatch(/may have writes.*volume backup data-aside-.*volume rm data-aside-/);
 });
 
 it('is a problem while the host of the standby is away', () => {

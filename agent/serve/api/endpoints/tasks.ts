@@ -12,6 +12,8 @@ import {
   isFailure,
   notFound,
 } from '../../../../protocol/model/services/find.ts';
+import type { Service } from '../../../../protocol/model/services/read.ts';
+import { serviceFixes } from '../../../../protocol/views/problems/index.ts';
 import { hostInfo } from '../../../../protocol/views/queries/hosts.ts';
 import { withOldTasks } from '../../../../protocol/views/queries/old-tasks.ts';
 import { serviceDetail } from '../../../../protocol/views/queries/services.ts';
@@ -119,8 +121,15 @@ function inspect(state: State, name: string): Routes['GET /inspect/:name']['out'
 
 function why(state: State, target: string): Routes['GET /why/:target']['out'] {
   const [found, services] = [findTarget(state, target), findServices(state, target)];
-  if (isFailure(found) && !isFailure(services))
-    return services.flatMap((one) => whyService(state, one, null));
+  if (isFailure(found) && !isFailure(services)) return withFixes(state, services, null);
   const { service, slot } = orFail(found);
-  return whyService(state, service, slot);
+  return withFixes(state, [service], slot);
+}
+
+function withFixes(state: State, services: readonly Service[], slot: string | null) {
+  const fixesFor = serviceFixes(state, services);
+  return services.flatMap((service) => {
+    const fixes = fixesFor(service);
+    return whyService(state, service, slot).map((info) => ({ ...info, fixes }));
+  });
 }

@@ -17,6 +17,7 @@ import {
   type Look,
   type WaitLimits,
 } from '../../../../protocol/base/wait/waiting.ts';
+import { fixText, labelFixes } from '../../../../protocol/base/words/fixes.ts';
 import { hasChange } from '../../../../protocol/base/words/older.ts';
 import { endedText } from '../../../../protocol/base/words/stopped.ts';
 import { endNotes } from '../../../base/words/end-notes.ts';
@@ -198,10 +199,10 @@ function showEnd(show: Show, wanted: Wanted[], standings: Standing[]): void {
     );
     return;
   }
-  const { problems, why, advice } = shortfallOf(standings);
+  const { problems, why, advice, fixes } = shortfallOf(standings);
   show(
     standings.some(({ isLost }) => isLost) ? 'failed' : 'late',
-    [why, ...problems, advice],
+    [why, ...problems, advice, ...labelFixes(fixes).map(({ fix }) => fixText(fix))],
     warningsOf(standings),
   );
 }

@@ -43,7 +43,7 @@ interface ConfirmProps extends DialogProps {
   /** the label of the button that makes the change */
   verb: string;
   /** the command that does the same */
-  command: string[];
+  command: string[] | string;
   run: () => Promise<unknown>;
   isDanger?: boolean;
   isReady?: boolean;

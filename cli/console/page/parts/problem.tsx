@@ -1,15 +1,18 @@
 /** Problems: each cause once, with what it affects, what shoal has done, and the buttons that help. */
+import { Fixes } from './fixes.tsx';
 import './problem.css';
 import { computed } from '@preact/signals';
 import type { Problem } from '../../../../protocol/base/contract/problems.ts';
 import {
+  furtherCommand,
   groupProblems,
   nextStepOf,
   type ProblemGroup,
+  problemsToFix,
 } from '../../../../protocol/base/formats/problem-groups.ts';
-import { link, mesh } from '../connection/index.ts';
+import { mesh } from '../connection/index.ts';
 import { links } from '../frame/links.ts';
-import { isLive, isOwnStack } from '../frame/view.ts';
+import { isOwnStack } from '../frame/view.ts';
 import { Command, Sentence } from './command.tsx';
 import { FailoverButton } from './failover.tsx';
 import { Notice } from './state.tsx';
@@ -66,20 +69,21 @@ function logsLink({ subject, command }: Problem): string | undefined {
   return printedLogs(command) ?? own;
 }
 
-/** Leads to the confirmation on the page of the service or stack, which then shows how the rollback goes. */
-function rollbackLink({ cause, effects }: ProblemGroup): string | undefined {
-  const stack = stackOf(cause.subject);
-  if (!isLive.value || link.value.isReadOnly || !isOwnStack(stack)) return undefined;
-  // The problems that a failed migration brings about know the way back, and its own problem does not.
-  const rollback = cause.rollback ?? effects.find((effect) => effect.rollback?.type === 'stack')?.rollback;
-  return rollback && links[rollback.type](rollback.name, '', { rollback: true, to: rollback.to });
+export function GroupFixes({ group }: { group: ProblemGroup }) {
+  const problems = problemsToFix(group);
+  const isOwn = problems.every(({ subject }) => isOwnStack(stackOf(subject)));
+  return <Fixes lists={problems.map(({ fixes = [] }) => fixes)} hasButtons={isOwn} />;
 }
 
 export function ProblemButtons({ group }: { group: ProblemGroup }) {
   const logs = logsLink(nextStepOf(group));
-  const rollback = rollbackLink(group);
-  const failovers = [group.cause, ...group.effects].flatMap(({ failover }) => failover ?? []);
-  const byStack = [...Map.groupBy(failovers, ({ stack }) => stack)];
+  // A failover that could give two writers is no fix, but its question lets an admin force it.
+  const forced = [group.cause, ...group.effects].flatMap(({ failover, fixes }) =>
+    failover && !fixes?.some(({ request }) => request?.route === 'POST /failovers/:stack')
+      ? failover.stack
+      : [],
+  );
+  const stacks = [...new Set(forced)];
   return (
     <>
       {logs && (
@@ -87,21 +91,9 @@ export function ProblemButtons({ group }: { group: ProblemGroup }) {
           Logs
         </a>
       )}
-      {rollback && (
-        <a class="button" href={rollback}>
-          Roll back
-        </a>
-      )}
-      {byStack.map(([stack, offers]) =>
-        [...new Set(offers.flatMap(({ actions }) => actions))].map((action) => (
-          <FailoverButton
-            key={`${stack} ${action}`}
-            stack={stack}
-            action={action}
-            isNamed={byStack.length > 1}
-          />
-        )),
-      )}
+      {stacks.map((stack) => (
+        <FailoverButton key={stack} stack={stack} isNamed={stacks.length > 1} />
+      ))}
     </>
   );
 }
@@ -155,10 +147,11 @@ const ProblemNotice = ({ group }: { group: ProblemGroup }) => (
         </strong>
         <ProblemLines problem={group.cause} />
         <Affected effects={group.effects} />
+        <GroupFixes group={group} />
       </div>
       <div class="row">
         <ProblemButtons group={group} />
-        <Command words={nextStepOf(group).command} />
+        {furtherCommand(group) && <Command words={nextStepOf(group).command} />}
       </div>
     </div>
   </Notice>

@@ -125,7 +125,7 @@ function wayOut(state: State, { of, host }: SetAside): string {
   const primary = homeOf(state, of) ?? host;
   if (!isLostHost(state, primary)) return repairOrRemove(state, [primary]);
   // The fence of a lost primary holds only for its heirs, and a removal does not change that.
-  const advice = failoverAdvice(state, of) ?? '`shoal ps` lists your options';
+  const advice = failoverAdvice(state, of) ?? '`shoal status` lists your options';
   return `first give ${of} a working primary; ${advice}`;
 }
 

@@ -1,10 +1,12 @@
 /** Opens and ends incidents as problems come and go, and writes their messages into the journal (rules U5, U6). */
 
-import type { Problem } from '../../../base/contract/problems.ts';
+import type { Fix, Problem } from '../../../base/contract/problems.ts';
+import { withShownFixes } from '../../../base/formats/problem-groups.ts';
 import { roleOf, subjectId } from '../../../base/formats/problem-kinds.ts';
 import { hashText } from '../../../base/random.ts';
 import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
+import { hasCommand } from '../../../base/words/fixes.ts';
 import { hostName, liveHosts, presentHosts } from '../../../membership/verdict/view.ts';
 import { areTasksMoving } from '../../../views/problems/host-failed.ts';
 import { CALM_MS, FLAPPING_MS, isHidden, isNewEachTime, isRemoved } from './delays.ts';
@@ -236,12 +238,23 @@ function begin(look: Look, { causes, effects }: Group): void {
   tell(look, incident, 'firing', former ? added.with(0, noted(added[0]!)) : added);
 }
 
+/** A message has the fixes up to the first command. A command that would be cut short is left out. */
+function fittingFixes(fixes: readonly Fix[]): Fix[] {
+  return fixes
+    .slice(0, fixes.findIndex(hasCommand) + 1 || 1)
+    .filter(({ command }) => command === null || line(command) === command)
+    .map(({ command, does, loses }) => ({ command, does: line(does), loses: loses && line(loses) }));
+}
+
 function tell(look: Look, incident: Incident, state: Told['state'], problems: Problem[]): void {
-  const listed = problems.slice(0, MAX_LISTED).map((problem) => ({
-    ...aboutOf(problem),
-    cause: problem.cause && line(problem.cause),
-    done: problem.done && line(problem.done),
-  }));
+  const listed = withShownFixes(problems)
+    .slice(0, MAX_LISTED)
+    .map((problem) => ({
+      ...aboutOf(problem),
+      cause: problem.cause && line(problem.cause),
+      done: problem.done && line(problem.done),
+      fixes: problem.fixes?.length ? fittingFixes(problem.fixes) : undefined,
+    }));
   const [last, more] = [listed.at(-1), problems.length - listed.length];
   if (last && more > 0) last.text = line(`${last.text}, and ${more} more`);
   incident.number += 1;

@@ -49,6 +49,12 @@ const incident = object({
 });
 export type Incident = ReturnType<typeof incident>;
 
+const fix = object({
+  command: nullable(text(LINE_LENGTH)),
+  does: text(LINE_LENGTH),
+  loses: nullable(text(LINE_LENGTH)),
+});
+
 const message = object({
   incident: text(40),
   number: integer(),
@@ -56,7 +62,12 @@ const message = object({
   at: time,
   from: text(LINE_LENGTH),
   troubles: list(
-    object({ ...about, cause: nullable(text(LINE_LENGTH)), done: nullable(text(LINE_LENGTH)) }),
+    object({
+      ...about,
+      cause: nullable(text(LINE_LENGTH)),
+      done: nullable(text(LINE_LENGTH)),
+      fixes: optional(list(fix, 10)),
+    }),
     100,
   ),
 });

@@ -98,9 +98,14 @@ it('a dead host and the database that waits for it are one incident, which anoth
         done: expect.stringContaining('task'),
         command: `shoal events --host ${home.name}`,
       },
-      { text: 'db.1 is waiting for its data', command: 'shoal why db' },
+      {
+        text: 'db.1 is waiting for its data',
+        command: 'shoal why db',
+        fixes: [{ does: expect.stringContaining(`bring ${home.name} back`) }],
+      },
     ],
   ]);
+  expect(received(mesh)[0]?.message.items[0]?.fixes).toBeUndefined();
   const teller = tellerOf(mesh);
   killAgent(teller);
   runFor(mesh, 2_000);

@@ -200,7 +200,7 @@ describe('a member that is too old', () => {
     runFor(mesh, 20_000);
     expect(refusalOf(mesh, SCALE)).toContain('start or remove h3 (failed), then run');
     const problem = listProblems(first(mesh)).find(({ kind }) => kind === 'host-too-old');
-    expect(problem?.cause).toContain('`shoal host rm h3`');
+    expect(problem?.fixes?.[0]?.does).toContain('`shoal host rm h3`');
     commandOk(mesh, hostOf(mesh, 1), { command: 'removeHost', host: 'h3' });
     expect(refusalOf(mesh, SCALE)).toBeNull();
   });

@@ -108,7 +108,9 @@ describe('a front page behind a published proxy', () => {
       {
         kind: 'server-error',
         subject: { name: 'www_nginx' },
-        done: expect.stringContaining('rollback www_web'),
+        fixes: expect.arrayContaining([
+          expect.objectContaining({ command: expect.stringContaining('rollback www_web') }),
+        ]),
       },
     ]);
     page.statuses = [502, null];
@@ -167,7 +169,9 @@ describe('a front page behind a published proxy', () => {
     const { page, tell, problemsAfter } = await settled();
     page.statuses = [500];
     expect(tell({ command: 'stop', names: ['www_web'] })).toBe('');
-    expect(await problemsAfter(60)).toMatchObject([{ done: expect.stringContaining('shoal start www_web') }]);
+    expect(await problemsAfter(60)).toMatchObject([
+      { fixes: expect.arrayContaining([expect.objectContaining({ command: 'shoal start www_web' })]) },
+    ]);
   });
 
   it('gets a request every five minutes while nothing changes', async () => {

@@ -1,4 +1,5 @@
 /** Each way in which a mesh breaks is a problem with its cause, and the problem ends with it. */
+
 import { expect, it } from 'vitest';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import type { Problem, ProblemKind } from '../../../../protocol/base/contract/problems.ts';
@@ -20,6 +21,7 @@ import {
   serviceSpec,
   stateOf,
 } from '../../../../sim/mesh/mesh.ts';
+import { fixesText } from '../advice.ts';
 import { releaseMesh, service } from '../releases.ts';
 import { atRest, hostOf, readyMesh, runningOn } from '../scenario.ts';
 
@@ -119,7 +121,7 @@ it('a failed host says where its tasks are, and a task waits for its data until 
   });
   runFor(mesh, 5_000);
   expect(awaited(mesh, 'host-failed').done).toBe(
-    'other hosts are running 1 of its 2 tasks, but not yet db.1',
+    'other hosts are running 1 of its 2 tasks; no other host can run the tasks that need its data: db.1',
   );
   expect(new Set(alive(mesh).map((host) => JSON.stringify(listProblems(stateOf(host))))).size).toBe(1);
   boot(home);
@@ -194,7 +196,7 @@ it.each<[string, ServiceSpec, ProblemKind, string]>([
   deploy(mesh, hostOf(mesh, 1), spec);
   runFor(mesh, 20_000);
   expect(awaited(mesh, kind).cause).toContain(cause);
-  expect(awaited(mesh, kind).done).toMatch(/a new version.* clears this alert$/);
+  expect(fixesText(awaited(mesh, kind))).toMatch(/deploy again$/);
   deploy(mesh, hostOf(mesh, 1), service('app:3', 2));
   awaitNone(mesh);
 });
@@ -207,22 +209,22 @@ it.each([
   atRest(mesh, 10_000);
   deploy(mesh, hostOf(mesh, 1), spec);
   runFor(mesh, 20_000);
-  expect(awaited(mesh, 'update-stopped').done).toContain('`shoal rollback app`');
+  expect(fixesText(awaited(mesh, 'update-stopped'))).toContain('`shoal rollback app`');
   commandOk(mesh, hostOf(mesh, 1), { command: 'rollback', service: 'app' });
   awaitNone(mesh);
 });
 
 it('a release that crashes only after its watch gets a rollback offered, but never to a version that crashed too', () => {
   const mesh = meshWith(service('app:fail-20'));
-  expect(awaited(mesh, 'crashing', 300_000).done).not.toContain('rollback');
+  expect(fixesText(awaited(mesh, 'crashing', 300_000))).not.toContain('rollback');
   deploy(mesh, hostOf(mesh, 1), service('app:2'));
   runFor(mesh, 30_000);
   deploy(mesh, hostOf(mesh, 1), service('app:fail-21'));
   awaitNone(mesh);
-  expect(awaited(mesh, 'crashing', 300_000).done).toContain('`shoal rollback app`');
+  expect(fixesText(awaited(mesh, 'crashing', 300_000))).toContain('`shoal rollback app`');
   commandOk(mesh, hostOf(mesh, 1), { command: 'rollback', service: 'app', to: 1 });
   runFor(mesh, 30_000);
-  expect(awaited(mesh, 'crashing', 300_000).done).toContain('`shoal rollback app --to 2`');
+  expect(fixesText(awaited(mesh, 'crashing', 300_000))).toContain('`shoal rollback app --to 2`');
 });
 
 it('an engine that is down, a nearly full disk and a store that refuses are problems of their hosts', () => {

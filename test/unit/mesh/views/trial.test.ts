@@ -1,10 +1,12 @@
 /** Each bad release fails its deploy or is reported within two minutes, and no good one is (rules C57, C59). */
+
 import { expect, it } from 'vitest';
 import { WATCH_REQUESTS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { createTrialWait } from '../../../../protocol/base/wait/trial.ts';
 import { listServices } from '../../../../protocol/views/queries/services.ts';
 import { die } from '../../../../sim/engine/hands.ts';
 import { commandOk } from '../../../../sim/mesh/mesh.ts';
+import { fixesText } from '../advice.ts';
 import { hostOf } from '../scenario.ts';
 import { HANGS, ORDER, REPORT, type Release, Shop } from '../shop-on-trial.ts';
 
@@ -47,7 +49,7 @@ it.each<[string, Release, string]>([
   expect(shop.status.troubles).toContainEqual(
     expect.objectContaining({
       text: expect.stringContaining(`version 2 of ${culprit}`),
-      done: expect.stringContaining('`shoal rollback shop`'),
+      fixes: expect.arrayContaining([expect.objectContaining({ command: 'shoal rollback shop' })]),
     }),
   );
   const { now } = shop.mesh.world;
@@ -113,7 +115,7 @@ it('the errors of a bad release do not excuse the next one, and nothing rolls ba
   shop.deploy(answering(ORDER, 500));
   untilReported(shop);
   expect(faultsOf(shop)).toEqual([expect.stringContaining('version 3')]);
-  expect(shop.status.troubles[0]?.done).toContain('`shoal rollback shop_app --to 1`');
+  expect(fixesText(shop.status.troubles[0])).toContain('`shoal rollback shop_app --to 1`');
   commandOk(shop.mesh, hostOf(shop.mesh, 1), { command: 'rollback', service: 'shop_app', to: 1 });
   shop.visit(100);
   expect(shop.status.troubles).toEqual([]);

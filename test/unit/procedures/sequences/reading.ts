@@ -26,7 +26,7 @@ export const promisesFailover = (text: string): boolean =>
 export function adviceIn(text: string): string[] {
   const found = matches(
     text,
-    '[`"]shoal ((?:failover|restore|host rm|volume (?:restore|revert|use|move|rm)) [^`"]+)[`"](?! restores a backup if)',
+    '[`"]shoal ((?:failover|restore|host rm|volume (?:restore|revert|use|move|rm)) [^`"]+)[`"](?!(?: |,"does":")restores a backup if)',
   );
   return [...new Set(found.map(([, line]) => line!))];
 }

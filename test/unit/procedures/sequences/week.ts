@@ -1,6 +1,8 @@
 /** A mesh with one stack, and what its operator has done and read so far. */
+
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { BACKUP_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { withShownFixes } from '../../../../protocol/base/formats/problem-groups.ts';
 import { standbyLabels } from '../../../../protocol/base/formats/standby.ts';
 import { homeOf } from '../../../../protocol/model/volumes/home.ts';
 import { statusOf } from '../../../../protocol/views/overview/status.ts';
@@ -40,7 +42,8 @@ export const isWell = ({ life, host }: Machine): boolean => !life.isDead && !hos
 const askerOf = (week: Week): Machine => machinesOf(week).find(isWell)!;
 export const stateIn = (week: Week) => stateOf(askerOf(week).host);
 export const specIn = (week: Week): ServiceSpec => [...stateIn(week).services.values()][0]!.spec;
-export const problemsIn = (week: Week): string => JSON.stringify(statusOf(stateIn(week)).troubles);
+export const problemsIn = (week: Week): string =>
+  JSON.stringify(withShownFixes(statusOf(stateIn(week)).troubles));
 export const primaryOf = (week: Week, volume = DB): Machine | undefined =>
   machinesOf(week).find(({ host }) => host.id === homeOf(stateIn(week), volume));
 

@@ -5,7 +5,7 @@ import { useState } from 'preact/hooks';
 import type { TaskInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { Problem } from '../../../../../protocol/base/contract/problems.ts';
 import type { MeshState } from '../../../../../protocol/base/contract/state.ts';
-import { nextStepOf, type ProblemGroup } from '../../../../../protocol/base/formats/problem-groups.ts';
+import { furtherCommand, type ProblemGroup } from '../../../../../protocol/base/formats/problem-groups.ts';
 import { link } from '../../connection/index.ts';
 import { isChangingHost } from '../../frame/view.ts';
 import {
@@ -25,6 +25,7 @@ import {
 } from '../../parts/index.ts';
 import {
   Affected,
+  GroupFixes,
   ProblemButtons,
   ProblemLines,
   problemGroups,
@@ -103,7 +104,7 @@ const ofGroup = (group: ProblemGroup): Said => ({
     </a>
   ),
   detail: <ProblemLines problem={group.cause} />,
-  command: nextStepOf(group).command,
+  command: furtherCommand(group),
   effects: group.effects,
   groups: [group],
 });
@@ -162,6 +163,9 @@ const Line = ({
       <strong role={isHead ? 'status' : undefined}>{title}</strong>
       <div class="muted">{detail}</div>
       <Affected effects={effects} />
+      {groups.map((group) => (
+        <GroupFixes key={group.cause.key} group={group} />
+      ))}
     </div>
     <div class="row">
       {groups.map((group) => (

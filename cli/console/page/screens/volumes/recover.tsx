@@ -1,10 +1,12 @@
 /** The button of a volume whose host is lost. It leads to the newest data that can be brought back. */
+
 import { useState } from 'preact/hooks';
 import type { ListedBackup } from '../../../../../protocol/base/contract/backups.ts';
 import type { Recovery, VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
 import { isOffered, recoveryName } from '../../../../../protocol/base/words/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import { FailoverButton } from '../../parts/failover.tsx';
+import { Fixes } from '../../parts/fixes.tsx';
 import { Button, Command, Dialog, Sentence } from '../../parts/index.ts';
 import { homeState, isUsable, type ProtectionProps } from './protection.tsx';
 import { isRestoring, RestoreDialog } from './restore.tsx';
@@ -25,27 +27,15 @@ function stackOf({ name, usedBy }: VolumeInfo): string {
   return stacks.find((stack) => name.startsWith(`${stack}_`)) ?? stacks[0] ?? name;
 }
 
-/** The tasks that wait for the volume name the ways out. */
+/** The problems of the services that wait for the volume name the ways out. */
 function Advice({ volume, onClose }: { volume: VolumeInfo; onClose: () => void }) {
-  const { name, host, usedBy } = volume;
-  const waiting = (mesh.value?.tasks ?? []).filter(
-    ({ service, state, message }) => usedBy.includes(service) && state === 'pending' && message,
+  const waiting = (mesh.value?.troubles ?? []).filter(
+    ({ kind, subject }) => kind === 'waits-for-data' && volume.usedBy.includes(subject.name),
   );
   return (
-    <Dialog title={`Recover ${name}`} onClose={onClose}>
+    <Dialog title={`Recover ${volume.name}`} onClose={onClose}>
       <p>It has neither a usable standby nor a scheduled backup.</p>
-      {homeState(volume) === 'failed' && (
-        <p>
-          Bring {host} back if you can, since it has all the data. If it is gone for good, run{' '}
-          <code>shoal host rm {host}</code>, which tells you how to restore the volume from a file or go on
-          without it.
-        </p>
-      )}
-      {waiting.map(({ key, name: task, message }) => (
-        <p key={key}>
-          <Sentence text={`${task}: ${message}`} />
-        </p>
-      ))}
+      <Fixes lists={waiting.map(({ fixes = [] }) => fixes)} hasButtons={false} />
     </Dialog>
   );
 }

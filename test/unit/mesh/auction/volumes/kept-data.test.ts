@@ -1,4 +1,5 @@
 /** A move, a reboot or a lost host does not empty a database, and members of a quorum keep apart (rules D19, D24, C46). */
+
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import { lossLines, stayingLines } from '../../../../../protocol/base/words/moves.ts';
@@ -21,6 +22,7 @@ import {
 } from '../../../../../sim/mesh/mesh.ts';
 import { withStandbys } from '../../../../../sim/workload/standbys.ts';
 import { AUTO, problemsAt, story, taskAt } from '../../../standby/story.ts';
+import { dataAdviceAt, fixesText } from '../../advice.ts';
 import { readyMesh } from '../../scenario.ts';
 import { shutDown } from '../../shutdown.ts';
 
@@ -109,7 +111,7 @@ describe('an anonymous volume', () => {
     cutPower(home);
     runFor(mesh, 70_000);
     const { volume } = allAnonymous(stateOf(other))[0]!;
-    expect(taskAt(other)?.message).toContain(`\`shoal volume forget ${volume} --host ${home.name}\``);
+    expect(dataAdviceAt(other)).toContain(`\`shoal volume forget ${volume} --host ${home.name}\``);
     expect(problemsAt(other, 'waits-for-data')).toHaveLength(1);
     commandOk(mesh, other, { command: 'forgetVolume', volume, host: home.name });
     runFor(mesh, 10_000);
@@ -227,9 +229,9 @@ it('the advice for a host that has joined again is to use its data', () => {
   stateOf(again).facts.name = home.name;
   again.agent?.loop.post({ kind: 'address', address: again.address });
   runFor(mesh, 15_000);
-  expect(taskAt(other)?.message).toMatch(
+  expect(fixesText(problemsAt(other, 'waits-for-data')[0])).toMatch(
     new RegExp(
-      `has joined again, and \`shoal volume use data ${home.name}\` continues with its data(?!.*forget)`,
+      `^\`shoal volume use data ${home.name}\` continues with the data of ${home.name}, which has joined again(?!.*forget)`,
     ),
   );
 });

@@ -1,4 +1,5 @@
 /** No command or advice leads to an older or empty copy without saying so (rule D20). */
+
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import { BACKUP_LABEL } from '../../../../../protocol/base/formats/labels.ts';
@@ -10,6 +11,7 @@ import { tasksOf } from '../../../../../protocol/views/queries/tasks.ts';
 import { boot, cutPower } from '../../../../../sim/machine/host.ts';
 import { command, type Mesh, runFor, serviceSpec, stateOf } from '../../../../../sim/mesh/mesh.ts';
 import { withFindings } from '../../../../../sim/workload/search.ts';
+import { dataAdviceAt } from '../../advice.ts';
 import { ofKind, told } from '../../findings.ts';
 import { atRest, hostOf, readyMesh } from '../../scenario.ts';
 
@@ -136,7 +138,9 @@ it('the advice on a lost volume names the older copy, and no command that delete
   boot(first);
   runFor(mesh, 30_000);
   expect(message()).toContain('waiting for h3, which has its data but is no longer in the mesh');
-  expect(message()).toMatch(older);
+  expect(dataAdviceAt(first)).toMatch(
+    /`shoal volume use data h2` goes back to the copy on h2, and loses all writes since \d{4}-.* UTC/,
+  );
 });
 
 it.each([

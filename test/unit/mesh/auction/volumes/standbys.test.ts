@@ -34,6 +34,7 @@ import {
   stateOf,
 } from '../../../../../sim/mesh/mesh.ts';
 import { withStandbys } from '../../../../../sim/workload/standbys.ts';
+import { dataAdviceAt } from '../../advice.ts';
 import { finding } from '../../findings.ts';
 import { atRest, readyMesh } from '../../scenario.ts';
 
@@ -154,7 +155,7 @@ describe('a standby whose primary has another folder', () => {
 });
 
 describe('a failover by command', () => {
-  it('is named by ps, starts the task on the copy, and the former primary sets its data aside', () => {
+  it('is named as a fix, starts the task on the copy, and the former primary sets its data aside', () => {
     const { mesh, primary, standbyHost, other } = story(3, MANUAL);
     cutPower(primary);
     const [copy, written] = [
@@ -162,9 +163,9 @@ describe('a failover by command', () => {
       writesIn(primary.engine, 'data'),
     ];
     runFor(mesh, 30_000);
-    expect(ps(other)).toMatch(
+    expect(dataAdviceAt(other)).toMatch(
       new RegExp(
-        `^waiting for ${primary.name}, which has its data: \`shoal failover db\` .* the last \\d s of writes`,
+        `waiting for ${primary.name}, which has its data; .*\`shoal failover db\` .* the last \\d s of writes`,
       ),
     );
     expect(refusalOf(mesh, other, { command: 'forgetVolume', volume: 'data', host: primary.name })).toContain(
@@ -237,7 +238,7 @@ describe('a failover by command', () => {
     cutPower(standbyHosts[0]!);
     commandOk(mesh, other, failOver(standbyHosts[0]!));
     runFor(mesh, 10_000);
-    expect(ps(other)).toContain(`the standby copy on ${standbyHosts[1]!.name}`);
+    expect(dataAdviceAt(other)).toContain(`the standby copy on ${standbyHosts[1]!.name}`);
     commandOk(mesh, other, failOver(standbyHosts[1]!));
     runsOn(mesh, standbyHosts[1]!);
   });
@@ -248,7 +249,7 @@ describe('failover: auto', () => {
     const { mesh, primary, standbyHost, other } = story(3, AUTO);
     cutPower(primary);
     runFor(mesh, 8_000);
-    expect(ps(other)).toContain('has not been down for 10s yet');
+    expect(dataAdviceAt(other)).toContain('has not been down for 10s yet');
     boot(primary);
     runFor(mesh, 20_000);
     expect(runners(mesh)).toEqual([primary.name]);
@@ -260,7 +261,7 @@ describe('failover: auto', () => {
     const { mesh, primary, standbyHost, other } = story(3, AUTO);
     split(mesh, [standbyHost], [primary, other]);
     runFor(mesh, 30_000);
-    expect(ps(standbyHost)).toContain('cannot reach a majority');
+    expect(dataAdviceAt(standbyHost)).toContain('cannot reach a majority');
     heal(mesh);
     runFor(mesh, 10_000);
     killAgent(primary);
@@ -276,7 +277,7 @@ describe('failover: auto', () => {
     heal(mesh);
     runFor(mesh, 40_000);
     expect(runners(mesh)).toEqual([]);
-    expect(ps(other)).toMatch(/the last [34]\d s of writes .* older than max_age \(20s\)$/);
+    expect(dataAdviceAt(other)).toMatch(/older than max_age \(20s\);.* the last [34]\d s of writes/);
   });
 
   it('fails over to one of two standby hosts, and the other keeps its old copy', () => {

@@ -1,0 +1,110 @@
+/** The fixes of a problem: each with its command, and with a button if the console can send its request. */
+import { useState } from 'preact/hooks';
+import type { FailoverAction } from '../../../../protocol/base/contract/failovers.ts';
+import type { OperationLine } from '../../../../protocol/base/contract/operations.ts';
+import type { Fix, FixRequest } from '../../../../protocol/base/contract/problems.ts';
+import { effectText, labelFixes } from '../../../../protocol/base/words/fixes.ts';
+import { call, link, stream } from '../connection/index.ts';
+import { links } from '../frame/links.ts';
+import { isLive } from '../frame/view.ts';
+import { Button } from './button.tsx';
+import { Command, Sentence } from './command.tsx';
+import { Confirm } from './dialog.tsx';
+import { FailoverButton } from './failover.tsx';
+
+const LABELS = { fix: 'Fix', or: 'Or', and: 'And' };
+
+const VERBS: Record<FixRequest['route'], string> = {
+  'POST /failovers/:stack': 'Fail over',
+  'POST /hosts/:host/availability': 'Activate',
+  'POST /services/:service/rollback': 'Roll back',
+  'POST /stacks/:stack/restore': 'Restore',
+  'POST /stacks/:stack/rollback': 'Roll back',
+  'POST /start': 'Start',
+  'POST /volumes/:volume/accept': 'Accept',
+  'POST /volumes/:volume/restore': 'Restore',
+  'POST /volumes/:volume/revert': 'Go back',
+  'POST /volumes/:volume/use': 'Use this copy',
+};
+
+/** Resolves once the request has been carried out. The agent has paired the route with its input. */
+function send({ route, ...input }: FixRequest): Promise<unknown> {
+  if (route !== 'POST /stacks/:stack/restore' && route !== 'POST /volumes/:volume/restore')
+    return call(route, input as never);
+  return new Promise((resolve, reject) => {
+    stream(route, input as never, {
+      line(line: OperationLine<unknown>) {
+        if ('error' in line) reject(new Error(line.error.message));
+        if ('result' in line) resolve(line.result);
+      },
+      end: (error) => reject(error ?? new Error('the host did not report a result')),
+    });
+  });
+}
+
+function RequestButton({ fix, request }: { fix: Fix; request: FixRequest }) {
+  const [isOpen, setOpen] = useState(false);
+  const verb = VERBS[request.route];
+  return (
+    <>
+      <Button changes="admin" onClick={() => setOpen(true)}>
+        {verb}
+      </Button>
+      {isOpen && (
+        <Confirm
+          title={verb}
+          verb={verb}
+          command={fix.command ?? ''}
+          run={() => send(request)}
+          isDanger={fix.loses !== null}
+          onClose={() => setOpen(false)}
+        >
+          <p>
+            This {fix.does}. <strong>You lose {fix.loses ?? 'nothing'}.</strong>
+          </p>
+        </Confirm>
+      )}
+    </>
+  );
+}
+
+/** Failovers and rollbacks have questions of their own, which show the agent's plan. */
+function FixButton({ fix, request }: { fix: Fix; request: FixRequest }) {
+  const { route, params, body = {} } = request;
+  const { stack = '', service } = params;
+  if (route === 'POST /failovers/:stack' && body['to'] === undefined)
+    return <FailoverButton stack={stack} action={body['action'] as FailoverAction} />;
+  if (route !== 'POST /services/:service/rollback' && route !== 'POST /stacks/:stack/rollback')
+    return <RequestButton fix={fix} request={request} />;
+  if (!isLive.value || link.value.isReadOnly) return null;
+  const query = { rollback: true, to: body['to'] as number | undefined };
+  return (
+    <a class="button" href={service ? links.service(service, '', query) : links.stack(stack, '', query)}>
+      {VERBS[route]}
+    </a>
+  );
+}
+
+/** `hasButtons` is false for the problems of a stack that is not the user's. */
+export function Fixes({ lists, hasButtons }: { lists: Fix[][]; hasButtons: boolean }) {
+  return (
+    <ol class="fixes" aria-label="Fixes">
+      {labelFixes(lists).map(({ label, fix }) => (
+        <li key={fix.command ?? fix.does}>
+          <strong>{LABELS[label]}</strong>
+          <div>
+            {fix.command && (
+              <div class="row">
+                <Command words={fix.command} />
+                {hasButtons && fix.request && <FixButton fix={fix} request={fix.request} />}
+              </div>
+            )}
+            <p>
+              <Sentence text={effectText(fix)} />
+            </p>
+          </div>
+        </li>
+      ))}
+    </ol>
+  );
+}

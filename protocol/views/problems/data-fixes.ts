@@ -1,0 +1,158 @@
+/** Lists the fixes for data that is out of reach: waiting first, then the newest data, and an empty volume last (rules D20, U16). */
+
+import { awaitedDatabase } from '../../auction/candidates/anonymous-home.ts';
+import type { Fix } from '../../base/contract/problems.ts';
+import type { Recovery } from '../../base/contract/volume-info.ts';
+import type { HostId } from '../../base/identity.ts';
+import type { Slot } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { fixText, manualFix } from '../../base/words/fixes.ts';
+import { isOffered, secondText } from '../../base/words/volume-info.ts';
+import { expectedShutdown } from '../../membership/verdict/shutdown.ts';
+import { hostName, hostWord, isDrained, liveHosts } from '../../membership/verdict/view.ts';
+import type { Service } from '../../model/services/read.ts';
+import { heldBackText, hostOfCopy, isOut, rejoinFix } from '../../model/volumes/advice.ts';
+import { homeOf, homesElsewhere } from '../../model/volumes/home.ts';
+import { isOnEachHost, namesOfVolumes } from '../../model/volumes/known.ts';
+import { lostOn } from '../../model/volumes/lost.ts';
+import { hasLostHome, recoveriesOf } from '../../model/volumes/recoveries.ts';
+import {
+  bestStandby,
+  isFailoverDue,
+  isLostHost,
+  lossText,
+  standbysOf,
+} from '../../model/volumes/standbys.ts';
+import { type Fixes, shoal } from './finding.ts';
+
+/** `notes`: what shoal does by itself, and why there is no better fix */
+interface Advice {
+  fixes: Fixes;
+  notes: string[];
+}
+
+/** Lists the hosts whose data a task needs. No host has the empty id, so none is left out. */
+export const homesOfTask = (state: State, service: Service, slot: Slot): HostId[] =>
+  homesElsewhere(state, service, slot, '').concat(awaitedDatabase(state, slot)?.host ?? []);
+
+export const returnFix = (host: string): Fix =>
+  manualFix(`bring ${host} back or wait for it, and lose nothing`);
+
+/** One command may bring back several volumes, so the oldest of them says what it loses. */
+function lossOf(state: State, volume: string, { kind, host, command }: Recovery): string | null {
+  const volumes = namesOfVolumes(state).filter((one) => one === volume || hasLostHome(state, one));
+  const covered = volumes.flatMap((name) =>
+    recoveriesOf(state, name).flatMap((one) => (one.command === command ? { ...one, name } : [])),
+  );
+  if (kind !== 'standby') {
+    const until = Math.min(...covered.flatMap((one) => one.until ?? []));
+    return `all writes since ${Number.isFinite(until) ? secondText(until) : 'that backup'}`;
+  }
+  const standbys = covered.flatMap(({ name }) => standbysOf(state, name).filter((one) => one.host === host));
+  const lostMs = Math.max(...standbys.map((one) => one.lostMs));
+  if (lostMs === 0) return null;
+  const later = hasLostHome(state, volume) ? ', and any later ones if it is still running' : '';
+  return lossText(state, volume, lostMs) + later;
+}
+
+function recoveryFix(state: State, volume: string, recovery: Recovery): Fix {
+  const { kind, until, isRejected, command, request } = recovery;
+  const host = hostName(state, recovery.host ?? '');
+  const does = {
+    standby: `fails over to the standby copy on ${host}`,
+    copy: `goes back to the copy on ${host}`,
+    aside: `goes back to the set-aside data on ${host}`,
+    backup: until === null ? 'restores a backup if you have made one' : 'restores the latest backup',
+  }[kind];
+  const caveat = isRejected ? ', although a restore or an undo has replaced that data' : '';
+  return { command, does: does + caveat, loses: lossOf(state, volume, recovery), request };
+}
+
+/** Offers the failover to the best standby, unless that could give two writers (rule D30). */
+export function failoverFixes(state: State, volume: string): Fix[] {
+  const best = bestStandby(state, volume);
+  return recoveriesOf(state, volume)
+    .filter((one) => one.kind === 'standby' && one.host === best?.host && isOffered(one))
+    .map((one) => recoveryFix(state, volume, one));
+}
+
+function standbyNotes(state: State, volume: string): string[] {
+  const best = bestStandby(state, volume);
+  if (!best) return [];
+  const { host, waits, fault } = best;
+  if (isFailoverDue(best))
+    return [`shoal will fail over to ${hostName(state, host)} by itself, but ${waits}`];
+  const auto = waits === null ? [] : [`the automatic failover is waiting, since ${waits}`];
+  return fault && fault !== waits
+    ? [...auto, `${hostName(state, host)} has a standby copy, but ${fault}`]
+    : auto;
+}
+
+function emptyFix(state: State, volume: string, lost?: HostId): Fix {
+  const flags = lost === undefined ? [] : ['--host', hostOfCopy(state, volume, lost)];
+  const command = shoal('volume', 'forget', volume, ...flags);
+  return { command, does: 'lets its task start empty', loses: `all data of ${volume}` };
+}
+
+function ownBackupFix(state: State, volume: string): Fix {
+  const each = isOnEachHost(state, volume) ? '; run it for each host that had data' : '';
+  return manualFix(
+    `\`${shoal('volume', 'restore', volume)} --host HOST < FILE\` restores a backup if you have made one${each}`,
+  );
+}
+
+/** Returns the fix that brings the data in use back, which loses nothing. Null: its host is out of the mesh. */
+function homeFix(state: State, volume: string, home: HostId): Fix | null {
+  if (isOut(state, home)) return rejoinFix(state, volume, home);
+  if (!liveHosts(state).includes(home)) return returnFix(hostName(state, home));
+  if (!isDrained(state, home))
+    return manualFix(`bring the files of ${volume} back on ${hostName(state, home)}`);
+  return {
+    command: `shoal host activate ${hostWord(state, home)}`,
+    does: `lets ${hostName(state, home)} run tasks again`,
+    loses: null,
+    request: {
+      route: 'POST /hosts/:host/availability',
+      params: { host: home },
+      body: { availability: 'active' },
+    },
+  };
+}
+
+const uselessText = (state: State, home: HostId): string =>
+  `waiting is useless, since ${hostName(state, home)} is no longer in the mesh`;
+
+/** For a database in an anonymous volume, which has no other copy. */
+export function anonymousAdvice(state: State, volume: string, home: HostId): Advice {
+  const back = homeFix(state, volume, home);
+  const empty = isLostHost(state, home) && !back?.command ? [emptyFix(state, volume, home)] : [];
+  if (back) return { fixes: [back, ...empty], notes: [] };
+  const again = manualFix(`let ${hostName(state, home)} join again with its disk`);
+  return { fixes: [again, ...empty], notes: [uselessText(state, home)] };
+}
+
+export function volumeAdvice(state: State, volume: string): Advice {
+  const home = homeOf(state, volume);
+  if (home === null || lostOn(state, volume) !== null)
+    return { fixes: [ownBackupFix(state, volume), emptyFix(state, volume)], notes: [] };
+  const back = homeFix(state, volume, home);
+  const all = recoveriesOf(state, volume);
+  const dated = all.filter(({ until }) => until !== null);
+  const newest = dated.find(({ isRejected }) => !isRejected);
+  const notes = [...standbyNotes(state, volume), ...(newest?.obstacle ? [heldBackText(state, newest)] : [])];
+  // Only a standby can take over from a host that is not lost, and a reboot is no reason to go back to older data.
+  if (back && (!hasLostHome(state, volume) || (expectedShutdown(state, home) && !isOut(state, home))))
+    return { fixes: [back, ...failoverFixes(state, volume)], notes };
+  const offered = dated.filter(isOffered).slice(0, 2);
+  const lastResort = all.filter(({ obstacle }) => obstacle === null).slice(0, 1);
+  const offers = (offered.length > 0 ? offered : lastResort).map((one) => recoveryFix(state, volume, one));
+  if (offered.length === 0) notes.push(`shoal knows of no usable copy of ${volume}`);
+  const [first = ownBackupFix(state, volume), ...others] = offers;
+  const empty = emptyFix(state, volume, home);
+  // While the host or another copy may return, no line to paste gives the data up.
+  const isFinal = isOut(state, home) && dated.length === 0;
+  if (offered.length === 0 && !back?.command)
+    others.push(isFinal ? empty : manualFix(`if the data is gone for good, ${fixText(empty)}`));
+  if (back) return { fixes: [back, first, ...others], notes };
+  return { fixes: [first, ...others], notes: [uselessText(state, home), ...notes] };
+}

@@ -1,0 +1,303 @@
+/**
+ * The law of rule U16. If a lost host returns, waiting loses no write. If it does not and a copy exists, an operator who only pastes
+ * the first command of `shoal status` has the stack serving within three commands, and so also after a failed release.
+ */
+import { readdirSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import type { Style } from '../../../cli/base/output/output.ts';
+import { shortfallOf } from '../../../cli/base/words/end-words.ts';
+import { drawStatus } from '../../../cli/commands/status.ts';
+import type { Fix, Problem, ProblemKind } from '../../../protocol/base/contract/problems.ts';
+import type { DeployResult } from '../../../protocol/base/contract/results.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { WhyInfo } from '../../../protocol/base/contract/why.ts';
+import { CURES } from '../../../protocol/base/formats/cures.ts';
+import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { groupProblems, problemsToFix } from '../../../protocol/base/formats/problem-groups.ts';
+import { createRandom, hash32 } from '../../../protocol/base/random.ts';
+import { wantedOf } from '../../../protocol/base/wait/standing.ts';
+import { createWait } from '../../../protocol/base/wait/waiting.ts';
+import { statusOf } from '../../../protocol/views/overview/status.ts';
+import { boot } from '../../../sim/machine/host.ts';
+import { heal, split, stateOf } from '../../../sim/mesh/mesh.ts';
+import { pick } from '../../../sim/run/event.ts';
+import { lookAt } from '../mesh/deploy-and-wait.ts';
+import { carryOut } from './ask.ts';
+import { from, type Mesh, newMesh, service } from './crm.ts';
+import { folderOf, runningOn } from './fakes/engine.ts';
+import { fakeFileTimes } from './fakes/file-times.ts';
+import { fakeMachine } from './fakes/machine.ts';
+import { type Bed, type Machine, play, pullPlug } from './mesh.ts';
+import { orderOf } from './paste.ts';
+import { copiesOf, STEPS, sceneOf, seeds, writesIn } from './pasts.ts';
+import { wallOf } from './sequences/oracle.ts';
+import { spansIn } from './sequences/reading.ts';
+
+fakeMachine();
+fakeFileTimes();
+
+/** The kinds with fixes of which this law has never pasted one. Take kinds off this list, and add none. */
+const NEVER_RUN: ProblemKind[] = [
+  'host-failed',
+  'host-silent',
+  'host-too-old',
+  'disk-full',
+  'behind-nat',
+  'tasks-missing',
+  'crashing',
+  'unhealthy',
+  'not-listening',
+  'outdated-files',
+  'slow-crashes',
+  'path-fails',
+  'server-error',
+  'set-aside',
+  'lost-writes',
+  'began-empty',
+  'job-failed',
+  'job-undone',
+];
+
+const MAX_COMMANDS = 3;
+const PLAIN = { bad: String, bold: String, dim: String, good: String } as unknown as Style;
+const kindsRun = new Set<ProblemKind>();
+
+/** Sits at one host, and knows only what `shoal status` prints there. */
+function operatorAt(bed: Bed, machine: Machine, story: string[]) {
+  const status = () => statusOf(stateOf(machine.host));
+  const screen = (): string => drawStatus(status(), false, PLAIN);
+  const told = (): string => [...story, screen()].join('\n');
+  const pasted: string[] = [];
+
+  function firstCommand() {
+    const [, command, effect = ''] =
+      /^ +(?:fix|or|and): +(shoal .*)\n +(.*)$/m.exec(screen().split('\n\nrisk')[0]!) ?? [];
+    return command === undefined ? undefined : { command, effect };
+  }
+
+  /** `isButton`: sends the request that the console would, if the fix has one. Returns what the fix has announced. */
+  async function paste(isButton = false): Promise<string> {
+    const { command = '', effect = '' } = firstCommand() ?? {};
+    expect(command, told()).not.toBe('');
+    expect(pasted, told()).not.toContain(command);
+    const isIt = (fix: Fix): boolean => fix.command === command;
+    const shown = groupProblems(status().troubles).flatMap(problemsToFix);
+    const problem = shown.find(({ fixes }: Problem) => fixes?.some(isIt))!;
+    const order = (isButton && problem.fixes?.find(isIt)?.request) || orderOf(command);
+    story.push(screen(), `$ ${command}`);
+    pasted.push(command);
+    kindsRun.add(problem.kind);
+    const refusal = await carryOut(bed, machine, order).then(() => null, String);
+    expect(refusal, told()).toBeNull();
+    await play(bed, 20_000);
+    return effect;
+  }
+
+  /** Returns what the fixes have announced. */
+  async function pasteUntil(isServing: () => boolean, isButton = false): Promise<string> {
+    const effects = [];
+    while (!isServing() && effects.length < MAX_COMMANDS) effects.push(await paste(isButton));
+    expect(isServing(), told()).toBe(true);
+    return effects.join('\n');
+  }
+
+  async function expectWhyAgrees(target: string): Promise<void> {
+    const [why] = await carryOut<WhyInfo[]>(bed, machine, { route: 'GET /why/:target', params: { target } });
+    expect(why?.fixes?.find(({ command }) => command)?.command, told()).toBe(firstCommand()?.command);
+    expect(why?.message ?? '').not.toContain('`shoal ');
+  }
+
+  return { status, screen, told, firstCommand, paste, pasteUntil, expectWhyAgrees };
+}
+
+const runsOn = (machines: readonly Machine[]): string[] =>
+  machines.flatMap(({ docker }) => runningOn(docker).map(({ labels }) => labels['run'] ?? '')).sort();
+
+describe('after the loss of the host with the data', () => {
+  const FATES = ['returns', 'stays away', 'stays away', 'is removed'] as const;
+
+  it.each(seeds(12))('waiting or the first command brings the newest data (seed %i)', async (seed) => {
+    const scene = await sceneOf(hash32(`fixes ${seed}`));
+    const { bed, pick, volumes, rejected, times } = scene;
+    const story = [`${volumes} on ${scene.live().length} hosts, standby: ${scene.hasStandby}`];
+    for (let left = pick([0, 1, 2, 3]); left > 0; left--) {
+      const step = pick(['move', 'move', 'backUp', 'backUp', 'failOver', 'restore'] as const);
+      await STEPS[step](scene);
+      story.push(`${step}, on ${scene.home()!.host.name}`);
+      scene.write(scene.home()!);
+    }
+    const [lost, others] = [scene.home()!, scene.others()];
+    const [isCutOff, fate] = [pick([true, false, false]), FATES[seed % FATES.length]];
+    const lostAt = wallOf(bed);
+    story.push(`${lost.host.name} is ${isCutOff ? 'cut off' : 'dead'}, and ${fate}`);
+    if (isCutOff)
+      split(
+        bed.mesh,
+        [lost.host],
+        others.map(({ host }) => host),
+      );
+    else pullPlug(bed, lost);
+    await play(bed, 60_000);
+    if (isCutOff) scene.write(lost);
+    const writesOn = ({ docker }: Machine): number[][] =>
+      volumes.map((volume) => writesIn(volume, readdirSync(folderOf(docker, volume))));
+    const before = writesOn(lost);
+    const operator = operatorAt(bed, others[0]!, story);
+    expect(operator.screen()).toMatch(new RegExp(`^ +fix: +bring ${lost.host.name} back`, 'm'));
+    expect(operator.screen()).not.toContain('anywhere else yet');
+
+    if (fate === 'returns') {
+      if (isCutOff) heal(bed.mesh);
+      else boot(lost.host);
+      await play(bed, 30_000);
+      expect(writesOn(scene.home()!), operator.told()).toEqual(
+        before.map((all) => expect.arrayContaining(all)),
+      );
+      return;
+    }
+    if (fate === 'is removed') {
+      await carryOut(bed, others[0]!, {
+        route: 'DELETE /hosts/:host',
+        params: { host: lost.host.name },
+        query: { force: 'true' },
+      });
+      await play(bed, 40_000);
+      expect(operator.screen()).toContain('waiting is useless');
+      expect(operator.screen()).not.toMatch(/^ +fix: +(bring|shoal volume forget)/m);
+    }
+    await operator.expectWhyAgrees('crm_db');
+    const isWanted = (writes: number[]): boolean => !writes.some((one) => rejected.has(one));
+    const reachable = { ...scene, live: () => others };
+    const newest = volumes.map((volume) =>
+      Math.max(0, ...copiesOf(reachable, volume).filter(isWanted).flat()),
+    );
+    if (newest.includes(0)) return expect(operator.screen(), operator.told()).toContain('no usable copy');
+
+    const lastWrite = times.size;
+    const announced = await operator.pasteUntil(() => runsOn(others).length > 0, pick([true, false]));
+    const after = writesOn(others.find((one) => runsOn([one]).length > 0)!);
+    const got = after.map((writes) => Math.max(...writes.filter((one) => one <= lastWrite)));
+    expect(got, operator.told()).toEqual(newest);
+    const spans = spansIn(announced, lostAt, wallOf(bed));
+    const missing = before.flatMap((writes, at) => writes.filter((one) => !after[at]?.includes(one)));
+    const unannounced = missing.filter((one) => !spans.some(([since]) => since <= times.get(one)!));
+    expect(unannounced, operator.told()).toEqual([]);
+
+    // The fixes of what is left lead to an end too.
+    await operator.pasteUntil(() => operator.firstCommand() === undefined);
+  });
+
+  it('each stack gets its fix, and waiting is named once', async () => {
+    const mesh = await newMesh(2);
+    const [home, other] = [...mesh.bed.machines.values()] as [Machine, Machine];
+    await mesh.order('POST /backups', { repository: from });
+    const Placement = { Constraints: [`node.hostname==${home.host.name}`] };
+    for (const stack of ['blog', 'crm']) {
+      for (const task of [{ Placement }, {}])
+        await mesh.deploy(stack, [service(`${stack}_db`, 'v1', [`${stack}_db`], task)]);
+      await mesh.backUp(stack);
+    }
+    pullPlug(mesh.bed, home);
+    await play(mesh.bed, 60_000);
+    const operator = operatorAt(mesh.bed, other, []);
+    const fixes = operator.screen().match(/(?<=^ +)(fix|or|and): +(bring|shoal restore \w+)/gm);
+    expect(fixes?.join()).toMatch(/^fix: +bring,or: +shoal restore \w+,and: +shoal restore \w+$/);
+    await operator.pasteUntil(() => runsOn([other]).length === 2);
+  });
+
+  it('a drained host is activated again', async () => {
+    const mesh = await newMesh(2);
+    await mesh.deploy('crm', [service('crm_db', 'v1', ['crm_db'])]);
+    const home = mesh.homeOf('crm_db');
+    await mesh.order('POST /hosts/:host/availability', { availability: 'drain' }, { host: home.host.name });
+    expect(mesh.running()).toEqual([]);
+    await operatorAt(mesh.bed, home, []).pasteUntil(() => runsOn([home]).length === 1);
+  });
+});
+
+describe('after a failed release', () => {
+  const FAILURES = ['crash', 'migration', 'constraint', 'reservation'] as const;
+  const ACTIONS = [undefined, 'pause', 'rollback', 'continue'] as const;
+
+  interface Release {
+    name: string;
+    failure?: (typeof FAILURES)[number];
+    action: (typeof ACTIONS)[number];
+    hasMigration: boolean;
+    /** the release of the worker, which always works */
+    worker: string;
+  }
+
+  function specsOf({ name, failure, action, hasMigration, worker }: Release): ServiceSpec[] {
+    const task = {
+      ...(failure === 'constraint' && { Placement: { Constraints: ['node.labels.disk==none'] } }),
+      ...(failure === 'reservation' && { Resources: { Reservations: { MemoryBytes: 2 ** 50 } } }),
+    };
+    const labels = hasMigration ? { [DEPENDS_ON_LABEL]: 'crm_migrate:service_completed_successfully' } : {};
+    const web = service('crm_web', failure === 'crash' ? 'bad' : name, [], task, labels);
+    if (action) web.UpdateConfig = { FailureAction: action };
+    const migration = service('crm_migrate', failure === 'migration' ? 'bad' : name, [], {
+      RestartPolicy: { Condition: 'none' },
+    });
+    const changed = hasMigration ? [migration, web] : [web];
+    for (const { TaskTemplate } of changed) TaskTemplate.ContainerSpec.Image = `app:${name}`;
+    return [...changed, service('crm_worker', worker, [])];
+  }
+
+  /** Waits as `shoal deploy` does, and returns the fixes of its last lines. */
+  async function failToDeploy({ bed }: Mesh, machine: Machine, release: Release): Promise<Fix[]> {
+    const services = specsOf(release);
+    const results = await carryOut<DeployResult[]>(bed, machine, {
+      route: 'POST /deploy',
+      body: { stack: 'crm', services },
+    });
+    const judge = createWait(wantedOf(services, results), {});
+    for (;;) {
+      await play(bed, 1_000);
+      const { standings, isOver } = judge(bed.mesh.world.now, lookAt(stateOf(machine.host)));
+      if (isOver) return shortfallOf(standings, 'crm').fixes.flat();
+    }
+  }
+
+  it.each(seeds(16))('the first command brings the last good release back (seed %i)', async (seed) => {
+    const random = createRandom(hash32(`failed releases ${seed}`));
+    const mesh = await newMesh(pick(random, [1, 2, 3]), { seed });
+    const machines = [...mesh.bed.machines.values()];
+    const failures = [FAILURES[seed % FAILURES.length]!, ...pick(random, [[], [pick(random, FAILURES)]])];
+    const hasMigration = failures.includes('migration') || pick(random, [true, false, false]);
+    let release: Release = { name: 'v1', action: pick(random, ACTIONS), hasMigration, worker: 'v1' };
+    await mesh.deploy('crm', specsOf(release));
+    if (machines.length === 3 && pick(random, [true, false])) pullPlug(mesh.bed, machines.pop()!);
+    await play(mesh.bed, 30_000);
+    const story: string[] = [];
+    const operator = operatorAt(mesh.bed, machines[0]!, story);
+    for (const [at, failure] of failures.entries()) {
+      const name = `v${at + 2}`;
+      release = { ...release, name, failure, worker: pick(random, [release.worker, name]) };
+      story.push(JSON.stringify(release));
+      const ofCommand = (await failToDeploy(mesh, machines[0]!, release)).find(
+        ({ command }) => command,
+      )?.command;
+      const ofStatus = /(?<=^ +(?:fix|or): +)shoal rollback .*/m.exec(operator.screen())?.[0];
+      if (ofStatus) expect(ofCommand, operator.told()).toBe(ofStatus);
+      await play(mesh.bed, pick(random, [5_000, 90_000]));
+    }
+    // A rollback takes back one deploy, so the worker may keep the working version of an earlier one.
+    const good = failures.length === 1 ? /^crm_web v1,crm_worker v1$/ : /^crm_web v1,crm_worker v\d$/;
+    const isGood = (): boolean => good.test(runsOn(machines).join());
+    await operator.pasteUntil(isGood, pick(random, [true, false]));
+    await operator.pasteUntil(() => operator.firstCommand() === undefined);
+    expect(isGood(), operator.told()).toBe(true);
+  });
+});
+
+// It needs the tests above, with their own seeds.
+it.skipIf(process.env['SHOAL_TEST_SEED'] ?? process.env['SHOAL_TEST_SEQUENCES'])(
+  'has run a fix of every other kind',
+  () => {
+    const withFixes = Object.entries(CURES).flatMap(([kind, cure]) =>
+      cure === null ? (kind as ProblemKind) : [],
+    );
+    expect(withFixes.filter((kind) => !kindsRun.has(kind))).toEqual(NEVER_RUN);
+  },
+);
