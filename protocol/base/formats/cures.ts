@@ -47,7 +47,7 @@ export const CURES = {
   'update-stopped': FIXES,
   'rolled-back': FIXES,
   'image-check': 'remove the cause, and wait for the next check',
-  'backup-unusable': 'correct the address, password or credentials of the repository',
+  'backup-unusable': 'remove the cause, such as a wrong address or password of the repository',
   'backup-late': 'remove the cause, and wait for the next backup',
   'backups-pile-up': 'let shoal delete from the repository',
   'drill-failed': 'remove the cause, and run the drill again',

@@ -168,9 +168,8 @@ export const domainProblems = (state: State, domain: Domain): Problem[] =>
 export function serviceFixes(state: State, services: readonly Service[]): (service: Service) => Fix[] {
   const mates = new Set(services.flatMap((service) => [service, ...stackMates(state, service)]));
   const reports = [...mates].map((one) => serviceReport(state, one));
-  const groups = groupProblems(listProblems(state, reports)).sort((a, b) =>
-    a.severity.localeCompare(b.severity),
-  );
+  const all = groupProblems(listProblems(state, reports));
+  const groups = [...all.filter(({ severity }) => severity === 'critical'), ...all];
   return ({ id }) => {
     const isOwn = (problem: Problem): boolean => subjectId(problem) === id;
     const group = groups.find(({ cause, effects }) => [cause, ...effects].some(isOwn));

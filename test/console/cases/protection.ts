@@ -113,6 +113,13 @@ export function cases(bed: () => Bed): void {
     await page.getByRole('button', { name: 'Fail over safe' }).click();
     await dialog.getByRole('button', { name: 'Fail over', exact: true }).click();
     await row(/^safe_rows h[123] (in use|last pause)/);
+    await bed().open('#/alerts');
+    await page.getByRole('button', { name: 'Use this copy' }).click();
+    await dialog.getByText(/You lose all writes since .* UTC/).waitFor();
+    expect(await seriousFindings(page)).toEqual([]);
+    await dialog.getByRole('button', { name: 'Use this copy' }).click();
+    await bed().open('#/volumes');
+    await row(/^safe_pages h1 in use/);
     await bed().open('#/secrets');
     await row(/safe_pass.*restic key passwd/);
   });

@@ -1,4 +1,5 @@
 /** Alerts in virtual time: what is told, when, and how often (rules U1 to U8). */
+
 import { expect, it } from 'vitest';
 import type { Target } from '../../../../protocol/base/contract/notify.ts';
 import type { ServiceSpec, TaskTemplate } from '../../../../protocol/base/contract/spec.ts';
@@ -8,6 +9,7 @@ import { hostOfDuty } from '../../../../protocol/control/duties/host.ts';
 import { alerts } from '../../../../protocol/control/duties/types/alerts.ts';
 import { deliveryOf } from '../../../../protocol/control/duties/types/delivery.ts';
 import { writeRow } from '../../../../protocol/rows/records/write.ts';
+import { returnFix } from '../../../../protocol/views/problems/data-fixes.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { MESH } from '../../../../protocol/views/problems/targets.ts';
 import { boot, cutPower, type Host, killAgent, startAgent, stopAgent } from '../../../../sim/machine/host.ts';
@@ -98,14 +100,9 @@ it('a dead host and the database that waits for it are one incident, which anoth
         done: expect.stringContaining('task'),
         command: `shoal events --host ${home.name}`,
       },
-      {
-        text: 'db.1 is waiting for its data',
-        command: 'shoal why db',
-        fixes: [{ does: expect.stringContaining(`bring ${home.name} back`) }],
-      },
+      { text: 'db.1 is waiting for its data', command: 'shoal why db', fixes: [returnFix(home.name)] },
     ],
   ]);
-  expect(received(mesh)[0]?.message.items[0]?.fixes).toBeUndefined();
   const teller = tellerOf(mesh);
   killAgent(teller);
   runFor(mesh, 2_000);
