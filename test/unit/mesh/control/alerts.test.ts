@@ -9,7 +9,6 @@ import { hostOfDuty } from '../../../../protocol/control/duties/host.ts';
 import { alerts } from '../../../../protocol/control/duties/types/alerts.ts';
 import { deliveryOf } from '../../../../protocol/control/duties/types/delivery.ts';
 import { writeRow } from '../../../../protocol/rows/records/write.ts';
-import { returnFix } from '../../../../protocol/views/problems/data-fixes.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { MESH } from '../../../../protocol/views/problems/targets.ts';
 import { boot, cutPower, type Host, killAgent, startAgent, stopAgent } from '../../../../sim/machine/host.ts';
@@ -100,7 +99,7 @@ it('a dead host and the database that waits for it are one incident, which anoth
         done: expect.stringContaining('task'),
         command: `shoal events --host ${home.name}`,
       },
-      { text: 'db.1 is waiting for its data', command: 'shoal why db', fixes: [returnFix(home.name)] },
+      { text: 'db.1 is waiting for its data', command: 'shoal why db', fixes: [{ command: null }] },
     ],
   ]);
   const teller = tellerOf(mesh);
