@@ -49,7 +49,7 @@ describe.skipIf(!available().ok)('joining from behind NAT', () => {
     expect(joined).toMatchObject({ code: 0, err: expect.stringContaining('--site') });
     await expect.poll(problems, SOON).toHaveLength(1);
     const [problem] = await problems();
-    const advised = /`shoal (.*?)`/.exec(problem?.cause ?? '')?.[1]?.split(' ') ?? [];
+    const advised = /`shoal (.*?)`/.exec(problem?.fixes?.[0]?.does ?? '')?.[1]?.split(' ') ?? [];
     // The host's network may still be starting.
     await expect.poll(() => on(1, ...advised), SOON).toMatchObject({ code: 0 });
     await untilAllConnect(2);

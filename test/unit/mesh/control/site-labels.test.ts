@@ -1,4 +1,5 @@
 /** The label of a site is checked as `--site` is, and the advice for a host behind NAT leads to a working mesh. */
+
 import { expect, it } from 'vitest';
 import { memberAddresses } from '../../../../agent/features/joining/invited.ts';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
@@ -16,6 +17,7 @@ import {
   runUntilTrue,
   stateOf,
 } from '../../../../sim/mesh/mesh.ts';
+import { fixesText } from '../advice.ts';
 import { hostOf } from '../scenario.ts';
 
 function meshOf(hosts: number, options: Partial<MeshOptions>): Mesh {
@@ -26,7 +28,7 @@ function meshOf(hosts: number, options: Partial<MeshOptions>): Mesh {
 
 const first = (mesh: Mesh) => stateOf(hostOf(mesh, 1));
 const advice = (mesh: Mesh) =>
-  listProblems(first(mesh)).flatMap(({ kind, cause }) => (kind === 'behind-nat' ? cause : []));
+  listProblems(first(mesh)).flatMap((one) => (one.kind === 'behind-nat' ? fixesText(one) : []));
 
 /** Gives a command on h1, and returns its refusal or its notes. */
 function give(mesh: Mesh, what: Command): string {
