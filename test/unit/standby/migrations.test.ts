@@ -12,6 +12,7 @@ import { running } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
 import { commandOk, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { withStandbys } from '../../../sim/workload/standbys.ts';
+import { fixesText } from '../mesh/advice.ts';
 import { release, service } from '../mesh/releases.ts';
 import { readyMesh } from '../mesh/scenario.ts';
 import { shutDown } from '../mesh/shutdown.ts';
@@ -196,7 +197,7 @@ describe('an undo that loses a migration', () => {
       runFor(mesh, 20_000);
     }
     force('m_web');
-    expect(problemsAt(primary, 'job-undone').map(({ done }) => done)).toContainEqual(COMMAND);
+    expect(problemsAt(primary, 'job-undone').map(fixesText)).toContainEqual(COMMAND);
     force('m_migrate');
     expect([jobStarts(), reported(primary)]).toEqual([['m_migrate'], ['m_import', 'm_seed']]);
   });
