@@ -1,4 +1,5 @@
 /** Alerts in virtual time: what is told, when, and how often (rules U1 to U8). */
+
 import { expect, it } from 'vitest';
 import type { Target } from '../../../../protocol/base/contract/notify.ts';
 import type { ServiceSpec, TaskTemplate } from '../../../../protocol/base/contract/spec.ts';
@@ -98,7 +99,7 @@ it('a dead host and the database that waits for it are one incident, which anoth
         done: expect.stringContaining('task'),
         command: `shoal events --host ${home.name}`,
       },
-      { text: 'db.1 is waiting for its data', command: 'shoal why db' },
+      { text: 'db.1 is waiting for its data', command: 'shoal why db', fixes: [{ command: null }] },
     ],
   ]);
   const teller = tellerOf(mesh);
