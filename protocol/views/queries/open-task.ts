@@ -2,6 +2,7 @@
 
 import { awaitedDatabase } from '../../auction/candidates/anonymous-home.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { isLost } from '../../auction/claims/status.ts';
 import { lastFailureText, reasonText } from '../../auction/claims/texts.ts';
 import { unmetEverywhere } from '../../auction/filters/expression.ts';
 import { missingEverywhere } from '../../auction/filters/requirements.ts';
@@ -17,7 +18,7 @@ import { digestOf, withoutDigest } from '../../base/formats/image-name.ts';
 import { type Slot, slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
-import { isoText } from '../../base/time.ts';
+import { isoText, type Millis } from '../../base/time.ts';
 import { hostName, presentHosts } from '../../membership/verdict/view.ts';
 import { servicesWith } from '../../model/services/groups.ts';
 import { concurrencyOf, reservationsOf, type Service } from '../../model/services/read.ts';
@@ -33,7 +34,7 @@ import {
 import { homeOf, homesElsewhere } from '../../model/volumes/home.ts';
 import { whyLost } from '../../model/volumes/lost.ts';
 import { firstToRecover } from '../../model/volumes/recoveries.ts';
-import { isReleased } from '../../rows/records/claim.ts';
+import { hasWon, isReleased } from '../../rows/records/claim.ts';
 
 /** Tells how the auction of a slot would end now. */
 export type Forecast = (slot: Slot) => Nomination | undefined;
@@ -59,6 +60,12 @@ export function forecastAll(state: State, service: Service): Forecast {
   };
 }
 
+/** A lost host has not released its claim, so no row says since when its slot is open. */
+function isLostAfter(state: State, claim: ClaimEntry, at: Millis): boolean {
+  const verdictAt = state.membership.peers.get(claim.row.origin)?.stateSince ?? state.now;
+  return hasWon(claim.body) && isLost(state, claim) && state.now - verdictAt < state.wall - at;
+}
+
 export function openTask(
   state: State,
   service: Service,
@@ -69,6 +76,7 @@ export function openTask(
   const { slot } = view;
   const best = view.current[0];
   const latest = entries.filter((e) => isReleased(e.body)).sort((a, b) => b.body.since - a.body.since)[0];
+  const isOpenSinceRelease = latest && !entries.some((claim) => isLostAfter(state, claim, latest.body.since));
   return {
     name: taskName(state, slot),
     service: service.name,
@@ -79,7 +87,7 @@ export function openTask(
     state: best ? 'bidding' : 'pending',
     image: withoutDigest(service.spec.TaskTemplate.ContainerSpec.Image),
     digest: digestOf(service.spec.TaskTemplate.ContainerSpec.Image),
-    since: latest ? isoText(latest.body.since) : null,
+    since: isOpenSinceRelease ? isoText(latest.body.since) : null,
     containerId: null,
     ports: [],
     address: null,
