@@ -9,6 +9,8 @@ export interface WhyInfo {
   holder: string | null;
   state: TaskState;
   message: string | null;
+  /** why the new version fails, while `state` and `holder` are those of the former one; absent before 0.8 */
+  updateFailure?: string | undefined;
   /** why `holder` got the task, in words that follow its name; missing if that is not known */
   choice?: string | undefined;
   /** what chose the host among several: `container`, `memory`, `zones`, `replicas`, `ports`, `alike`, `well`, `paths` or `score`; `tie`; or `late` if a better host did not bid in time */

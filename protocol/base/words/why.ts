@@ -2,7 +2,13 @@
 import type { WhyInfo } from '../contract/why.ts';
 
 /** The first sentence says what is the matter with a task or, if nothing is, why it has its host. */
-export function whySentences({ task, state, holder, message, choice, decidedBy }: WhyInfo): string[] {
+export function whySentences(info: WhyInfo): string[] {
+  const { task, state, holder, message, choice, decidedBy, updateFailure } = info;
+  if (updateFailure !== undefined)
+    return [
+      `${task} fails in its new version: ${updateFailure}`,
+      `The former version is ${state} on ${holder}`,
+    ];
   const subject = holder === null ? `${task} is ${state}` : `${task} is ${state} on ${holder}`;
   if (message === null && choice) return [`${subject}, ${choice}`];
   const lead = message === null ? subject : `${subject}: ${message}`;

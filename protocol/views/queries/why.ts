@@ -1,6 +1,8 @@
 /** Explains why a task runs where it does, or does not run: bids, refusals and loads, as the winner's claim has kept them. */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
+import { lastFailureText } from '../../auction/claims/texts.ts';
+import { lastFailure } from '../../auction/placement/bid.ts';
 import type { Nomination } from '../../auction/placement/nominate.ts';
 import { ORDER, RANK_STEP } from '../../auction/placement/rank.ts';
 import { preferredSite } from '../../auction/placement/stack-site.ts';
@@ -57,6 +59,8 @@ function whySlot(
   const chosen = winner ? hostName(state, winner.row.origin) : null;
   const holder = task?.host ?? chosen;
   const decidedBy = winner && reasons && decisionOf(state, winner, reasons);
+  const isUpdated = task?.isFormer && !service.next?.spec;
+  const failure = isUpdated ? lastFailure(state, service, slot) : undefined;
   return {
     task: taskName(state, slot),
     holder,
@@ -65,6 +69,7 @@ function whySlot(
       (tried ? triedText(tried) : task?.message) ??
       strayText(state, service, slot) ??
       movedText(state, reasons),
+    updateFailure: failure && lastFailureText(state, failure),
     choice: reasons && holder === chosen ? choiceText(state, service, reasons, decidedBy?.entry) : undefined,
     decidedBy,
     bids: bidsOf(state, winner, reasons, view.current),

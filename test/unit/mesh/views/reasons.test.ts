@@ -1,9 +1,11 @@
 // Reasons of claims are data, and users see them as sentences. Hosts of 0.1.0 only know the sentences.
+
 import { describe, expect, it } from 'vitest';
 import type { TaskInfo } from '../../../../protocol/base/contract/api.ts';
 import { shorten } from '../../../../protocol/base/text/shorten.ts';
 import { decode, encode } from '../../../../protocol/base/wire/codec.ts';
 import { ShapeError } from '../../../../protocol/base/wire/shape.ts';
+import { whySentences } from '../../../../protocol/base/words/why.ts';
 import { type ClaimBody, RUN } from '../../../../protocol/rows/records/claim.ts';
 import { KINDS } from '../../../../protocol/rows/records/index.ts';
 import { entriesOf } from '../../../../protocol/rows/records/table.ts';
@@ -151,6 +153,40 @@ it('a new task is listed below the one that still serves, and `why` describes bo
   expect(whyService(state, [...state.services.values()][0]!, null)).toMatchObject([
     { holder: host, state: 'running', message: 'the new task with image web:2 is starting' },
   ]);
+});
+
+it('`why` begins with the error of a crashing release, also while its task starts again', () => {
+  const crash = { exitMs: 500, exitCode: 1, lastLine: 'no such column' };
+  const mesh = readyMesh(2, { image: (name) => (name === 'web:2' ? { ...crash, healthyMs: null } : {}) });
+  deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 1));
+  atRest(mesh, 10_000);
+  const ContainerSpec = { Image: 'web:2', Healthcheck: { Test: ['CMD', 'true'] } };
+  deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 1, { TaskTemplate: { ContainerSpec } }));
+  runUntilTrue(mesh, 10_000, () => tasksIn(mesh).some(({ state }) => state === 'failed'));
+  const state = stateOf(hostOf(mesh, 1));
+  for (let look = 0; look < 100; look++) {
+    const [why] = whyService(state, [...state.services.values()][0]!, null);
+    expect(whySentences(why!)).toEqual([
+      expect.stringMatching(/^web\.1 fails in its new version: .*no such column/),
+      expect.stringMatching(/^The former version is running on h/),
+    ]);
+    runFor(mesh, 250);
+  }
+});
+
+it('a task whose host is lost is not pending since an earlier move', () => {
+  const mesh = readyMesh(2);
+  const setAvailability = (host: string, availability: 'active' | 'drain') =>
+    commandOk(mesh, hostOf(mesh, 1), { command: 'setAvailability', host, availability });
+  setAvailability('h2', 'drain');
+  deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 1));
+  atRest(mesh, 10_000);
+  setAvailability('h2', 'active');
+  setAvailability('h1', 'drain');
+  runFor(mesh, 60_000);
+  cutPower(hostOf(mesh, 2));
+  runFor(mesh, 20_000);
+  expect(tasksIn(mesh)).toMatchObject([{ state: 'pending', since: null }]);
 });
 
 describe('a task that ended on purpose', () => {
