@@ -89,7 +89,7 @@ export async function showOperation<T, Own extends object = never>(
 
 function showLine(line: OperationLine<unknown>, display: WaitDisplay, progress: Progress): void {
   if ('progress' in line && line.rows) display.show(line.rows);
-  else if ('progress' in line) progress.show(line.progress.map(harmless));
+  else if ('progress' in line) display.showLines(line.progress.map(harmless));
   else progress.clear();
   if ('output' in line) display.print(harmless(line.output));
   if ('note' in line) display.print(`note: ${oneLine(line.note)}`);

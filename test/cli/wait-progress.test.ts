@@ -5,7 +5,7 @@ import { expect, it, vi } from 'vitest';
 import { unreachable } from '../../cli/base/failure.ts';
 import { createContext } from '../../cli/connection/context.ts';
 import { settle } from '../../cli/follow/wait/settle.ts';
-import { plainLines, reminders } from '../../cli/follow/wait/wait-display.ts';
+import { plainLines, progressReminders, reminders } from '../../cli/follow/wait/wait-display.ts';
 import type { WaitRow } from '../../protocol/base/contract/operations.ts';
 import type { DeployResult } from '../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
@@ -143,4 +143,11 @@ it('a wait without an answer asks once a second at most, and ends with the reaso
   expect(String(err.read())).toMatch(/^shoal: .*h1 refuses the login$/m);
   // Each look is two calls.
   expect(call).toHaveBeenCalledTimes(4);
+});
+
+it('repeats the progress of a long operation for a log, twice a minute', () => {
+  const due = progressReminders(0);
+  const seconds = Array.from({ length: 100 }, (_, second) => second);
+  const printed = seconds.flatMap((second) => due(second * 1_000, second === 60 ? [] : [`${second} %`]));
+  expect(printed).toEqual(['30 %', '61 %', '91 %']);
 });

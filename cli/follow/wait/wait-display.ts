@@ -7,6 +7,8 @@ import type { Context } from '../../connection/context.ts';
 
 export interface WaitDisplay {
   show(rows: readonly WaitRow[]): void;
+  /** shows progress that has no rows, such as that of a backup */
+  showLines(lines: readonly string[]): void;
   /** prints a line that stays, above the table */
   print(line: string): void;
 }
@@ -87,10 +89,23 @@ export function reminders(): (now: number, rows: readonly WaitRow[]) => string[]
   };
 }
 
+/** Returns a function that takes the progress of each moment, and now and then returns its lines for a log. */
+export function progressReminders(
+  begunAt: number,
+): (now: number, lines: readonly string[]) => readonly string[] {
+  let dueAt = begunAt + REMINDER_MS;
+  return (now, lines) => {
+    if (lines.length === 0 || now < dueAt) return [];
+    dueAt = now + REMINDER_MS;
+    return lines;
+  };
+}
+
 /** With `isQuiet`, plain lines begin only when a task fails. */
 export function createWaitDisplay(context: Context, progress: Progress, isQuiet = false): WaitDisplay {
   const due = plainLines();
   const dueReminders = reminders();
+  const dueProgress = progressReminders(performance.now());
   let isHiding = isQuiet;
   const showPlain = (rows: readonly WaitRow[]): void => {
     const now = performance.now();
@@ -101,6 +116,10 @@ export function createWaitDisplay(context: Context, progress: Progress, isQuiet 
     show(rows) {
       if (isLive(context.io)) progress.show(tableLines(rows));
       else showPlain(rows);
+    },
+    showLines(lines) {
+      if (isLive(context.io)) progress.show(lines);
+      else for (const line of dueProgress(performance.now(), lines)) context.tell(line);
     },
     print(line) {
       progress.clear();
