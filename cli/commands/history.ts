@@ -13,7 +13,7 @@ function row(version: Version): string[] {
   const { number, at, by, image, changes, current, returnsTo, isImageGone } = version;
   const failure = version.failed ?? version.updateFailure;
   const remarks = [...changes];
-  if (returnsTo !== undefined) remarks.push(`back to version ${returnsTo}`);
+  if (returnsTo !== undefined) remarks.push(`back to version ${returnsTo}, now numbered ${number}`);
   if (failure !== undefined) remarks.push(`failed: ${failure}`);
   return [
     current ? `${number} (now)` : String(number),

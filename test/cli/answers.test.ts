@@ -99,12 +99,12 @@ describe('changes', () => {
     expect(agent.asked[0]).toMatchObject({ path: '/services/shop_web/scale', body: { replicas: 5 } });
   });
 
-  it('print that they are saved on this host only when no other one is alive', async () => {
+  it('print that they are saved on the answering host only when no other one is alive', async () => {
     agent.kept = { others: 0, of: 0 };
     agent.answers['DELETE /stacks/:stack'] = () => ({ removed: ['shop_web', 'shop_db'] });
     const { out } = await ask('rm', '--stack', 'shop');
     expect(out).toContain(
-      'removed shop_web, shop_db\ntheir history is gone too\nsaved on this host only: no other host is alive',
+      'removed shop_web, shop_db\ntheir history is gone too\nsaved on alpha only: no other host is alive',
     );
   });
 

@@ -16,11 +16,9 @@ const nextText = ({ nextRun }: ServiceInfo): string | null | undefined =>
 const remark = (service: ServiceInfo): string => {
   const { conflict, update, progress, message, stopped } = service;
   if (stopped) return stopped;
-  // Leave out the word "paused" if `progress` says why the update has stopped.
-  const standing = update === 'paused' && progress ? null : update;
   const parts = [
-    standing,
-    progress,
+    update === 'updating' && update,
+    progress ?? (update === 'paused' && 'the update has stopped'),
     conflict === null ? null : `an older service (${conflict}) has the same name`,
     message,
   ];

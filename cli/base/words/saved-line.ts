@@ -8,5 +8,5 @@ export const savedLine = ({ kept, freshness }: Omit<Envelope<unknown>, 'data'>):
   const rest = others < of ? '; the others get it in the background' : '';
   if (of > 0) return `saved on ${others + 1} of ${of + 1} hosts${rest}`;
   const isAlone = freshness.hosts.every(({ name, state }) => name === freshness.host || state === 'left');
-  return isAlone ? 'saved on this host' : 'saved on this host only: no other host is alive';
+  return isAlone ? `saved on ${freshness.host}` : `saved on ${freshness.host} only: no other host is alive`;
 };

@@ -49,7 +49,12 @@ export function restartTask(
     );
   // Skip containers of an older version: its specification is gone, so no replacement can be started.
   const work = running.find(({ generation }) => isWantedIn(state, service, slot, generation));
-  if (!work || work.replaces !== undefined) return failure('BUSY', `${name} is already being replaced`);
+  if (!work)
+    return failure(
+      'BUSY',
+      `${name} runs a former version, which cannot be restarted: wait for the update, or roll it back if it has stopped`,
+    );
+  if (work.replaces !== undefined) return failure('BUSY', `${name} is already being replaced`);
   const refusal = allowDowntime ? null : budgetRefusal(state, service, slot, keep);
   if (refusal) return refusal;
   if (keep) restartInPlace(state, service, work);

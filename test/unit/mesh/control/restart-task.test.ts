@@ -61,6 +61,7 @@ it('a restart is refused for an old task whose new version cannot start', () => 
   const refused = command(mesh, hostOf(mesh, 2), { command: 'restartTask', slot });
   runFor(mesh, 20_000);
   expect(refused.result).toMatchObject({ ok: false, failure: { code: 'BUSY' } });
+  expect(refused.result).toMatchObject({ failure: { message: expect.stringContaining('roll it back') } });
   expect(idsOf(mesh)).toEqual(before);
 });
 

@@ -55,7 +55,7 @@ export function Update({ service, title }: { service: ServiceInfo; title: string
   const updated = service.updated ?? 0;
   const [tone, word] =
     update === 'paused'
-      ? (['warn', 'paused'] as const)
+      ? (['warn', 'stopped'] as const)
       : (['busy', wentBack ? 'rolling back' : 'in progress'] as const);
   return (
     <Section title={title}>

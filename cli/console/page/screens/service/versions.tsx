@@ -45,7 +45,7 @@ function Version({ version, service, onRollback }: VersionsProps & { version: Ve
         <span class="muted">
           {at && <Age at={at} />}
           {by && ` on ${by}`}
-          {returnsTo !== undefined && ` · back to version ${returnsTo}`}
+          {returnsTo !== undefined && ` · back to version ${returnsTo}, now numbered ${number}`}
           {running?.length ? ` · ${count(running.length, 'running task')}` : ''}
         </span>
       </div>
