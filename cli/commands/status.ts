@@ -4,6 +4,7 @@ import { Option } from 'commander';
 import type { Risk, StatusInfo } from '../../protocol/base/contract/status.ts';
 import { groupProblems } from '../../protocol/base/formats/problem-groups.ts';
 import { fewOf } from '../../protocol/base/text/few-of.ts';
+import { outageLines } from '../../protocol/base/words/address-health.ts';
 import { keptLine } from '../../protocol/base/words/kept.ts';
 import { EXIT } from '../base/failure.ts';
 import { count, oneLine, type Style } from '../base/output/output.ts';
@@ -50,7 +51,10 @@ export function drawStatus(status: StatusInfo, isAll: boolean, style: Style): st
     more > 0 && count(more, 'more problem'),
     dismissed > 0 && count(dismissed, 'dismissed risk'),
   ].filter(Boolean);
+  // Without a problem, an address is only starting, or was stopped on purpose.
+  const outages = status.isWell ? [] : outageLines(status.addresses ?? []);
   const parts = [
+    outages.map((line) => style.bad(oneLine(line))),
     [verdictOf(status, groups.length, style)],
     problems.map((one) => describeGroup(one, isAll, style)),
     (status.differences ?? []).map(({ text }) => `warning: ${oneLine(text)}`),

@@ -203,6 +203,7 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       unlinked: fc.constantFrom(undefined, [{ host: 'other', isPortOpen: true, isApart: false }]),
       narrow: fc.constantFrom(undefined, [700_416]),
       failingDomains: fc.constantFrom(undefined, ['a.test']),
+      excusedDomains: fc.constantFrom(undefined, ['a.test']),
       domainAlarms: fc.constantFrom(undefined, [{ domain: 'a.test', release: '1', bystanders: ['s'] }]),
       differences: fc.constantFrom(undefined, [
         {

@@ -19,6 +19,7 @@ import {
   publicAddressesOf,
   renewingHosts,
 } from '../../../protocol/network/domains/zones/hosts.ts';
+import { listAddressHealth } from '../../../protocol/views/problems/address-health.ts';
 import { listDomains } from '../../../protocol/views/queries/domains.ts';
 import { domainStanding } from '../../../protocol/views/release/front-page.ts';
 import type { Core } from '../../loop/core.ts';
@@ -29,6 +30,7 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
   const known = loop.read(listDomains);
   if (known.length === 0) return [];
   const standings = loop.read((state) => domainsOf(state).map((one) => domainStanding(state, one)));
+  const health = loop.read(listAddressHealth);
   const around = loop.read(surroundingsOf);
   const published = loop.read((state) => proxyHosts(state).flatMap((host) => publicAddressesOf(state, host)));
   const [asked, ...found] = await Promise.all([
@@ -76,6 +78,7 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
     return {
       ...domain,
       state,
+      health: health.filter(({ type, name }) => type === 'domain' && name.split('/')[0] === domain.name),
       isServed,
       hosts,
       addresses,

@@ -1,6 +1,8 @@
 /** Shows domains: one row for each route, and their faults below. */
+
 import type { CertificateInfo, DomainInfo } from '../../../protocol/base/contract/domains.ts';
 import { faultLines, NO_PORT, shownRoutes } from '../../../protocol/base/formats/domains.ts';
+import { HEALTH_WORDS, outageLines } from '../../../protocol/base/words/address-health.ts';
 import { count, oneLine, type Style } from '../../base/output/output.ts';
 import { type Cell, table } from '../../base/output/table.ts';
 
@@ -12,6 +14,17 @@ export const certificateText = ({ issuer, until, isOwn }: CertificateInfo): stri
 const certificateCell = ({ certificate, orderedBy }: DomainInfo): string =>
   certificate ? certificateText(certificate) : orderedBy ? `none yet, ${orderedBy} is ordering it` : 'none';
 
+function stateCell({ name, state, health = [] }: DomainInfo, path: string, style: Style): Cell {
+  const troubled = health.find((route) => route.name === name + path && route.reason !== null);
+  if (state === 'waiting') return state;
+  if (state === 'ready' && troubled) return { text: HEALTH_WORDS[troubled.health], paint: style.bad };
+  return { text: state, paint: state === 'ready' ? style.good : style.bad };
+}
+
+/** A domain that is not ready has faults that say more, or is still being set up. */
+const outagesOfReady = (domains: readonly DomainInfo[]): string[] =>
+  outageLines(domains.flatMap(({ state, health = [] }) => (state === 'ready' ? health : [])));
+
 const rowsOf = (domain: DomainInfo, style: Style): Cell[][] =>
   shownRoutes(domain).map(({ path, service, port, redirect, tasks, isKept, access = 'public' }) => [
     `${domain.isPlain ? 'http' : 'https'}://${domain.name}${path}`,
@@ -22,9 +35,7 @@ const rowsOf = (domain: DomainInfo, style: Style): Cell[][] =>
         : redirect === null
           ? `${service}:${port} (${count(tasks, 'task')}${isKept ? ', earlier release' : ''})`
           : `redirect to ${redirect}`,
-    domain.state === 'waiting'
-      ? domain.state
-      : { text: domain.state, paint: domain.state === 'ready' ? style.good : style.bad },
+    stateCell(domain, path, style),
     String(domain.hosts.length),
     certificateCell(domain),
     oneLine(access),
@@ -37,7 +48,7 @@ export const domainTable = (domains: readonly DomainInfo[], style: Style): strin
       domains.flatMap((domain) => rowsOf(domain, style)),
       style,
     ),
-    ...faultLines(domains).map((line) => style.bad(oneLine(line))),
+    ...[...outagesOfReady(domains), ...faultLines(domains)].map((line) => style.bad(oneLine(line))),
     ...faultLines(domains.map(({ name, notes = [] }) => ({ name, faults: notes }))).map(
       (line) => `note: ${oneLine(line)}`,
     ),

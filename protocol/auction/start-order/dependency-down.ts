@@ -20,6 +20,15 @@ export const stackMates = (state: State, service: Service): Service[] =>
     (one) => one.id === service.id || (one.stack !== null && one.stack === service.stack && !isOneOff(one)),
   );
 
+/** Returns the service that gets the requests, and all that it depends on. */
+export function behindOf(entry: Service, stack: readonly Service[]): Set<Service> {
+  const found = new Set([entry]);
+  for (const { dependsOn } of found)
+    for (const other of stack)
+      if (dependsOn.some(({ service }) => service === other.ownName)) found.add(other);
+  return found;
+}
+
 export const isHostJustLost = (state: State): boolean =>
   presentHosts(state).some(
     (host) =>

@@ -1,5 +1,7 @@
 /** The API of domains. */
+
 import type { Finding } from './findings.ts';
+import type { AddressHealth } from './status.ts';
 import type { Pointing } from './zones.ts';
 
 export interface DomainRoutes {
@@ -59,6 +61,8 @@ export interface DomainInfo {
   name: string;
   /** ready: proxies serve the name, and it has no problem; waiting: for proxies, the certificate or a task's first answer; failed: `faults` says why */
   state: 'ready' | 'waiting' | 'failed';
+  /** what visitors get at each route that leads to a service; absent before 0.8 */
+  health?: AddressHealth[];
   /** the proxies and the certificate are ready, whatever the tasks answer; absent in answers of agents before 0.6 */
   isServed?: boolean;
   isPlain: boolean;

@@ -1,5 +1,6 @@
 /** Problems: what is wrong in the mesh now. */
 import type { FailoverAction } from './failovers.ts';
+import type { AddressHealth } from './status.ts';
 
 export type ProblemKind =
   | 'host-rebooting'
@@ -81,6 +82,8 @@ export interface Problem {
   failover?: { stack: string; actions: FailoverAction[] };
   /** the rollback that `done` offers; absent before 0.7 */
   rollback?: RollbackOffer;
+  /** only for a service: the domains and published ports of its stack, if it has any; absent before 0.8 */
+  addresses?: AddressHealth[];
   /** Unix ms until which no target is told; absent: it is not muted */
   mutedUntil?: number;
 }

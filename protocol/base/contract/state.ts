@@ -6,6 +6,7 @@ import type { StoredFile } from './files.ts';
 import type { HostInfo } from './hosts.ts';
 import type { Problem } from './problems.ts';
 import type { ServiceInfo, TaskInfo } from './services.ts';
+import type { AddressHealth } from './status.ts';
 import type { VolumeInfo } from './volume-info.ts';
 
 export interface StateRoutes {
@@ -35,16 +36,18 @@ export interface MeshState {
   /** configs and secrets, without their content */
   files: Keyed<StoredFile>[];
   troubles: Problem[];
+  /** the domains and published ports; absent before 0.8 */
+  addresses?: Keyed<AddressHealth>[] | undefined;
 }
 
 /** A domain without what only proxies and public DNS can tell. `GET /domains` asks those too. */
-export interface KnownDomain extends Omit<DomainInfo, 'state' | 'hosts' | 'addresses'> {
+export interface KnownDomain extends Omit<DomainInfo, 'state' | 'health' | 'hosts' | 'addresses'> {
   /** the domain has no valid certificate, and none is to be expected soon */
   isStuck: boolean;
 }
 
 /** Names only the lists that have changed. */
-export type StateChange = { [List in keyof MeshState]?: ListChange<MeshState[List][number]> };
+export type StateChange = { [List in keyof MeshState]?: ListChange<NonNullable<MeshState[List]>[number]> };
 
 export interface ListChange<T> {
   /** whole entries, which are new or replace those with the same key */

@@ -23,6 +23,19 @@ export interface TrialStatus {
   endsAt: string | null;
 }
 
+/** What visitors get at a domain or a published port. */
+export interface AddressHealth {
+  type: 'domain' | 'port';
+  /** such as `shop.example.com/api` or `8080/tcp` */
+  name: string;
+  service: string;
+  stack: string | null;
+  /** down: no task is reached; failing: requests have failed; at-risk: they may fail, as when a service of the stack is down */
+  health: 'serving' | 'at-risk' | 'failing' | 'down' | 'stopped';
+  /** null if it is serving or stopped */
+  reason: string | null;
+}
+
 export interface StatusInfo {
   /** true if there is no problem; risks do not count */
   isWell: boolean;
@@ -31,6 +44,8 @@ export interface StatusInfo {
   /** the critical ones first */
   troubles: Problem[];
   risks: Risk[];
+  /** only if there are any: the domains and published ports; absent before 0.8 */
+  addresses?: AddressHealth[];
   hosts: { alive: number; all: number };
   /** `running` includes jobs that have finished */
   tasks: { running: number; desired: number };

@@ -1,14 +1,26 @@
 /** Applies the changes of `GET /state` to its first answer. */
 import type { ListChange, MeshState, StateChange } from '../contract/state.ts';
 
-export const STATE_LISTS = ['hosts', 'services', 'tasks', 'volumes', 'domains', 'files', 'troubles'] as const;
+export const STATE_LISTS = [
+  'hosts',
+  'services',
+  'tasks',
+  'volumes',
+  'domains',
+  'files',
+  'troubles',
+  'addresses',
+] as const;
 
 export const byKey = (a: { key: string }, b: { key: string }): number =>
   a.key < b.key ? -1 : Number(a.key > b.key);
 
 /** Returns the state after a change. Lists and entries that have not changed stay the same objects. */
 export function applyChange(state: MeshState, change: StateChange): MeshState {
-  const changed = STATE_LISTS.map((list) => [list, changedList<{ key: string }>(state[list], change[list])]);
+  const changed = STATE_LISTS.map((list) => [
+    list,
+    changedList<{ key: string }>(state[list] ?? [], change[list]),
+  ]);
   return Object.fromEntries(changed);
 }
 

@@ -98,6 +98,7 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     locks: state.local.locks?.length === 0 ? undefined : (state.local.locks ?? held?.locks),
     failingDomains: ifAny(state.local.requests.failing.map(({ domain }) => domain)),
     domainAlarms: ifAny(state.local.requests.failing),
+    excusedDomains: ifAny(state.local.requests.excused),
     differences: ifAny(state.local.requests.differences),
     pathReports: ifAny(state.local.requests.pathReports),
     missingVolumes: missingOf(state),

@@ -38,17 +38,22 @@ const LASTING_SECONDS = 120;
 const areMostlyBad = (seconds: readonly Answers[]): boolean =>
   seconds.filter((count) => failedIn(count) > allIn(count) * FAILING_SHARE).length > seconds.length / 2;
 
+/** Looks only at the latest requests, whatever is usual for the domain. */
+export function areLatestFailing(counts: readonly Answers[], wasFailing: boolean): boolean {
+  const recent = sumAnswers(newest(counts, allIn, RECENT_REQUESTS));
+  const toleratedShare = wasFailing ? RECOVERED_SHARE : FAILING_SHARE;
+  return allIn(recent) >= MIN_REQUESTS && failedIn(recent) > allIn(recent) * toleratedShare;
+}
+
 /** Only the last `own` counts are held against the domain. The others show what is usual for it. */
 export function isMostlyFailing(counts: readonly Answers[], own: number, wasFailing: boolean): boolean {
-  if (own === 0) return false;
-  const latest = newest(counts.slice(-own), allIn, RECENT_REQUESTS);
-  const recent = sumAnswers(latest);
-  const toleratedShare = wasFailing ? RECOVERED_SHARE : FAILING_SHARE;
-  if (allIn(recent) < MIN_REQUESTS || failedIn(recent) <= allIn(recent) * toleratedShare) return false;
+  if (own === 0 || !areLatestFailing(counts.slice(-own), wasFailing)) return false;
   if (newest(counts, answersOfTasks, RECOVERED_RUN).every((count) => failedIn(count) === 0)) return false;
   if (wasFailing) return true;
   const seconds = counts.slice(-LASTING_SECONDS);
   if (areMostlyBad(seconds) && areMostlyBad(seconds.slice(-own))) return true;
+  const latest = newest(counts.slice(-own), allIn, RECENT_REQUESTS);
+  const recent = sumAnswers(latest);
   const usual = sumAnswers(counts.slice(0, -latest.length));
   return riseOf(failedShare(usual), failedShare(recent)) >= SIGNIFICANT;
 }

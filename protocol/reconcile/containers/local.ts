@@ -78,6 +78,8 @@ export interface DomainWatch {
   own: number;
   fresh: number;
   release?: string;
+  /** the counts since its stack has begun to change or to lack a task, which raise no alarm (rule E29) */
+  excused?: Answers[];
 }
 
 /** The requests for the start of a path at this host's proxy (rule C59). */
@@ -124,6 +126,8 @@ export interface LocalState {
   requests: {
     domains: Map<string, DomainWatch>;
     failing: DomainAlarm[];
+    /** the domains whose excused requests mostly fail */
+    excused: string[];
     differences: PathDifference[];
     /** the latest release in the mesh at the last review */
     release?: string;
@@ -194,6 +198,7 @@ export const createLocal = (): LocalState => ({
   requests: {
     domains: new Map(),
     failing: [],
+    excused: [],
     differences: [],
     changedAt: new Map(),
     watches: new Map(),

@@ -178,6 +178,8 @@ const parse = object({
   failingDomains: optional(list(text(253), MAX_FAILING_DOMAINS)),
   /** the releases that those alarms belong to; hosts of 0.5 do not say */
   domainAlarms: optional(list(domainAlarm, MAX_FAILING_DOMAINS)),
+  /** the domains whose requests mostly fail without an alarm, since their stack lacks a task or changes (rule E29) */
+  excusedDomains: optional(list(text(253), MAX_FAILING_DOMAINS)),
   /** how the releases on trial answer differently at this proxy (rule C59) */
   differences: optional(list(pathDifference, MAX_PATH_REPORTS)),
   /** this proxy's counts of the paths that mostly fail at any proxy while a release is on trial (rule C59) */

@@ -27,7 +27,7 @@ export function renewed<T extends Entry>(
 export function changeBetween(from: MeshState, to: MeshState): StateChange | null {
   const lists = STATE_LISTS.filter((list) => from[list] !== to[list]);
   if (lists.length === 0) return null;
-  return Object.fromEntries(lists.map((list) => [list, listChange(from[list], to[list])]));
+  return Object.fromEntries(lists.map((list) => [list, listChange(from[list] ?? [], to[list] ?? [])]));
 }
 
 function listChange(from: readonly Entry[], to: readonly Entry[]): ListChange<Entry> {

@@ -7,6 +7,7 @@ import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { viewOf } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
+import { listAddressHealth } from '../problems/address-health.ts';
 import { listProblems } from '../problems/index.ts';
 import { listDomains } from '../queries/domains.ts';
 import { listFiles } from '../queries/files.ts';
@@ -34,7 +35,16 @@ interface Overview {
 }
 
 export const NO_OVERVIEW: Overview = {
-  mesh: { hosts: [], services: [], tasks: [], volumes: [], domains: [], files: [], troubles: [] },
+  mesh: {
+    hosts: [],
+    services: [],
+    tasks: [],
+    volumes: [],
+    domains: [],
+    files: [],
+    troubles: [],
+    addresses: [],
+  },
   marks: [],
   services: new Map(),
 };
@@ -92,6 +102,7 @@ export function nextOverview(state: State, last: Overview, grain: Grain): Overvi
         all.map(({ report }) => report),
       ),
     ),
+    addresses: renewed(old.addresses ?? [], keyed(listAddressHealth(state), nameOf)),
   };
   return { mesh, marks: marksOf(state), services };
 }

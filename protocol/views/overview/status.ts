@@ -8,6 +8,7 @@ import { hostState, presentHosts } from '../../membership/verdict/view.ts';
 import { routesOf } from '../../model/services/routes.ts';
 import { usersOf } from '../../model/volumes/of-slot.ts';
 import { backupPlans } from '../backups/plans.ts';
+import { listAddressHealth } from '../problems/address-health.ts';
 import { listProblems } from '../problems/index.ts';
 import { type ServiceReport, serviceReport, shutPortsIn } from '../queries/services.ts';
 import { differencesOf } from '../release/differences.ts';
@@ -20,6 +21,10 @@ export function statusOf(state: State, stack?: string): StatusInfo {
     .map((service) => serviceReport(state, service));
   const isWanted = stack === undefined ? undefined : concerning(state, stack, reports);
   const problems = listProblems(state, reports, isWanted).sort((a, b) => rankOf(a) - rankOf(b));
+  const addresses = listAddressHealth(
+    state,
+    reports.map(({ service }) => service),
+  );
   const hosts = presentHosts(state);
   const stopped = reports.flatMap(({ info }) => (info.stopped ? info.name : [])).sort();
   const differences = reports.flatMap(({ service, info }) =>
@@ -38,6 +43,7 @@ export function statusOf(state: State, stack?: string): StatusInfo {
     ...(hasBadRelease && { hasBadRelease }),
     troubles: problems,
     risks: listRisks(state, stack),
+    ...(addresses.length > 0 && { addresses }),
     hosts: { alive: hosts.filter((host) => hostState(state, host) === 'alive').length, all: hosts.length },
     tasks: { running: sum('running'), desired: sum('desired') },
     services: reports.length,

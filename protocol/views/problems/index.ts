@@ -18,6 +18,7 @@ import { backupPlans } from '../backups/plans.ts';
 import { scheduledDrills } from '../clone/drills.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
 import { consoleAccess, domainAccess, serviceAccess } from './access.ts';
+import { withAddressHealth } from './address-health.ts';
 import { beganEmpty, unsavedData } from './anonymous-data.ts';
 import { backupProblem } from './backups.ts';
 import { largePackets, noHeartbeats, noLink } from './bad-paths.ts';
@@ -152,7 +153,10 @@ function findIn<T>(
 }
 
 export const serviceProblems = (state: State, report: ServiceReport): Problem[] =>
-  findIn(state, OF_SERVICES, report, report.info.id, { type: 'service', name: report.info.name });
+  withAddressHealth(
+    state,
+    findIn(state, OF_SERVICES, report, report.info.id, { type: 'service', name: report.info.name }),
+  );
 
 export const domainProblems = (state: State, domain: Domain): Problem[] =>
   findIn(state, OF_DOMAINS, domain, domain.name, { type: 'domain', name: domain.name });
@@ -208,5 +212,5 @@ export function listProblems(
       find(OF_TARGETS, one, one.id, { type: 'target', name: one.name }),
     ),
   ];
-  return withCauses(state, problems.filter(isWanted).sort(byKey), reports);
+  return withAddressHealth(state, withCauses(state, problems.filter(isWanted).sort(byKey), reports));
 }

@@ -2,7 +2,12 @@
 
 import { keepsData } from '../../auction/slots/rollout-rows.ts';
 import { publishedClaim } from '../../auction/slots/slots.ts';
-import { endsOnPurpose, isDependencyDown, stackMates } from '../../auction/start-order/dependency-down.ts';
+import {
+  behindOf,
+  endsOnPurpose,
+  isDependencyDown,
+  stackMates,
+} from '../../auction/start-order/dependency-down.ts';
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { previousVersion } from '../../model/services/history.ts';
@@ -125,15 +130,6 @@ function applicationOf(state: State, entry: Service): Application {
     changed: ifWatched(suspectOf(state, changed, behind)),
     suspect: ifWatched(suspectOf(state, stack, behind)),
   };
-}
-
-/** Returns the service that gets the requests, and all that it depends on. */
-function behindOf(entry: Service, stack: readonly Service[]): Set<Service> {
-  const found = new Set([entry]);
-  for (const { dependsOn } of found)
-    for (const other of stack)
-      if (dependsOn.some(({ service }) => service === other.ownName)) found.add(other);
-  return found;
 }
 
 /** A proxy cannot see which service has failed a request, so it chooses the likeliest of those on trial. */

@@ -3,8 +3,14 @@
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
-import { type AnswerTable, failedIn, sumAnswers, WHOLE_DOMAIN } from '../../network/domains/answers.ts';
-import { isMostlyFailing } from '../../network/domains/requests.ts';
+import {
+  type AnswerTable,
+  allIn,
+  failedIn,
+  sumAnswers,
+  WHOLE_DOMAIN,
+} from '../../network/domains/answers.ts';
+import { areLatestFailing, isMostlyFailing } from '../../network/domains/requests.ts';
 import type { DomainWatch } from '../../reconcile/containers/local.ts';
 import { MAX_FAILING_DOMAINS } from '../../rows/records/host.ts';
 import { isUnmended, latestRelease } from '../trial/failing-path.ts';
@@ -32,6 +38,7 @@ export function countDomains(state: State, table: AnswerTable): void {
 export function reviewDomains(state: State, applicationsOf: (domain: string) => Application[]): void {
   const { requests } = state.local;
   const failing: typeof requests.failing = [];
+  const excused: string[] = [];
   for (const [domain, watch] of requests.domains) {
     if (state.now - watch.at > FORGET_MS) requests.domains.delete(domain);
     const applications = applicationsOf(domain);
@@ -46,14 +53,18 @@ export function reviewDomains(state: State, applicationsOf: (domain: string) => 
     const isExcused = applications.some(
       (one) => one.isChanging || (!alarm && failedIn(one.excuse(fresh)) < failedIn(fresh) / 2),
     );
+    const isStale = state.now - watch.failedAt > ALARM_MS;
+    const keepsExcused = !isStale && applications.some(({ isChanging }) => isChanging);
+    watch.excused = keepsExcused ? [...(watch.excused ?? []), fresh].filter(allIn).slice(-KEPT) : [];
+    if (areLatestFailing(watch.excused, requests.excused.includes(domain))) excused.push(domain);
     // Such seconds do not show what is usual either.
     if (isExcused && !isReplaced && failedIn(fresh) > 0) watch.counts = watch.counts.slice(0, reviewed);
-    if (isReplaced || isExcused || state.now - watch.failedAt > ALARM_MS) watch.own = 0;
+    if (isReplaced || isExcused || isStale) watch.own = 0;
     if (!isMostlyFailing(watch.counts, watch.own, alarm !== undefined)) continue;
     failing.push(alarm ?? { domain, release, bystanders: applications.at(-1)?.bystanders });
   }
-  const published = failing.slice(0, MAX_FAILING_DOMAINS);
-  if (sameValue(published, requests.failing)) return;
-  requests.failing = published;
+  const published = [failing.slice(0, MAX_FAILING_DOMAINS), excused.slice(0, MAX_FAILING_DOMAINS)] as const;
+  if (sameValue(published, [requests.failing, requests.excused])) return;
+  [requests.failing, requests.excused] = published;
   publishHost(state);
 }

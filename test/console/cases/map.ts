@@ -1,5 +1,5 @@
 /** The map shows tasks on their hosts, the search jumps to names, and the screen of a host pauses, drains and activates it. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { type Bed, seriousFindings } from '../harness.ts';
 
 const MARKUP = '<img src=x onerror=alert(1)>';
@@ -21,6 +21,22 @@ export function cases(bed: () => Bed): void {
     expect(await page.locator('.headline').textContent()).not.toContain('Everything is running');
     await bed().shoal('host', 'label', 'h3', 'atlas=yes', `note=${MARKUP}`);
     await tile('h3', 'running').waitFor();
+    expect(await seriousFindings(page)).toEqual([]);
+  });
+
+  test('the map lists a port above the hosts, which is at risk while the database is down', async () => {
+    const server = { image: 'x', command: ['sleep', '600'], stop_grace_period: '1s' };
+    const db = { ...server, deploy: { placement: { constraints: ['node.hostname == nowhere'] } } };
+    const services = { web: { ...server, ports: ['28417:53/udp'] }, db };
+    await bed().deploy('kiosk', JSON.stringify({ services }), '--detach', '--pull', 'never');
+    onTestFinished(async () => {
+      await bed().shoal('stack', 'rm', 'kiosk');
+    });
+    const page = await bed().open('#/');
+    const addresses = page.getByRole('region', { name: 'Domains and ports' });
+    await addresses.getByRole('link', { name: /28417\/udp at risk kiosk_db has no healthy task/ }).waitFor();
+    const hosts = page.getByRole('region', { name: 'Hosts' });
+    expect((await addresses.boundingBox())!.y).toBeLessThan((await hosts.boundingBox())!.y);
     expect(await seriousFindings(page)).toEqual([]);
   });
 

@@ -1,9 +1,11 @@
 /** The table of `shoal domains`, and the answer to a retry during a rate limit. */
+
 import { expect, it } from 'vitest';
 import { askedOrder } from '../../../agent/features/domains/acme/retry.ts';
 import type { Style } from '../../../cli/base/output/output.ts';
 import { domainTable } from '../../../cli/follow/domains/table.ts';
 import type { DomainInfo } from '../../../protocol/base/contract/domains.ts';
+import type { AddressHealth } from '../../../protocol/base/contract/status.ts';
 import { AUTHORITIES, NO_PORT } from '../../../protocol/base/formats/domains.ts';
 import { storing } from '../../../protocol/network/domains/documents.ts';
 import { commandOk, deploy, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -23,12 +25,22 @@ const DOMAIN: DomainInfo = {
   addresses: [],
   faults: [],
 };
+const AT_RISK: AddressHealth = {
+  type: 'domain',
+  name: 'a.test/api',
+  service: 'shop_api',
+  stack: 'shop',
+  health: 'at-risk',
+  reason: 'shop_db is stopped',
+};
 
 it.each<[Partial<DomainInfo>, RegExp]>([
   [{}, /https:\/\/a\.test\/api +shop_api:80 \(1 task\) +ready +2 +from Test, until 2030-01-02 +public/],
   [{ certificate: { ...CERTIFICATE, isOwn: true } }, /your own, from Test/],
   [{ routes: [{ ...ROUTE, port: NO_PORT }] }, /subdomains that users deploy +ready/],
   [{ routes: [{ ...ROUTE, service: '', access: 'staff' }] }, /the console .* staff/],
+  [{ health: [AT_RISK] }, /\(1 task\) +at risk +2 .*\na\.test\/api is at risk: shop_db is stopped$/],
+  [{ health: [AT_RISK], state: 'failed' }, /\(1 task\) +failed +2 .*public$/],
   [{ faults: ['the CA refused'] }, /^a\.test: the CA refused$/m],
 ])('a domain with %j is shown as %s', (more, shown) => {
   expect(domainTable([{ ...DOMAIN, ...more }], PLAIN)).toMatch(shown);

@@ -178,6 +178,7 @@ function host(): Bodies['host'] {
     narrow: undefined,
     failingDomains: undefined,
     domainAlarms: undefined,
+    excusedDomains: undefined,
     differences: undefined,
     pathReports: undefined,
     ipv6: undefined,

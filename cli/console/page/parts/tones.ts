@@ -7,8 +7,10 @@ import type {
   TaskInfo,
   TaskState,
 } from '../../../../protocol/base/contract/api.ts';
+import type { AddressHealth } from '../../../../protocol/base/contract/status.ts';
 import { isFailed } from '../../../../protocol/base/words/job-words.ts';
 import { SHUTDOWN_WORDS } from '../../../../protocol/base/words/shutdown.ts';
+import { strainText } from '../../../../protocol/base/words/strain.ts';
 
 export type Tone = 'ok' | 'busy' | 'warn' | 'bad' | 'idle';
 
@@ -26,6 +28,14 @@ export const TASK_TONES: Record<TaskState, Tone> = {
   lost: 'bad',
 };
 
+export const HEALTH_TONES: Record<AddressHealth['health'], Tone> = {
+  serving: 'ok',
+  'at-risk': 'warn',
+  failing: 'bad',
+  down: 'bad',
+  stopped: 'idle',
+};
+
 const HOSTS: Record<HostState, [Tone, string]> = {
   alive: ['ok', 'alive'],
   unknown: ['warn', 'not reached yet'],
@@ -36,13 +46,14 @@ const HOSTS: Record<HostState, [Tone, string]> = {
   left: ['idle', 'left'],
 };
 
-export function hostTone({ state, condition, shutdown, availability, engine }: HostInfo): [Tone, string] {
+export function hostTone(host: HostInfo): [Tone, string] {
+  const { state, condition, strain, shutdown, availability, engine } = host;
   if (shutdown) return ['warn', SHUTDOWN_WORDS[shutdown]];
   if (state !== 'alive') return HOSTS[state];
   if (engine === 'gone') return ['bad', 'engine down'];
   if (condition === 'stalled') return HOSTS.stalled;
   if (availability !== 'active') return ['idle', availability === 'drain' ? 'drained' : 'paused'];
-  return condition === 'strained' ? ['warn', 'alive, strained'] : HOSTS.alive;
+  return condition === 'strained' ? ['warn', `alive, ${strainText(strain)}`] : HOSTS.alive;
 }
 
 /** `running` of a job counts its finished tasks too, so only the tasks tell whether it has ended. */
@@ -74,7 +85,7 @@ export function serviceTone(
   if (service.schedule !== undefined) return scheduleTone(service, tasks);
   const { running, desired, update, wentBack, mode } = service;
   const counts = `${running}/${desired}`;
-  if (update === 'paused') return ['warn', `${counts}, update paused`];
+  if (update === 'paused') return ['warn', `${counts}, update stopped`];
   if (desired === 0) return ['idle', 'no tasks'];
   const hasFinished = tasks.length > 0 && tasks.every(({ state }) => state === 'finished');
   if (mode.endsWith('-job') || hasFinished) return jobTone(desired, tasks);

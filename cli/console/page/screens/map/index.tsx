@@ -1,4 +1,5 @@
-/** The map: hosts as boxes, tasks as tiles, problems on top. */
+/** The map: hosts as boxes, tasks as tiles, problems and domains on top. */
+import { Addresses } from './addresses.tsx';
 import './map.css';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { mesh } from '../../connection/index.ts';
@@ -38,6 +39,7 @@ export function Screen({ query }: ScreenProps) {
     <div class="page">
       <h1 class="unseen">Map</h1>
       <Headline mesh={state} />
+      <Addresses addresses={state.addresses} />
       <section ref={grid} class={isDense ? 'boxes is-dense' : 'boxes'} aria-label="Hosts">
         {sites.map(([site, own]) => {
           const shown = own.map((box) => <HostBox key={keyOf(box)} box={box} isDense={isDense} />);

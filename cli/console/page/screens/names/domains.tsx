@@ -1,8 +1,11 @@
 /** The domains with their routes and certificates. Proxies and public DNS are asked only on request. */
+
 import { useState } from 'preact/hooks';
 import type { DomainInfo } from '../../../../../protocol/base/contract/domains.ts';
 import type { KnownDomain } from '../../../../../protocol/base/contract/state.ts';
 import { faultLines, NO_PORT, shownRoutes } from '../../../../../protocol/base/formats/domains.ts';
+import { HEALTH_WORDS } from '../../../../../protocol/base/words/address-health.ts';
+import { mesh } from '../../connection/index.ts';
 import {
   Age,
   Button,
@@ -20,6 +23,7 @@ import {
   Table,
   useCall,
 } from '../../parts/index.ts';
+import { HEALTH_TONES } from '../../parts/tones.ts';
 
 interface Row {
   domain: KnownDomain;
@@ -32,6 +36,13 @@ function RouteState({ domain, route, checked }: Row) {
   if (route.redirect === null && route.tasks === 0 && route.port !== NO_PORT)
     return <State tone="bad">no running task</State>;
   if (checked?.state === 'failed') return <State tone="bad">failed</State>;
+  const address = mesh.value?.addresses?.find(({ name }) => name === domain.name + route.path);
+  if (address?.reason && (domain.isPlain || domain.certificate))
+    return (
+      <State
+        tone={HEALTH_TONES[address.health]}
+      >{`${HEALTH_WORDS[address.health]}: ${address.reason}`}</State>
+    );
   if (domain.faults.length > 0 || checked?.faults.length) return <State tone="warn">has a fault</State>;
   if (!domain.isPlain && !domain.certificate) return <State tone="busy">waiting for its certificate</State>;
   if (domain.records?.pointsTo.length === 0) return <State tone="busy">waiting for its DNS records</State>;

@@ -1,0 +1,30 @@
+/** The words for what visitors get at domains and published ports, which the command line and the console share. */
+import type { AddressHealth } from '../contract/status.ts';
+import { fewOf } from '../text/few-of.ts';
+
+export const HEALTH_WORDS: Record<AddressHealth['health'], string> = {
+  down: 'down',
+  failing: 'failing',
+  'at-risk': 'at risk',
+  serving: 'serving',
+  stopped: 'stopped',
+};
+
+const WORST_FIRST = Object.keys(HEALTH_WORDS);
+const MAX_NAMES = 5;
+
+export const worstFirst = <T extends AddressHealth>(addresses: readonly T[]): T[] =>
+  addresses.toSorted((a, b) => WORST_FIRST.indexOf(a.health) - WORST_FIRST.indexOf(b.health));
+
+export const addressName = ({ type, name }: AddressHealth): string =>
+  type === 'port' ? `port ${name}` : name;
+
+/** Returns lines such as `shop.test is down: ...`, the worst first. Addresses with the same fault share one. */
+export function outageLines(addresses: readonly AddressHealth[]): string[] {
+  const troubled = worstFirst(addresses).filter(({ reason }) => reason !== null);
+  const groups = Map.groupBy(troubled, ({ health, reason }) => `${HEALTH_WORDS[health]}: ${reason}`);
+  return [...groups].map(([fault, alike]) => {
+    const names = fewOf(alike.map(addressName), MAX_NAMES);
+    return `${names} ${alike.length === 1 ? 'is' : 'are'} ${fault}`;
+  });
+}

@@ -1,0 +1,144 @@
+/** Says what visitors get at each domain and published port, from tasks and counted requests (rule E29). */
+
+import { runsToEnd } from '../../auction/jobs/former-runs.ts';
+import { isOneOff } from '../../auction/slots/one-off.ts';
+import type { SlotView } from '../../auction/slots/slots.ts';
+import { behindOf, endsOnPurpose, stackMates } from '../../auction/start-order/dependency-down.ts';
+import { viewsOf } from '../../auction/updates/watch.ts';
+import type { Problem } from '../../base/contract/problems.ts';
+import type { PortConfig } from '../../base/contract/spec.ts';
+import type { AddressHealth } from '../../base/contract/status.ts';
+import { subjectId } from '../../base/formats/problem-kinds.ts';
+import { routeKey } from '../../base/formats/route.ts';
+import { MAX_LISTENING } from '../../base/reasons/reason.ts';
+import type { State } from '../../base/state.ts';
+import { hasProxy } from '../../membership/verdict/proxies.ts';
+import { hostBody, hostState, liveHosts } from '../../membership/verdict/view.ts';
+import { portKey } from '../../model/services/published.ts';
+import { isAtStop, type Service } from '../../model/services/read.ts';
+import { certificateOf } from '../../network/domains/documents.ts';
+import { entranceFault } from '../../network/domains/entrances.ts';
+import { type Domain, domainsOf, type ServiceRoute } from '../../network/domains/routes.ts';
+import { servedPorts, servedReleases, servingClaims } from '../../network/domains/served.ts';
+import { domainVisitFault } from '../../network/domains/visits.ts';
+import type { ClaimBody } from '../../rows/records/claim.ts';
+import { closedPorts } from '../queries/closed-ports.ts';
+import { probeResults, rejectionOf } from '../queries/probed.ts';
+import { alarmsOf } from './requests-fail.ts';
+
+type Verdict = Pick<AddressHealth, 'health' | 'reason'>;
+
+const SERVING: Verdict = { health: 'serving', reason: null };
+const STOPPED: Verdict = { health: 'stopped', reason: null };
+const down = (reason: string): Verdict => ({ health: 'down', reason });
+const failing = (reason: string): Verdict => ({ health: 'failing', reason });
+const atRisk = (reason: string): Verdict => ({ health: 'at-risk', reason });
+
+const runsAlways = (state: State, service: Service): boolean =>
+  !isOneOff(service) && !service.schedule && !runsToEnd(state, service);
+
+/** Returns null if the service has a healthy task, or needs none. */
+function whyMissing(state: State, service: Service): string | null {
+  if (isAtStop(service)) return `${service.name} is stopped`;
+  const serving = servingClaims(state, service).filter(({ body }) => !body.finished);
+  if (serving.some(({ row }) => hostState(state, row.origin) === 'alive')) return null;
+  if (serving.length > 0) return `${service.name} runs only on hosts that are not responding`;
+  const lacksTask = (view: SlotView): boolean => !endsOnPurpose(view) || Boolean(view.holder?.body.exitCode);
+  return viewsOf(state, service).some(lacksTask) ? `${service.name} has no healthy task` : null;
+}
+
+/** Many files leave `depends_on` out, so requests may need any service of the stack that does not depend on this one. */
+function missingService(state: State, service: Service): string | undefined {
+  const stack = stackMates(state, service);
+  const mayBeNeeded = (one: Service): boolean => one === service || !behindOf(one, stack).has(service);
+  const needed = stack.filter((one) => runsAlways(state, one) && mayBeNeeded(one));
+  return needed.flatMap((one) => whyMissing(state, one) ?? [])[0];
+}
+
+/** `isReached` is false if no task accepts connections at the address. */
+function judgeTasks(state: State, service: Service, isReached: boolean): Verdict {
+  if (isAtStop(service)) return STOPPED;
+  if (!isReached) return down(`no task of ${service.name} accepts connections`);
+  const missing = missingService(state, service);
+  if (missing) return atRisk(missing);
+  const hasErrorPage = probeResults(state, service).some(({ answer }) => answer.flaw === 'server-error');
+  return hasErrorPage ? atRisk(`the front page of ${service.name} answers with an error`) : SERVING;
+}
+
+const tasksInService = (state: State, { id }: Service) => state.zone.services.get(id)?.tasks ?? [];
+
+function mayListen({ listening, isNotListening }: ClaimBody, port: number): boolean {
+  if (!listening) return !isNotListening;
+  return listening.includes(port) || listening.length >= MAX_LISTENING;
+}
+
+function judgePort(state: State, service: Service, { PublishedPort, Protocol = 'tcp' }: PortConfig): Verdict {
+  const targets = tasksInService(state, service)
+    .flatMap(({ ports }) => ports)
+    .filter(({ published, protocol }) => published === PublishedPort && protocol === Protocol);
+  const claims = Protocol === 'tcp' ? servingClaims(state, service) : [];
+  const isOpen = (port: number) => claims.length === 0 || claims.some(({ body }) => mayListen(body, port));
+  const isReached = targets.some(({ target }) => isOpen(target));
+  return judgeTasks(state, service, isReached);
+}
+
+function judgeRoute(state: State, domain: Domain, route: ServiceRoute): Verdict {
+  const { name, isPlain, service, isServed } = route;
+  const listening = tasksInService(state, service).filter(({ isNotListening }) => !isNotListening);
+  const closed = closedPorts(state, service).filter((one) => routeKey(one.route) === routeKey(route));
+  const ofTasks = judgeTasks(state, service, isServed && listening.length > closed.length);
+  if (ofTasks.health === 'stopped' || ofTasks.health === 'down') return ofTasks;
+  const proxies = liveHosts(state).filter((host) => hasProxy(state, host));
+  if (proxies.length === 0 || entranceFault(state)) return down('no live host takes visitors');
+
+  const hasExcusedFailures = proxies.some((host) => hostBody(state, host)?.excusedDomains?.includes(name));
+  if (alarmsOf(state, domain).length > 0 || (ofTasks.reason && hasExcusedFailures))
+    return failing(`most requests get an error${ofTasks.reason ? `, and ${ofTasks.reason}` : ''}`);
+  if (rejectionOf(state, domain) ?? domainVisitFault(state, name))
+    return failing('a test request has failed');
+  if (ofTasks.reason) return ofTasks;
+
+  if (proxies.every((host) => hostBody(state, host)?.proxyFails)) return atRisk('every proxy has a problem');
+  const hasCertificate = (certificateOf(state, name)?.notAfter ?? 0) > state.wall;
+  return isPlain || hasCertificate ? SERVING : atRisk('it has no valid certificate');
+}
+
+/** Lists the domains, and then the ports. Redirects, the console and ports that Docker chooses are left out. */
+export function listAddressHealth(state: State, services = [...state.services.values()]): AddressHealth[] {
+  const wanted = new Set(services);
+  const ownedBy = ({ name, stack }: Service) => ({ service: name, stack });
+  const domains = domainsOf(state).flatMap((domain) =>
+    domain.routes
+      .filter(({ redirect, service }) => redirect === null && wanted.has(service))
+      .toReversed()
+      .map((route): AddressHealth => {
+        const verdict = judgeRoute(state, domain, route);
+        return { type: 'domain', name: domain.name + route.path, ...ownedBy(route.service), ...verdict };
+      }),
+  );
+  const servers = [...wanted].filter((service) => runsAlways(state, service));
+  const ports = servers.flatMap((service) =>
+    servedPorts(servedReleases(state, service))
+      .filter(({ PublishedPort }) => PublishedPort)
+      .map((port): AddressHealth => {
+        const verdict = judgePort(state, service, port);
+        return { type: 'port', name: portKey(port), ...ownedBy(service), ...verdict };
+      }),
+  );
+  ports.sort((a, b) => Number.parseInt(a.name, 10) - Number.parseInt(b.name, 10));
+  return [...domains, ...ports];
+}
+
+/** Gives each problem of a service the domains and ports of its stack. */
+export function withAddressHealth(state: State, problems: Problem[]): Problem[] {
+  const stacks = problems.map((problem) => {
+    const service = problem.subject.type === 'service' && state.services.get(subjectId(problem));
+    return service ? stackMates(state, service) : [];
+  });
+  if (stacks.every(({ length }) => length === 0)) return problems;
+  const all = listAddressHealth(state, stacks.flat());
+  return problems.map((problem, at) => {
+    const addresses = all.filter(({ service }) => stacks[at]!.some(({ name }) => name === service));
+    return addresses.length > 0 ? { ...problem, addresses } : problem;
+  });
+}
