@@ -12,6 +12,8 @@ export interface WhyInfo {
   message: string | null;
   /** the fixes that `shoal status` shows for its service, the best first; absent before 0.8 */
   fixes?: Fix[];
+  /** why the new version fails, while `state` and `holder` are those of the former one; absent before 0.8 */
+  updateFailure?: string | undefined;
   /** why `holder` got the task, in words that follow its name; missing if that is not known */
   choice?: string | undefined;
   /** what chose the host among several: `container`, `memory`, `zones`, `replicas`, `ports`, `alike`, `well`, `paths` or `score`; `tie`; or `late` if a better host did not bid in time */
