@@ -1,12 +1,16 @@
 import type { Problem } from '../../protocol/base/contract/problems.ts';
 import { nextStepOf, type ProblemGroup } from '../../protocol/base/formats/problem-groups.ts';
 import { roleOf } from '../../protocol/base/formats/problem-kinds.ts';
+import { outagesOfProblems } from '../../protocol/base/words/address-health.ts';
 import { oneLine, type Style, span } from '../base/output/output.ts';
 
 const MAX_EFFECTS = 5;
 
 export const describeProblem = (problem: Problem, style: Style): string =>
-  describeGroup({ cause: problem, effects: [], severity: problem.severity }, false, style);
+  [
+    describeGroup({ cause: problem, effects: [], severity: problem.severity }, false, style),
+    ...outagesOfProblems([problem]).map((line) => `  ${oneLine(line)}`),
+  ].join('\n');
 
 /** Shows the cause once, with a line for each effect and one next step. `isAll` adds the details of each effect. */
 export function describeGroup(group: ProblemGroup, isAll: boolean, style: Style): string {

@@ -1,19 +1,22 @@
 /** What shoal says about a domain or a published port is what a client gets there (rule E29). */
 import { expect, it } from 'vitest';
+import { longBodyOf } from '../../agent/drivers/notify/text.ts';
 import { answerCounter } from '../../agent/features/domains/answers.ts';
 import { createStyle } from '../../cli/base/output/output.ts';
 import { drawStatus } from '../../cli/commands/status.ts';
+import { describeProblem } from '../../cli/follow/problem-text.ts';
 import { parseRange } from '../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../protocol/base/formats/spec.ts';
 import { createRandom, nextBelow } from '../../protocol/base/random.ts';
+import { publishHost } from '../../protocol/membership/verdict/self.ts';
 import { NO_OVERVIEW, nextOverview } from '../../protocol/views/overview/overview.ts';
 import { statusOf } from '../../protocol/views/overview/status.ts';
 import type { ImageModel } from '../../sim/engine/engine.ts';
 import { die } from '../../sim/engine/hands.ts';
 import { boot, cutPower, type Host, killAgent } from '../../sim/machine/host.ts';
-import { commandOk, heal, type Mesh, runFor, split, stateOf } from '../../sim/mesh/mesh.ts';
+import { commandOk, heal, type Mesh, runFor, runUntilTrue, split, stateOf } from '../../sim/mesh/mesh.ts';
 import { release, releaseMesh, service } from '../unit/mesh/releases.ts';
 import { hostOf } from '../unit/mesh/scenario.ts';
 import { openAddresses, reaches, tasksAround } from './whole/clients.ts';
@@ -79,6 +82,11 @@ function stop({ mesh, asked }: Shop, name: string): () => void {
   return () => commandOk(mesh, asked, { command: 'start', names: [name] });
 }
 
+function scaleToZero({ mesh, asked }: Shop, name: string): () => void {
+  commandOk(mesh, asked, { command: 'scale', service: name, replicas: 0 });
+  return () => commandOk(mesh, asked, { command: 'scale', service: name, replicas: 1 });
+}
+
 /** Each returns the function that repairs it. */
 const OUTAGES: Record<string, (shop: Shop) => () => void> = {
   'dead host': ({ far }) => {
@@ -94,6 +102,7 @@ const OUTAGES: Record<string, (shop: Shop) => () => void> = {
   'crashing backend': (shop) => crash(shop, 'api:1'),
   'crashing front': (shop) => crash(shop, 'web:1'),
   'stopped database': (shop) => stop(shop, 'shop_db'),
+  'database scaled to 0': (shop) => scaleToZero(shop, 'shop_db'),
   'stopped front': (shop) => stop(shop, 'shop_web'),
 };
 
@@ -164,7 +173,7 @@ const SCENARIOS = Array.from({ length: SEED_COUNT }, (_, at) => {
   return {
     seed,
     outage: outages[seed % outages.length]!,
-    perSecond: seed % 2 === 0 ? 1 + nextBelow(random, 5) : 0,
+    perSecond: Math.floor(seed / outages.length) % 2 === 0 ? 1 + nextBelow(random, 5) : 0,
     start: starts[nextBelow(random, starts.length)]!,
     replicas: 1 + nextBelow(random, 2),
     isDeclared: nextBelow(random, 2) === 0,
@@ -204,6 +213,9 @@ it('a database is not at risk for the services that depend on it, nor for anothe
   crash(shop, 'web:1');
   pass(shop, 20, 0);
   expect(healthOf(shop)).toEqual({ 'shop.test': 'down', '8080/tcp': 'down', '5432/tcp': 'serving' });
+  cutPower(shop.far);
+  pass(shop, 40, 0);
+  expect(healthOf(shop)['5432/tcp']).toBe('down');
 });
 
 it('a domain whose requests succeed without its database is at risk, and does not fail', () => {
@@ -220,6 +232,41 @@ it('a domain fails by its requests although all tasks are healthy, and serves ag
   expect(healthOf(shop)['shop.test']).toBe('failing');
   pass(shop, 20, 5);
   expect(healthOf(shop)['shop.test']).toBe('serving');
+});
+
+it('a helper that is stopped puts nothing at risk, and a service that is scaled to 0 is not down', () => {
+  const shop = openShop(1, 1, true);
+  stop(shop, 'shop_api');
+  pass(shop, 10, 0);
+  expect(healthOf(shop)).toEqual({ 'shop.test': 'serving', '8080/tcp': 'serving' });
+  scaleToZero(shop, 'shop_web');
+  pass(shop, 10, 0);
+  expect(healthOf(shop)).toEqual({ 'shop.test': 'stopped', '8080/tcp': 'stopped' });
+});
+
+it('an alert and the problem of a service name the addresses of its stack', () => {
+  const shop = openShop(1, 1, true);
+  const value = { kind: 'webhook', url: 'https://ops.test/secret' };
+  commandOk(shop.mesh, shop.asked, { command: 'putObject', type: 'target', name: 'ops', value });
+  cutPower(shop.far);
+  const { received } = shop.mesh.world.outside;
+  runUntilTrue(shop.mesh, 180_000, () => received.length > 0);
+  const outage = 'shop.test, port 8080/tcp are at risk: shop_db has no healthy task';
+  expect(longBodyOf(received[0]!.message).split('\n')[0]).toBe(outage);
+  const problem = statusOf(stateOf(shop.asked)).troubles.find(({ subject }) => subject.name === 'shop_db');
+  expect(describeProblem(problem!, createStyle({}, {}))).toContain(outage);
+});
+
+it('a port is down once another program holds it on every host', () => {
+  const shop = openShop(1, 1, true);
+  for (const host of shop.mesh.hosts) {
+    expect(healthOf(shop)['8080/tcp']).toBe('serving');
+    const state = stateOf(host);
+    state.network.up = { ...state.network.up!, blocked: ['port 8080/tcp is not open: nginx is using it'] };
+    publishHost(state);
+    pass(shop, 2, 0);
+  }
+  expect(healthOf(shop)).toEqual({ 'shop.test': 'serving', '8080/tcp': 'down' });
 });
 
 it('tasks that no agent confirms put their addresses at risk', () => {

@@ -40,6 +40,7 @@ const hasDetails = ({ items }: AlertMessage): boolean =>
 
 const titleAlone = ({ items, ...message }: AlertMessage): AlertMessage => ({
   ...message,
+  outages: [],
   items: items.slice(0, 1).map((item) => ({
     ...item,
     cause: null,

@@ -33,7 +33,9 @@ interface Form {
 }
 
 /** Returns the whole text if it fits. Otherwise the last items lose their details, and then they are only counted. */
-export function bodyOf({ items, from, at }: AlertMessage, { fits, escaped = (text) => text }: Form): string {
+export function bodyOf(message: AlertMessage, { fits, escaped = (text) => text }: Form): string {
+  const { items, from, at, outages = [] } = message;
+  const lead = outages.length > 0 ? [escaped(line(outages.join('; ')))] : [];
   const foot = escaped(
     `Sent by ${line(from, 100)} at ${new Date(at).toISOString().slice(0, 19).replace('T', ' ')} UTC`,
   );
@@ -41,13 +43,14 @@ export function bodyOf({ items, from, at }: AlertMessage, { fits, escaped = (tex
   for (;;) {
     const more = items.length - blocks.length;
     const rest = more > 0 ? [`And ${more} more. See: shoal alerts`] : [];
-    const text = [...blocks.map((lines) => lines.join('\n')), ...rest, foot].join('\n\n');
+    const text = [...lead, ...blocks.map((lines) => lines.join('\n')), ...rest, foot].join('\n\n');
     if (blocks.length === 0 || fits(text)) return text;
     // The first item is the cause of the incident, so its details go last.
     const detailed = blocks.findLast(
       (lines, index) => lines.length > 1 && (index > 0 || blocks.length === 1),
     );
     if (detailed) detailed.splice(1);
+    else if (blocks.length === 1 && lead.length > 0) lead.pop();
     else blocks.pop();
   }
 }

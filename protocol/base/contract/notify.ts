@@ -32,6 +32,8 @@ export interface AlertMessage {
   at: number;
   /** name of the host that tells */
   from: string;
+  /** what visitors get, such as `shop.example.com is down: ...`; absent before 0.8 */
+  outages?: string[] | undefined;
   /** for each incident its cause, and then its consequences; empty for a watcher */
   items: AlertItem[];
 }

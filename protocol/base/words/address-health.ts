@@ -1,4 +1,5 @@
 /** The words for what visitors get at domains and published ports, which the command line and the console share. */
+import type { Problem } from '../contract/problems.ts';
 import type { AddressHealth } from '../contract/status.ts';
 import { fewOf } from '../text/few-of.ts';
 
@@ -24,7 +25,10 @@ export function outageLines(addresses: readonly AddressHealth[]): string[] {
   const troubled = worstFirst(addresses).filter(({ reason }) => reason !== null);
   const groups = Map.groupBy(troubled, ({ health, reason }) => `${HEALTH_WORDS[health]}: ${reason}`);
   return [...groups].map(([fault, alike]) => {
-    const names = fewOf(alike.map(addressName), MAX_NAMES);
-    return `${names} ${alike.length === 1 ? 'is' : 'are'} ${fault}`;
+    const names = [...new Set(alike.map(addressName))];
+    return `${fewOf(names, MAX_NAMES)} ${names.length === 1 ? 'is' : 'are'} ${fault}`;
   });
 }
+
+export const outagesOfProblems = (problems: readonly Problem[]): string[] =>
+  outageLines(problems.flatMap(({ addresses = [] }) => addresses));

@@ -2,6 +2,7 @@
 
 import { runsToEnd } from '../../auction/jobs/former-runs.ts';
 import { isOneOff } from '../../auction/slots/one-off.ts';
+import { keepsData } from '../../auction/slots/rollout-rows.ts';
 import type { SlotView } from '../../auction/slots/slots.ts';
 import { behindOf, endsOnPurpose, stackMates } from '../../auction/start-order/dependency-down.ts';
 import { viewsOf } from '../../auction/updates/watch.ts';
@@ -15,15 +16,16 @@ import type { State } from '../../base/state.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';
 import { hostBody, hostState, liveHosts } from '../../membership/verdict/view.ts';
 import { portKey } from '../../model/services/published.ts';
-import { isAtStop, type Service } from '../../model/services/read.ts';
+import type { Service } from '../../model/services/read.ts';
 import { certificateOf } from '../../network/domains/documents.ts';
 import { entranceFault } from '../../network/domains/entrances.ts';
 import { type Domain, domainsOf, type ServiceRoute } from '../../network/domains/routes.ts';
-import { servedPorts, servedReleases, servingClaims } from '../../network/domains/served.ts';
+import { isSwitchedOff, servedPorts, servedReleases, servingClaims } from '../../network/domains/served.ts';
 import { domainVisitFault } from '../../network/domains/visits.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 import { closedPorts } from '../queries/closed-ports.ts';
 import { probeResults, rejectionOf } from '../queries/probed.ts';
+import { shutPortsIn } from '../queries/services.ts';
 import { alarmsOf } from './requests-fail.ts';
 
 type Verdict = Pick<AddressHealth, 'health' | 'reason'>;
@@ -39,7 +41,7 @@ const runsAlways = (state: State, service: Service): boolean =>
 
 /** Returns null if the service has a healthy task, or needs none. */
 function whyMissing(state: State, service: Service): string | null {
-  if (isAtStop(service)) return `${service.name} is stopped`;
+  if (isSwitchedOff(service)) return `${service.name} is stopped`;
   const serving = servingClaims(state, service).filter(({ body }) => !body.finished);
   if (serving.some(({ row }) => hostState(state, row.origin) === 'alive')) return null;
   if (serving.length > 0) return `${service.name} runs only on hosts that are not responding`;
@@ -47,23 +49,31 @@ function whyMissing(state: State, service: Service): string | null {
   return viewsOf(state, service).some(lacksTask) ? `${service.name} has no healthy task` : null;
 }
 
-/** Many files leave `depends_on` out, so requests may need any service of the stack that does not depend on this one. */
-function missingService(state: State, service: Service): string | undefined {
+/**
+ * Many files leave `depends_on` out, so requests may need any service of the stack that does not depend on
+ * this one. One that was switched off on purpose counts only if it may be a database.
+ */
+function neededServices(state: State, service: Service): Service[] {
   const stack = stackMates(state, service);
-  const mayBeNeeded = (one: Service): boolean => one === service || !behindOf(one, stack).has(service);
-  const needed = stack.filter((one) => runsAlways(state, one) && mayBeNeeded(one));
-  return needed.flatMap((one) => whyMissing(state, one) ?? [])[0];
+  const declared = behindOf(service, stack);
+  function mayBeNeeded(one: Service): boolean {
+    if (declared.has(one)) return true;
+    if (isSwitchedOff(one)) return keepsData(state, one) && one.dependsOn.length === 0;
+    return !behindOf(one, stack).has(service);
+  }
+  return stack.filter((one) => runsAlways(state, one) && mayBeNeeded(one));
 }
 
-/** `isReached` is false if no task accepts connections at the address. */
-function judgeTasks(state: State, service: Service, isReached: boolean): Verdict {
-  if (isAtStop(service)) return STOPPED;
-  if (!isReached) return down(`no task of ${service.name} accepts connections`);
-  const missing = missingService(state, service);
+/** Returns the verdict for those addresses of a service at which a task accepts connections. */
+function judgeService(state: State, service: Service): Verdict {
+  if (isSwitchedOff(service)) return STOPPED;
+  const [missing] = neededServices(state, service).flatMap((one) => whyMissing(state, one) ?? []);
   if (missing) return atRisk(missing);
   const hasErrorPage = probeResults(state, service).some(({ answer }) => answer.flaw === 'server-error');
   return hasErrorPage ? atRisk(`the front page of ${service.name} answers with an error`) : SERVING;
 }
+
+const unreached = ({ name }: Service): Verdict => down(`no task of ${name} accepts connections`);
 
 const tasksInService = (state: State, { id }: Service) => state.zone.services.get(id)?.tasks ?? [];
 
@@ -72,31 +82,35 @@ function mayListen({ listening, isNotListening }: ClaimBody, port: number): bool
   return listening.includes(port) || listening.length >= MAX_LISTENING;
 }
 
-function judgePort(state: State, service: Service, { PublishedPort, Protocol = 'tcp' }: PortConfig): Verdict {
+function judgePort(state: State, service: Service, port: PortConfig, ofService: Verdict): Verdict {
+  if (ofService === STOPPED) return STOPPED;
+  const { PublishedPort, Protocol = 'tcp' } = port;
   const targets = tasksInService(state, service)
     .flatMap(({ ports }) => ports)
     .filter(({ published, protocol }) => published === PublishedPort && protocol === Protocol);
   const claims = Protocol === 'tcp' ? servingClaims(state, service) : [];
-  const isOpen = (port: number) => claims.length === 0 || claims.some(({ body }) => mayListen(body, port));
-  const isReached = targets.some(({ target }) => isOpen(target));
-  return judgeTasks(state, service, isReached);
+  const isOpen = (target: number) =>
+    claims.length === 0 || claims.some(({ body }) => mayListen(body, target));
+  if (!targets.some(({ target }) => isOpen(target))) return unreached(service);
+  const shut = shutPortsIn(state, service).filter(({ line }) => line.startsWith(`port ${portKey(port)} `));
+  return shut.length < liveHosts(state).length ? ofService : down('no host can open it');
 }
 
-function judgeRoute(state: State, domain: Domain, route: ServiceRoute): Verdict {
+function judgeRoute(state: State, domain: Domain, route: ServiceRoute, ofService: Verdict): Verdict {
+  if (ofService === STOPPED) return STOPPED;
   const { name, isPlain, service, isServed } = route;
   const listening = tasksInService(state, service).filter(({ isNotListening }) => !isNotListening);
   const closed = closedPorts(state, service).filter((one) => routeKey(one.route) === routeKey(route));
-  const ofTasks = judgeTasks(state, service, isServed && listening.length > closed.length);
-  if (ofTasks.health === 'stopped' || ofTasks.health === 'down') return ofTasks;
+  if (!isServed || listening.length <= closed.length) return unreached(service);
   const proxies = liveHosts(state).filter((host) => hasProxy(state, host));
   if (proxies.length === 0 || entranceFault(state)) return down('no live host takes visitors');
 
   const hasExcusedFailures = proxies.some((host) => hostBody(state, host)?.excusedDomains?.includes(name));
-  if (alarmsOf(state, domain).length > 0 || (ofTasks.reason && hasExcusedFailures))
-    return failing(`most requests get an error${ofTasks.reason ? `, and ${ofTasks.reason}` : ''}`);
+  if (alarmsOf(state, domain).length > 0 || (ofService.reason && hasExcusedFailures))
+    return failing(`most requests get an error${ofService.reason ? `, and ${ofService.reason}` : ''}`);
   if (rejectionOf(state, domain) ?? domainVisitFault(state, name))
     return failing('a test request has failed');
-  if (ofTasks.reason) return ofTasks;
+  if (ofService.reason) return ofService;
 
   if (proxies.every((host) => hostBody(state, host)?.proxyFails)) return atRisk('every proxy has a problem');
   const hasCertificate = (certificateOf(state, name)?.notAfter ?? 0) > state.wall;
@@ -106,13 +120,20 @@ function judgeRoute(state: State, domain: Domain, route: ServiceRoute): Verdict 
 /** Lists the domains, and then the ports. Redirects, the console and ports that Docker chooses are left out. */
 export function listAddressHealth(state: State, services = [...state.services.values()]): AddressHealth[] {
   const wanted = new Set(services);
+  const verdicts = new Map<Service, Verdict>();
+  // A service may publish a range of hundreds of ports.
+  function judgeOnce(service: Service): Verdict {
+    const verdict = verdicts.get(service) ?? judgeService(state, service);
+    verdicts.set(service, verdict);
+    return verdict;
+  }
   const ownedBy = ({ name, stack }: Service) => ({ service: name, stack });
   const domains = domainsOf(state).flatMap((domain) =>
     domain.routes
       .filter(({ redirect, service }) => redirect === null && wanted.has(service))
       .toReversed()
       .map((route): AddressHealth => {
-        const verdict = judgeRoute(state, domain, route);
+        const verdict = judgeRoute(state, domain, route, judgeOnce(route.service));
         return { type: 'domain', name: domain.name + route.path, ...ownedBy(route.service), ...verdict };
       }),
   );
@@ -121,7 +142,7 @@ export function listAddressHealth(state: State, services = [...state.services.va
     servedPorts(servedReleases(state, service))
       .filter(({ PublishedPort }) => PublishedPort)
       .map((port): AddressHealth => {
-        const verdict = judgePort(state, service, port);
+        const verdict = judgePort(state, service, port, judgeOnce(service));
         return { type: 'port', name: portKey(port), ...ownedBy(service), ...verdict };
       }),
   );

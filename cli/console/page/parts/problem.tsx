@@ -7,6 +7,7 @@ import {
   nextStepOf,
   type ProblemGroup,
 } from '../../../../protocol/base/formats/problem-groups.ts';
+import { outagesOfProblems } from '../../../../protocol/base/words/address-health.ts';
 import { link, mesh } from '../connection/index.ts';
 import { links } from '../frame/links.ts';
 import { isLive, isOwnStack } from '../frame/view.ts';
@@ -153,6 +154,9 @@ const ProblemNotice = ({ group }: { group: ProblemGroup }) => (
             <Sentence text={group.cause.text} />
           </a>
         </strong>
+        {outagesOfProblems([group.cause, ...group.effects]).map((line) => (
+          <p key={line}>{line}</p>
+        ))}
         <ProblemLines problem={group.cause} />
         <Affected effects={group.effects} />
       </div>

@@ -5,6 +5,7 @@ import { roleOf, subjectId } from '../../../base/formats/problem-kinds.ts';
 import { hashText } from '../../../base/random.ts';
 import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
+import { outagesOfProblems } from '../../../base/words/address-health.ts';
 import { hostName, liveHosts, presentHosts } from '../../../membership/verdict/view.ts';
 import { areTasksMoving } from '../../../views/problems/host-failed.ts';
 import { CALM_MS, FLAPPING_MS, isHidden, isNewEachTime, isRemoved } from './delays.ts';
@@ -248,5 +249,7 @@ function tell(look: Look, incident: Incident, state: Told['state'], problems: Pr
   if (lostIn(problems).length > 0) incident.toldTasks ??= tasksOf(problems);
   const { id, number } = incident;
   const from = line(hostName(look.state, look.state.self));
-  look.journal.messages.push({ incident: id, number, state, at: look.wall, from, troubles: listed });
+  const lines = outagesOfProblems(problems).slice(0, MAX_LISTED).map(line);
+  const outages = lines.length > 0 ? lines : undefined;
+  look.journal.messages.push({ incident: id, number, state, at: look.wall, from, outages, troubles: listed });
 }

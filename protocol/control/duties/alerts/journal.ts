@@ -53,6 +53,8 @@ const message = object({
   incident: text(40),
   number: integer(),
   state: oneOf('firing', 'resolved'),
+  /** what visitors get; absent before 0.8 */
+  outages: optional(list(text(LINE_LENGTH), 100)),
   at: time,
   from: text(LINE_LENGTH),
   troubles: list(

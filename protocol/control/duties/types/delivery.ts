@@ -72,7 +72,8 @@ export const delivery: Duty<Receiver, Sent, Parcel, unknown, { calledAt: Millis 
     const items = together
       .toSorted((a, b) => Number(isCritical(b)) - Number(isCritical(a)))
       .flatMap(({ troubles }) => troubles.map((problem) => ({ ...problem, state: next.state })));
-    const message = { id: messageId(next), at: next.at, from: next.from, items };
+    const outages = [...new Set(together.flatMap((told) => told.outages ?? []))];
+    const message = { id: messageId(next), at: next.at, from: next.from, outages, items };
     return { action: { target: value, message, receipts: together.map(receiptOf) } };
   },
   finish(state, { memory, notes }, parcel) {
