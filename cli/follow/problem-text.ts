@@ -5,6 +5,7 @@ import {
   problemsToFix,
 } from '../../protocol/base/formats/problem-groups.ts';
 import { roleOf } from '../../protocol/base/formats/problem-kinds.ts';
+import { outagesOfProblems } from '../../protocol/base/words/address-health.ts';
 import { effectText, labelFixes } from '../../protocol/base/words/fixes.ts';
 import { oneLine, type Style, span } from '../base/output/output.ts';
 
@@ -21,7 +22,10 @@ export const fixLines = (lists: readonly (readonly Fix[])[]): string[] =>
   );
 
 export const describeProblem = (problem: Problem, style: Style): string =>
-  describeGroup({ cause: problem, effects: [], severity: problem.severity }, false, style);
+  [
+    describeGroup({ cause: problem, effects: [], severity: problem.severity }, false, style),
+    ...outagesOfProblems([problem]).map((line) => `  ${oneLine(line)}`),
+  ].join('\n');
 
 /** Shows the cause once, with a line for each effect, and the fixes. `isAll` adds the details of each effect. */
 export function describeGroup(group: ProblemGroup, isAll: boolean, style: Style): string {

@@ -10,6 +10,7 @@ import {
   type ProblemGroup,
   problemsToFix,
 } from '../../../../protocol/base/formats/problem-groups.ts';
+import { outagesOfProblems } from '../../../../protocol/base/words/address-health.ts';
 import { mesh } from '../connection/index.ts';
 import { links } from '../frame/links.ts';
 import { isOwnStack } from '../frame/view.ts';
@@ -145,6 +146,9 @@ const ProblemNotice = ({ group }: { group: ProblemGroup }) => (
             <Sentence text={group.cause.text} />
           </a>
         </strong>
+        {outagesOfProblems([group.cause, ...group.effects]).map((line) => (
+          <p key={line}>{line}</p>
+        ))}
         <ProblemLines problem={group.cause} />
         <Affected effects={group.effects} />
         <GroupFixes group={group} />
