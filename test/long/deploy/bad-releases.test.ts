@@ -130,7 +130,8 @@ async function expectGood(command: Command, release: Release = {}): Promise<void
 
 async function expectBad(command: Command, release: Release, cause: RegExp): Promise<void> {
   const { code, stderr } = await deploy(command, release);
-  const lastLines = stderr.trim().split('\n').slice(-3).join(' ');
+  // The cause comes last, except for the fixes.
+  const lastLines = stderr.split('\nfix:')[0]!.trim().split('\n').slice(-3).join(' ');
   console.log(`${command} ended with ${code}: ${lastLines}`);
   expect.soft([code, lastLines]).toEqual([1, expect.stringMatching(cause)]);
   expect.soft(await running(bed, 'shop_app')).toEqual(expect.arrayContaining(good));
