@@ -55,7 +55,7 @@ async function restartDocker(world: World, done: Set<string>): Promise<void> {
 async function releaseAgain({ world, operator }: Calm, done: Set<string>): Promise<void> {
   for (const { text, subject } of world.history.look?.troubles ?? []) {
     const stack = STACKS.find((one) => subject.startsWith(one));
-    if (!stack || !text.includes('`shoal deploy`') || done.has(stack)) continue;
+    if (!stack || !text.includes('it back to the previous version') || done.has(stack)) continue;
     done.add(stack);
     await operator.deploy(stack, `mended-${world.history.commands.length}`);
   }
