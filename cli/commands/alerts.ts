@@ -2,6 +2,7 @@
 
 import { MAX_PAUSE_MS } from '../../protocol/base/contract/notify.ts';
 import { withShownFixes } from '../../protocol/base/formats/problem-groups.ts';
+import { withoutFixesInDone } from '../../protocol/base/words/fixes.ts';
 import { span } from '../base/output/output.ts';
 import { type Context, show } from '../connection/context.ts';
 import { describeProblem } from '../follow/problem-text.ts';
@@ -40,8 +41,8 @@ export const define: CommandModule['define'] = (command, act) => {
       show(context, await context.call('GET /alerts', {}), (all) =>
         all.length === 0
           ? 'nothing is wrong'
-          : withShownFixes(all)
-              .map((one) => describeProblem(one, context.style))
+          : withShownFixes(all.map(withoutFixesInDone))
+              .map((one, at, shown) => describeProblem(one, context.style, shown.slice(0, at)))
               .join('\n'),
       ),
     ),

@@ -52,7 +52,7 @@ export function drawStatus(status: StatusInfo, isAll: boolean, style: Style): st
   ].filter(Boolean);
   const parts = [
     [verdictOf(status, groups.length, style)],
-    problems.map((one) => describeGroup(one, isAll, style)),
+    problems.map((one, at) => describeGroup(one, isAll, style, problems.slice(0, at))),
     (status.differences ?? []).map(({ text }) => `warning: ${oneLine(text)}`),
     (status.kept ?? []).map(({ service, parts }) => `note: ${oneLine(keptLine(service, parts))}`),
     risks.map(riskLines),

@@ -5,7 +5,7 @@ import {
   problemsToFix,
 } from '../../protocol/base/formats/problem-groups.ts';
 import { roleOf } from '../../protocol/base/formats/problem-kinds.ts';
-import { effectText, labelFixes } from '../../protocol/base/words/fixes.ts';
+import { effectText, labelFixes, manualFix, withoutFixesInDone } from '../../protocol/base/words/fixes.ts';
 import { oneLine, type Style, span } from '../base/output/output.ts';
 
 const MAX_EFFECTS = 5;
@@ -20,12 +20,27 @@ export const fixLines = (lists: readonly (readonly Fix[])[]): string[] =>
       .map((line, index) => (index === 0 ? `${label}:` : '').padEnd(LABEL_WIDTH) + oneLine(line)),
   );
 
-export const describeProblem = (problem: Problem, style: Style): string =>
-  describeGroup({ cause: problem, effects: [], severity: problem.severity }, false, style);
+const alone = (cause: Problem): ProblemGroup => ({ cause, effects: [], severity: cause.severity });
+
+export const describeProblem = (problem: Problem, style: Style, above: readonly Problem[] = []): string =>
+  describeGroup(alone(problem), false, style, above.map(alone));
+
+/** A command that a group `above` has shown is only referred to. */
+function fixesBelow(above: readonly ProblemGroup[], group: ProblemGroup): Fix[][] {
+  const shown = above.flatMap(problemsToFix).flatMap(({ fixes = [] }) => fixes.map(({ command }) => command));
+  const once = (fix: Fix): Fix =>
+    fix.command && shown.includes(fix.command) ? manualFix(`the command above that ${fix.does}`) : fix;
+  return problemsToFix(group).map(({ fixes = [] }) => fixes.map(once));
+}
 
 /** Shows the cause once, with a line for each effect, and the fixes. `isAll` adds the details of each effect. */
-export function describeGroup(group: ProblemGroup, isAll: boolean, style: Style): string {
-  const { text, cause, done, mutedUntil } = group.cause;
+export function describeGroup(
+  group: ProblemGroup,
+  isAll: boolean,
+  style: Style,
+  above: readonly ProblemGroup[] = [],
+): string {
+  const { text, cause, done, mutedUntil } = withoutFixesInDone(group.cause);
   const ofServices = group.effects.filter(({ subject }) => subject.type === 'service');
   // What happens to data must not get lost among the effects.
   const ofData = ofServices.filter(({ kind }) => kind === 'waits-for-data');
@@ -33,7 +48,8 @@ export function describeGroup(group: ProblemGroup, isAll: boolean, style: Style)
   const isCut = !isAll && effects.length > MAX_EFFECTS + 1;
   const lines = effects.map((one) => {
     const needsCause = isAll || roleOf(one) === 'update';
-    const details = [needsCause && one.cause, (isAll || ofData.includes(one)) && one.done].filter(Boolean);
+    const needsDone = isAll || ofData.includes(one);
+    const details = [needsCause && one.cause, needsDone && withoutFixesInDone(one).done].filter(Boolean);
     return details.length > 0 ? `${one.text}: ${details.join('; ')}` : one.text;
   });
   const details = {
@@ -49,7 +65,7 @@ export function describeGroup(group: ProblemGroup, isAll: boolean, style: Style)
       line ? `  ${(index === 0 ? `${word}:` : '').padEnd(LABEL_WIDTH)}${oneLine(line)}` : [],
     ),
   );
-  const fixes = problemsToFix(group).map((one) => one.fixes ?? []);
+  const fixes = fixesBelow(above, group);
   const further = furtherCommand(group);
   const see = further ? ['see:'.padEnd(LABEL_WIDTH) + oneLine(further)] : [];
   rows.push(...[...fixLines(fixes), ...see].map((line) => `  ${line}`));

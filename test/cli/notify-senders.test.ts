@@ -3,7 +3,6 @@
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { deliver } from '../../agent/drivers/notify/deliver.ts';
 import { readTarget } from '../../agent/drivers/notify/target.ts';
-import { longBodyOf } from '../../agent/drivers/notify/text.ts';
 import type { AlertItem, AlertMessage, TargetKind } from '../../protocol/base/contract/notify.ts';
 import { MAIL_LOGIN, type Receiver, startMailServer, startReceiver } from '../receivers.ts';
 
@@ -236,7 +235,7 @@ it.each([
   expect(readTarget({ url })).toMatchObject({ kind, url });
 });
 
-it('gives the command of a fix a line of its own, and names it once', () => {
+it('gives the command of a fix a line of its own, and names it once', async () => {
   const command = 'shoal failover shop';
   const fixes = [
     { command: null, does: 'bring h2 back', loses: null },
@@ -250,7 +249,16 @@ it('gives the command of a fix a line of its own, and names it once', () => {
     cause: null,
     done: null,
   } as const;
-  expect(longBodyOf({ id: '1', at: 0, from: 'h1', items: [{ ...item, command, fixes }] })).toContain(
+  const { body } = await sent('webhook', {
+    id: '1',
+    at: 0,
+    from: 'h1',
+    items: [{ ...item, command, fixes }],
+  });
+  const { text, alerts } = JSON.parse(body);
+  // Receivers that are older than `fixes` read `done`.
+  expect(alerts[0].done).toContain(`\`${command}\` fails over`);
+  expect(text).toContain(
     't\nFix: bring h2 back\nOr: shoal failover shop\nEffect: fails over, and loses the last 5 s of writes\n\nSent',
   );
 });

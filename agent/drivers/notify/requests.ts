@@ -1,5 +1,7 @@
 /** The HTTP request that each kind of target gets. */
+
 import type { AlertMessage, TargetKind } from '../../../protocol/base/contract/notify.ts';
+import { withFixesInDone } from '../../../protocol/base/words/fixes.ts';
 import type { Outgoing } from './http.ts';
 import { bodyOf, longBodyOf, titleOf } from './text.ts';
 
@@ -19,8 +21,9 @@ const json = (value: object, headers = {}): Outgoing => ({
 function webhook(message: AlertMessage): Outgoing {
   const { id, at, from, items } = message;
   const words = { title: titleOf(message), text: longBodyOf(message) };
+  const alerts = items.map(withFixesInDone);
   return json(
-    { id, at: new Date(at).toISOString(), from, state: items[0]?.state, ...words, alerts: items },
+    { id, at: new Date(at).toISOString(), from, state: items[0]?.state, ...words, alerts },
     { 'idempotency-key': encodeURIComponent(id) },
   );
 }

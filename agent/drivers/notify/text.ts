@@ -2,7 +2,7 @@
 
 import type { AlertItem, AlertMessage } from '../../../protocol/base/contract/notify.ts';
 import { shorten } from '../../../protocol/base/text/shorten.ts';
-import { effectText } from '../../../protocol/base/words/fixes.ts';
+import { effectText, isAmongFixes } from '../../../protocol/base/words/fixes.ts';
 
 const FIELD_CHARACTERS = 400;
 const TITLE_CHARACTERS = 150;
@@ -26,7 +26,7 @@ function detailsOf({ state, cause, done, fixes = [], command, link }: AlertItem)
       Effect: fix.command && effectText(fix),
     }),
   );
-  const hasMore = state !== 'resolved' && fixes.every((fix) => fix.command !== command);
+  const hasMore = state !== 'resolved' && !isAmongFixes(command, fixes);
   return [
     ...labelled({ Cause: cause, Done: done }),
     ...ofFixes,

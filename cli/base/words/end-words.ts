@@ -1,12 +1,13 @@
 /** Says how a wait for services has ended, in the words that the command line and the console share. */
 
 import type { Fix, Problem } from '../../../protocol/base/contract/problems.ts';
+import type { StackItem } from '../../../protocol/base/contract/recover.ts';
 import type { TaskInfo } from '../../../protocol/base/contract/services.ts';
 import { problemLine } from '../../../protocol/base/wait/scope.ts';
 import type { Standing } from '../../../protocol/base/wait/standing.ts';
 import { taskText } from '../../../protocol/base/wait/wait-rows.ts';
 import { fixText, hasCommand } from '../../../protocol/base/words/fixes.ts';
-import { goAheadText } from '../../../protocol/base/words/held-back.ts';
+import { goAheadFix, heldBackFixes } from '../../../protocol/base/words/held-back.ts';
 import { rollbackFix } from '../../../protocol/base/words/rollback.ts';
 
 /** `all 3 tasks are running` */
@@ -17,6 +18,15 @@ export function doneText(standings: readonly Standing[]): string {
   if (jobs === 0) return tasks;
   const scheduled = jobs === 1 ? '1 job has a schedule' : `${jobs} jobs have a schedule`;
   return jobs === standings.length ? scheduled : `${tasks}; ${scheduled}`;
+}
+
+/** The restore of a stack has a result even if a part of it has failed. Null: nothing has. */
+export function restoreFailure({ items = [] }: { items?: readonly StackItem[] }): string | null {
+  const missing = items.filter(({ result }) => result === 'missing');
+  return (
+    missing.map(({ type, name, detail }) => `the ${type} ${name} was not restored: ${detail}`).join('; ') ||
+    null
+  );
 }
 
 interface Shortfall {
@@ -72,7 +82,7 @@ const dataFixes = ({ outcome, isDone }: Standing): Fix[][] =>
 /** Returns the fixes that `shoal status` shows for a service that has its data, if one of them is a command. */
 function fixesFor(standing: Standing, stack?: string): Fix[] {
   const { name, outcome, isReplaced, heldBackBy } = standing;
-  // `pendingAdvice` has one command for all updates that are held back.
+  // `heldBackAdvice` has one command for all updates that are held back.
   if (isReplaced || heldBackBy || dataFixes(standing).length > 0) return [];
   const problems = outcome?.problems ?? [];
   const problem =
@@ -95,25 +105,32 @@ export function shortfallOf(standings: readonly Standing[], stack?: string): Sho
   const problems = problemsOf(standings)
     .filter(({ key }) => causes.every(({ fault }) => fault?.key !== key))
     .map(({ text }) => `problem: ${text}`);
+  const held = heldBackAdvice(standings, causes);
   return {
     problems,
     what,
     why: [...new Set(causes.map(causeLine))].join('; '),
-    advice: [adviceFor(causes), ...pendingAdvice(standings, causes)].join('; '),
-    fixes: [...standings.flatMap(dataFixes), ...causes.map((one) => fixesFor(one, stack))],
+    advice: [adviceFor(causes), held.text].filter(Boolean).join('; '),
+    fixes: [...standings.flatMap(dataFixes), ...causes.map((one) => fixesFor(one, stack)), held.fixes ?? []],
   };
 }
 
 /** Names the override for updates that the disruption budget holds back, unless another service has made the command fail. */
-function pendingAdvice(standings: readonly Standing[], causes: readonly Standing[]): string[] {
+function heldBackAdvice(
+  standings: readonly Standing[],
+  causes: readonly Standing[],
+): { text?: string; fixes?: Fix[] } {
   const held = standings.filter(({ heldBackBy, isReplaced }) => heldBackBy && !isReplaced);
   const awaited = held.flatMap(({ heldBackBy = [] }) => heldBackBy);
-  const goAhead = goAheadText(held.map(({ name }) => name));
-  if (awaited.some(({ isDown }) => isDown)) return [`the update stays pending, and ${goAhead}`];
+  const names = held.map(({ name }) => name);
+  if (awaited.some(({ isDown }) => isDown))
+    return { text: 'the update stays pending', fixes: heldBackFixes(names) };
   const isCause = causes.some(
     (one) => held.includes(one) || awaited.some(({ serviceId }) => serviceId === one.id),
   );
-  return isCause ? [`if the members of this cluster must change together, ${goAhead}`] : [];
+  return isCause
+    ? { text: `if the members of this cluster must change together, ${fixText(goAheadFix(names))}` }
+    : {};
 }
 
 const standingLine = ({ name, running, desired, update, progress }: Standing): string =>

@@ -105,25 +105,29 @@ async function wait(context: Context, wanted: Wanted[], limits: WaitLimits & Sco
   return { standings, isDone: standings.every(({ isDone }) => isDone), waitedMs: performance.now() - start };
 }
 
+/** A deploy that has merely run out of time has no problem yet, but can be taken back all the same. */
+function fixesAfter(standings: readonly Standing[], back?: WayBack | null): Fix[][] {
+  const { fixes } = shortfallOf(standings, back?.name);
+  return fixes.flat().length === 0 && back ? [[back.fix]] : fixes;
+}
+
 /** The problems of `shoal status`, then the reason, and last the fixes. */
 function failureLines(standings: Standing[], waitedMs: number, back?: WayBack | null): string[] {
-  const { problems, what, why, advice, fixes } = shortfallOf(standings, back?.name);
+  const { problems, what, why, advice } = shortfallOf(standings, back?.name);
   const lines = [
     ...problems,
     `shoal: ${what} after ${span(waitedMs)}: ${why}`,
     advice,
     ...(back?.lines ?? []),
   ];
-  // A deploy that has merely run out of time has no problem yet, but can be taken back all the same.
-  const lists = fixes.flat().length === 0 && back ? [[back.fix]] : fixes;
-  return [...lines.map(oneLine), ...fixLines(lists)];
+  return [...lines.map(oneLine), ...fixLines(fixesAfter(standings, back))];
 }
 
 /** The keys of `--json`. */
-function outcomeKeys(standings: readonly Standing[]) {
+function outcomeKeys(standings: readonly Standing[], back?: WayBack | null) {
   const problems = problemsOf(standings);
   const differences = standings.flatMap(({ outcome }) => outcome?.findings ?? []);
-  const fixes = labelFixes(shortfallOf(standings).fixes).map(({ fix }) => fix);
+  const fixes = labelFixes(fixesAfter(standings, back)).map(({ fix }) => fix);
   return {
     ...(problems.length > 0 && { problems }),
     ...(fixes.length > 0 && { fixes }),
@@ -165,11 +169,14 @@ export const settle = async (
   if (!context.json && isDone) context.say(context.style.good(doneText(standings)));
   if (!context.json && shown.length > 0) context.say(taskTable(shown, context));
   const failure = (await finish?.(isDone, standings)) ?? [];
-  if (!isDone) {
-    const back = await wayBack?.(causesOf(standings));
-    failure.push(...failureLines(standings, waitedMs, back));
-  }
+  const back = isDone ? null : await wayBack?.(causesOf(standings));
+  if (!isDone) failure.push(...failureLines(standings, waitedMs, back));
   if (context.json)
-    sayJson(context, { ...envelope, converged: failure.length === 0, tasks, ...outcomeKeys(standings) });
+    sayJson(context, {
+      ...envelope,
+      converged: failure.length === 0,
+      tasks,
+      ...outcomeKeys(standings, back),
+    });
   return endWith(context, failure);
 };

@@ -1,5 +1,7 @@
 /** Groups a list of problems by `causedBy`, so that each cause is shown once. */
+
 import type { Problem } from '../contract/problems.ts';
+import { isAmongFixes } from '../words/fixes.ts';
 import { roleOf, subjectId } from './problem-kinds.ts';
 
 export interface ProblemGroup {
@@ -54,7 +56,5 @@ export const nextStepOf = ({ cause, effects }: ProblemGroup): Problem =>
 /** Returns the command that tells more, unless it is one of the fixes. */
 export function furtherCommand(group: ProblemGroup): string | undefined {
   const { command } = nextStepOf(group);
-  return problemsToFix(group).some(({ fixes }) => fixes?.some((fix) => fix.command === command))
-    ? undefined
-    : command;
+  return problemsToFix(group).some(({ fixes }) => isAmongFixes(command, fixes)) ? undefined : command;
 }

@@ -1,5 +1,5 @@
 /** Makes and words the fixes of problems. */
-import type { Fix } from '../contract/problems.ts';
+import type { Fix, Problem } from '../contract/problems.ts';
 
 /** A fix that no single command carries out. `does` is an instruction, such as `switch h2 on`. */
 export const manualFix = (does: string): Fix => ({ command: null, does, loses: null });
@@ -13,6 +13,27 @@ export const effectText = ({ does, loses }: Fix): string =>
 /** Words a fix for the middle of a message. */
 export const fixText = (fix: Fix): string =>
   fix.command === null ? effectText(fix) : `\`${fix.command}\` ${effectText(fix)}`;
+
+type Advised = Pick<Problem, 'done' | 'fixes'>;
+
+const allFixesText = ({ fixes = [] }: Advised): string => fixes.map(fixText).join('; or ');
+
+/** Programs that were written before `fixes` existed read their advice in `done`. */
+export function withFixesInDone<T extends Advised>(problem: T): T {
+  const done = [problem.done, allFixesText(problem)].filter(Boolean).join('; ');
+  return { ...problem, done: done || null };
+}
+
+/** Undoes `withFixesInDone`, for a view that shows the fixes on lines of their own. */
+export function withoutFixesInDone(problem: Problem): Problem {
+  const fixes = allFixesText(problem);
+  if (fixes === '' || !problem.done?.endsWith(fixes)) return problem;
+  return { ...problem, done: problem.done.slice(0, -fixes.length).replace(/; $/, '') || null };
+}
+
+/** True if a fix runs this command, with or without more flags. */
+export const isAmongFixes = (command: string, fixes: readonly Fix[] = []): boolean =>
+  fixes.some((fix) => `${fix.command} `.startsWith(`${command} `));
 
 interface LabelledFix {
   /** `or`: instead of the fix before it; `and`: for another problem */

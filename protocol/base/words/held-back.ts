@@ -1,6 +1,8 @@
 /** Words for a change that waits for the disruption budget. */
+import type { Fix } from '../contract/problems.ts';
 import type { AwaitedTask } from '../contract/services.ts';
 import { fewOf } from '../text/few-of.ts';
+import { manualFix } from './fixes.ts';
 
 const MAX_NAMED = 3;
 
@@ -12,5 +14,13 @@ export function heldBackText(awaited: readonly AwaitedTask[]): string {
   return `waiting for ${tasks}, which ${down.length === 1 ? 'is' : 'are'} down, before stopping another task`;
 }
 
-export const goAheadText = (services: readonly string[]): string =>
-  `\`shoal update --allow-downtime ${services.join(' ')}\` goes ahead anyway`;
+export const goAheadFix = (services: readonly string[]): Fix => ({
+  command: `shoal update --allow-downtime ${services.join(' ')}`,
+  does: 'goes ahead anyway',
+  loses: 'requests while too few tasks run',
+});
+
+export const heldBackFixes = (services: readonly string[]): [Fix, Fix] => [
+  manualFix('bring back the tasks that are down'),
+  goAheadFix(services),
+];

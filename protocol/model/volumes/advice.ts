@@ -98,6 +98,8 @@ function withUnknownBackup(state: State, volume: string, other: string | null, h
 /** Matches the error of an engine that lacks a volume. */
 const MISSING = /(?<=start failed[^:]*: )(?:volume|bind mount) (\S.*?) is missing.*$/;
 
+export const missingVolumeIn = (error: string): string | undefined => MISSING.exec(error)?.[1];
+
 /** Completes the error about a missing volume, since the engine does not know the copies of other hosts. Other texts stay as they are. */
 export function withMissingAdvice(state: State, text: string, host: HostId | undefined): string {
   return text.replace(MISSING, (_, volume: string) => {

@@ -65,7 +65,9 @@ function recoveryFix(state: State, volume: string, recovery: Recovery): Fix {
     backup: until === null ? 'restores a backup if you have made one' : 'restores the latest backup',
   }[kind];
   const caveat = isRejected ? ', although a restore or an undo has replaced that data' : '';
-  return { command, does: does + caveat, loses: lossOf(state, volume, recovery), request };
+  // The fix says what is lost, and a script could not answer the question of a failover.
+  const yes = kind === 'standby' ? ' --yes' : '';
+  return { command: command + yes, does: does + caveat, loses: lossOf(state, volume, recovery), request };
 }
 
 /** Offers the failover to the best standby, unless that could give two writers (rule D30). */

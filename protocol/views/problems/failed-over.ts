@@ -43,7 +43,7 @@ export const failedOver: Check<Failover> = (state, { stack, from, takeovers }) =
     isUndo || since === null ? [] : { volume, since, until: hlcWall(stamp) },
   );
   const fixBy = (action: FailoverAction, does: string, loses: string | null): Fix => ({
-    command: shoal('failover', stack, `--${action}`),
+    command: shoal('failover', stack, `--${action}`) + (action === 'undo' ? ' --yes' : ''),
     does,
     loses,
     request: { route: 'POST /failovers/:stack', params: { stack }, body: { action } },

@@ -10,10 +10,13 @@ import { wantedClaims } from '../../auction/slots/rollout-rows.ts';
 import type { Failed } from '../../base/reasons/reason.ts';
 import type { Slot } from '../../base/slot.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
+import { missingVolumeIn } from '../../model/volumes/advice.ts';
+import { homeOf } from '../../model/volumes/home.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { ageOf } from '../queries/update.ts';
+import { volumeAdvice } from './data-fixes.ts';
 import { type Check, endsBy, severityOf, shoal } from './finding.ts';
 import { releaseFixes } from './way-back.ts';
 
@@ -40,13 +43,16 @@ export const failingStarts: Check<ServiceReport> = (state, { service, info, slot
   const { lastExit } = latest.body;
   const end =
     lastExit && !hasNotStarted ? `; ${endsBy(lastExit.at + state.config.tunables.quarantineWindowMs)}` : '';
+  const cause = lastFailureText(state, loop);
+  const missing = missingVolumeIn(cause);
+  const lacksData = missing !== undefined && homeOf(state, missing) === latest.row.origin;
   return {
     kind: 'crashing',
     severity: severityOf(info),
     text: `${info.name} ${hasNotStarted ? 'keeps failing to start' : 'keeps crashing'}`,
-    cause: lastFailureText(state, loop),
+    cause,
     done: `shoal retries with increasing delays, on another host if one can run the task${end}`,
-    ...releaseFixes(state, service),
+    ...(lacksData ? { fixes: volumeAdvice(state, missing).fixes } : releaseFixes(state, service)),
     command: hasNotStarted ? shoal('ps', info.name) : shoal('logs', '--previous', info.name),
   };
 };

@@ -10,6 +10,7 @@ import { hostBody, hostName, hostState, liveHosts, viewOf } from '../../membersh
 import { volumesAt } from '../../model/volumes/advice.ts';
 import { usersOf } from '../../model/volumes/of-slot.ts';
 import { isWorker } from '../../rows/records/member.ts';
+import { returnFix } from './data-fixes.ts';
 import { type Check, shoal } from './finding.ts';
 import { hostFailed } from './host-failed.ts';
 import { hostSilent } from './host-silent.ts';
@@ -31,7 +32,7 @@ export const hostReplaced: Check<HostId> = (state, host) => {
     text: `${finding.text}, and may have been replaced`,
     kind: finding.kind === 'host-failed' ? 'host-failed' : 'host-silent',
     cause: `the live host ${hostName(state, next)} (${next}) has the same ${shared}`,
-    fixes: [removal, ...oldDiskFixes(state, host, next)],
+    fixes: [returnFix(`the old ${hostName(state, host)}`), removal, ...oldDiskFixes(state, host, next)],
     command: shoal('host', 'inspect', next),
   };
 };

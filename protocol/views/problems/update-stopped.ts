@@ -3,8 +3,7 @@
 import { runsToEnd } from '../../auction/jobs/former-runs.ts';
 import type { RollbackOffer } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
-import { manualFix } from '../../base/words/fixes.ts';
-import { heldBackText } from '../../base/words/held-back.ts';
+import { heldBackFixes, heldBackText } from '../../base/words/held-back.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, type Fixes, NEW_VERSION, runsText, severityOf, shoal, taskText } from './finding.ts';
@@ -38,14 +37,7 @@ export const updateStopped: Check<ServiceReport> = (state, report) => {
       text: `the update of ${info.name} is pending`,
       cause: heldBackText(info.heldBackBy),
       done: 'shoal continues once enough tasks are running',
-      fixes: [
-        manualFix('bring back the tasks that are down'),
-        {
-          command: shoal('update', '--allow-downtime', info.name),
-          does: 'goes ahead anyway',
-          loses: 'requests while too few tasks run',
-        },
-      ],
+      fixes: heldBackFixes([info.name]),
       command: shoal('ps', info.stack ?? info.name),
     };
   const hindered = tasks.find(

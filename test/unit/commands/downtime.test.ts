@@ -17,7 +17,9 @@ const CHANGED = { environment: ['A=1'] };
 const DONE = { code: 0 };
 const HELD_BACK = {
   code: 1,
-  err: expect.stringMatching(/waiting for \w+_c\.1, which is down.*--allow-downtime/s),
+  err: expect.stringMatching(
+    /waiting for \w+_c\.1, which is down.*\nor: +shoal update --allow-downtime \w+/s,
+  ),
 };
 
 /** Deploys the members `a`, `b` and `c`. */

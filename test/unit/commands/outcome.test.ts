@@ -1,7 +1,10 @@
 /** How commands end after a bad release, and after its fix. */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, it } from 'vitest';
+import { restoreFailure } from '../../../cli/base/words/end-words.ts';
+import type { Problem } from '../../../protocol/base/contract/problems.ts';
 import { shoal } from '../../cli/run.ts';
 import { endMesh, startMesh, type VirtualHost } from './mesh.ts';
 
@@ -62,6 +65,37 @@ it.concurrent('a bad worker ends with its reason, and `status` names the two rel
     { kind: 'update-stopped', fixes: [{ command: 'shoal rollback two' }, { command: null }] },
   ]);
   expect(err).toContain(troubles[0].text);
+  // Programs of earlier releases read the advice in `done`, but people see it once.
+  const [alert] = JSON.parse((await run('alerts --json')).out).data.filter(
+    ({ key }: Problem) => key === troubles[0].key,
+  );
+  for (const { done } of [troubles[0], alert]) expect(done).toContain('`shoal rollback two`');
+  for (const line of ['status two', 'alerts'])
+    expect((await run(line)).out.match(/shoal rollback two/g), line).toHaveLength(1);
+});
+
+it.concurrent('two failed services share one fix, which `--json` has too', async ({ expect }) => {
+  const run = project('both');
+  const services = (one: object) => ({
+    web: { image: 'web:1', ...one },
+    worker: { image: 'worker:1', ...one },
+  });
+  await run('deploy', services({}));
+  const { out } = await run('deploy --json', services({ labels: { exit: '1' } }));
+  expect(JSON.parse(out).fixes[0].command).toBe('shoal rollback both');
+  const status = async () => (await run('status both')).out;
+  await expect
+    .poll(status, { timeout: 60_000, interval: 500 })
+    .toContain('fix:   the command above that undoes');
+  expect((await status()).match(/shoal rollback/g)).toHaveLength(1);
+});
+
+it('a restore that has left something out has failed', ({ expect }) => {
+  const volume = { type: 'volume', name: 'db', detail: 'no host has room' };
+  expect(restoreFailure({ items: [{ ...volume, result: 'restored' }] })).toBeNull();
+  expect(restoreFailure({ items: [{ ...volume, result: 'missing' }] })).toBe(
+    'the volume db was not restored: no host has room',
+  );
 });
 
 it.concurrent('an automatic rollback is a problem until the rest of its stack has followed', async ({

@@ -80,6 +80,8 @@ function operatorAt(bed: Bed, machine: Machine, story: string[]) {
     const { command = '', effect = '' } = firstCommand() ?? {};
     expect(command, told()).not.toBe('');
     expect(pasted, told()).not.toContain(command);
+    // Without a terminal, a failover refuses to ask its question.
+    if (command.startsWith('shoal failover')) expect(command).toMatch(/ --(yes|keep)$/);
     const isIt = (fix: Fix): boolean => fix.command === command;
     const shown = groupProblems(status().troubles).flatMap(problemsToFix);
     const problem = shown.find(({ fixes }: Problem) => fixes?.some(isIt))!;

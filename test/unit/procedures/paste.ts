@@ -7,7 +7,15 @@ export const commandsIn = (text: string): string[] => text.match(/(?<=`)shoal [^
 
 const VALUE = { type: 'string' } as const;
 const FLAG = { type: 'boolean' } as const;
-const OPTIONS = { at: VALUE, from: VALUE, host: VALUE, to: VALUE, overwrite: FLAG, keep: FLAG } as const;
+const OPTIONS = {
+  at: VALUE,
+  from: VALUE,
+  host: VALUE,
+  to: VALUE,
+  overwrite: FLAG,
+  keep: FLAG,
+  yes: FLAG,
+} as const;
 
 /** Throws for a command or a flag that no advice about lost data or a failed release should have. */
 export function orderOf(command: string): Order {

@@ -66,7 +66,9 @@ describe('a failover by hand', () => {
     const { mesh, primary, standbyHost, other } = story(3, PATIENT);
     split(mesh, [primary], [standbyHost, other]);
     runFor(mesh, 8_000);
-    expect(dataAdviceAt(other)).toMatch(/will fail over to \S+ by itself.*wait for it.*`shoal failover db`/);
+    expect(dataAdviceAt(other)).toMatch(
+      /will fail over to \S+ by itself.*wait for it.*`shoal failover db --yes`/,
+    );
     expect(refusalOf(mesh, standbyHost, failOver(standbyHost))).toContain(
       'may not have paused its tasks yet',
     );

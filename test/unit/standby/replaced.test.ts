@@ -32,6 +32,7 @@ it.each([1, 2, 3, 4, 5])('a host with the name or address of a dead one is named
   );
   if (shared.length === 0) return;
   expect(problem?.cause).toMatch(new RegExp(`has the same ${shared.join(' and ')}$`));
+  expect(problem?.fixes?.[0]).toMatchObject({ command: null, loses: null });
   expect(fixesText(problem)).toContain(`\`shoal volume use data ${next.id}\``);
   commandOk(mesh, other, { command: 'removeHost', host: primary.id });
   expect(problemsAt(other, 'host-failed', 'host-silent')).toEqual([]);

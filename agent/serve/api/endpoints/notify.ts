@@ -1,4 +1,5 @@
 /** Endpoints for alerts and their targets. No answer contains an address. */
+
 import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import {
@@ -9,6 +10,7 @@ import {
 } from '../../../../protocol/base/contract/notify.ts';
 import { FILE_NAME } from '../../../../protocol/base/formats/files.ts';
 import { sameValue } from '../../../../protocol/base/wire/same.ts';
+import { withFixesInDone } from '../../../../protocol/base/words/fixes.ts';
 import {
   listTargets,
   notesOnTarget,
@@ -111,9 +113,9 @@ const testMessage = (host: string, name: string): AlertMessage => ({
 export const notify = {
   'GET /alerts': async (request) =>
     read(request, (state) => ({
-      data: listProblems(state).sort(
-        (a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'),
-      ),
+      data: listProblems(state)
+        .map(withFixesInDone)
+        .sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical')),
       warnings: targetWarnings(state),
     })),
   'POST /alerts/mute': (request) =>

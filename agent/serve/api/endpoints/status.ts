@@ -1,5 +1,7 @@
 /** Endpoints for the verdict on the mesh or a stack, and for its risks. */
+
 import { z } from 'zod';
+import { withFixesInDone } from '../../../../protocol/base/words/fixes.ts';
 import { findStack } from '../../../../protocol/model/services/find.ts';
 import { statusOf } from '../../../../protocol/views/overview/status.ts';
 import { readBody } from '../../../features/inputs/body.ts';
@@ -14,7 +16,8 @@ export const status = {
     data: read(request, (state) => {
       const stack = request.query.get('stack') ?? undefined;
       if (stack !== undefined) orFail(findStack(state, stack));
-      return statusOf(state, stack);
+      const status = statusOf(state, stack);
+      return { ...status, troubles: status.troubles.map(withFixesInDone) };
     }),
   }),
   'POST /status/dismiss': (request) =>

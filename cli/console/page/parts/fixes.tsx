@@ -1,9 +1,11 @@
 /** The fixes of a problem: each with its command, and with a button if the console can send its request. */
+
 import { useState } from 'preact/hooks';
 import type { FailoverAction } from '../../../../protocol/base/contract/failovers.ts';
 import type { OperationLine } from '../../../../protocol/base/contract/operations.ts';
 import type { Fix, FixRequest } from '../../../../protocol/base/contract/problems.ts';
 import { effectText, labelFixes } from '../../../../protocol/base/words/fixes.ts';
+import { restoreFailure } from '../../../base/words/end-words.ts';
 import { call, link, stream } from '../connection/index.ts';
 import { links } from '../frame/links.ts';
 import { isLive } from '../frame/view.ts';
@@ -33,9 +35,12 @@ function send({ route, ...input }: FixRequest): Promise<unknown> {
     return call(route, input as never);
   return new Promise((resolve, reject) => {
     stream(route, input as never, {
-      line(line: OperationLine<unknown>) {
+      line(line: OperationLine<object>) {
         if ('error' in line) reject(new Error(line.error.message));
-        if ('result' in line) resolve(line.result);
+        if (!('result' in line)) return;
+        const failure = restoreFailure(line.result.data);
+        if (failure) reject(new Error(failure));
+        else resolve(line.result);
       },
       end: (error) => reject(error ?? new Error('the host did not report a result')),
     });

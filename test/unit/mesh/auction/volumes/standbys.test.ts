@@ -165,7 +165,7 @@ describe('a failover by command', () => {
     runFor(mesh, 30_000);
     expect(dataAdviceAt(other)).toMatch(
       new RegExp(
-        `waiting for ${primary.name}, which has its data; .*\`shoal failover db\` .* the last \\d s of writes`,
+        `waiting for ${primary.name}, which has its data; .*\`shoal failover db --yes\` .* the last \\d s of writes`,
       ),
     );
     expect(refusalOf(mesh, other, { command: 'forgetVolume', volume: 'data', host: primary.name })).toContain(

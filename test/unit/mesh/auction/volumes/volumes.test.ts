@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import { splitClaimId } from '../../../../../protocol/base/slot.ts';
+import { listProblems } from '../../../../../protocol/views/problems/index.ts';
 import { listServices } from '../../../../../protocol/views/queries/services.ts';
 import { tasksOf } from '../../../../../protocol/views/queries/tasks.ts';
 import { watch } from '../../../../../sim/checks/index.ts';
@@ -123,6 +124,8 @@ describe('a task with a volume', () => {
     const state = stateOf(holder);
     const [service] = state.services.values();
     expect(tasksOf(state, service!)[0]?.message).toContain('volume data is missing');
+    const [fix] = listProblems(state).find(({ kind }) => kind === 'crashing')?.fixes ?? [];
+    expect(fix?.does).toBe(`bring the files of data back on ${holder.name}`);
   });
 
   it('has one volume per replica, and finds it again after scaling down and up', () => {
