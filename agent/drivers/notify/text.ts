@@ -1,8 +1,9 @@
 /** Words a message for people, within the length that its receiver takes. */
 
 import type { AlertItem, AlertMessage } from '../../../protocol/base/contract/notify.ts';
+import { isAmongFixes } from '../../../protocol/base/formats/problem-groups.ts';
 import { shorten } from '../../../protocol/base/text/shorten.ts';
-import { effectText, isAmongFixes } from '../../../protocol/base/words/fixes.ts';
+import { effectText } from '../../../protocol/base/words/fixes.ts';
 
 const FIELD_CHARACTERS = 400;
 const TITLE_CHARACTERS = 150;

@@ -1,7 +1,6 @@
 /** Groups a list of problems by `causedBy`, so that each cause is shown once. */
 
-import type { Problem } from '../contract/problems.ts';
-import { isAmongFixes } from '../words/fixes.ts';
+import type { Fix, Problem } from '../contract/problems.ts';
 import { roleOf, subjectId } from './problem-kinds.ts';
 
 export interface ProblemGroup {
@@ -52,6 +51,10 @@ export const nextStepOf = ({ cause, effects }: ProblemGroup): Problem =>
   [cause, ...effects].find(isAboutData) ??
   [cause, ...effects].find((one) => roleOf(one) === 'failure' && subjectId(one) === subjectId(cause)) ??
   cause;
+
+/** True if a fix runs this command, with or without more flags. */
+export const isAmongFixes = (command: string, fixes: readonly Fix[] = []): boolean =>
+  fixes.some((fix) => `${fix.command} `.startsWith(`${command} `));
 
 /** Returns the command that tells more, unless it is one of the fixes. */
 export function furtherCommand(group: ProblemGroup): string | undefined {

@@ -31,10 +31,6 @@ export function withoutFixesInDone(problem: Problem): Problem {
   return { ...problem, done: problem.done.slice(0, -fixes.length).replace(/; $/, '') || null };
 }
 
-/** True if a fix runs this command, with or without more flags. */
-export const isAmongFixes = (command: string, fixes: readonly Fix[] = []): boolean =>
-  fixes.some((fix) => `${fix.command} `.startsWith(`${command} `));
-
 interface LabelledFix {
   /** `or`: instead of the fix before it; `and`: for another problem */
   label: 'fix' | 'or' | 'and';
