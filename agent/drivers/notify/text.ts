@@ -1,6 +1,7 @@
 /** Words a message for people, within the length that its receiver takes. */
 
 import type { AlertItem, AlertMessage } from '../../../protocol/base/contract/notify.ts';
+import { isAmongFixes } from '../../../protocol/base/formats/problem-groups.ts';
 import { shorten } from '../../../protocol/base/text/shorten.ts';
 import { effectText } from '../../../protocol/base/words/fixes.ts';
 
@@ -26,7 +27,7 @@ function detailsOf({ state, cause, done, fixes = [], command, link }: AlertItem)
       Effect: fix.command && effectText(fix),
     }),
   );
-  const hasMore = state !== 'resolved' && fixes.every((fix) => fix.command !== command);
+  const hasMore = state !== 'resolved' && !isAmongFixes(command, fixes);
   return [
     ...labelled({ Cause: cause, Done: done }),
     ...ofFixes,

@@ -1,5 +1,6 @@
 /** Groups a list of problems by `causedBy`, so that each cause is shown once. */
-import type { Problem } from '../contract/problems.ts';
+
+import type { Fix, Problem } from '../contract/problems.ts';
 import { roleOf, subjectId } from './problem-kinds.ts';
 
 export interface ProblemGroup {
@@ -51,10 +52,12 @@ export const nextStepOf = ({ cause, effects }: ProblemGroup): Problem =>
   [cause, ...effects].find((one) => roleOf(one) === 'failure' && subjectId(one) === subjectId(cause)) ??
   cause;
 
+/** True if a fix runs this command, with or without more flags. */
+export const isAmongFixes = (command: string, fixes: readonly Fix[] = []): boolean =>
+  fixes.some((fix) => `${fix.command} `.startsWith(`${command} `));
+
 /** Returns the command that tells more, unless it is one of the fixes. */
 export function furtherCommand(group: ProblemGroup): string | undefined {
   const { command } = nextStepOf(group);
-  return problemsToFix(group).some(({ fixes }) => fixes?.some((fix) => fix.command === command))
-    ? undefined
-    : command;
+  return problemsToFix(group).some(({ fixes }) => isAmongFixes(command, fixes)) ? undefined : command;
 }
