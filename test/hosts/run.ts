@@ -85,7 +85,9 @@ export async function must(argv: readonly string[], options?: RunOptions): Promi
 /** Returns the trimmed output of a command that must have succeeded. */
 export function ok(result: Result, what = 'the command'): string {
   if (result.code === 0) return result.stdout.trim();
-  const why = (result.stderr.trim() || result.stdout.trim()).split('\n').at(-1) ?? '';
+  const lines = (result.stderr.trim() || result.stdout.trim()).split('\n');
+  // shoal prints its fixes below the error. Other programs end with theirs.
+  const why = lines.slice(lines.findLastIndex((line) => line.startsWith('shoal: '))).join('\n');
   throw new Error(`${what.slice(0, 200)} ended with ${result.code}: ${why}`);
 }
 
