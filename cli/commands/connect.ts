@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream/promises';
 import { badRequest, unreachable } from '../base/failure.ts';
 import { connectionFault } from '../connection/client/client.ts';
 import type { Context } from '../connection/context.ts';
-import { CONNECT, JOINED } from '../connection/ssh/connection.ts';
+import { CONNECT, JOINED, MULTIPLEXES } from '../connection/ssh/connection.ts';
 import type { CommandModule } from './command.ts';
 
 /** Tells the agent which key sshd has checked, before any byte of the client. */
@@ -20,6 +20,24 @@ async function greet(socket: Socket, key: string): Promise<void> {
   throw unreachable('this SSH key has too many open connections: close some log streams or shells');
 }
 
+async function openAgent(path: string, key: string | undefined): Promise<Socket> {
+  const socket = connect(path);
+  await once(socket, 'connect').catch((error) => Promise.reject(connectionFault(error, path)));
+  if (key !== undefined) await greet(socket, key);
+  return socket;
+}
+
+/** Looks at the client's first bytes, unless the agent closes the connection before. */
+async function speaksHttp2(socket: Socket): Promise<boolean> {
+  const looked = new AbortController();
+  const waits = [process.stdin, socket].map((side) => once(side, 'readable', { signal: looked.signal }));
+  await Promise.race(waits).catch(() => undefined);
+  looked.abort();
+  const first: Buffer | null = process.stdin.read();
+  if (first) process.stdin.unshift(first);
+  return first?.toString('latin1').startsWith('PRI * HTTP/2') ?? false;
+}
+
 /** `key`: set by `authorized_keys` of the account for users, whose clients cannot choose the command. */
 const join = async ({ socket: path, io }: Context, key: string | undefined): Promise<number | undefined> => {
   const asked = key === undefined ? CONNECT : io.env['SSH_ORIGINAL_COMMAND'];
@@ -27,16 +45,20 @@ const join = async ({ socket: path, io }: Context, key: string | undefined): Pro
     throw badRequest(
       'this account has no shell and does not run commands: use it with `shoal -H ssh://shoal@HOST`',
     );
-  const socket = connect(path);
+  let socket: Socket;
   try {
-    await once(socket, 'connect');
+    socket = await openAgent(path, key);
   } catch (error) {
-    const fault = connectionFault(error, path);
-    if (fault.code === 'NOT_ALLOWED' && key === undefined && hasSudo()) return bySudo(path);
-    throw fault;
+    if (Object(error).code === 'NOT_ALLOWED' && key === undefined && hasSudo()) return bySudo(path);
+    throw error;
   }
-  if (key !== undefined) await greet(socket, key);
-  if (asked === CONNECT) process.stdout.write(JOINED);
+  if (asked === CONNECT) process.stdout.write(MULTIPLEXES + JOINED);
+  if (asked === CONNECT && (await speaksHttp2(socket))) {
+    socket.destroy();
+    const { serveStreams } = await import('../connection/ssh/multiplex.ts');
+    await serveStreams(() => openAgent(path, key));
+    return undefined;
+  }
   // Either side may end first: the agent after its answer, or the caller when it is gone.
   const input = pipeline(process.stdin, socket).catch(() => undefined);
   await pipeline(socket, process.stdout, { end: false }).catch(() => undefined);
@@ -48,10 +70,10 @@ const join = async ({ socket: path, io }: Context, key: string | undefined): Pro
 /** The user of a cloud image is in no group of Docker, but may use sudo without a password. */
 const hasSudo = (): boolean => process.getuid?.() !== 0 && spawnSync('sudo', ['-n', 'true']).status === 0;
 
-/** sudo has a PATH of its own, which on some systems lacks /usr/local/bin. */
+/** Replaces this process. sudo has a PATH of its own, which on some systems lacks /usr/local/bin. */
 const bySudo = (socket: string): number => {
   const argv = [process.execPath, process.argv[1] ?? '', '__connect', '--socket', socket];
-  return spawnSync('sudo', ['-n', '--', ...argv], { stdio: 'inherit' }).status ?? 1;
+  return process.execve?.('/bin/sh', ['sh', '-c', 'exec sudo -n -- "$@"', 'sh', ...argv], process.env) ?? 1;
 };
 
 export const examples: CommandModule['examples'] = [];

@@ -1,19 +1,24 @@
 /** Measures `shoal forward` beside `ssh -L` to the same container on h2, with a login on h2 (direct) or on h1 (relayed). */
 import { spawn } from 'node:child_process';
-import { connect } from 'node:net';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { connect, type Socket } from 'node:net';
 import { freePorts } from '../../cli/demo/ports.ts';
+import { MAX_FORWARDED } from '../../protocol/base/contract/sessions.ts';
+import { connectorsTo } from '../cli/connectors.ts';
 import { type Bed, BUSYBOX_IMAGE, ok, until } from '../hosts/bed.ts';
 import { forward, ON_H2, startShop } from '../long/trust/forwarding.ts';
 import { type Figures, secondsSince } from './figures.ts';
 
 const MEGABYTES = Number(process.env['SHOAL_TEST_MEGABYTES'] ?? 200);
 const PORT = 9000;
-/** Sends as many megabytes as the client's first line asks for. */
-const SENDER = 'read count; dd if=/dev/zero bs=1000000 count=$$count 2>/dev/null';
+/** Sends as many megabytes as the client's first line asks for. For 0 it sends a line, and keeps the connection open. */
+const SENDER =
+  'read count; [ $$count = 0 ] && echo && read rest; dd if=/dev/zero bs=1000000 count=$$count 2>/dev/null';
+const CONNECTIONS_PER_RUN = 5;
 
-/** Returns the time until the first byte, and the speed from then on. */
-async function download(port: number, megabytes: number) {
-  const start = performance.now();
+/** Returns the MB/s from the first byte on. */
+async function download(port: number, megabytes: number): Promise<number> {
   const socket = connect(port, '127.0.0.1');
   socket.write(`${megabytes}\n`);
   let firstAt = 0;
@@ -23,7 +28,45 @@ async function download(port: number, megabytes: number) {
     bytes += chunk.length;
   }
   if (bytes !== megabytes * 1e6) throw new Error(`${bytes} bytes have arrived instead of ${megabytes} MB`);
-  return { connectMs: firstAt - start, speed: megabytes / secondsSince(firstAt) };
+  return megabytes / secondsSince(firstAt);
+}
+
+/** Resolves once the container has answered. */
+async function openIdle(port: number): Promise<Socket> {
+  const socket = connect(port, '127.0.0.1');
+  socket.write('0\n');
+  await once(socket, 'data');
+  return socket;
+}
+
+async function close(socket: Socket): Promise<void> {
+  await once(socket.end('\n'), 'close');
+}
+
+async function firstByteMs(port: number): Promise<number> {
+  const start = performance.now();
+  const socket = await openIdle(port);
+  const ms = performance.now() - start;
+  await close(socket);
+  return ms;
+}
+
+/** Sums the proportional set sizes, which count shared pages once. */
+function megabytesIn(pids: number[]): number {
+  const reports = pids.map((pid) => readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'));
+  return reports.reduce((sum, report) => sum + Number(/^Pss:\s+(\d+)/m.exec(report)?.[1]) / 1024, 0);
+}
+
+/** Returns the memory of shoal's processes for the login, plus the agent's growth, with all allowed connections open. */
+async function memoryOfPool(bed: Bed, index: number, port: number): Promise<number> {
+  const agent = bed.agentPid(index);
+  const before = megabytesIn([agent]);
+  const pool: Socket[] = [];
+  while (pool.length < MAX_FORWARDED) pool.push(await openIdle(port));
+  const growth = Math.max(0, megabytesIn([agent]) - before);
+  const megabytes = growth + megabytesIn(connectorsTo(bed.host(index).shoalSocket));
+  await Promise.all(pool.map(close));
+  return megabytes;
 }
 
 export async function forwarding(bed: Bed, runs: number, figures: Figures): Promise<void> {
@@ -45,16 +88,21 @@ export async function forwarding(bed: Bed, runs: number, figures: Figures): Prom
       await download(own.port, 1);
       await until('ssh forwards', 60_000, () => download(sshPort, 1).catch(() => undefined));
       for (let run = 0; run < runs; run++) {
-        const results = {
+        const speeds = {
           ssh: await download(sshPort, MEGABYTES),
           shoal: await download(own.port, MEGABYTES),
         };
-        for (const [name, { speed, connectMs }] of Object.entries(results)) {
+        for (const [name, speed] of Object.entries(speeds))
           figures.add(`forward_${way}_${name}`, 'MB/s', speed);
-          figures.add(`forward_${way}_${name}_connect`, 'ms', connectMs);
-        }
-        figures.add(`forward_${way}_vs_ssh`, 'ratio', results.shoal.speed / results.ssh.speed);
+        figures.add(`forward_${way}_vs_ssh`, 'ratio', speeds.shoal / speeds.ssh);
       }
+      for (let count = 0; count < runs * CONNECTIONS_PER_RUN; count++) {
+        const times = { ssh: await firstByteMs(sshPort), shoal: await firstByteMs(own.port) };
+        for (const [name, ms] of Object.entries(times))
+          figures.add(`forward_${way}_${name}_connect`, 'ms', ms);
+        figures.add(`forward_${way}_connect_vs_ssh`, 'ratio', times.shoal / times.ssh);
+      }
+      figures.add(`forward_${way}_memory`, 'MB', await memoryOfPool(bed, index, own.port));
     } finally {
       ssh.kill();
       await own.stop();

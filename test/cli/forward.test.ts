@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { connect, type Socket } from 'node:net';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
 import fc from 'fast-check';
@@ -164,6 +164,23 @@ it.each([
   await expect(echoed(open())).rejects.toThrow();
   expect(warnings).toEqual([expect.stringMatching(line)]);
 });
+
+it.for(['127.0.0.1', '0.0.0.0', '::1', '::'])(
+  'leaves a port to a local server on %s',
+  async (host, { skip }) => {
+    const local = createServer((socket) => socket.destroy());
+    await once(local.listen({ host, port: 0, ipv6Only: true }), 'listening').catch(() => skip('no IPv6'));
+    const stop = new AbortController();
+    onTestFinished(() => {
+      stop.abort();
+      local.close();
+    });
+    const { port } = local.address() as AddressInfo;
+    const context = { ...createClient(first.socket), tell: () => undefined };
+    const started = startForwarding(context, 'test_app', { local: port, remote: 1 }, stop.signal);
+    await expect(started).rejects.toThrow(`local port ${port} is in use`);
+  },
+);
 
 it('refuses to start with one line', async () => {
   const { localPort } = await forward(first, 'test_app', 1);

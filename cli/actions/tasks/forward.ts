@@ -1,6 +1,6 @@
 /** Listens on loopback, and carries each connection to a port of a task. */
 import { once } from 'node:events';
-import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { addAbortSignal, type Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import {
@@ -27,6 +27,8 @@ interface Forwarding {
 }
 
 const LOOPBACK = '127.0.0.1';
+/** A firewall may drop the packets to a closed port. */
+const PROBE_MS = 1_000;
 /** A client that reconnects in a loop would fill the screen with one warning. */
 const REPEAT_MS = 10_000;
 
@@ -58,7 +60,7 @@ export async function startForwarding(
       else client.destroy();
     });
   });
-  // Over ssh, even a connection that the agent refuses starts a process on the host.
+  // On a host of 0.7, even a connection that the agent refuses starts a process.
   server.maxConnections = MAX_FORWARDED;
   server.on('drop', () =>
     warn(`${MAX_FORWARDED} connections are open, which is the limit: close some of them`),
@@ -68,15 +70,36 @@ export async function startForwarding(
   return { address: LOOPBACK, localPort: (server.address() as AddressInfo).port, ...request };
 }
 
+async function answersAt(host: string, port: number): Promise<boolean> {
+  const probe = connect({ host, port });
+  try {
+    await once(probe, 'connect', { signal: AbortSignal.timeout(PROBE_MS) });
+    return true;
+  } catch {
+    return false;
+  } finally {
+    probe.destroy();
+  }
+}
+
 async function listen(server: Server, target: string, ports: Ports, signal: AbortSignal): Promise<void> {
+  const refusal = (reason: string): Error =>
+    badRequest(
+      `local port ${ports.local} ${reason}: choose another one, or any free one with \`shoal forward ${target} 0:${ports.remote}\``,
+    );
+  // A bind succeeds beside a server on ::1, and on macOS also beside one on all addresses.
+  for (const host of [LOOPBACK, '::1'])
+    if (ports.local !== 0 && (await answersAt(host, ports.local))) throw refusal('is in use');
   try {
     await once(server.listen({ host: LOOPBACK, port: ports.local, signal }), 'listening');
   } catch (error) {
     const reasons: Record<string, string> = { EADDRINUSE: 'is in use', EACCES: 'needs root' };
-    const reason = reasons[Object(error).code] ?? `can't be opened (${messageOf(error)})`;
-    throw badRequest(
-      `local port ${ports.local} ${reason}: choose another one, or any free one with \`shoal forward ${target} 0:${ports.remote}\``,
-    );
+    throw refusal(reasons[Object(error).code] ?? `can't be opened (${messageOf(error)})`);
+  }
+  // The kernel has picked a port that is free on 127.0.0.1 only.
+  if (ports.local === 0 && (await answersAt('::1', (server.address() as AddressInfo).port))) {
+    server.close();
+    await listen(server, target, ports, signal);
   }
 }
 

@@ -388,7 +388,10 @@ export const createClient = (agent: string | Way, onChange?: () => void, onBusy?
     },
     exec: (body) => startExec(way, 'POST /exec', { body }, onBusy),
     attach: (input) => startExec(way, 'POST /run/:service/attach', input),
-    forward: (body) => startExec(way, 'POST /forward', { body }),
+    forward: (body) => {
+      way.multiplex?.();
+      return startExec(way, 'POST /forward', { body });
+    },
     copy: (body) => startFiles('POST /copy', body),
     volumeData: (body) => startFiles('POST /volume-data', body),
     imageData: (body) => startExec(way, 'POST /image-data', { body }, onBusy),

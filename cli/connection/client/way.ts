@@ -15,6 +15,8 @@ export interface Way {
   readonly options: RequestOptions;
   /** further calls wait for their turn, before their deadline begins; absent: no limit */
   readonly maxCalls?: number;
+  /** Ends the open connections, and lets all later ones share one process on the host. Further calls do nothing. */
+  multiplex?(): void;
   /** Closes open connections. Otherwise they keep the process alive. */
   close(): void;
 }
@@ -40,5 +42,6 @@ export const asCaller = (way: Way, { name, right }: Caller): Way => ({
       headers: { [RIGHT_HEADER]: right, ...(name !== null && { [CALLER_HEADER]: name }) },
     };
   },
+  multiplex: () => way.multiplex?.(),
   close: () => way.close(),
 });

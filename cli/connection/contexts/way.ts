@@ -16,12 +16,14 @@ export function byContext(context: Remembered, env: NodeJS.ProcessEnv, tell: (li
   /** Requests that come together share one search. */
   let search: Promise<void> | undefined;
   let isClosed = false;
+  let isMultiplexed = false;
 
   const open = async (address: string): Promise<Way> => {
     // Calls may still wait for their turn when the command has failed.
     if (isClosed) throw new Error('the command has ended');
     const seconds = hosts.length > 1 ? CONNECT_SECONDS : undefined;
     const next = bySsh(readSshAddress(address, `context ${context.name}:`), env, seconds);
+    if (isMultiplexed) next.multiplex?.();
     try {
       const { data } = await createClient(next).call('GET /ping', {});
       // The machine may have been given to another mesh since, which this command must not change.
@@ -78,6 +80,10 @@ export function byContext(context: Remembered, env: NodeJS.ProcessEnv, tell: (li
         if (!way) await searchOnce([error instanceof Error ? error.message : String(error)]);
         await way?.ready();
       }
+    },
+    multiplex() {
+      isMultiplexed = true;
+      way?.multiplex?.();
     },
     close() {
       isClosed = true;

@@ -14,6 +14,10 @@ import { type Channel, openChannel } from './logins.ts';
 export const CONNECT = 'shoal __connect';
 /** Printed by the other side once it is connected to the agent. Earlier text comes from the shell there and is skipped. */
 export const JOINED = 'shoal: joined to the agent\n';
+/** Printed just before `JOINED` since 0.8: the other side also accepts HTTP/2, see `multiplex.ts`. */
+export const MULTIPLEXES = 'shoal: accepts HTTP/2\n';
+
+export type SshConnection = Duplex & { canMultiplex: boolean };
 
 const STDERR_CHARACTERS = 4_000;
 /** timeout for the last lines of ssh. A shared connection in the background keeps the pipe open for ever. */
@@ -25,8 +29,8 @@ export const connectBySsh = async (
   env: NodeJS.ProcessEnv,
   over: AbortSignal,
   connectSeconds = CONNECT_SECONDS,
-): Promise<Duplex> => {
-  const start = async ({ flags, release, abandonLogin }: Channel): Promise<Duplex | null> => {
+): Promise<SshConnection> => {
+  const start = async ({ flags, release, abandonLogin }: Channel): Promise<SshConnection | null> => {
     const child = spawn('ssh', [...flags, ...argumentsOf(address, CONNECT, connectSeconds)], {
       env,
       signal: over,
@@ -37,8 +41,8 @@ export const connectBySsh = async (
     // A shared connection takes half a minute to notice a dead host, and ConnectTimeout only covers a new login.
     const late = abandonLogin ? [sleep(connectSeconds * 1000, 'late' as const, { ref: false })] : [];
     const early = await Promise.race([joined(child), ended, ...late]);
-    isConnected = early === undefined;
-    if (isConnected) return duplexOf(child, ended);
+    isConnected = typeof early === 'boolean';
+    if (typeof early === 'boolean') return Object.assign(duplexOf(child, ended), { canMultiplex: early });
     stop(child);
     if (early !== 'late') throw early ?? explainEnd(address, 0, '');
     abandonLogin?.();
@@ -79,21 +83,21 @@ const endOf = async (
   }
 };
 
-/** Resolves when the other side has printed `JOINED`, and leaves the bytes after it in the stream. */
-const joined = ({ stdout }: ChildProcessWithoutNullStreams): Promise<undefined> =>
+/** Resolves when the other side has printed `JOINED`, and leaves the bytes after it in the stream. True: it multiplexes. */
+const joined = ({ stdout }: ChildProcessWithoutNullStreams): Promise<boolean> =>
   new Promise((resolve) => {
     let seen: Buffer = Buffer.alloc(0);
     const take = (chunk: Buffer): void => {
       seen = Buffer.concat([seen, chunk]);
       const at = seen.indexOf(JOINED);
       if (at < 0) {
-        seen = seen.subarray(-JOINED.length);
+        seen = seen.subarray(-(MULTIPLEXES + JOINED).length);
         return;
       }
       stdout.off('data', take).pause();
       const rest = seen.subarray(at + JOINED.length);
       if (rest.length > 0) stdout.unshift(rest);
-      resolve(undefined);
+      resolve(seen.includes(MULTIPLEXES + JOINED));
     };
     stdout.on('data', take);
   });

@@ -3,20 +3,22 @@ import { setMaxListeners } from 'node:events';
 import { Agent } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { Way } from '../client/way.ts';
-import type { SshAddress } from './address.ts';
-import { connectBySsh } from './connection.ts';
+import { CONNECT_SECONDS, type SshAddress } from './address.ts';
+import { connectBySsh, type SshConnection } from './connection.ts';
 
 /** Leaves two channels of a login for streams. */
 export const MAX_SSH_CALLS = 6;
 
 type Connected = (error: Error | null, connection?: Duplex) => void;
 
-export const bySsh = (address: SshAddress, env: NodeJS.ProcessEnv, connectSeconds?: number): Way => {
+export const bySsh = (address: SshAddress, env: NodeJS.ProcessEnv, connectSeconds = CONNECT_SECONDS): Way => {
   // Ends every ssh, even one that is still connecting.
   const over = new AbortController();
   // Each connection listens, and a wait keeps one open for the output of each job.
   setMaxListeners(0, over.signal);
-  const connect = (): Promise<Duplex> => connectBySsh(address, env, over.signal, connectSeconds);
+  const runSsh = (): Promise<SshConnection> => connectBySsh(address, env, over.signal, connectSeconds);
+  let shared: Promise<() => Promise<Duplex>> | undefined;
+  const connect = (): Promise<Duplex> => shared?.then((open) => open()) ?? runSsh();
   /** connections that no request has used yet */
   const fresh: Duplex[] = [];
   const agent = Object.assign(new Agent({ keepAlive: true }), {
@@ -45,6 +47,13 @@ export const bySsh = (address: SshAddress, env: NodeJS.ProcessEnv, connectSecond
     },
     maxCalls: MAX_SSH_CALLS,
     options: { agent },
+    multiplex() {
+      if (shared) return;
+      // HTTP/2 is imported here, since it would slow down every other command.
+      shared = import('./multiplex.ts').then(({ multiplexed }) => multiplexed(runSsh, connectSeconds));
+      // Otherwise the next request would take an idle connection, and a later one would wait for ssh.
+      agent.destroy();
+    },
     close() {
       agent.destroy();
       for (const connection of fresh.splice(0)) connection.destroy();
