@@ -1,6 +1,7 @@
 /** A TCP connection to a container of this host, in the form of a session (rule A13). */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
+import { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Engine, ExecOutput, ExecSession } from '../../drivers/engine/engine.ts';
@@ -15,6 +16,8 @@ interface ForwardOptions {
 const CONNECT_MS = 10_000;
 /** A container that loses its network closes no connection. */
 const KEEP_ALIVE_MS = 30_000;
+/** All connections read into this buffer. Node's own pieces of 64 KB take half as much processor time again. */
+const buffer = Buffer.allocUnsafeSlow(255 * 1024);
 
 /** Rejects with one line. */
 export async function connectTo(
@@ -24,16 +27,22 @@ export async function connectTo(
 ): Promise<ExecSession> {
   const endpoint = await engine.endpoint(container, port);
   if (dryRun) return answerOnly('');
-  const socket = connect({ ...endpoint, allowHalfOpen: true, noDelay: true });
+  const received = new Readable({ objectMode: true, highWaterMark: 1, read: () => void socket.resume() });
+  const callback = (length: number): boolean => received.push(Buffer.from(buffer.subarray(0, length)));
+  const socket = connect({ ...endpoint, allowHalfOpen: true, noDelay: true, onread: { buffer, callback } });
   // The session's output reports errors.
-  socket.on('error', () => undefined);
+  for (const stream of [socket, received]) stream.on('error', () => undefined);
+  finished(socket, { writable: false }).then(
+    () => received.push(null),
+    (error) => received.destroy(error),
+  );
   try {
     await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_MS) });
   } catch (error) {
     socket.destroy();
     throw new Error(explain(error, port));
   }
-  return sessionOf(socket.setKeepAlive(true, KEEP_ALIVE_MS));
+  return sessionOf(socket.setKeepAlive(true, KEEP_ALIVE_MS), received);
 }
 
 function explain(error: unknown, port: number): string {
@@ -44,9 +53,9 @@ function explain(error: unknown, port: number): string {
   return `port ${port} can't be reached from the container's host (${reason}): check that host's firewall`;
 }
 
-function sessionOf(socket: Socket): ExecSession {
+function sessionOf(socket: Socket, received: Readable): ExecSession {
   async function* output(): AsyncIterable<ExecOutput> {
-    for await (const bytes of socket.iterator({ destroyOnReturn: false })) yield { stream: 'stdout', bytes };
+    for await (const bytes of received) yield { stream: 'stdout', bytes };
     // The end of the output would end the session, but the container may still be reading.
     yield { stream: 'stdout', bytes: new Uint8Array(0) };
     await finished(socket);

@@ -7,6 +7,7 @@ import {
   EXEC_FRAME,
   EXEC_PROTOCOL,
   execFrame,
+  execFrameHeader,
   execFrameReader,
   exitFrame,
   sizeOf,
@@ -131,7 +132,14 @@ async function giveOutput(
     if (!socket.write(frame)) await roomIn(socket);
   };
   try {
-    for await (const { stream, bytes } of session.output) await give(execFrame(EXEC_FRAME[stream], bytes));
+    for await (const { stream, bytes } of session.output) {
+      // Copying the bytes into a frame would double the garbage, whose collection is a large part of the cost.
+      socket.cork();
+      socket.write(execFrameHeader(EXEC_FRAME[stream], bytes));
+      const given = give(bytes);
+      socket.uncork();
+      await given;
+    }
     await give(exitFrame(await session.exitCode()));
   } catch (error) {
     if (!socket.destroyed) {

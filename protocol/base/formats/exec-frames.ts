@@ -27,12 +27,11 @@ const HEADER_BYTES = 5;
 /** longest accepted frame, which limits the reader's memory */
 const MAX_BYTES = 1024 * 1024;
 
+export const execFrameHeader = (type: number, { length }: Uint8Array): Uint8Array =>
+  Uint8Array.of(type, length >>> 24, length >>> 16, length >>> 8, length);
+
 export function execFrame(type: number, payload: Uint8Array = new Uint8Array(0)): Uint8Array {
-  const frame = new Uint8Array(HEADER_BYTES + payload.length);
-  frame[0] = type;
-  new DataView(frame.buffer).setUint32(1, payload.length);
-  frame.set(payload, HEADER_BYTES);
-  return frame;
+  return joined([execFrameHeader(type, payload), payload]);
 }
 
 export function exitFrame(code: number): Uint8Array {
@@ -61,9 +60,14 @@ export function sizeOf({ payload }: ExecFrame): { columns: number; rows: number 
 
 /** Splits incoming data into frames. Throws one line for a frame that is too long to be one of ours. */
 export function execFrameReader(): (chunk: Uint8Array) => ExecFrame[] {
-  let rest: Uint8Array = new Uint8Array(0);
+  let pieces: Uint8Array[] = [];
+  let missing = 0;
   return (chunk) => {
-    const data = joined(rest, chunk);
+    pieces.push(chunk);
+    missing -= chunk.length;
+    // Join the pieces of a long frame only once.
+    if (missing > 0) return [];
+    const data = joined(pieces);
     const frames: ExecFrame[] = [];
     let at = 0;
     while (data.length - at >= HEADER_BYTES) {
@@ -73,19 +77,23 @@ export function execFrameReader(): (chunk: Uint8Array) => ExecFrame[] {
           `a frame of ${length} bytes is too long: the other side does not speak ${EXEC_PROTOCOL}`,
         );
       const end = at + HEADER_BYTES + length;
-      if (data.length < end) break;
-      frames.push({ type: data[at] ?? 0, payload: data.slice(at + HEADER_BYTES, end) });
+      missing = end - data.length;
+      if (missing > 0) break;
+      frames.push({ type: data[at] ?? 0, payload: data.subarray(at + HEADER_BYTES, end) });
       at = end;
     }
-    rest = data.slice(at);
+    pieces = at < data.length ? [data.subarray(at)] : [];
     return frames;
   };
 }
 
-function joined(first: Uint8Array, second: Uint8Array): Uint8Array {
-  if (first.length === 0) return second;
-  const both = new Uint8Array(first.length + second.length);
-  both.set(first);
-  both.set(second, first.length);
-  return both;
+function joined(pieces: Uint8Array[]): Uint8Array {
+  if (pieces.length === 1) return pieces[0]!;
+  const whole = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));
+  let at = 0;
+  for (const piece of pieces) {
+    whole.set(piece, at);
+    at += piece.length;
+  }
+  return whole;
 }
