@@ -71,7 +71,9 @@ describe.skipIf(withoutSshd)('a remembered mesh', () => {
     expect(rememberHost(env(), 'another', sshd.address, 'shop')).toBe('shop-2');
     expect(await laptop('hosts')).toMatchObject({
       code: 1,
-      err: expect.stringMatching(/context shop-2 answers: .* is no longer a member of this mesh\n$/),
+      err: expect.stringMatching(
+        /context shop-2 answers: .* is no longer a member of this mesh; to use another .*\n$/,
+      ),
     });
   });
 
