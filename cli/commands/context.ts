@@ -6,6 +6,7 @@ import { table } from '../base/output/table.ts';
 import { createClient } from '../connection/client/client.ts';
 import type { Way } from '../connection/client/way.ts';
 import { type Context, sayJson } from '../connection/context.ts';
+import { learnOperators } from '../connection/contexts/operators.ts';
 import {
   type Contexts,
   changeContexts,
@@ -54,8 +55,6 @@ async function meshAt(way: Way): Promise<string | null | CommandError> {
   } catch (error) {
     if (error instanceof CommandError) return error;
     throw error;
-  } finally {
-    way.close();
   }
 }
 
@@ -63,9 +62,8 @@ async function meshAt(way: Way): Promise<string | null | CommandError> {
  * Asks each host for its mesh, since a context must lead to one mesh only. One answer is enough, so that a dead host stops no
  * CI job. Later commands check the mesh of each host that they use.
  */
-async function add(context: Context, addresses: string[]): Promise<void> {
+async function remember(context: Context, addresses: string[], ways: Way[]): Promise<void> {
   const { env } = context.io;
-  const ways = addresses.map((address) => bySsh(readSshAddress(address, 'the address'), env));
   const answers = await Promise.all(ways.map(meshAt));
   const failures = answers.filter((answer) => answer instanceof CommandError);
   if (failures.length === answers.length) throw failures[0];
@@ -76,7 +74,18 @@ async function add(context: Context, addresses: string[]): Promise<void> {
   const reached = addresses.filter((_, index) => answers[index] === mesh);
   const silent = addresses.filter((address) => !reached.includes(address));
   const [name = ''] = [...reached, ...silent].map((address) => rememberHost(env, mesh, address));
+  const at = answers.indexOf(mesh);
+  await learnOperators(createClient(ways[at]!), addresses[at]!, named(readContexts(env), name), env);
   use(context, name);
+}
+
+async function add(context: Context, addresses: string[]): Promise<void> {
+  const ways = addresses.map((address) => bySsh(readSshAddress(address, 'the address'), context.io.env));
+  try {
+    await remember(context, addresses, ways);
+  } finally {
+    for (const way of ways) way.close();
+  }
 }
 
 const use = (context: Context, name: string): void => {

@@ -1,14 +1,13 @@
 /** Writes the commands with which this machine retires a host over ssh, and reaches the mesh afterwards. */
 
 import type { HostInfo, Ping } from '../../../protocol/base/contract/api.ts';
-import { PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { addressesIn } from '../../../protocol/base/formats/public-address.ts';
 import { shellWord } from '../../../protocol/base/text/shell-word.ts';
 import { CommandError, isOfKind } from '../../base/failure.ts';
 import { createClient } from '../client/client.ts';
 import type { Context } from '../context.ts';
 import { readSshAddress } from '../ssh/address.ts';
 import { bySsh } from '../ssh/way.ts';
+import { likelyLogin } from './operators.ts';
 import { readContexts } from './store.ts';
 import { CONNECT_SECONDS } from './way.ts';
 
@@ -28,13 +27,6 @@ async function loginOf({ io }: Context, logins: string[], hosts: HostInfo[]): Pr
     if (hosts.some(({ id }) => id === answer?.data.id)) return login;
   }
   return undefined;
-}
-
-/** A host that joined by itself has no saved login. It probably has the same user as the host in use. */
-function likelyLogin(remote: string, host: HostInfo): string {
-  const { user } = readSshAddress(remote, 'the address');
-  const labelled = addressesIn(host.labels[PUBLIC_ADDRESS_LABEL] ?? '')?.find((one) => !one.includes(':'));
-  return `ssh://${user === null ? '' : `${user}@`}${labelled ?? host.address}`;
 }
 
 /** Throws an error of `host rm` again. The agent advises a bare `shoal leave`, which only works on that host. */

@@ -11,6 +11,8 @@ export interface Remembered {
   mesh: string;
   /** `ssh://...`, the host that answered last comes first */
   hosts: string[];
+  /** likely logins of the mesh's other operator hosts, by their names. They are only advised, and never tried. */
+  operators?: Record<string, string>;
 }
 
 export interface Contexts {

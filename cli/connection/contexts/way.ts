@@ -5,6 +5,7 @@ import { createClient } from '../client/client.ts';
 import type { Way } from '../client/way.ts';
 import { readSshAddress } from '../ssh/address.ts';
 import { bySsh, MAX_SSH_CALLS } from '../ssh/way.ts';
+import { learnOperators, otherOperators } from './operators.ts';
 import { changeContexts, type Remembered } from './store.ts';
 
 /** Other hosts are at hand, so a silent one gets less time than with -H. */
@@ -25,9 +26,11 @@ export function byContext(context: Remembered, env: NodeJS.ProcessEnv, tell: (li
     const next = bySsh(readSshAddress(address, `context ${context.name}:`), env, seconds);
     if (isMultiplexed) next.multiplex?.();
     try {
-      const { data } = await createClient(next).call('GET /ping', {});
+      const client = createClient(next);
+      const { data } = await client.call('GET /ping', {});
       // The machine may have been given to another mesh since, which this command must not change.
       if (data.mesh !== context.mesh) throw new Error(`${next.name} is no longer a member of this mesh`);
+      await learnOperators(client, address, context, env);
       return next;
     } catch (error) {
       next.close();
@@ -47,8 +50,8 @@ export function byContext(context: Remembered, env: NodeJS.ProcessEnv, tell: (li
         hosts.push(hosts.shift() ?? address);
       }
     }
-    const why = faults.join('; ') || 'the context has no hosts: run `shoal host add`';
-    throw unreachable(`no host of the context ${context.name} answers: ${why}`);
+    const why = faults.join('; ') || 'it has no hosts';
+    throw unreachable(`no host of the context ${context.name} answers: ${why}; ${otherOperators(context)}`);
   };
 
   const searchOnce = (faults: string[]): Promise<void> => {

@@ -53,6 +53,8 @@ export async function* stateOf(
   abandon: AbortSignal,
 ): AsyncGenerator<Heard> {
   const { mesh, host, user, version } = (await client.call('GET /ping', { abandon })).data;
+  if (mesh === null && wanted !== null)
+    throw unreachable(`${host} (${agent.name}) is no longer a member of this mesh`);
   if (mesh === null)
     throw unreachable(`${host} (${agent.name}) is not in a mesh: run \`shoal init\` or \`shoal join\` there`);
   if (wanted !== null && mesh !== wanted)

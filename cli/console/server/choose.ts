@@ -3,6 +3,7 @@
 import type { Caller, User } from '../../../protocol/base/contract/rights.ts';
 import { CommandError, messageOf } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';
+import { otherOperators } from '../../connection/contexts/operators.ts';
 import { type Remembered, readContexts } from '../../connection/contexts/store.ts';
 import { type Agent, agentAt, probe } from './agents.ts';
 
@@ -62,6 +63,7 @@ export async function chooseAgents(
     const members = line.snapshot?.hosts.filter(({ state }) => state !== 'left').length ?? 1;
     return { agents, mesh, host: line.freshness.host, members, user };
   }
+  if (known) faults.push(otherOperators(known));
   throw new CommandError({ code: 'UNREACHABLE', message: faults.join('; ') });
 }
 
