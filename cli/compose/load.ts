@@ -1,5 +1,6 @@
 /** Reads compose files and returns the services to deploy. Other folders use only this file and `names.ts`. */
 
+import { relative, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { FileInput } from '../../protocol/base/contract/files.ts';
 import type { ProjectFacts } from '../../protocol/base/contract/partial-deploy.ts';
@@ -31,6 +32,7 @@ import { readEnvFiles } from './resolve/env-files.ts';
 import { pathsOfFiles, readFiles } from './resolve/files.ts';
 import { dropFixedResolvers } from './resolve/fixed-resolvers.ts';
 import { type BindSource, resolveFolders } from './resolve/folders.ts';
+import { findRelativeMounts, type RelativeMount, useHostPaths } from './resolve/host-folder.ts';
 import { resolvePorts } from './resolve/ports.ts';
 import { selectProfiles } from './resolve/profiles.ts';
 import { resolveSchedules } from './resolve/schedules.ts';
@@ -72,6 +74,11 @@ export interface Loaded {
   /** images to build first */
   builds: ImageBuild[];
   binds: BindSource[];
+  /** the folder of the first file */
+  folder: string;
+  relativeMounts: RelativeMount[];
+  /** Returns the source that a relative bind mount of this path of this machine has on the hosts. */
+  onHost(path: string): string;
   project: Required<ProjectFacts>;
   /** names of the `external` networks */
   externalNetworks: string[];
@@ -80,8 +87,8 @@ export interface Loaded {
   notes: FileNote[];
   /** Writes the files as one. `deployed`: the services with their built images. Null if that file would give other services. */
   merged(deployed: readonly ServiceSpec[]): string | null;
-  /** Reads the files again, and leaves the bind mounts of these paths as they are. */
-  withBinds(paths: string[]): Loaded;
+  /** Reads the files again, with these options too. */
+  reload(more: Pick<LoadOptions, 'bound' | 'hostFolder'>): Loaded;
 }
 
 type Options = LoadOptions & Selection;
@@ -158,10 +165,17 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
   const chosen = isRead ? selectServices(project, options, first, report) : project.services;
   const home = options.env['HOME'];
   resolveVolumes(project, report);
+  const relativeMounts = findRelativeMounts(project, stack);
   const writers = findWriters(project, home);
   const leftBehind = takeFilesAlong(project, writers, options, report);
   const mounted = resolveFolders(project, home, (path) => writersOf(path, writers).length > 0, report);
   followWriters(project, writers, home, report);
+  const { folder } = choice;
+  const onHost = (path: string): string => resolve(options.hostFolder ?? folder, relative(folder, path));
+  if (options.hostFolder) useHostPaths(project, relativeMounts, onHost);
+  const binds = [...leftBehind, ...mounted].map((one) =>
+    one.written.startsWith('.') ? { ...one, path: onHost(one.path), localPath: one.path } : one,
+  );
   if (!options.withoutFiles) readEnvFiles({ services: chosen }, { cwd: options.cwd, home, report });
   resolveShares(project, report);
   resolvePorts(project, report);
@@ -193,7 +207,10 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
     files: contents,
     ...pathsOfFiles(part, stack),
     builds,
-    binds: [...new Map([...leftBehind, ...mounted].map((source) => [source.path, source])).values()],
+    binds: [...new Map(binds.map((source) => [source.path, source])).values()],
+    folder,
+    relativeMounts,
+    onHost,
     project: { ownStack, mayBeEmpty: [...report.mayBeEmpty] },
     externalNetworks: [...(project.networks ?? [])].flatMap(([key, { external, name }]) =>
       external ? (name ?? key) : [],
@@ -202,8 +219,8 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
       [...(project.unchosen ?? [])].map(([name, [profile = '']]) => [`${stack}_${name}`, profile]),
     ),
     notes: joined(report, notesFor(project, chosen, report.notes)),
-    withBinds: (bound) =>
-      loadTrees(trees, choice, { ...options, bound }, { ...createReport(), refusesPipes: true }),
+    reload: (more) =>
+      loadTrees(trees, choice, { ...options, ...more }, { ...createReport(), refusesPipes: true }),
     merged(deployed) {
       const text = mergedFile(stack, layers, project, deployed);
       return isDeepStrictEqual(loadMerged(text, stack)?.services, asBuilt(services, deployed)) ? text : null;

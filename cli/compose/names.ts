@@ -17,6 +17,8 @@ export interface LoadOptions extends Given {
   mountsFolders?: boolean | undefined;
   /** absolute paths that stay plain bind mounts */
   bound?: string[];
+  /** the project's folder on the hosts, in which relative bind mounts get their paths */
+  hostFolder?: string;
 }
 
 export interface ProjectNames {

@@ -5,11 +5,16 @@ import type { LiveFolder } from '../../../protocol/base/contract/local-files.ts'
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { cleanPath } from '../../../protocol/base/formats/folder.ts';
+import {
+  DATA_FOLDERS_LABEL,
+  READS_FOLDERS_LABEL,
+  SELINUX_LABEL,
+} from '../../../protocol/base/formats/labels.ts';
 import { inodeOf } from '../../../protocol/base/formats/local-files.ts';
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
 import { orNone } from '../../follow/wait/look.ts';
-import { copiesOf, mountsOf, readOnlyBindsOf } from './copied-paths.ts';
+import { copiesOf, readOnlyBindsOf } from './copied-paths.ts';
 import { reading } from './load-files.ts';
 
 /** Returns those of the paths that the agent's host has too. */
@@ -38,7 +43,7 @@ export async function seenFolders(
 /** Returns the paths that a service would get a copy of, but has as plain bind mounts so far. */
 async function boundPathsOf(
   context: Context,
-  { projectPaths }: Loaded,
+  { projectPaths, onHost }: Loaded,
   spec: ServiceSpec,
 ): Promise<string[]> {
   const service = spec.Name;
@@ -46,33 +51,38 @@ async function boundPathsOf(
   if (copies.length === 0) return [];
   const held = context.call('GET /services/:service', { params: { service } });
   const binds = await orNone(held.then(({ data }) => ({ data: readOnlyBindsOf(data.spec) })));
-  const bound = binds.filter(({ Source, Target }) =>
-    copies.some(
-      ({ key, target }) => projectPaths.get(key) === Source && cleanPath(target) === cleanPath(Target),
-    ),
-  );
+  const bound = copies.flatMap(({ key, target }) => {
+    const path = projectPaths.get(key)!;
+    const held = binds.find(({ Target }) => cleanPath(Target) === cleanPath(target));
+    return held?.Source === onHost(path) ? path : [];
+  });
   if (bound.length === 0) return [];
   // No task has found a host with the path, so the copy is what lets the service start.
   const { data: tasks } = await context.call('GET /tasks', { query: { service } });
   const isStuck = tasks.length > 0 && tasks.every(({ state }) => state === 'pending');
-  return isStuck ? [] : bound.map(({ Source }) => Source);
+  return isStuck ? [] : bound;
 }
 
 /** A plain bind mount never turns into a copy, as it otherwise would when a folder of uploads has been emptied. */
 export async function withHeldBinds(context: Context, loaded: Loaded): Promise<Loaded> {
   const found = await Promise.all(loaded.services.map((spec) => boundPathsOf(context, loaded, spec)));
   const paths = found.flat();
-  if (paths.length === 0) return loaded;
-  const again = reading(() => loaded.withBinds(paths));
-  // Flags may have changed the services, so only their files and mounts are taken over.
+  return paths.length === 0 ? loaded : reloaded(loaded, { bound: paths });
+}
+
+const PATH_LABELS = [DATA_FOLDERS_LABEL, READS_FOLDERS_LABEL, SELINUX_LABEL];
+
+/** Reads the files again. Flags may have changed the services, so only their files, mounts and paths are taken over. */
+export function reloaded(loaded: Loaded, more: Parameters<Loaded['reload']>[0]): Loaded {
+  const again = reading(() => loaded.reload(more));
   const services = loaded.services.map((spec) => {
     const read = again.services.find(({ Name }) => Name === spec.Name) ?? spec;
-    const mounts = new Map([read, spec].flatMap(mountsOf).map((mount) => [mount.Target, mount]));
-    const { Configs, Secrets } = read.TaskTemplate.ContainerSpec;
-    const Mounts = mounts.size > 0 ? [...mounts.values()] : undefined;
+    const { Configs, Secrets, Mounts } = read.TaskTemplate.ContainerSpec;
     const ContainerSpec = { ...spec.TaskTemplate.ContainerSpec, Configs, Secrets, Mounts };
-    return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec } };
+    const Labels = spec.Labels && { ...spec.Labels };
+    for (const key of PATH_LABELS) if (Labels?.[key]) Labels[key] = read.Labels?.[key] ?? Labels[key];
+    return { ...spec, Labels, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec } };
   });
-  const { files, filePaths, projectPaths, binds, notes, merged } = again;
-  return { ...loaded, services, files, filePaths, projectPaths, binds, notes, merged };
+  const { files, filePaths, projectPaths, binds, notes, merged, onHost, reload } = again;
+  return { ...loaded, services, files, filePaths, projectPaths, binds, notes, merged, onHost, reload };
 }

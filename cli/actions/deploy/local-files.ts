@@ -1,4 +1,5 @@
 /** Asks the agent, before a deploy, whether the tasks would get the files that bind mounts name on this machine. */
+
 import { opendirSync, type Stats, statSync } from 'node:fs';
 import type { LocalFile } from '../../../protocol/base/contract/local-files.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
@@ -12,14 +13,15 @@ import type { Deploy } from './request.ts';
 const statOf = (path: string): Stats | undefined => tryOr(undefined, () => statSync(path));
 
 /** An empty file counts too, since a host would create a folder in its place. */
-export const withContent = (source: BindSource): LocalFile[] => {
-  const found = statOf(source.path);
-  const hasContent = found?.isFile() || (found?.isDirectory() && !isEmptyFolder(source.path, opendirSync));
+export const withContent = ({ localPath, ...source }: BindSource): LocalFile[] => {
+  const path = localPath ?? source.path;
+  const found = statOf(path);
+  const hasContent = found?.isFile() || (found?.isDirectory() && !isEmptyFolder(path, opendirSync));
   return found && hasContent ? [{ ...source, isFile: found.isFile(), inode: inodeOf(found) }] : [];
 };
 
-function withBuilds(file: LocalFile, { builds, services }: Deploy['loaded']): LocalFile {
-  const images = builds.filter(({ context }) => context === file.path).map(({ image }) => image);
+function withBuilds(file: LocalFile, { builds, services, onHost }: Deploy['loaded']): LocalFile {
+  const images = builds.filter(({ context }) => onHost(context) === file.path).map(({ image }) => image);
   const built = services.filter(({ TaskTemplate }) =>
     images.includes(familiarImage(TaskTemplate.ContainerSpec.Image)),
   );

@@ -2,6 +2,7 @@
  * Lets the project of the current folder decide what a short name such as `db` means. This runs before the action of
  * every command, so a command needs only its row in `RULES`.
  */
+import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { ServiceInfo } from '../../../protocol/base/contract/api.ts';
 import { badRequest, CommandError } from '../../base/failure.ts';
@@ -100,8 +101,24 @@ async function confirmOrTell(context: Context, surprise: string, mayAsk: boolean
   if (!(await ask(context, surprise, `${surprise}. Continue?`))) throw badRequest('nothing was changed');
 }
 
+/** Lets a relative path, as in `shoal volume move ./data`, mean the folder that a deploy from here would mount. */
+async function settleVolumePaths({ processedArgs }: Command, open: () => Context): Promise<void> {
+  const words: string[] = [processedArgs[0] ?? []].flat();
+  const isRelative = (word: string): boolean => /^\.\.?(\/|$)/.test(word);
+  if (!words.some(isRelative)) return;
+  const { io, remote } = open();
+  const { loadFiles } = await import('../../actions/deploy/load-files.ts');
+  const { withStoredFolder } = await import('../../actions/deploy/stored-folder.ts');
+  const isRemoteProject = remote !== null && (await projectHere(io)) !== null;
+  const own = isRemoteProject && (await loadFiles({ cwd: io.cwd, env: io.env, withoutFiles: true }));
+  const onHost = own ? (await withStoredFolder(open(), own)).onHost : resolve;
+  const paths = words.map((word) => (isRelative(word) ? onHost(resolve(io.cwd, word)) : word));
+  processedArgs[0] = Array.isArray(processedArgs[0]) ? paths : paths[0];
+}
+
 /** Gives ambiguous short names in the command's arguments the stack of this folder, and reports those that lead elsewhere. */
 export async function settleNames(command: Command, open: () => Context): Promise<void> {
+  if (command.parent?.name() === 'volume') return settleVolumePaths(command, open);
   const rule = ruleOf(command);
   const { service: ofOption, yes } = command.opts();
   if (!rule || (command.args.length === 0 && ofOption === undefined)) return;

@@ -15,7 +15,10 @@ interface Use {
 }
 
 /** The source of a bind mount that does not travel with its service. */
-export type BindSource = Pick<LocalFile, 'path' | 'written' | 'isOfProject'>;
+export type BindSource = Pick<LocalFile, 'path' | 'written' | 'isOfProject'> & {
+  /** the path on this machine, which may differ from `path` on the hosts */
+  localPath?: string;
+};
 
 /** In the files `~` means `home`, and messages show paths from `cwd`. */
 export interface Caller {

@@ -1,0 +1,142 @@
+/** Over ssh, `./data` means the folder that the stack already has, from whichever checkout it is deployed (rule D6). */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createClient } from '../../cli/connection/client/client.ts';
+import { hash32 } from '../../protocol/base/random.ts';
+import { createHost, endAll, type Host, LAUNCHER, on, startAgent } from './hosts.ts';
+import { shoal } from './run.ts';
+import { type Sshd, startSshd, withoutSshd } from './sshd.ts';
+
+type Project = Record<string, { image: string; volumes: string[] }>;
+
+const PATHS = ['./data', './var/db', './shop data/', '../shared', './a/../files'];
+const seeds = Array.from({ length: Number(process.env['SEEDS'] ?? 3) }, (_, at) => at + 1);
+const DONE = /^exit 0/;
+
+describe.skipIf(withoutSshd)('a project with relative bind mounts, over ssh', () => {
+  let host: Host;
+  let sshd: Sshd;
+
+  /** Writes the project into a person's checkout, and returns that folder. Its name is that of the stack. */
+  function checkOut(person: string, stack: string, project: Project): string {
+    const folder = join(host.dir, `${stack}-${person}`, stack);
+    const idle = { command: ['sleep', '1000'], stop_grace_period: '1s' };
+    const services = Object.entries(project).map(([name, service]) => [name, { ...idle, ...service }]);
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, 'compose.yaml'), JSON.stringify({ services: Object.fromEntries(services) }));
+    return folder;
+  }
+
+  async function run(cwd: string, line: string): Promise<string> {
+    const env = { ...sshd.env, SHOAL_HOST: sshd.address };
+    const { code, out, err } = await shoal(line.split(' '), { cwd, env });
+    return `exit ${code}: ${out}${err}`;
+  }
+
+  const specNamed = async (service: string) =>
+    (await createClient(host.socket).call('GET /services/:service', { params: { service } })).data.spec;
+
+  async function sourcesIn(service: string): Promise<string[]> {
+    const { Mounts } = (await specNamed(service)).TaskTemplate.ContainerSpec;
+    return (Mounts as { Source: string }[]).map(({ Source }) => Source).sort();
+  }
+
+  const db = { image: 'postgres:16', volumes: ['./data:/data'] };
+
+  beforeAll(async () => {
+    host = await createHost('h1');
+    await startAgent(host);
+    await on(host, 'init');
+    sshd = await startSshd({ PATH: `${dirname(LAUNCHER)}:/usr/bin:/bin`, SHOAL_SOCKET: host.socket });
+  });
+
+  afterAll(() => Promise.all([sshd?.close(), endAll()]));
+
+  it.each(seeds)('all checkouts use the first folder, and no other project does: seed %i', async (seed) => {
+    const draw = (what: string, bound: number): number => hash32(`${seed} ${what}`) % bound;
+    const stack = `law${seed}`;
+    const pathAt = (at: number): string => PATHS[(seed + at) % PATHS.length]!;
+    const project: Project = { s0: { image: 'db:1', volumes: [`${pathAt(0)}:/m0`] } };
+    const first = checkOut('ann', stack, project);
+    expect(await run(first, 'deploy --detach')).toMatch(DONE);
+    for (let step = 1; step <= 3; step++) {
+      const edit = (['tag', 'mount', 'service', 'reader'] as const)[draw(`edit ${step}`, 4)];
+      const { image, volumes } = project['s0']!;
+      const added = `${pathAt(step)}:/m${step}`;
+      if (edit === 'tag') project['s0'] = { image: `db:${step}`, volumes };
+      if (edit === 'mount') project['s0'] = { image, volumes: [...volumes, added] };
+      if (edit === 'service') project[`s${step}`] = { image: 'cache', volumes: [added] };
+      if (edit === 'reader') project[`s${step}`] = { image: 'web', volumes: [`${pathAt(0)}:/m:ro`] };
+      const person = ['bob', 'ci/deep', 'ann'][draw(`person ${step}`, step === 1 ? 2 : 3)]!;
+      expect(await run(checkOut(person, stack, project), 'deploy --detach')).toMatch(DONE);
+    }
+    const names = Object.keys(project).map((name) => `${stack}_${name}`);
+    const held = await Promise.all(names.map(specNamed));
+    expect(await run(checkOut('ann', stack, project), 'deploy --detach')).toMatch(DONE);
+    expect(await Promise.all(names.map(specNamed))).toEqual(held);
+
+    const other = { ...project, s0: { ...project['s0']!, image: 'other' } };
+    const refused = await run(checkOut('eve', stack, other), 'deploy --detach');
+    expect(refused).toMatch(/^exit 1/);
+    expect(refused).toContain(resolve(first, pathAt(0)));
+    for (const [name, { volumes }] of Object.entries(project))
+      expect(await sourcesIn(`${stack}_${name}`)).toEqual(
+        volumes.map((mount) => resolve(first, mount.split(':')[0]!)).sort(),
+      );
+  });
+
+  it("prints the server's path, which the commands for volumes find too", async () => {
+    const [ann, bob] = [checkOut('ann', 'shop', { db }), checkOut('bob', 'shop', { db })];
+    const line = `./data is ${ann}/data on the server`;
+    expect(await run(ann, 'deploy')).toContain(line);
+    expect(await run(ann, 'deploy')).not.toContain(line);
+    expect(await run(bob, 'compose up -d')).toContain(line);
+    expect(await run(bob, 'compose run --rm --no-deps db true')).toContain(line);
+    for (const folder of [ann, bob])
+      expect(await run(folder, 'volume inspect ./data')).toContain(`${ann}/data`);
+    expect(await run(bob, 'volume move ./data --to h1')).toContain(`${ann}/data`);
+    expect((await on(host, 'stack', 'config', 'shop')).out).toContain(`${ann}/data:/data`);
+    expect((await shoal(['deploy'], { cwd: bob, socket: host.socket })).code).toBe(1);
+
+    expect(await run(bob, 'compose down')).toMatch(DONE);
+    expect(await run(bob, 'deploy --dry-run')).toContain(`no service uses the data in ${ann}/data`);
+  });
+
+  it('keeps a renamed service of another project off the data, even if one service is alike', async () => {
+    const cache = { image: 'redis', volumes: ['./cache:/data'] };
+    const ann = checkOut('ann', 'app', { db, cache });
+    expect(await run(ann, 'deploy')).toMatch(DONE);
+    const mongo = { ...db, image: 'mongo' };
+    expect(await run(checkOut('eve', 'app', { mongo, cache }), 'deploy')).toMatch(/^exit 1/);
+  });
+
+  it('takes no edit of a path for another checkout, and obeys `volume use`', async () => {
+    const ann = checkOut('ann', 'blog', { db: { ...db, volumes: ['./old/data:/data'] } });
+    expect(await run(ann, 'deploy')).toMatch(DONE);
+    expect(await run(checkOut('ann', 'blog', { db }), 'deploy')).toMatch(/^exit 1/);
+    const bob = checkOut('bob', 'blog', { db });
+    mkdirSync(join(bob, 'data'));
+    expect(await run(bob, `volume use ${bob}/data h1`)).toMatch(DONE);
+    expect(await run(bob, 'deploy --detach')).toMatch(DONE);
+    expect(await sourcesIn('blog_db')).toEqual([`${bob}/data`]);
+  });
+
+  it("does not take the folder of another stack from the colleague's checkout", async () => {
+    const [ann, bob] = [checkOut('ann', 'live', { db }), checkOut('bob', 'live', { db })];
+    expect(await run(ann, 'deploy')).toMatch(DONE);
+    expect(await run(bob, 'deploy staging')).toMatch(DONE);
+    expect(await run(bob, 'deploy --detach')).toMatch(DONE);
+    expect(await sourcesIn('live_db')).toEqual([`${ann}/data`]);
+  });
+
+  it('keeps a large read-only folder mounted when a colleague has only a few of its files', async () => {
+    const web = { image: 'web', volumes: ['./media:/media:ro'] };
+    const [ann, bob] = [checkOut('ann', 'site', { web }), checkOut('bob', 'site', { web })];
+    for (const folder of [ann, bob]) mkdirSync(join(folder, 'media'));
+    writeFileSync(join(ann, 'media/film'), Buffer.alloc(2e6));
+    writeFileSync(join(bob, 'media/film'), 'small');
+    for (const folder of [ann, bob]) expect(await run(folder, 'deploy --detach')).toMatch(DONE);
+    expect(await sourcesIn('site_web')).toEqual([`${ann}/media`]);
+  });
+});
