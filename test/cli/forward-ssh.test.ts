@@ -1,4 +1,5 @@
 /** `shoal forward` over a real sshd: one process on the host carries all connections. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -8,11 +9,14 @@ import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { fingerprintOf, usersSocket } from '../../agent/features/users/account.ts';
 import { rememberHost } from '../../cli/connection/contexts/store.ts';
 import { JOINED } from '../../cli/connection/ssh/connection.ts';
+import { madeUpKey } from '../unit/made-up-key.ts';
 import { connectorsTo } from './connectors.ts';
 import { createHost, endAgent, endAll, type Host, inviteOf, LAUNCHER, on, startAgent } from './hosts.ts';
 import { type Sshd, startSshd, withoutSshd } from './sshd.ts';
+import { usersFlags } from './user-socket.ts';
 
 const ECHO = `require('net')
   .createServer({ allowHalfOpen: true }, (socket) => socket.on('error', () => {}).pipe(socket))
@@ -72,9 +76,18 @@ describe.skipIf(withoutSshd)('forwarding over ssh', () => {
     return open;
   }
 
+  /** Logs in to a host whose `shoal` is this script. */
+  async function forwardBy(name: string, script: string) {
+    const bin = join(host.dir, name);
+    mkdirSync(bin);
+    writeFileSync(join(bin, 'shoal'), script, { mode: 0o755 });
+    const { env, address } = await sshdFor(host, bin);
+    return forward({ ...env, SHOAL_HOST: address });
+  }
+
   beforeAll(async () => {
     host = await createHost('h1');
-    await startAgent(host);
+    await startAgent(host, ['--socket', host.socket, ...usersFlags(host.dir)]);
     mesh = JSON.parse((await on(host, 'init', '--json')).out).data.mesh;
     const app = { image: 'x', command: [process.execPath, '-e', ECHO], ports: ['1'] };
     const file = join(host.dir, 'compose.yml');
@@ -123,12 +136,24 @@ describe.skipIf(withoutSshd)('forwarding over ssh', () => {
     expect(connectorsTo(host.socket)).toHaveLength(1);
   });
 
+  it("checks a user's rights for each connection", async () => {
+    const [key, file] = [madeUpKey(0), join(host.dir, 'dev.pub')];
+    writeFileSync(file, key);
+    const grant = (role: string) => on(host, 'user', 'add', 'dev', file, '--role', role, '--stack', 'test');
+    await grant('deploy');
+    const forced = `${LAUNCHER} __connect --socket ${usersSocket(join(host.dir, 'users'))} --as ${fingerprintOf(key)}`;
+    const open = await forwardBy('user', `#!/bin/sh\nSSH_ORIGINAL_COMMAND="shoal $*" exec ${forced}\n`);
+    const ended = once(await echoed(open()), 'error');
+    await grant('read');
+    await expect(echoed(open())).rejects.toThrow();
+    await ended;
+    await grant('deploy');
+    await echoed(open());
+    expect(connectorsTo(host.socket)).toHaveLength(1);
+  });
+
   it('starts a process for each connection on a host of 0.7', async () => {
-    const bin = join(host.dir, 'old');
-    mkdirSync(bin);
-    writeFileSync(join(bin, 'shoal'), OLD_CONNECT, { mode: 0o755 });
-    const old = await sshdFor(host, bin);
-    const open = await forward({ ...old.env, SHOAL_HOST: old.address });
+    const open = await forwardBy('old', OLD_CONNECT);
     await Promise.all(Array.from({ length: 3 }, () => echoed(open())));
     await expect.poll(() => connectorsTo(host.socket), PATIENT).toHaveLength(3);
   });
