@@ -5,6 +5,7 @@ import { createClient } from '../client/client.ts';
 import type { Way } from '../client/way.ts';
 import { readSshAddress } from '../ssh/address.ts';
 import { bySsh, MAX_SSH_CALLS } from '../ssh/way.ts';
+import { learnOperators, otherOperators } from './operators.ts';
 import { changeContexts, type Remembered } from './store.ts';
 
 /** Other hosts are at hand, so a silent one gets less time than with -H. */
@@ -16,16 +17,20 @@ export function byContext(context: Remembered, env: NodeJS.ProcessEnv, tell: (li
   /** Requests that come together share one search. */
   let search: Promise<void> | undefined;
   let isClosed = false;
+  let isMultiplexed = false;
 
   const open = async (address: string): Promise<Way> => {
     // Calls may still wait for their turn when the command has failed.
     if (isClosed) throw new Error('the command has ended');
     const seconds = hosts.length > 1 ? CONNECT_SECONDS : undefined;
     const next = bySsh(readSshAddress(address, `context ${context.name}:`), env, seconds);
+    if (isMultiplexed) next.multiplex?.();
     try {
-      const { data } = await createClient(next).call('GET /ping', {});
+      const client = createClient(next);
+      const { data } = await client.call('GET /ping', {});
       // The machine may have been given to another mesh since, which this command must not change.
       if (data.mesh !== context.mesh) throw new Error(`${next.name} is no longer a member of this mesh`);
+      await learnOperators(client, address, context, env);
       return next;
     } catch (error) {
       next.close();
@@ -45,8 +50,8 @@ export function byContext(context: Remembered, env: NodeJS.ProcessEnv, tell: (li
         hosts.push(hosts.shift() ?? address);
       }
     }
-    const why = faults.join('; ') || 'the context has no hosts: run `shoal host add`';
-    throw unreachable(`no host of the context ${context.name} answers: ${why}`);
+    const why = faults.join('; ') || 'it has no hosts';
+    throw unreachable(`no host of the context ${context.name} answers: ${why}; ${otherOperators(context)}`);
   };
 
   const searchOnce = (faults: string[]): Promise<void> => {
@@ -78,6 +83,10 @@ export function byContext(context: Remembered, env: NodeJS.ProcessEnv, tell: (li
         if (!way) await searchOnce([error instanceof Error ? error.message : String(error)]);
         await way?.ready();
       }
+    },
+    multiplex() {
+      isMultiplexed = true;
+      way?.multiplex?.();
     },
     close() {
       isClosed = true;
