@@ -33,6 +33,10 @@ const addOptions = (command: Command): Command =>
       'print user data that installs Docker and shoal on a new server, and joins it; needs --role',
     )
     .option(
+      '--script',
+      "with --cloud-init: print a shell script, not YAML, so that your provider's own steps still run",
+    )
+    .option(
       '--package <url>',
       'with --cloud-init: where the server downloads shoal; repeat it for a second CPU architecture (default: this release)',
       collect,
@@ -52,7 +56,8 @@ async function create(context: Context, options: Options): Promise<void> {
     const { printUserData } = await import('../setup/provision/cloud-init.ts');
     return printUserData(context, options);
   }
-  if (options.package || options.seed) throw new UsageError('--package and --seed need --cloud-init');
+  if (options.script || options.package || options.seed)
+    throw new UsageError('--script, --package and --seed need --cloud-init');
   const { role, expires, uses } = options;
   const envelope = await context.call('POST /invite', { body: { role, expiresMs: expires, uses } });
   tellNotes(context, envelope.data.notes);
@@ -97,7 +102,7 @@ export const examples: CommandModule['examples'] = [
   ['shoal invite', 'invite one more host; valid for a day'],
   ['shoal invite --role worker --expires 7d', 'invite a host that cannot change anything in the mesh'],
   ['shoal invite --uses 1 --expires 10m', 'invite exactly one host'],
-  ['shoal invite --cloud-init --role worker', 'print user data that turns a new server into a host'],
+  ['shoal invite --cloud-init --script --role worker', 'print user data that turns a new server into a host'],
   ['shoal invite ls', 'list the invites, and the hosts that joined with them'],
   ['shoal invite rm 3kq8x0v2m7ha', 'revoke an invite that has leaked'],
 ];

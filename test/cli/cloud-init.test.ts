@@ -1,7 +1,16 @@
 /** `shoal invite --cloud-init`, and its script on a server whose programs are stand-ins. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -97,8 +106,19 @@ describe('the command', () => {
     expect(JSON.parse(json.out).data).toEqual({ invite: INVITE, userData: out.trimEnd() });
   });
 
+  it("warns that YAML replaces the provider's steps, unless it prints a script", async () => {
+    expect((await invite([...WORKER, '--package', X64])).err).toMatch(/^warning: .*runcmd.*add --script$/m);
+    const { out, err } = await invite([...WORKER, '--package', X64, '--script']);
+    expect(out).toMatch(/^#!\/bin\/sh\n/);
+    expect(err).not.toContain('runcmd');
+    expect((out + err).split(INVITE)).toHaveLength(2);
+    const json = await invite([...WORKER, '--package', X64, '--script', '--json']);
+    expect(JSON.parse(json.out).data).toEqual({ invite: INVITE, userData: out.trimEnd() });
+  });
+
   it.each([
     ['need --cloud-init', ['--package', X64]],
+    ['need --cloud-init', ['--script']],
     ['add --package URL', WORKER],
     ['is not a URL', [...WORKER, '--package', 'shoal.tgz']],
     ['contains a login', [...WORKER, '--package', X64.replace('//', '//me:password@')]],
@@ -201,5 +221,57 @@ describe('the script', () => {
     expect(stderr).toContain(words);
     expect(stdout).not.toContain('installer');
     expect(status).toBe(1);
+  });
+});
+
+describe('the user data of --script', () => {
+  const FLAGS = [...WORKER, '--package', `${X64}?a=$HOME&b='`];
+
+  /** Runs the user data with /etc and /run in a new folder. Its setup stops at `uname`, and leaves a line in the log. */
+  async function boot(folders: string[], programs: Record<string, string>) {
+    const root = mkdtempSync(join(dir, 'root-'));
+    const moved = (text: string) => text.replace(/(?<=[ >=])\/(etc|run)\//g, `${root}/$1/`);
+    const bin = join(root, 'bin');
+    for (const folder of ['bin', ...folders]) mkdirSync(join(root, folder), { recursive: true });
+    for (const name of ['sh', 'cat', 'chmod', 'mkdir', 'rm', 'sleep'])
+      symlinkSync(`/bin/${name}`, join(bin, name));
+    for (const [name, text] of Object.entries({ ...programs, uname: '' }))
+      writeFileSync(join(bin, name), `#!/bin/sh\necho ${name} "$@" >>${root}/log\n${text}\n`, {
+        mode: 0o755,
+      });
+    const run = (line: string) =>
+      spawnSync('/bin/sh', ['-c', line], { env: { PATH: bin }, stdio: 'ignore' }).status;
+    expect(run(moved((await invite([...FLAGS, '--script'])).out))).toBe(0);
+    return { root, moved, run, read: (path: string) => readFileSync(join(root, path), 'utf8') };
+  }
+
+  it('writes the files of the YAML, and lets systemd run the setup once, after cloud-init', async () => {
+    const { root, moved, run, read } = await boot(['run/systemd/system', 'etc/systemd/system'], {
+      systemctl: '',
+    });
+    for (const { path, permissions, content } of parse((await invite(FLAGS)).out).write_files) {
+      expect(read(path)).toBe(moved(content));
+      expect(statSync(join(root, path)).mode & 0o777).toBe(Number.parseInt(permissions, 8));
+    }
+    expect(read('log')).toBe('systemctl --quiet --no-block enable --now shoal-setup.service\n');
+    const unitFile = 'etc/systemd/system/shoal-setup.service';
+    expect(read(unitFile)).toMatch(/^After=.*cloud-final.service/m);
+
+    // A failed setup must not run at a later boot, when it could replace a newer shoal.
+    const [, start = ''] = /^ExecStart=(.*)/m.exec(read(unitFile)) ?? [];
+    expect(run(start.replaceAll('$$', '$'))).toBe(1);
+    expect(read('log')).toMatch(/uname -m\nsystemctl --quiet disable shoal-setup.service\n$/);
+    expect(existsSync(join(root, unitFile))).toBe(false);
+  });
+
+  it('waits in the background for cloud-init on a server without systemd, also for one that fails', async () => {
+    const wait = 'until [ -e $0.done ]; do sleep 0.05; done; exit 1';
+    const { root, read } = await boot([], { 'cloud-init': wait });
+    try {
+      await expect.poll(() => read('log')).toBe('cloud-init status --wait\n');
+    } finally {
+      writeFileSync(join(root, 'bin/cloud-init.done'), '');
+    }
+    await expect.poll(() => read('log')).toContain('uname -m');
   });
 });

@@ -11,7 +11,7 @@ import { readMesh } from './members.ts';
 import { checkMix } from './mix.ts';
 import { readAllGiven } from './packages.ts';
 import { readReleasedChecksum, releasedUrl } from './released.ts';
-import { type Download, userDataOf } from './user-data.ts';
+import { type Download, scriptUserData, yamlUserData } from './user-data.ts';
 
 export interface InviteOptions {
   role?: 'operator' | 'worker';
@@ -19,6 +19,7 @@ export interface InviteOptions {
   uses?: number;
   package?: string[];
   seed?: string[];
+  script?: boolean;
 }
 
 type Source = Download & { version: string };
@@ -28,6 +29,8 @@ const MAX_OPERATOR_MS = 3_600_000;
 const MIN_VERSION = '0.7';
 const EXPOSED = 'containers can often read user data';
 const OPERATOR_WARNING = `warning: ${EXPOSED}, and even a used operator invite lets a compromised host add operators: keep containers away from your provider's metadata service, or use \`shoal host add\``;
+const YAML_WARNING =
+  "warning: this YAML replaces your provider's own runcmd and write_files, which may mount volumes: add --script";
 
 /** Returns the limits of the invite (rule T10). Throws UsageError if the flags ask for more. */
 function limitsOf({ role, expires, uses }: InviteOptions): InviteRoutes['POST /invite']['body'] {
@@ -109,9 +112,11 @@ export async function printUserData(context: Context, options: InviteOptions): P
   const encrypts = (await context.call('GET /networks/encryption', {})).data.isOn;
 
   const envelope = await context.call('POST /invite', { body });
-  const userData = userDataOf({ downloads, seeds, encrypts }, envelope.data.invite);
+  const write = options.script ? scriptUserData : yamlUserData;
+  const userData = write({ downloads, seeds, encrypts }, envelope.data.invite);
   for (const note of envelope.data.notes ?? []) context.tell(`warning: ${oneLine(note)}`);
   if (body.role === 'operator') context.tell(OPERATOR_WARNING);
+  if (!options.script) context.tell(YAML_WARNING);
   if (context.json) return sayJson(context, { ...envelope, data: { ...envelope.data, userData } });
   context.say(userData);
   const processors = downloads.map(({ processor }) => processor).join(' or ');

@@ -16,8 +16,13 @@ export interface Setup {
   encrypts: boolean;
 }
 
-const INVITE_FILE = '/etc/shoal/invite';
-const SCRIPT_FILE = '/etc/shoal/setup.sh';
+type File = Record<'path' | 'permissions' | 'content', string>;
+
+const FOLDER = '/etc/shoal';
+const INVITE_FILE = `${FOLDER}/invite`;
+const SCRIPT_FILE = `${FOLDER}/setup.sh`;
+const UNIT = 'shoal-setup.service';
+const UNIT_PATH = `/etc/systemd/system/${UNIT}`;
 const MACHINES: Readonly<Record<Processor, string>> = { x64: 'x86_64', arm64: 'aarch64' };
 
 /** The server's system is unknown until it boots. It takes the first row whose condition holds there. */
@@ -104,13 +109,49 @@ sh "$folder/install.sh" "$package" --start --invite-file ${INVITE_FILE}${flags &
 }
 
 /** The invite has a file of its own, so that it appears in no command line and no log. */
-export function userDataOf(setup: Setup, invite: string): string {
-  const config = {
-    write_files: [
-      { path: INVITE_FILE, permissions: '0600', content: `${invite}\n` },
-      { path: SCRIPT_FILE, permissions: '0700', content: scriptOf(setup) },
-    ],
-    runcmd: [SCRIPT_FILE],
-  };
+const setupFiles = (setup: Setup, invite: string): File[] => [
+  { path: INVITE_FILE, permissions: '0600', content: `${invite}\n` },
+  { path: SCRIPT_FILE, permissions: '0700', content: scriptOf(setup) },
+];
+
+/** cloud-init merges no lists, so these two replace those in the provider's vendor data. */
+export function yamlUserData(setup: Setup, invite: string): string {
+  const config = { write_files: setupFiles(setup, invite), runcmd: [SCRIPT_FILE] };
   return `#cloud-config\n${stringify(config, { version: '1.1', lineWidth: 0 }).trimEnd()}`;
 }
+
+/**
+ * The unit is enabled, so that it outlasts a reboot by the provider. It removes itself even after a failure,
+ * since at a later boot it could replace a newer shoal.
+ */
+const UNIT_FILE: File = {
+  path: UNIT_PATH,
+  permissions: '0644',
+  content: `[Unit]
+Description=Set up shoal after cloud-init
+After=multi-user.target cloud-final.service
+
+[Service]
+Type=oneshot
+ExecStart=/bin/sh -c 'sh ${SCRIPT_FILE}; code=$$?; systemctl --quiet disable ${UNIT}; rm ${UNIT_PATH}; exit $$code'
+
+[Install]
+WantedBy=multi-user.target
+`,
+};
+
+const writeCommand = ({ path, permissions, content }: File): string =>
+  `(umask 077 && cat >${path}) <<'END_OF_FILE'\n${content}END_OF_FILE\nchmod ${permissions} ${path}`;
+
+/** cloud-init runs this script before the provider's `runcmd`, so the setup waits until cloud-init has ended. */
+export const scriptUserData = (setup: Setup, invite: string): string => `#!/bin/sh
+set -eu
+mkdir -p ${FOLDER}
+${setupFiles(setup, invite).map(writeCommand).join('\n')}
+
+if [ ! -d /run/systemd/system ]; then
+  (cloud-init status --wait >/dev/null || true; sh ${SCRIPT_FILE}) &
+  exit
+fi
+${writeCommand(UNIT_FILE)}
+systemctl --quiet --no-block enable --now ${UNIT}`;
