@@ -1,6 +1,6 @@
 /** `shoal expose SERVICE NAME...`: gives a service domains, and waits until they are served. */
 
-import { readAccessRule } from '../../protocol/base/formats/access.ts';
+import { PROXY_OPTIONS, readAccessRule } from '../../protocol/base/formats/access.ts';
 import { isWildcard, type Route, readRoutes, routeText } from '../../protocol/base/formats/route.ts';
 import { UsageError } from '../base/failure.ts';
 import { type Context, show } from '../connection/context.ts';
@@ -10,7 +10,7 @@ import { type WaitOptions, withWaitOptions } from '../follow/wait/settle.ts';
 import { type CommandModule, collect } from './command.ts';
 
 type Options = { port?: string; path?: string; access?: string; except?: string[] } & Partial<
-  Record<'http' | 'www' | 'sticky' | 'stripPath' | 'httpsTask', boolean>
+  Record<'http' | 'www' | 'sticky' | 'stripPath' | 'httpsTask' | 'compress', boolean>
 > &
   WaitOptions;
 
@@ -45,14 +45,13 @@ const expose = async (
   options: Options,
 ): Promise<number> => {
   const routes = routesIn(words).flatMap((route) => withFlags(route, options));
-  const { sticky, stripPath, httpsTask, except = [] } = options;
+  const { sticky, stripPath, httpsTask, compress, except = [] } = options;
   const access = options.access === undefined ? undefined : [options.access, ...except].join(', except ');
   const accessRule = readAccessRule(access ?? '');
   if ('why' in accessRule && (access !== undefined || except.length > 0))
     throw new UsageError(`--access: ${accessRule.why}`);
-  const chosen = Object.entries({ sticky, 'strip-path': stripPath, 'https-task': httpsTask }).flatMap(
-    ([name, isOn]) => (isOn ? name : []),
-  );
+  const flags = { sticky, 'strip-path': stripPath, 'https-task': httpsTask, compress };
+  const chosen = PROXY_OPTIONS.filter((option) => flags[option]);
   if (routes.length === 0 && (access === undefined || chosen.length > 0))
     throw new UsageError('specify a domain, such as shop.example.com');
   if (stripPath && routes.every(({ path }) => path === ''))
@@ -102,6 +101,7 @@ export const define: CommandModule['define'] = (command, act) => {
       'exempt this path from the access rule; /hooks/* covers all paths below /hooks (repeatable)',
       collect,
     )
+    .option('--compress', 'send HTML, CSS, JavaScript, JSON and SVG with gzip')
     .option('--sticky', 'keep each visitor on the same replica, using a cookie')
     .option('--strip-path', 'remove the path before passing the request to a task')
     .option('--https-task', 'connect to the tasks over HTTPS, without verifying their certificate')

@@ -82,7 +82,7 @@ export function accessRuleIn(text: string | undefined): AccessRule | undefined {
 
 export const accessRuleOf = (spec: ServiceSpec): AccessRule | undefined => accessRuleIn(accessRuleText(spec));
 
-export const PROXY_OPTIONS = ['sticky', 'strip-path', 'https-task'] as const;
+export const PROXY_OPTIONS = ['sticky', 'strip-path', 'https-task', 'compress'] as const;
 export type ProxyOption = (typeof PROXY_OPTIONS)[number];
 
 /** `route`: name and path, in lower case; undefined: all routes of the service */

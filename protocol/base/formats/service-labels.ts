@@ -9,7 +9,7 @@
 export const DOMAINS_LABEL = 'shoal.host';
 /** the [access rule](../guides/domains-and-https.md#restrict-access) for all domains of the service, such as `staff, only /admin` or `staff, except /api/health`; `public`: none */
 export const ACCESS_LABEL = 'shoal.access';
-/** [`sticky`, `strip-path` and `https-task`](../guides/domains-and-https.md#set-proxy-options), with commas; `sticky=a.example.com/api` is for one route */
+/** [`compress`, `sticky`, `strip-path` and `https-task`](../guides/domains-and-https.md#set-proxy-options), with commas; `sticky=a.example.com/api` is for one route */
 export const OPTIONS_LABEL = 'shoal.proxy-options';
 
 // ## In `Labels` of a ServiceSpec

@@ -12,7 +12,7 @@ import { backups } from './backups.ts';
 import { bypass } from './bypass.ts';
 import { type Change, type Fault, type Guard, ORIGINS, unchanged } from './change.ts';
 import { dataApart } from './data-apart.ts';
-import { domains } from './domains.ts';
+import { compression, domains } from './domains.ts';
 import { drills } from './drills.ts';
 import { encryptedNetworks } from './encryption.ts';
 import { expiry } from './expiry.ts';
@@ -96,6 +96,7 @@ export const GUARDS: readonly Line[] = [
   [backups,           'backup-settings',  REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [processors,        'processors',       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [domains,           'domains',          REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
+  [compression,       'domains',          REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, SKIP,    REFUSE, REFUSE,   SKIP],
   [addedDomains,      'added-domains',    REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
   [wayBack,           'way-back',         WARN,   WARN,   WARN,   WARN,   WARN,   WARN,   WARN,    WARN,   WARN,     WARN],
   [accessRules,       'access-rules',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],

@@ -17,6 +17,7 @@ async function answer(request, response) {
     if (url === '/slow') response.end(await sleep(8_000, 'last\n'));
     return;
   }
+  if (url.includes('json')) response.setHeader('content-type', 'application/json');
   const sum = createHash('sha256');
   request.on('data', (part) => sum.update(part));
   request.on('end', () =>

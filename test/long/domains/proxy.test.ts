@@ -4,7 +4,9 @@ import { hash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { Agent } from 'node:http';
 import { connect } from 'node:http2';
+import { buffer } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
+import { gunzipSync } from 'node:zlib';
 import { io, type Socket } from 'socket.io-client';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { ok, until } from '../../hosts/bed.ts';
@@ -238,6 +240,19 @@ describe.skipIf(!ready.ok)('a domain', () => {
     });
     expect(await seen('/api')).toMatchObject({ url: '/' });
     await shoal('rm', '--stack', 'wiki');
+  });
+
+  it('compresses at every host for the domain that asks for it', async () => {
+    await shoal('domain', 'add', 'shop_web', 'http://plain.test', '--compress', ...LONG_TIMEOUT);
+    onTestFinished(async () => void (await shoal('unexpose', 'plain.test')));
+    const path = `/json?${'long'.repeat(500)}`;
+    const options = { ...trust(), headers: { 'accept-encoding': 'gzip' } };
+    for (const index of [1, 2, 3]) {
+      const packed = await buffer(await open(at(index), `http://plain.test${path}`, options));
+      expect(packed.length).toBeLessThan(path.length / 4);
+      expect(JSON.parse(String(gunzipSync(packed)))).toMatchObject({ url: path });
+    }
+    expect((await visit(at(1), `https://shop.test${path}`, options)).text).toContain(path);
   });
 
   it('keeps a visitor of Socket.IO with its replica through all hosts, an update and the loss of that replica', async () => {

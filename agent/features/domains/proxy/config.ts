@@ -6,6 +6,7 @@ import type { ProxyPlan, Site, SiteRoute } from '../../../../protocol/network/do
 import { accessRuleRoutes } from './access.ts';
 import { answer, ERROR_PAGES, matching, subroute, UNAVAILABLE } from './answers.ts';
 import { challengeRoutes } from './challenge.ts';
+import { COMPRESSION_ROUTES } from './compress.ts';
 import { type Context, type Setting, upstreamHandlers } from './upstream.ts';
 
 /** Every proxy answers this path with its mesh's id, which shows whether an address leads to this mesh. */
@@ -211,6 +212,8 @@ function handlersOf(route: SiteRoute, setting: Context): object[] {
   const routes = [
     ...accessRulesOfRoute(route).flatMap((accessRule) => accessRuleRoutes(accessRule, setting)),
     ...(path !== '' && options.includes('strip-path') ? stripping(path) : []),
+    // Caddy 2.6 would give a compressed answer the ETag of the plain one.
+    ...(setting.isRecent && options.includes('compress') ? COMPRESSION_ROUTES : []),
   ];
   const last = 'isStopped' in to ? STOPPED : upstreamHandlers(to, setting, path, options);
   return routes.length > 0 ? [subroute(routes), ...last] : last;

@@ -87,6 +87,36 @@ describe('a host of the previous release', () => {
     expect(refusal()).toBeUndefined();
   });
 
+  it('holds back compression from a file and from a flag, but not from a rollback', () => {
+    const mesh = readyMesh(3);
+    const web = (options: string) => ({
+      ...serviceSpec('web', 1),
+      TaskTemplate: { ContainerSpec: { Image: `web:${options.length}` } },
+      Labels: { 'shoal.host': 'a.test', 'shoal.proxy-options': options },
+    });
+    for (const options of ['compress', 'sticky']) {
+      deploy(mesh, hostOf(mesh, 1), web(options));
+      atRest(mesh, 15_000);
+    }
+    const route = { name: 'b.test', path: '', port: null, isPlain: false, redirect: null };
+    const asking: Command[] = [
+      { command: 'deploy', stack: null, services: [web('sticky, compress=a.test')] },
+      { command: 'expose', service: 'web', routes: [route], options: ['compress'] },
+    ];
+    for (const command of asking) expect(refusalOf(mesh, command)).toBeNull();
+    const third = hostOf(mesh, 3);
+    killAgent(third);
+    third.isOlder = true;
+    startAgent(third);
+    atRest(mesh, 20_000);
+    for (const command of asking)
+      expect(refusalOf(mesh, command)).toBe(
+        'compression needs shoal 0.8 on every host: run `shoal host upgrade h3`',
+      );
+    expect(refusalOf(mesh, SCALE)).toBeNull();
+    expect(refusalOf(mesh, { command: 'rollback', service: 'web' })).toBeNull();
+  });
+
   it('switches no feature of that release off', () => {
     const mesh = readyMesh(2, { older: ['h2'] });
     expect(meshLevel(first(mesh))).toBe(12);
