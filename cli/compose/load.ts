@@ -15,6 +15,7 @@ import { readLayers } from './merge/layers.ts';
 import { mergeProjects } from './merge/projects.ts';
 import { folderStack, type LoadOptions, originOf, stackOf } from './names.ts';
 import { mergedFile } from './print/file.ts';
+import { composeJson } from './print/json.ts';
 import { type Choice, chooseProject } from './read/choice.ts';
 import { readTree } from './read/files.ts';
 import type { Position } from './read/position.ts';
@@ -80,6 +81,8 @@ export interface Loaded {
   notes: FileNote[];
   /** Writes the files as one. `deployed`: the services with their built images. Null if that file would give other services. */
   merged(deployed: readonly ServiceSpec[]): string | null;
+  /** Writes the files as `docker compose config --format json` does. */
+  json(): string;
   /** Reads the files again, and leaves the bind mounts of these paths as they are. */
   withBinds(paths: string[]): Loaded;
 }
@@ -93,6 +96,9 @@ const readLayer = ({ tree, origin }: Layer): ProjectDraft => {
   readKeys(TOP_KEYS, tree, draft, scopeOf(origin));
   return draft;
 };
+
+const mergedDraft = (layers: readonly Layer[]): ProjectDraft =>
+  layers.map(readLayer).reduce(mergeProjects, { services: new Map() });
 
 /** A service without an image was reported already, and is left out. */
 const convertAll = (
@@ -114,10 +120,9 @@ const readProject = (
   options: Options,
   report: Report,
 ) => {
-  const empty: ProjectDraft = { services: new Map() };
   const origin = originOf(choice, stack, options.cwd, report);
   const layers = readLayers(trees, origin);
-  const project = layers.map(readLayer).reduce(mergeProjects, empty);
+  const project = mergedDraft(layers);
   selectProfiles(project, [...choice.profiles, ...profilesOfNamed(project, options)]);
   addMounts(project, options, origin);
   return { layers, project };
@@ -204,6 +209,7 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
     notes: joined(report, notesFor(project, chosen, report.notes)),
     withBinds: (bound) =>
       loadTrees(trees, choice, { ...options, bound }, { ...createReport(), refusesPipes: true }),
+    json: () => composeJson({ stack, home, layers, chosen, written: mergedDraft(layers) }),
     merged(deployed) {
       const text = mergedFile(stack, layers, project, deployed);
       return isDeepStrictEqual(loadMerged(text, stack)?.services, asBuilt(services, deployed)) ? text : null;

@@ -1,5 +1,6 @@
 /** `shoal compose config`: checks the local files and prints them as one, in the form of `shoal stack config`. It needs no agent. */
 
+import { Option } from 'commander';
 import { tellFileNotes } from '../../actions/deploy/file-notes.ts';
 import { badRequest } from '../../base/failure.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
@@ -11,6 +12,7 @@ interface Options {
   services?: boolean;
   profiles?: boolean;
   images?: boolean;
+  format?: 'yaml' | 'json';
 }
 
 async function print(context: Context, project: Project, options: Options): Promise<void> {
@@ -19,7 +21,7 @@ async function print(context: Context, project: Project, options: Options): Prom
     const profiles = new Set([...project.outline().services.values()].flat());
     return showLines(context, [...profiles].sort());
   }
-  const { services, builds, files, notes, merged } = await project.load();
+  const { services, builds, files, notes, merged, json } = await project.load();
   tellFileNotes(context, notes);
   if (options.quiet) return;
   if (options.images)
@@ -27,6 +29,7 @@ async function print(context: Context, project: Project, options: Options): Prom
       context,
       services.map(({ TaskTemplate }) => TaskTemplate.ContainerSpec.Image),
     );
+  if (options.format === 'json') return context.say(json());
   const text = merged(services);
   if (text === null)
     throw badRequest(
@@ -43,7 +46,6 @@ async function print(context: Context, project: Project, options: Options): Prom
 export const config: Subcommand = {
   summary: 'check the compose files, and print them merged and with their variables filled in',
   refused: {
-    '--format': 'the file is always YAML',
     '-o, --output': 'redirect the output with > FILE',
     '--volumes, --networks, --models': '`shoal compose config` prints the whole file',
     '--environment, --variables, --no-interpolate, --no-env-resolution, --no-path-resolution, --no-normalize, --no-consistency':
@@ -55,6 +57,12 @@ export const config: Subcommand = {
   define(command, act) {
     command
       .option('-q, --quiet', 'only check the files')
+      .addOption(
+        new Option('--format <format>', "json prints your files in Compose's long form").choices([
+          'yaml',
+          'json',
+        ]),
+      )
       .option('--services', 'print only the names of the active services')
       .option('--profiles', 'print only the names of the profiles')
       .option('--images', 'print only the names of the images')

@@ -16,7 +16,7 @@ const LISTS = /^services\.\*\.(dns|dns_opt|dns_search|tmpfs|extra_hosts)$/;
 const below = (path: string, key: string): string =>
   /^(services|networks|volumes)$/.test(path) ? `${path}.*` : path === '' ? key : `${path}.${key}`;
 
-function asMap(value: Value): Value {
+export function asMap(value: Value): Value {
   if (value.kind !== 'list') return value;
   return mapOf(
     value.items.flatMap((item) => {
@@ -32,7 +32,7 @@ function asMap(value: Value): Value {
   );
 }
 
-function asList(value: Value): Value {
+export function asList(value: Value): Value {
   if (value.kind !== 'map') return value.kind === 'list' ? value : listOf([value]);
   const lines = [...pairsOf(value)].flatMap(([key, one]) =>
     (one.kind === 'list' ? one.items : [one]).flatMap((item) =>

@@ -48,7 +48,7 @@ export interface BuildSetting {
   report: Report;
 }
 
-const isUrl = (text: string): boolean => /^([\w-]+:\/\/|git@|github\.com\/)/.test(text);
+export const isUrl = (text: string): boolean => /^([\w-]+:\/\/|git@|github\.com\/)/.test(text);
 
 /** The image of a service without `image`. */
 export const builtImage = (stack: string, service: string): string => `${stack}-${service}`.toLowerCase();
