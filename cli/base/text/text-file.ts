@@ -31,28 +31,29 @@ export const readTextFile = (path: string | typeof STDIN, mostBytes = Infinity):
 };
 
 /** Stops soon after `most` bytes, since a pipe or a device may have no end. */
-const readUpTo = (descriptor: number, most: number): Uint8Array => {
-  const chunks: Buffer[] = [];
-  const chunk = Buffer.allocUnsafe(64 * 1024);
-  for (let size = 0, read = 1; read > 0 && size <= most; size += read) {
-    read = readSync(descriptor, chunk);
-    chunks.push(Buffer.from(chunk.subarray(0, read)));
+export const readUpTo = (path: string | typeof STDIN, most: number): Buffer => {
+  const descriptor = path === STDIN ? STDIN : openSync(path, 'r');
+  try {
+    const chunks: Buffer[] = [];
+    const chunk = Buffer.allocUnsafe(64 * 1024);
+    for (let size = 0, read = 1; read > 0 && size <= most; size += read) {
+      read = readSync(descriptor, chunk);
+      chunks.push(Buffer.from(chunk.subarray(0, read)));
+    }
+    return Buffer.concat(chunks);
+  } finally {
+    if (descriptor !== STDIN) closeSync(descriptor);
   }
-  return Buffer.concat(chunks);
 };
 
 const readBytes = (path: string | typeof STDIN, most: number): Uint8Array => {
-  let descriptor = STDIN;
   try {
-    if (path !== STDIN) descriptor = openSync(path, 'r');
-    return readUpTo(descriptor, most);
+    return readUpTo(path, most);
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? error.code : undefined;
     if (code === 'ENOENT') throw new TextFileError('there is no such file', { isMissing: true });
     if (code === 'EISDIR') throw new TextFileError('a folder, not a file', { isMissing: true });
     throw new TextFileError(`cannot be read: ${error instanceof Error ? error.message : String(error)}`);
-  } finally {
-    if (descriptor !== STDIN) closeSync(descriptor);
   }
 };
 

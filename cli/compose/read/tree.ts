@@ -173,12 +173,10 @@ export const parseTree = (file: string, text: string, report: Report): Value | u
   const lines = new LineCounter();
   const placeOf = (offset: number): Position => positionAt({ file, lines }, offset);
   const { contents, sources, errors } = parseYaml(text, lines, placeOf);
-  const [first] = errors;
-  for (const error of errors) {
-    // After a syntax error the parser reports many others, so only the first one counts. Double keys are all reported.
-    if (error !== first && error.code !== 'DUPLICATE_KEY') continue;
+  // After a syntax error the parser only guesses the structure, so no other error counts. Double keys are all reported.
+  const syntaxError = errors.find(({ code }) => code !== 'DUPLICATE_KEY');
+  for (const error of syntaxError ? [syntaxError] : errors)
     problem(report, placeOf(error.pos[0]), '', yamlFault(error, text));
-  }
   if (errors.length > 0) return undefined;
   const size = { values: 0, characters: 0 };
   return buildValue({ file, source: text, lines, sources, report, open: new Set(), size }, contents);

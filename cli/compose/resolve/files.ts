@@ -1,8 +1,10 @@
 /** Reads the content of configs and secrets that services use, and names them for the mesh. */
-import { readFileSync, statSync } from 'node:fs';
+
+import { statSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import type { FileInput } from '../../../protocol/base/contract/files.ts';
 import { MAX_BYTES } from '../../../protocol/base/formats/files.ts';
+import { readUpTo } from '../../base/text/text-file.ts';
 import type { FileDraft, FileUseDraft, ProjectDraft } from '../draft.ts';
 import { isPipe } from '../read/files.ts';
 import { MAX_FILES, type Packed, packPath, TooLarge } from '../read/folder.ts';
@@ -105,9 +107,9 @@ const readSmall = (path: string, kind: FileUseDraft['kind'], report: Report): Pa
       );
     if (found.isDirectory())
       return `this is a folder; mount it under volumes of the service, as ./${kind}s:/PATH:ro`;
-    if (found.size > MAX_BYTES[kind])
-      return `${found.size} bytes, but the limit is ${MAX_BYTES[kind]}; ${SMALLER[kind]}`;
-    return { content: readFileSync(path).toString('base64') };
+    const bytes = readUpTo(path, MAX_BYTES[kind]);
+    if (bytes.length <= MAX_BYTES[kind]) return { content: bytes.toString('base64') };
+    return `larger than the limit of ${MAX_BYTES[kind]} bytes; ${SMALLER[kind]}`;
   } catch (error) {
     if (error instanceof TooLarge)
       return `a folder may have ${MAX_FILES} entries and ${MAX_BYTES.config} bytes at most; ${SMALLER.config}`;

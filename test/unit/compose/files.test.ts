@@ -35,6 +35,12 @@ describe('a config or secret', () => {
     expect(uses).toEqual([{ File: place('a'), ConfigName: name }]);
   });
 
+  it.each(['config', 'secret'] as const)('is refused as a %s if its file has no end', (kind) => {
+    expect(mistakes(using(kind, 'a', '{file: /dev/zero}'))).toEqual([
+      expect.stringMatching(/dev\/zero: larger than the limit of \d+ bytes; /),
+    ]);
+  });
+
   it.each<[use: string, File: object]>([
     ['{source: a, target: /etc/a, uid: "5", gid: 6}', place('/etc/a', { UID: '5', GID: '6' })],
     ['{source: a, mode: 0440}', place('a', { Mode: 0o440 })],

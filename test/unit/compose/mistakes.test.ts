@@ -264,6 +264,12 @@ describe('several mistakes in compose files', () => {
     expect(lines.map((line) => line.split(' ')[0])).toEqual(['a.yaml:4:11:', 'a.yaml:5:5:', 'a.yaml:6:13:']);
   });
 
+  it('are only the first after a syntax error, since the parser then guesses which keys belong together', () => {
+    const text = 'services:\n\tweb:\n\t\timage: a\n\t\tuser: a\n\tdb:\n\t\timage: b\n\t\tuser: b';
+    expect(mistakes(text)).toEqual(['a.yaml:2:1: YAML allows no tabs here; indent with spaces']);
+    expect(mistakes(withKeys('image: a', 'user: a', 'user: b'))).toHaveLength(2);
+  });
+
   it('are listed up to 20, and the others counted', () => {
     const lines = mistakes(withKeys(...Array.from({ length: 25 }, (_, index) => `wrong${index}: 1`)));
     expect(lines).toHaveLength(21);
