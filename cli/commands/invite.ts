@@ -32,10 +32,7 @@ const addOptions = (command: Command): Command =>
       '--cloud-init',
       'print user data that installs Docker and shoal on a new server, and joins it; needs --role',
     )
-    .option(
-      '--script',
-      "with --cloud-init: print a shell script, not YAML, so that your provider's own steps still run",
-    )
+    .option('--script', "with --cloud-init: print a shell script, which keeps your provider's own steps")
     .option(
       '--package <url>',
       'with --cloud-init: where the server downloads shoal; repeat it for a second CPU architecture (default: this release)',

@@ -116,6 +116,16 @@ describe('the command', () => {
     expect(JSON.parse(json.out).data).toEqual({ invite: INVITE, userData: out.trimEnd() });
   });
 
+  it('warns of a package on loopback, and says that firewalls must let the new server in', async () => {
+    for (const url of [X64, X64.replace('127.0.0.1', 'localhost')]) {
+      const { code, err } = await invite([...WORKER, '--package', `${url}?token=password`]);
+      expect(code).toBe(0);
+      expect(err).toContain(`warning: a new server cannot download from ${new URL(url).hostname},`);
+      expect(err).toMatch(/note: .*firewalls.*subnet/);
+      expect(err).not.toContain('password');
+    }
+  });
+
   it.each([
     ['need --cloud-init', ['--package', X64]],
     ['need --cloud-init', ['--script']],

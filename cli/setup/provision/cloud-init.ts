@@ -31,6 +31,9 @@ const EXPOSED = 'containers can often read user data';
 const OPERATOR_WARNING = `warning: ${EXPOSED}, and even a used operator invite lets a compromised host add operators: keep containers away from your provider's metadata service, or use \`shoal host add\``;
 const YAML_WARNING =
   "warning: this YAML replaces your provider's own runcmd and write_files, which may mount volumes: add --script";
+const FIREWALL_NOTE =
+  "note: your hosts' firewalls must let the new server in, so allow its whole subnet, as in `ufw allow from 10.0.0.0/24`";
+const LOOPBACK = /^(127(\.\d+){3}|0\.0\.0\.0|\[::1?\]|(.+\.)?localhost\.?)$/;
 
 /** Returns the limits of the invite (rule T10). Throws UsageError if the flags ask for more. */
 function limitsOf({ role, expires, uses }: InviteOptions): InviteRoutes['POST /invite']['body'] {
@@ -117,6 +120,10 @@ export async function printUserData(context: Context, options: InviteOptions): P
   for (const note of envelope.data.notes ?? []) context.tell(`warning: ${oneLine(note)}`);
   if (body.role === 'operator') context.tell(OPERATOR_WARNING);
   if (!options.script) context.tell(YAML_WARNING);
+  for (const host of new Set(downloads.map(({ url }) => new URL(url).hostname)))
+    if (LOOPBACK.test(host))
+      context.tell(`warning: a new server cannot download from ${host}, its loopback: use another address`);
+  context.tell(FIREWALL_NOTE);
   if (context.json) return sayJson(context, { ...envelope, data: { ...envelope.data, userData } });
   context.say(userData);
   const processors = downloads.map(({ processor }) => processor).join(' or ');
