@@ -124,6 +124,8 @@ it.each([
   ['-f deep/blog.yaml config --images', 'db:inner\n'],
   ['-f deep/blog.yaml --project-directory . config', 'db:outer'],
   ['-f deep/blog.yaml --env-file live.env config', 'db:live'],
+  ['-f one.yaml config --format yaml', 'image: web'],
+  ['-f one.yaml config --format json', '"name": "shop_default"'],
 ])('%s prints %j', async (line, text) => {
   expect(await compose(line)).toMatchObject({ code: 0, out: expect.stringContaining(text) });
 });

@@ -57,12 +57,7 @@ export const config: Subcommand = {
   define(command, act) {
     command
       .option('-q, --quiet', 'only check the files')
-      .addOption(
-        new Option('--format <format>', "json prints your files in Compose's long form").choices([
-          'yaml',
-          'json',
-        ]),
-      )
+      .addOption(new Option('--format <format>', "json has Compose's long form").choices(['yaml', 'json']))
       .option('--services', 'print only the names of the active services')
       .option('--profiles', 'print only the names of the profiles')
       .option('--images', 'print only the names of the images')

@@ -1,13 +1,6 @@
 /** Writes the files as `docker compose config --format json` does: as the user wrote them, with Compose's long forms. */
 import { cleanPath } from '../../../protocol/base/formats/folder.ts';
-import type {
-  BuildDraft,
-  FileUseDraft,
-  MountDraft,
-  PortDraft,
-  ProjectDraft,
-  ServiceDraft,
-} from '../draft.ts';
+import type { FileUseDraft, MountDraft, PortDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Layer } from '../merge/layer.ts';
 import { parseBytes } from '../read/amount.ts';
 import type { Value } from '../read/tree.ts';
@@ -87,14 +80,6 @@ function longUse({ kind, source, target, uid, gid, mode }: FileUseDraft) {
   return { source, target: target ?? usual, uid, gid, mode: mode?.toString(8).padStart(4, '0') };
 }
 
-/** The draft has the arguments as flags, with the values that they take from the environment. */
-function buildArguments({ flags }: BuildDraft): object | undefined {
-  const given = [...flags.values()].filter(([flag]) => flag === '--build-arg');
-  return given.length > 0
-    ? Object.fromEntries(given.map(([, pair = '']) => pair.split(/=(.*)/s)))
-    : undefined;
-}
-
 /** Compose also lists the services that this one links to or shares a namespace with. */
 function longDependencies(draft: ServiceDraft): object | undefined {
   const others = [...(draft.links ?? []), ...sharesOf(draft).map(({ share }) => share)];
@@ -113,13 +98,14 @@ function longService(value: Value | undefined, name: string, files: Files) {
   const { extends: _extends, env_file: _envFile, ...plain } = toObject(value);
   const uses = (kind: string) => draft.files?.filter((use) => use.kind === kind).map(longUse);
   const networks = toObject(asMap(keys.get('networks') ?? listOf([textOf('default')])));
+  const args = build && [...build.flags.values()].filter(([flag]) => flag === '--build-arg');
   const context = build?.context ?? '.';
   return {
     ...plain,
     build: build && {
       dockerfile: build.inline === undefined ? 'Dockerfile' : undefined,
       ...toObject(keys.get('build')),
-      args: buildArguments(build),
+      args: args?.length ? Object.fromEntries(args.map(([, pair = '']) => pair.split(/=(.*)/s))) : undefined,
       context: isUrl(context) ? context : absolutePath(build.folder, context, files.home),
     },
     command: draft.command,
@@ -151,13 +137,8 @@ export function composeJson(files: Files): string {
     if (printed.length === 0) return undefined;
     return mapped(printed, (value, key) => {
       const { name, external, file, folder } = Object(written[kind]?.get(key));
-      const usual = external ? key : `${stack}_${key}`;
-      return {
-        ...toObject(value),
-        name: name ?? usual,
-        external,
-        file: file && absolutePath(folder, file, home),
-      };
+      const path = file && absolutePath(folder, file, home);
+      return { ...toObject(value), name: name ?? (external ? key : `${stack}_${key}`), external, file: path };
     });
   };
   const others = Object.fromEntries(KINDS.map((kind) => [kind, declared(kind)]));

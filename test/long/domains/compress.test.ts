@@ -140,7 +140,7 @@ describe.skipIf(!ready.ok)('the option compress', () => {
       const stream = decoded(await open('/on', GZIP));
       let received = '';
       const ended = once(
-        stream.on('data', (chunk) => (received += chunk)),
+        stream.on('data', (chunk: Buffer) => (received += chunk)),
         'end',
       ).then(
         () => 'whole',

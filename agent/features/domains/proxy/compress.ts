@@ -7,7 +7,7 @@ const TEXT_TYPES = [
   'application/javascript',
   'application/json',
   'image/svg+xml',
-];
+].flatMap((type) => [type, `${type};*`]);
 
 /** Caddy appends `-gzip` to the ETag of a compressed answer, but removes it only from a single strong `If-None-Match`. */
 const WITHOUT_SUFFIX = [{ search: '-gzip"', replace: '"' }];
@@ -22,14 +22,8 @@ const STREAMS = [
   { header: { 'Content-Type': ['application/grpc*'] } },
 ];
 
-const ENCODE = {
-  handler: 'encode',
-  encodings: { gzip: {} },
-  // A partial answer must stay plain, since its offsets count plain bytes.
-  match: {
-    status_code: [200],
-    headers: { 'Content-Type': TEXT_TYPES.flatMap((type) => [type, `${type};*`]) },
-  },
-};
+/** A partial answer must stay plain, since its offsets count plain bytes. */
+const WHOLE_TEXT = { status_code: [200], headers: { 'Content-Type': TEXT_TYPES } };
+const ENCODE = { handler: 'encode', encodings: { gzip: {} }, match: WHOLE_TEXT };
 
 export const COMPRESSION_ROUTES = [{ handle: [TASK_ETAGS] }, { match: [{ not: STREAMS }], handle: [ENCODE] }];
