@@ -96,7 +96,7 @@ describe.skipIf(!ready.ok).each(FORMS)(
       expect(errors, output).toEqual([]);
       expect(datasource).toContain('NoCloud');
       expect(output).toContain('Setting up docker.io');
-      expect(output).toContain('the agent joins by itself');
+      expect(output).toMatch(/the agent of .* is running/);
       expect(output).not.toContain('schema validation');
       expect(await onServer('find /etc/systemd -name "shoal-setup*"')).toBe('');
     });
