@@ -400,6 +400,8 @@ install() {
 run_agent() {
   log_hint="see $LOG"
   if has_systemd; then log_hint='see journalctl -u shoal'; fi
+  # An agent that was started by hand has not read the settings, so it knows no invite file.
+  if [ -n "$start" ] && [ -n "${SHOAL_INVITE_FILE:-}" ] && [ -n "$(agent_pids)" ] && ! is_member; then new_invite_file=1; fi
   if [ "$before" = "$folder" ] && [ -z "$flags_given$new_invite_file" ] && is_running "$folder"; then
     keep_only "$folder"
   elif has_systemd || [ -n "$start" ]; then
@@ -408,8 +410,8 @@ run_agent() {
     say "the agent of $label is running; no container was touched"
   else
     [ -z "$init$invite" ] || [ -n "$(awaited_answer)" ] ||
-      fail "neither systemd nor an agent runs on this host: add --start, or run \`shoal agent &\` first"
-    say 'this host has no systemd: (re)start the agent with `shoal agent &`, or run this again with --start'
+      fail 'neither systemd nor an agent runs on this host: add --start'
+    say 'this host has no systemd: run this again with --start, which starts or restarts the agent'
   fi
 }
 

@@ -267,6 +267,16 @@ describe.skipIf(!ready.ok)('a package', () => {
     expect(await happenings(first, since)).toEqual([]);
   });
 
+  it('advises only --start without systemd, which also replaces an agent that lacks the invite', async () => {
+    const flags = [pack, '--invite-file', '/run/invite'];
+    expect(ok(await install(...flags))).toMatch(/no systemd: run this again with --start/);
+    ok(await inside(first, 'setsid shoal agent >/dev/null 2>&1 </dev/null &'));
+    const status = () => inside(first, 'shoal status 2>&1').then(({ stdout }) => stdout);
+    await expect.poll(status, { interval: 1_000 }).toContain('shoal init');
+    ok(await install(...flags, '--start'));
+    await expect.poll(status, { interval: 1_000 }).toContain('/run/invite');
+  });
+
   it('gives the agent to systemd if that runs, which then starts and stops it', async () => {
     ok(await inside(first, FAKE_SYSTEMD));
     ok(await install(pack, '--init', '--', '--label', 'disk=ssd'));
