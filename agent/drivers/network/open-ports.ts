@@ -10,7 +10,14 @@ import { containerWith } from '../engine/docker/port-taken.ts';
 import { openHeldPorts, portName } from './held-ports.ts';
 import { NO_PORT_RULES, onlyAddsTasks, portRulesOf } from './ports.ts';
 import { openFlows } from './stale-flows.ts';
-import { admitClients, openReflector, programWaysBack, removeWaysBack, routeBackends } from './ways-back.ts';
+import {
+  admitClients,
+  loosenFilter,
+  openReflector,
+  programWaysBack,
+  removeWaysBack,
+  routeBackends,
+} from './ways-back.ts';
 
 export interface OpenPorts {
   /** brings this host to the plan; `isTouched`: others may have changed its rules or the tunnel */
@@ -73,6 +80,8 @@ export function openPorts(docker: Connection, log: Log, again: () => void): Open
     program: async (plan, isTouched) => {
       // Without any, the kernel keeps the rules of the agent before this one.
       if (!plan.entries) return;
+      // A lost tunnel is not reported here, since the next check makes a new one.
+      if (ways !== '') await loosenFilter().catch(() => undefined);
       if (plan === done && !isTouched) return;
       done = null;
       clearTimeout(putOff);

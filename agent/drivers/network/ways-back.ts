@@ -3,7 +3,8 @@
  * that host, so a reply from another one would mean nothing to it.
  * If somebody deletes our `ip rule` entries, these replies have no route until the next full check, for up to five minutes.
  */
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { z } from 'zod';
 import { addressIn, type Block, blockWith, parseRange } from '../../../protocol/base/addresses/range.ts';
 import { BACKEND_RANGE } from '../../../protocol/network/overlay/backends.ts';
@@ -95,15 +96,18 @@ export async function removeWaysBack(): Promise<void> {
 }
 
 /**
- * Lets clients' addresses come through the tunnel although their replies would leave elsewhere, and lets the host itself use
- * 127.0.0.1. Packets to that address from outside are dropped by our firewall.
+ * Lets clients' addresses come through the tunnel although their replies would leave elsewhere. Some systems undo this
+ * whenever they reload the kernel's settings.
  */
-export async function admitClients(): Promise<void> {
+export async function loosenFilter(): Promise<void> {
   // Of the settings for one device and for all, the larger one counts: 1 is strict, 2 is not.
-  const strict = await Promise.all(
-    ['all', TUNNEL].map((device) => readFile(settingOf(device, 'rp_filter'), 'utf8')),
-  );
+  const strict = ['all', TUNNEL].map((device) => readFileSync(settingOf(device, 'rp_filter'), 'utf8'));
   if (Math.max(...strict.map(Number)) === 1) await writeFile(settingOf(TUNNEL, 'rp_filter'), '2');
+}
+
+/** Also lets the host itself use 127.0.0.1. Packets to that address from outside are dropped by our firewall. */
+export async function admitClients(): Promise<void> {
+  await loosenFilter();
   // A container may not change this. Then only 127.0.0.1 does not lead to tasks.
   await Promise.allSettled(
     [TUNNEL, ...BRIDGES].map((device) => writeFile(settingOf(device, 'route_localnet'), '1')),

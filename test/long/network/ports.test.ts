@@ -146,6 +146,18 @@ describe.skipIf(!ready.ok)('a published port', () => {
     expect(await Promise.all(bed.hosts().map((host) => clientAt(host, 41_000)))).toEqual(all);
   });
 
+  it('answers again soon after a reload of the kernel settings has made rp_filter strict', async () => {
+    const setAll = async (value: number) => {
+      const line = `for file in /proc/sys/net/ipv4/conf/*/rp_filter; do echo ${value} >$file; done`;
+      for (const { index } of bed.hosts()) ok(await bed.exec(index, ['sh', '-c', line]));
+    };
+    // A change of links or rules would also loosen it, and those of the last deploy take a moment.
+    await pause(10_000);
+    onTestFinished(() => setAll(0));
+    await setAll(1);
+    for (const host of bed.hosts()) expect(await clientAt(host)).not.toBeNull();
+  });
+
   it('answers the hosts themselves, by 127.0.0.1 too, and the task itself', async () => {
     for (const { index } of bed.hosts())
       expect(await fetchFromHost(bed, index, '127.0.0.1')).toMatch(/^10\./);
