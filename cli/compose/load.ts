@@ -16,6 +16,7 @@ import { readLayers } from './merge/layers.ts';
 import { mergeProjects } from './merge/projects.ts';
 import { folderStack, type LoadOptions, originOf, stackOf } from './names.ts';
 import { mergedFile } from './print/file.ts';
+import { composeJson } from './print/json.ts';
 import { type Choice, chooseProject } from './read/choice.ts';
 import { readTree } from './read/files.ts';
 import type { Position } from './read/position.ts';
@@ -89,6 +90,8 @@ export interface Loaded {
   merged(deployed: readonly ServiceSpec[]): string | null;
   /** Reads the files again, with these options too. */
   reload(more: Pick<LoadOptions, 'bound' | 'hostFolder'>): Loaded;
+  /** Writes the files as `docker compose config --format json` does. */
+  json(): string;
 }
 
 type Options = LoadOptions & Selection;
@@ -100,6 +103,9 @@ const readLayer = ({ tree, origin }: Layer): ProjectDraft => {
   readKeys(TOP_KEYS, tree, draft, scopeOf(origin));
   return draft;
 };
+
+const mergedDraft = (layers: readonly Layer[]): ProjectDraft =>
+  layers.map(readLayer).reduce(mergeProjects, { services: new Map() });
 
 /** A service without an image was reported already, and is left out. */
 const convertAll = (
@@ -121,10 +127,9 @@ const readProject = (
   options: Options,
   report: Report,
 ) => {
-  const empty: ProjectDraft = { services: new Map() };
   const origin = originOf(choice, stack, options.cwd, report);
   const layers = readLayers(trees, origin);
-  const project = layers.map(readLayer).reduce(mergeProjects, empty);
+  const project = mergedDraft(layers);
   selectProfiles(project, [...choice.profiles, ...profilesOfNamed(project, options)]);
   addMounts(project, options, origin);
   return { layers, project };
@@ -221,6 +226,7 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
     notes: joined(report, notesFor(project, chosen, report.notes)),
     reload: (more) =>
       loadTrees(trees, choice, { ...options, ...more }, { ...createReport(), refusesPipes: true }),
+    json: () => composeJson({ stack, home, layers, chosen, written: mergedDraft(layers) }),
     merged(deployed) {
       const text = mergedFile(stack, layers, project, deployed);
       return isDeepStrictEqual(loadMerged(text, stack)?.services, asBuilt(services, deployed)) ? text : null;
