@@ -1,13 +1,15 @@
 /** `shoal backups [ls|run|set|unset]`: sets up backups on a schedule, lists them, or makes one now. */
+
 import { calendar } from '../../agent/base/system/calendar.ts';
 import type { BackupInfo } from '../../protocol/base/contract/backups.ts';
-import { deletedText, keepText, secondOf } from '../../protocol/base/formats/backups.ts';
+import { deletedText, keepText, scheduleText, secondOf } from '../../protocol/base/formats/backups.ts';
 import { bytes } from '../../protocol/base/text/bytes.ts';
+import { backupFigures } from '../actions/backup/before-release.ts';
 import { type SetOptions, setBackups, unsetBackups, withSetOptions } from '../actions/backup/set.ts';
 import { type ChoiceOptions, readChoice, withRepositoryOptions } from '../actions/recover/choice.ts';
 import { listRepository } from '../actions/recover/list.ts';
 import { badRequest, CommandError } from '../base/failure.ts';
-import { count, oneLine, type Style, since, span } from '../base/output/output.ts';
+import { count, oneLine, type Style, since } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
 import { showOperation } from '../follow/operation.ts';
@@ -46,19 +48,19 @@ const supersededText = (volumes?: string[]): string =>
   volumes ? ` (superseded for ${volumes.join(', ')})` : ' (superseded)';
 
 function details(info: BackupInfo, style: Style): string {
-  const { volumes, schedule, timezone, keep, backups } = info;
-  const rows = backups.map(({ id, at, dataAt, isSuperseded, supersededFor }) => [
+  const { volumes, keep, backups } = info;
+  const rows = backups.map(({ id, at, dataAt, isSuperseded, supersededFor, isBeforeRelease }) => [
     id.slice(0, 8),
     secondOf(at),
     dataAt ? secondOf(dataAt) : '',
-    `${since(dataAt ?? at)}${isSuperseded ? supersededText(supersededFor) : ''}`,
+    `${since(dataAt ?? at)}${isBeforeRelease ? ' (before a release)' : ''}${isSuperseded ? supersededText(supersededFor) : ''}`,
   ]);
   const more = info.count - backups.length;
   return [
     overview([info], style),
     '',
     `volumes:  ${volumes.join(', ') || 'none'}`,
-    `schedule: ${schedule} (${timezone})`,
+    `schedule: ${scheduleText(info)}`,
     `keep:     ${keepText(keep)}`,
     '',
     rows.length === 0
@@ -81,10 +83,9 @@ async function list(context: Context, name: string | undefined, options: ChoiceO
 }
 
 function madeText(info: BackupInfo): string {
-  const { id = '', tookMs = 0, pauseMs = 0, bytes: size = 0, addedBytes = 0 } = info.last ?? {};
-  const figures = `${bytes(size)}, ${bytes(addedBytes)} added, in ${span(tookMs)} with a pause of ${(pauseMs / 1000).toFixed(1)} s`;
-  const what = info.kind === 'mesh' ? "the mesh's settings, users and secrets" : `${info.name}: ${figures}`;
-  return [`made backup ${id.slice(0, 8)} of ${what}`, ...remarksOf(info)].join('\n');
+  const what =
+    info.kind === 'mesh' ? "the mesh's settings, users and secrets" : `${info.name}: ${backupFigures(info)}`;
+  return [`made backup ${info.last?.id.slice(0, 8)} of ${what}`, ...remarksOf(info)].join('\n');
 }
 
 const backUp = (context: Context, name: string, init: boolean) =>

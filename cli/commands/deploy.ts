@@ -2,6 +2,7 @@
 
 import { Option } from 'commander';
 import { stackFault } from '../../protocol/base/formats/stack-name.ts';
+import { noBackupOption } from '../actions/backup/before-release.ts';
 import { defaultsOf } from '../actions/defaults.ts';
 import { checkMayShowValues } from '../actions/deploy/dry-run.ts';
 import { loadFiles } from '../actions/deploy/load-files.ts';
@@ -128,6 +129,7 @@ export const define: CommandModule['define'] = (command, act) => {
       'build no images: keep the current build, or run the named `image` if that has changed',
     )
     .addOption(pullOption())
+    .addOption(noBackupOption())
     .option(
       '--replace-compose',
       'stop the Compose project of the same name, and restart it if the new tasks fail',

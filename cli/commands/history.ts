@@ -2,6 +2,7 @@
 
 import type { StackDeploy } from '../../protocol/base/contract/stacks.ts';
 import { pinnedText } from '../../protocol/base/formats/image-name.ts';
+import { restoreText } from '../../protocol/base/words/restore.ts';
 import { type Version, withGoneImages } from '../actions/services/gone-images.ts';
 import { stackNamed } from '../actions/services/stack-named.ts';
 import { since } from '../base/output/output.ts';
@@ -31,11 +32,15 @@ const deployRows = ({ number, at, by, caller, services }: StackDeploy): string[]
     changes.join('; ') || result,
   ]);
 
+const restoreLines = (noun: string, all: readonly (StackDeploy | Version)[]): string =>
+  all.map(({ number, restore }) => (restore ? `\n${noun} ${number}: ${restoreText(restore)}` : '')).join('');
+
 async function stackHistory(context: Context, stack: string): Promise<void> {
   show(context, await context.call('GET /stacks/:stack/history', { params: { stack } }), (deploys) =>
     deploys.length === 0
       ? `no deploy of ${stack} is recorded: \`shoal history SERVICE\` lists the versions of a service`
-      : table(['deploy', 'when', 'by', 'service', 'changed'], deploys.flatMap(deployRows), context.style),
+      : table(['deploy', 'when', 'by', 'service', 'changed'], deploys.flatMap(deployRows), context.style) +
+        restoreLines('deploy', deploys),
   );
 }
 
@@ -44,8 +49,12 @@ const history = async (context: Context, service: string): Promise<void> => {
   if (stack !== null) return stackHistory(context, stack);
   const envelope = await context.call('GET /services/:service/history', { params: { service } });
   const data = await withGoneImages(context, envelope.data);
-  show(context, { ...envelope, data }, (versions) =>
-    table(['version', 'since', 'by', 'image', 'changed'], versions.map(row), context.style),
+  show(
+    context,
+    { ...envelope, data },
+    (versions) =>
+      table(['version', 'since', 'by', 'image', 'changed'], versions.map(row), context.style) +
+      restoreLines('version', versions),
   );
 };
 

@@ -5,7 +5,14 @@
 
 import { InvalidArgumentError, Option } from 'commander';
 import type { DeployResult, Envelope } from '../../protocol/base/contract/api.ts';
-import type { PullChoice } from '../../protocol/base/contract/spec.ts';
+import type { PullChoice, ServiceChange } from '../../protocol/base/contract/spec.ts';
+import {
+  type BackupOptions,
+  backUpFirst,
+  backupQuery,
+  noBackupOption,
+} from '../actions/backup/before-release.ts';
+import { sendAfterBackup } from '../base/backup-first.ts';
 import { EXIT, UsageError } from '../base/failure.ts';
 import { type Context, show } from '../connection/context.ts';
 import { resultTable } from '../follow/results.ts';
@@ -15,7 +22,7 @@ import { pullOption } from './arguments/pull-option.ts';
 import { parseWholeNumber } from './arguments/whole-number.ts';
 import { type CommandModule, collect, sameAs } from './command.ts';
 
-interface Options extends ReleaseOptions {
+interface Options extends ReleaseOptions, BackupOptions {
   image?: string;
   pull?: PullChoice;
   env?: string[];
@@ -42,23 +49,28 @@ const severalOf = async (context: Context, names: readonly string[]): Promise<st
   return [...new Set(data.flatMap(({ services }) => services.map(({ id }) => id)))];
 };
 
+function sendUpdate(context: Context, service: string, body: ServiceChange, options: Options) {
+  const params = { service };
+  const query = { ...releaseQuery(options), ...backupQuery(options) };
+  const send = () => context.call('POST /services/:service/update', { params, body, query });
+  return sendAfterBackup(send, async () => {
+    const { data } = await context.call('GET /services/:service', { params });
+    await backUpFirst(context, data.stack ?? '');
+  });
+}
+
 /** Updates one service after the other. After a failure, lists the services that were already updated. */
 const updateAll = async (
   context: Context,
   services: readonly string[],
   force: boolean | undefined,
-  waitOptions: ReleaseOptions,
+  waitOptions: Options,
 ) => {
   const results: DeployResult[] = [];
   let last: Envelope<DeployResult> | undefined;
   try {
     for (const service of services) {
-      const body = { force };
-      last = await context.call('POST /services/:service/update', {
-        params: { service },
-        body,
-        query: releaseQuery(waitOptions),
-      });
+      last = await sendUpdate(context, service, { force }, waitOptions);
       results.push(last.data);
     }
   } catch (error) {
@@ -91,12 +103,7 @@ const update = async (context: Context, names: readonly string[], options: Optio
   if (names.length > 1)
     throw new UsageError('several services can only be updated with --force, without any other change');
   const waitOptions = await withEarlierProblems(context, options);
-  const answer = context.call('POST /services/:service/update', {
-    params: { service },
-    body,
-    query: releaseQuery(options),
-  });
-  return follow(context, answer, waitOptions);
+  return follow(context, sendUpdate(context, service, body, options), waitOptions);
 };
 
 export const examples: CommandModule['examples'] = [
@@ -113,6 +120,7 @@ export const define: CommandModule['define'] = (command, act) => {
     )
     .option('--image <image>', 'run this image')
     .addOption(pullOption())
+    .addOption(noBackupOption())
     .option('--env <NAME=value>', 'set an environment variable (repeatable)', parseVariable)
     .addOption(
       new Option('--env-add <NAME=value>', sameAs('shoal update --env')).argParser(parseVariable).hideHelp(),

@@ -45,6 +45,7 @@ export interface BackupDraft {
   schedule?: string;
   timezone?: string;
   keep?: Keep;
+  beforeRelease?: boolean;
   password?: string;
   credentials?: string;
   before?: BackupCommands;

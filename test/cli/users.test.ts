@@ -86,6 +86,7 @@ async function ask(name: Name, route: keyof Routes, stack: string): Promise<stri
   const path = route
     .replace(' ', ` ${API_PREFIX}`)
     .replace(':stack', stack)
+    .replace('/backups/:name', `/backups/${stack}`)
     .replace(':image', encodeURIComponent(image))
     .replace(':task', `${service}.1`)
     .replace(':kind', 'secret');

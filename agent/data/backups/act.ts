@@ -75,7 +75,7 @@ async function save(work: Try, { host, volumes, commands, standby }: Part): Prom
 
 async function backUp(
   member: BackingUp,
-  { name, at, isScheduled }: BackupAction,
+  { name, at, isScheduled, release }: BackupAction,
   signal: AbortSignal,
 ): Promise<BackupResult> {
   const { read } = member.loop;
@@ -103,10 +103,11 @@ async function backUp(
   const deletes = isScheduled && (plan.kind === 'mesh' || !plan.isOfMesh);
   const keep = deletes ? plan.settings.keep : undefined;
   const supersedes = read((state) => isNewestSuperseded(state, plan));
+  const isBeforeRelease = release === undefined ? undefined : true;
   const result = await askStep(
     member,
     first,
-    { ...common, ...definition, step: 'finish', volumes, keep, supersedes },
+    { ...common, ...definition, step: 'finish', volumes, keep, supersedes, isBeforeRelease },
     signal,
   );
   return {

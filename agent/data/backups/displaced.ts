@@ -1,5 +1,17 @@
-/** Keeps the backup after a restore from pushing out the last copy of the discarded writes (rule G12). */
+/** Keeps the backups that restores and releases ask for from pushing out others (rules G12, G15). */
 import type { Snapshot } from './layout.ts';
+
+export const DAY_MS = 86_400_000;
+const WEEK_MS = 7 * DAY_MS;
+const KEPT_FOR_A_WEEK = 10;
+
+/** Returns the ids of the backups before releases that may be deleted. `all`: the oldest first. */
+export function expiredBeforeReleases(all: readonly Snapshot[], now: number): string[] {
+  const newestFirst = all.filter(({ isBeforeRelease }) => isBeforeRelease).reverse();
+  return [...Map.groupBy(newestFirst, ({ name }) => name).values()]
+    .flatMap((own) => own.filter(({ at }, newer) => now - at > (newer < KEPT_FOR_A_WEEK ? WEEK_MS : DAY_MS)))
+    .map(({ id }) => id);
+}
 
 /** A superseded backup stays as long as the one that has taken its place. `all`: the oldest first; `old`: the ids that `keep` would delete. */
 export function withoutDisplaced(all: readonly Snapshot[], old: readonly string[]): Set<string> {

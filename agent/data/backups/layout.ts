@@ -9,6 +9,8 @@ import { type ResticHost, type ResticOptions, runRestic } from './restic.ts';
 
 export const MANIFEST_PATH = '/backup/manifest.json';
 export const MANIFEST_TAG = 'manifest';
+/** A manifest has this tag in place of the usual one, since restic cannot leave a tag out of what `keep` counts (rule G15). */
+export const BEFORE_RELEASE_TAG = 'before-release';
 export const SUPERSEDES_TAG = 'supersedes';
 
 export const pathOf = (volume: string): string =>
@@ -59,6 +61,7 @@ export interface Snapshot extends Run {
   dataAt?: number | undefined;
   /** for a manifest: a person had gone back from the data of the backup before it */
   supersedes?: boolean | undefined;
+  isBeforeRelease?: boolean | undefined;
 }
 
 export const dataAtOf = ({ at, volumes }: Pick<Manifest, 'at' | 'volumes'>): number =>
@@ -89,6 +92,7 @@ export async function listSnapshots(
       if ((kind !== 'stack' && kind !== 'volume' && kind !== 'mesh') || !Number.isSafeInteger(at) || !mesh)
         return [];
       const dataAt = /^\d{1,15}$/.test(tag('data') ?? '') ? Number(tag('data')) : undefined;
+      const isBeforeRelease = tags?.includes(BEFORE_RELEASE_TAG) || undefined;
       return {
         id,
         paths,
@@ -97,7 +101,8 @@ export async function listSnapshots(
         at,
         dataAt,
         mesh,
-        isManifest: tags?.includes(MANIFEST_TAG) === true,
+        isManifest: isBeforeRelease ?? tags?.includes(MANIFEST_TAG) === true,
+        isBeforeRelease,
         supersedes: tags?.includes(SUPERSEDES_TAG),
       };
     })

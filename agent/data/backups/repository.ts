@@ -6,9 +6,10 @@ import type { BackupResult } from '../../../protocol/control/duties/types/backup
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { fetchImage } from '../../features/images/fetch.ts';
 import { placesTaken } from './ahead.ts';
-import { withoutDisplaced } from './displaced.ts';
+import { DAY_MS, expiredBeforeReleases, withoutDisplaced } from './displaced.ts';
 import { LOCKED, NO_REPOSITORY, ResticFailed } from './failure.ts';
 import {
+  BEFORE_RELEASE_TAG,
   dataAtOf,
   listSnapshots,
   MANIFEST_PATH,
@@ -20,8 +21,6 @@ import {
 import type { BackingUp, StepOf, StepOptions } from './request.ts';
 import { runRestic, stopRestic } from './restic.ts';
 import { AWAIT_LOCK, makeSnapshot } from './snapshot.ts';
-
-const DAY_MS = 86_400_000;
 
 export interface Opened {
   hasRepository: boolean;
@@ -81,7 +80,7 @@ export async function finishBackup(
   request: StepOf<'finish'>,
   options: StepOptions,
 ): Promise<Omit<BackupResult, 'pauseMs'>> {
-  const { repository, run, volumes, stack, mesh, supersedes } = request;
+  const { repository, run, volumes, stack, mesh, supersedes, isBeforeRelease } = request;
   const images: Awaited<ReturnType<typeof saveImage>>[] = [];
   for (const image of request.images) images.push(await saveImage(member, request, image, options));
   const found = await listFor(member, request, options);
@@ -105,18 +104,17 @@ export async function finishBackup(
   };
   const files = { [MANIFEST_PATH]: JSON.stringify(manifest) };
   const dataAt = dataAtOf(manifest);
-  const tags = [MANIFEST_TAG, `data=${dataAt}`, ...(supersedes ? [SUPERSEDES_TAG] : [])];
+  const kind = isBeforeRelease ? BEFORE_RELEASE_TAG : MANIFEST_TAG;
+  const tags = [kind, `data=${dataAt}`, ...(supersedes ? [SUPERSEDES_TAG] : [])];
   const args = [...tags.map((tag) => `--tag=${tag}`), MANIFEST_PATH];
   const last = await makeSnapshot(member, request, args, { ...options, files });
-  const all = [
-    ...found,
-    { ...run, id: last.snapshot, dataAt, supersedes, paths: [MANIFEST_PATH], isManifest: true },
-  ];
+  const made = { ...run, id: last.snapshot, dataAt, supersedes, isBeforeRelease };
+  const all = [...found, { ...made, paths: [MANIFEST_PATH], isManifest: true }];
   const { gone, warning } = await deleteOld(member, request, all, options);
   const ofStacks = all.filter(({ id, name, isManifest }) => isManifest && name !== run.name && gone.has(id));
   const manifests = all
-    .filter(({ name }) => name === run.name)
-    .flatMap(({ id, at, dataAt, isManifest }) => (isManifest ? { id, at, dataAt } : []));
+    .filter(({ name, isManifest }) => name === run.name && isManifest)
+    .map(({ id, at, dataAt, isBeforeRelease }) => ({ id, at, dataAt, isBeforeRelease }));
   return {
     id: last.snapshot,
     bytes: images.reduce((sum, { bytes }) => sum + bytes, 0),
@@ -178,7 +176,7 @@ async function deleteOld(
         await restic('forget', '--json', '--dry-run', '--no-lock', ...filter, ...rules),
       );
       const chosen = groups.flatMap(({ remove }) => remove ?? []).map(({ id }) => id);
-      const old = withoutDisplaced(all, chosen);
+      const old = withoutDisplaced(all, [...chosen, ...expiredBeforeReleases(own, run.at)]);
       // restic only chooses. With a clock that was set back, it would delete the new backup.
       const isSpared = (at: number): boolean => !keep.last && !keep.hourly && run.at - at < DAY_MS;
       await forget(own.filter(({ id, at }) => old.has(id) && !isSpared(at)).map(({ id }) => id));

@@ -31,6 +31,7 @@ export const scheduleBody = z.object({
   timezone: z.string().max(100).optional(),
   keep: keepBody.optional(),
   exclude: z.array(z.string().max(4_096)).max(100).optional(),
+  beforeRelease: z.boolean().optional(),
 });
 
 const common = {
@@ -72,6 +73,7 @@ export const stepBody = z.discriminatedUnion('step', [
     mesh: z.unknown().optional(),
     keep: keepBody.optional(),
     supersedes: z.boolean().optional(),
+    isBeforeRelease: z.boolean().optional(),
     /** the stacks to which `keep` applies too */
     stacks: z.array(z.string()).optional(),
   }),

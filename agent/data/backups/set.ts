@@ -50,7 +50,7 @@ async function foreignNotes(
 }
 
 export function beginBackupSet(member: BackingUp & Core, body: unknown): Planned<Answer<MeshBackupSet>> {
-  const { repository: given, init, keep, schedule, timezone, exclude } = readBody(setBody, body);
+  const { repository: given, init, keep, ...asked } = readBody(setBody, body);
   const { read } = member.loop;
   refuseWorker(member);
   // What is not given stays, or new credentials would bring back the default `keep` and delete backups.
@@ -58,11 +58,12 @@ export function beginBackupSet(member: BackingUp & Core, body: unknown): Planned
   const repository = { ...given, image: given.image ?? held.image };
   const settings: MeshBackupSettings = {
     to: repository.to,
-    schedule: schedule ?? held.schedule,
-    timezone: timezone ?? held.timezone,
+    schedule: asked.schedule ?? held.schedule,
+    timezone: asked.timezone ?? held.timezone,
     keep: keep === null ? undefined : (keep ?? held.keep),
-    exclude: exclude ?? held.exclude,
+    exclude: asked.exclude ?? held.exclude,
     image: repository.image,
+    beforeRelease: (asked.beforeRelease ?? held.beforeRelease) || undefined,
   };
   const check = () => orFail(read((state) => refuseMeshBackup(state, settings, repository)));
   check();

@@ -1,4 +1,5 @@
 import type { Downtime, Monitor } from '../../../protocol/base/contract/results.ts';
+import type { BackupWaiver } from '../../../protocol/base/input.ts';
 import { ApiError } from '../../base/api-error.ts';
 
 /** Reads a whole number from the query. Undefined: it is missing. Throws BAD_REQUEST for anything else. */
@@ -19,7 +20,11 @@ export const releaseIn = (query: URLSearchParams): Monitor => ({
   monitorMs: wholeNumber(query, 'monitorMs'),
 });
 
+export const backupWaiverIn = (query: URLSearchParams): BackupWaiver =>
+  query.get('noBackup') === 'true' ? 'skipped' : undefined;
+
 export const deployOptionsIn = (query: URLSearchParams) => ({
+  backup: backupWaiverIn(query),
   waits: query.get('waits') === 'true',
   dropsDomains: query.get('dropsDomains') === 'true',
   plannedAt: wholeNumber(query, 'plannedAt'),

@@ -12,6 +12,7 @@ import {
   DEFAULT_SCHEDULE,
   keepText,
   MAX_KEPT,
+  scheduleText,
 } from '../../../protocol/base/formats/backups.ts';
 import { UsageError } from '../../base/failure.ts';
 import { type Context, show } from '../../connection/context.ts';
@@ -25,6 +26,7 @@ export interface SetOptions extends RepositoryOptions {
   timezone?: string;
   keep?: Keep | 'all';
   exclude?: string[];
+  beforeRelease?: boolean;
   init?: boolean;
 }
 
@@ -62,6 +64,8 @@ export const withSetOptions = (command: Command): Command =>
       'leave out a volume or bind mount; can be repeated, and "" empties the list',
       (name: string, names: string[] = []) => [...names, name].filter(Boolean),
     )
+    .option('--before-release', 'also back up a stack before it gets a new image or runs a job again')
+    .option('--no-before-release', 'stop backing up before releases')
     .option('--restic-image <image>', 'restic image to use')
     .option('--init', 'create the backup repository again if it no longer exists');
 
@@ -78,12 +82,12 @@ async function readNewRepository(context: Context, to: string, options: SetOptio
   return await readRepository(context, to, options, askTwice);
 }
 
-const setText = ({ settings: { to, schedule, timezone = 'UTC', keep }, stacks }: MeshBackupSet): string =>
+const setText = ({ settings, stacks }: MeshBackupSet): string =>
   [
-    `backups of the mesh go to ${to}`,
+    `backups of the mesh go to ${settings.to}`,
     `stacks:   ${stacks.join(', ') || 'none yet'}`,
-    `schedule: ${schedule} (${timezone})`,
-    `keep:     ${keepText(keep ?? null)}`,
+    `schedule: ${scheduleText(settings)}`,
+    `keep:     ${keepText(settings.keep ?? null)}`,
   ].join('\n');
 
 const ADVICE = [
@@ -92,9 +96,10 @@ const ADVICE = [
 ];
 
 export async function setBackups(context: Context, to: string, options: SetOptions): Promise<void> {
-  const { schedule, timezone, keep, exclude, init } = options;
+  const { schedule, timezone, keep, exclude, beforeRelease, init } = options;
   const repository = await readNewRepository(context, to, options);
-  const body = { repository, schedule, timezone, keep: keep === 'all' ? null : keep, exclude, init };
+  const rules = keep === 'all' ? null : keep;
+  const body = { repository, schedule, timezone, keep: rules, exclude, beforeRelease, init };
   const envelope = await showOperation(context, context.operation('POST /backups', { body }));
   show(context, envelope, setText);
   if (!context.json) tellResults(context, [{ notes: ADVICE }, envelope.data]);

@@ -8,11 +8,12 @@ import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
 import type { Told } from '../../follow/findings.ts';
 import type { ReleaseOptions } from '../../follow/wait/settle.ts';
+import { type BackupOptions, backupQuery } from '../backup/before-release.ts';
 import { withClientProxies } from './client-proxies.ts';
 import { pathsOnHost, withHeldBinds } from './live-folders.ts';
 import { checkAgent, requireRelease } from './old-agent.ts';
 
-export interface DeployOptions extends ReleaseOptions {
+export interface DeployOptions extends ReleaseOptions, BackupOptions {
   prune?: boolean;
   /** `prune` keeps the services of inactive profiles */
   sparesProfiles?: boolean;
@@ -97,6 +98,7 @@ export function bodyOf(loaded: Loaded, options: DeployOptions): DeployBody {
 }
 
 export const deployQuery = ({ options, plannedAt }: Deploy): DeployQuery => ({
+  ...backupQuery(options),
   plannedAt,
   waits: !options.detach || undefined,
   dropsDomains: options.yes || undefined,

@@ -2,6 +2,7 @@
 
 import { Option } from 'commander';
 import type { PullChoice, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { type BackupOptions, noBackupOption } from '../../actions/backup/before-release.ts';
 import { defaultsOf } from '../../actions/defaults.ts';
 import { deployFiles } from '../../actions/deploy/steps.ts';
 import { EXIT, UsageError } from '../../base/failure.ts';
@@ -24,7 +25,7 @@ import {
   waitTimeoutOption,
 } from './subcommand.ts';
 
-interface Options extends AttachOptions, AbortOptions {
+interface Options extends AttachOptions, AbortOptions, BackupOptions {
   /** false with --no-build and --no-deps */
   build?: boolean;
   deps?: boolean;
@@ -88,6 +89,7 @@ export async function bringUp(
       ...defaultsOf('compose', 'deploy'),
       build: options.build,
       pull: options.pull,
+      backup: options.backup,
       renew: options.forceRecreate || options.renewAnonVolumes || abort !== null,
       renewAnonymous: options.renewAnonVolumes,
       detach: abort !== null,
@@ -125,6 +127,7 @@ export const up: Subcommand = {
       .option('--build', 'build images, even those that already exist on this machine')
       .option('--no-build', 'build no images')
       .addOption(pullOption())
+      .addOption(noBackupOption())
       .option('--no-deps', 'leave the dependencies of the named services alone')
       .option('--force-recreate', 'replace the containers even if nothing has changed')
       .option('-V, --renew-anon-volumes', 'replace the containers, and give them empty anonymous volumes')

@@ -5,6 +5,7 @@ import type { BackupCommands, BackupDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {
   expected,
+  readFlag,
   readInteger,
   readList,
   readParsed,
@@ -53,6 +54,7 @@ const BACKUP_KEYS: Keys<BackupDraft> = {
   schedule: field('schedule', readSome('a cron expression in quotes, such as "30 2 * * *"')),
   timezone: field('timezone', readSome('a time zone, such as Europe/Berlin')),
   keep: field('keep', readKeep),
+  before_release: field('beforeRelease', readFlag),
   password: field('password', readSome('the name of a secret')),
   credentials: field('credentials', readSome('the name of a secret')),
   before: field('before', readCommands),

@@ -76,6 +76,7 @@ function sharedOf(
     password: secret('password') ?? '',
     credentials: secret('credentials'),
     image,
+    beforeRelease: draft.beforeRelease || undefined,
   };
 }
 
@@ -101,6 +102,8 @@ function resolveOne(
     return [];
   }
   if (exclude && volume !== undefined) refuse('exclude', 'only applies to the backup of a stack: remove it');
+  if (draft.beforeRelease && volume !== undefined)
+    refuse('before_release', 'only applies to the backup of a stack: move it there');
   for (const name of exclude ?? [])
     if (
       !project.volumes?.has(name) &&

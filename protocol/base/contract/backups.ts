@@ -28,6 +28,8 @@ export interface BackupSettings {
   /** volumes and bind mounts that a stack's backup leaves out */
   exclude?: string[] | undefined;
   image?: string | undefined;
+  /** also backs up the stack before each release */
+  beforeRelease?: boolean | undefined;
   /** commands that run in the tasks of this service */
   before?: string | undefined;
   after?: string | undefined;
@@ -42,6 +44,8 @@ export interface MeshBackupSettings {
   keep?: Keep | undefined;
   exclude?: string[] | undefined;
   image?: string | undefined;
+  /** also backs up each stack before its releases */
+  beforeRelease?: boolean | undefined;
 }
 
 /** A setting that is absent stays as it is. At first, backups are nightly, and 7 daily, 4 weekly and 6 monthly ones are kept. */
@@ -52,6 +56,7 @@ interface MeshBackupRequest {
   /** null: keep all */
   keep?: Keep | null | undefined;
   exclude?: string[] | undefined;
+  beforeRelease?: boolean | undefined;
   /** creates the repository again if it is gone */
   init?: boolean | undefined;
 }
@@ -82,6 +87,16 @@ export interface ListedBackup {
   isSuperseded?: true;
   /** the volumes for which it is superseded; absent if that holds for all of them */
   supersededFor?: string[];
+  /** it was made before a release, so `keep` does not count it */
+  isBeforeRelease?: true;
+}
+
+/** The restore that returns a stack to the backup before a release. */
+export interface RestoreOffer {
+  command: string;
+  does: string;
+  /** the writes that it loses */
+  loses: string;
 }
 
 interface BackupRun {
@@ -116,6 +131,8 @@ export interface BackupInfo {
   schedule: string;
   timezone: string;
   keep: Keep | null;
+  /** the stack is also backed up before each release */
+  beforeRelease?: true;
   /** the volumes that a backup would hold now, and the others with the reason */
   volumes: string[];
   leftOut: { name: string; why: string }[];
@@ -144,6 +161,11 @@ export interface BackupRoutes {
    * afterwards. `init` creates the repository again if it is gone. The name `@mesh` stands for all stacks of the mesh's repository, and then its settings.
    */
   'POST /backups/:name/run': { body: { init?: boolean }; out: OperationLine<BackupInfo> };
+  /**
+   * Makes the backup that a stack needs before a release. Call it when a deploy or an update is refused with the kind `backup-first`, and then
+   * repeat that request, a deploy with the `plannedAt` of this answer. A deployer may call it for its stacks.
+   */
+  'POST /backups/:name/before-release': { out: OperationLine<BackupInfo> };
   /** Gives the mesh a repository for its settings and for each stack without a `backup`. Changes nothing unless all live operator hosts can write to it. */
   'POST /backups': { body: MeshBackupRequest; out: OperationLine<MeshBackupSet> };
   /** Ends the backups into the mesh's repository, and deletes none. */

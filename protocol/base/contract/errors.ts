@@ -43,5 +43,6 @@ export const FAILURE_KINDS = [
   'no-mirror',
   'invite-refused',
   'already-joined',
+  'backup-first',
 ] as const;
 export type FailureKind = (typeof FAILURE_KINDS)[number] | GuardKind;

@@ -100,6 +100,7 @@ export type NoteKind =
   | 'other-writer'
   | 'prunable-volume'
   | 'refused-image'
+  | 'release-backup'
   | 'renewed-volume'
   | 'repeated-job'
   | 'replaced-file'

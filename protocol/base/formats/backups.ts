@@ -1,5 +1,5 @@
 /** Checks and words the settings of backups on a schedule. */
-import { KEEP_RULES, type Keep, type ListedBackup } from '../contract/backups.ts';
+import { KEEP_RULES, type Keep, type ListedBackup, type MeshBackupSettings } from '../contract/backups.ts';
 
 export const TESTED_RESTIC = '0.18.1';
 export const RESTIC_IMAGE = `restic/restic:${TESTED_RESTIC}`;
@@ -44,6 +44,9 @@ export const isSamePassword = (one: string, other: string): boolean => one.trim(
 
 export const keepText = (keep: Keep | null): string =>
   keep ? KEEP_RULES.flatMap((rule) => (keep[rule] ? `${rule} ${keep[rule]}` : [])).join(', ') : 'all';
+
+export const scheduleText = (settings: Omit<MeshBackupSettings, 'keep'>): string =>
+  `${settings.schedule} (${settings.timezone ?? 'UTC'})${settings.beforeRelease ? ', and before each release' : ''}`;
 
 /** Cuts an ISO time to whole seconds, as commands show and take it. */
 export const secondOf = (time: string): string => `${time.slice(0, 19)}Z`;

@@ -1,5 +1,31 @@
-/** Tells what a restore has left undone. */
+/** Words the restore that takes a release back, and tells what a restore has left undone. */
+
+import type { RestoreOffer } from '../contract/backups.ts';
 import type { Restored } from '../contract/restore.ts';
+import { secondOf } from '../formats/backups.ts';
+import { shellWord } from '../text/shell-word.ts';
+import { isoText, type Millis } from '../time.ts';
 
 export const isMissing = ({ action, error, waits }: Restored): boolean =>
   action === 'impossible' || error !== null || waits !== null;
+
+/**
+ * Returns the restore to the backup before a release. Its time has a zone, or it would choose another backup on a laptop elsewhere.
+ * `from`: the address of the backup, if the stack no longer uses it.
+ */
+export function restoreOffer(
+  stack: string,
+  { backupAt, volumes }: { backupAt: Millis; volumes: string },
+  from?: string,
+): RestoreOffer {
+  const time = secondOf(isoText(backupAt));
+  const address = from === undefined ? '' : ` --from ${shellWord(from)}`;
+  return {
+    command: `shoal restore ${shellWord(stack)} --at ${time} --overwrite${address}`,
+    does: `takes the data and services of ${stack} back to before the release`,
+    loses: `all writes to ${volumes} since ${time}`,
+  };
+}
+
+export const restoreText = ({ command, does, loses }: RestoreOffer): string =>
+  `\`${command}\` ${does}, and loses ${loses}`;

@@ -36,7 +36,7 @@ import { sharedSecretNotes } from '../notes/earlier-files.ts';
 import { addNotes } from '../notes/findings.ts';
 import { addRunNote } from '../notes/next-run.ts';
 import { copyOf } from './copy-state.ts';
-import { carryOut } from './execute.ts';
+import { carryOut, withAssumedBackup } from './execute.ts';
 import { readOnlyRefusal } from './state.ts';
 
 /** What each host lacks of `requirementsToCheck`. Null: it has not answered. */
@@ -56,7 +56,7 @@ export function planDeploy(state: State, command: Deploy, lacks: Lacks = new Map
   if (state.commands.readOnly !== null) return readOnlyRefusal(state.commands);
   const after = copyOf(state);
   after.foundLacks = lacks;
-  const results = carryOut(after, command) as DeployResult[] | Failure;
+  const results = carryOut(after, withAssumedBackup(command)) as DeployResult[] | Failure;
   if (isFailure(results)) return results;
   const waits = new Map<string, string>();
   const kept = new Map(

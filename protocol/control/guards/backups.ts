@@ -11,6 +11,7 @@ import type { State } from '../../base/state.ts';
 import { escapeBreaks } from '../../base/text/line-breaks.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { ShapeError } from '../../base/wire/shape.ts';
+import { refuseUntilUpgraded, SINCE_0_8 } from '../../membership/verdict/level.ts';
 import { newestOf } from '../../model/objects/files/versions.ts';
 import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
 import { backupSecretsOf, backupSettingsOf, parseBackupLabel } from '../../model/services/backups.ts';
@@ -59,11 +60,14 @@ function secretFault(state: State, spec: ServiceSpec, { files }: Change): string
   return null;
 }
 
-export function settingsFault({ calendar }: State, settings: MeshBackupSettings): string | null {
-  const { to, schedule, timezone = 'UTC', keep, image } = settings;
+export function settingsFault(state: State, settings: MeshBackupSettings): string | null {
+  const { to, schedule, timezone = 'UTC', keep, image, beforeRelease } = settings;
+  // A host of 0.7 would accept a release without its backup, and count such backups for `keep`.
+  const tooEarly = beforeRelease && refuseUntilUpgraded(state, SINCE_0_8, 'a backup before each release');
+  if (tooEarly) return tooEarly.message;
   if (keep && !KEEP_RULES.some((rule) => keep[rule])) return '`keep` has no rule: add one, or remove `keep`';
   if (addressFault(to)) return `to: ${addressFault(to)}`;
-  return calendar.fault(schedule, timezone) ?? (image === undefined ? null : imageFault(image));
+  return state.calendar.fault(schedule, timezone) ?? (image === undefined ? null : imageFault(image));
 }
 
 function accessFault(state: State, { to, credentials }: BackupSettings): string | null {
@@ -80,6 +84,7 @@ function mountFault(spec: ServiceSpec, settings: BackupSettings): string | null 
   if (!FILE_NAME.test(nameOfPlan(spec, settings))) return 'the name must have at most 100 characters';
   if (volume === undefined && spec.Labels?.[STACK_LABEL] === undefined)
     return 'the service is not in a stack: specify a volume';
+  if (volume !== undefined && settings.beforeRelease) return 'only a stack is backed up before its releases';
   if (volume !== undefined && sources.length === 0) return 'the service does not mount this volume';
   const why = volume !== undefined && whyLeftOut({ spec }, volume);
   if (why) return `${why}; remove \`backup\``;

@@ -92,6 +92,7 @@ export const NOTES: Record<NoteKind, [Level] | [Level, Origin[], Moment, Find]> 
   'unfit-platform':      [ONCE, DEPLOYS,   'before',  ofStep(platformNotes)],
   'other-writer':        [NOTE, DEPLOYS,   'written', ofStep(writerNotes)],
   'backup':              [ONCE, AUTHORED,  'before',  ofAll(backupNotes)],
+  'release-backup':      [NOTE],
   'open-port':           [ONCE, AUTHORED,  'before',  ofAll(publishedPortNotes)],
   'open-path':           [NOTE, DEPLOYS,   'before',  ofAll(openPathNotes)],
   'ended-rule':          [NOTE],

@@ -2,7 +2,7 @@
 import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
 import { LAST_DATE_MS } from '../../base/time.ts';
-import { integer, list, object, text } from '../../base/wire/shape.ts';
+import { integer, list, nullable, object, optional, text } from '../../base/wire/shape.ts';
 import { readDuty } from '../../rows/records/duty.ts';
 import { MAX_PLATFORMS } from '../services/platforms.ts';
 
@@ -23,6 +23,8 @@ const shape = object({
   left: list(text(30), MAX_LEFT),
   /** services whose hosts cannot run this digest */
   unfit: list(object({ id: text(30), why: text(MAX_CHARACTERS) }), MAX_UNFIT),
+  /** the stacks whose backup before a release is not made yet, each with its last failure (rule G14) */
+  backups: optional(list(object({ stack: text(300), error: nullable(text(MAX_CHARACTERS)) }), MAX_UNFIT)),
 });
 export type LastCheck = ReturnType<typeof shape>;
 

@@ -6,6 +6,7 @@ import { abandonedCopy } from './types/abandoned-copy.ts';
 import { access, domainRule, publishedConsole } from './types/access.ts';
 import { account } from './types/account.ts';
 import { alertPause } from './types/alert-pause.ts';
+import { backedUpReleases } from './types/backed-up-releases.ts';
 import { backupRequest } from './types/backup-request.ts';
 import { certificate } from './types/certificate.ts';
 import { challenge } from './types/challenge.ts';
@@ -55,6 +56,7 @@ export const TYPES: ObjectType[] = [
   alertPause,
   mute,
   backupRequest,
+  backedUpReleases,
   backupHold,
   meshBackup,
   meshBackupKey,

@@ -5,7 +5,7 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { MAX_KEPT } from '../../base/formats/backups.ts';
 import { BACKUP_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import { hash32 } from '../../base/random.ts';
-import { integer, list, object, optional, text } from '../../base/wire/shape.ts';
+import { flag, integer, list, object, optional, text } from '../../base/wire/shape.ts';
 
 const count = optional(integer(1, MAX_KEPT));
 
@@ -29,6 +29,7 @@ const shape = list(
     credentials: optional(text(100)),
     exclude: optional(list(text(4_096), 100)),
     image: optional(text(500)),
+    beforeRelease: optional(flag),
     before: optional(text(4_096)),
     after: optional(text(4_096)),
   }),

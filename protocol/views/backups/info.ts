@@ -7,7 +7,7 @@ import { isoText } from '../../base/time.ts';
 import { whyHeld } from '../../model/objects/mesh-backup.ts';
 import { idOfPlan } from '../../model/services/backups.ts';
 import { contentsOf } from './contents.ts';
-import type { BackupPlan } from './plans.ts';
+import { type BackupPlan, backsUpFirst } from './plans.ts';
 import {
   type BackupMemory,
   type BackupStanding,
@@ -25,11 +25,18 @@ function stateOf({ memory, error, isRunning, isLate }: BackupStanding): BackupIn
   return error !== null ? 'failed' : memory?.last ? 'ok' : 'new';
 }
 
-const shown = ({ id, at, dataAt }: BackupMemory['backups'][number]): ListedBackup => ({
+const shown = ({ id, at, dataAt, isBeforeRelease }: BackupMemory['backups'][number]): ListedBackup => ({
   id,
   at: isoText(at),
   ...(dataAt !== undefined && { dataAt: isoText(dataAt) }),
+  ...(isBeforeRelease && { isBeforeRelease }),
 });
+
+/** Leaves out the backups that the mesh's backup has deleted since the list was made. */
+export function keptBackups(state: State, plan: BackupPlan): BackupMemory['backups'] {
+  const gone = new Set(memoryOf(state, { name: MESH_BACKUP, id: idOfPlan('mesh', plan.settings.to) })?.gone);
+  return (memoryOf(state, plan)?.backups ?? []).filter(({ id }) => !gone.has(id.slice(0, SHORT_ID)));
+}
 
 export function backupInfo(state: State, plan: BackupPlan): BackupInfo {
   const { name, kind, stack, settings, isOfMesh } = plan;
@@ -41,8 +48,7 @@ export function backupInfo(state: State, plan: BackupPlan): BackupInfo {
   const { tried: _, ...trial } = trialOf(state, plan);
   const held = whyHeld(state, to);
   const error = trial.error ?? standing.error;
-  const gone = new Set(memoryOf(state, { name: MESH_BACKUP, id: idOfPlan('mesh', to) })?.gone);
-  const kept = backups.filter(({ id }) => !gone.has(id.slice(0, SHORT_ID)));
+  const kept = keptBackups(state, plan);
   return {
     name,
     kind,
@@ -53,6 +59,7 @@ export function backupInfo(state: State, plan: BackupPlan): BackupInfo {
     schedule,
     timezone,
     keep,
+    ...(kind === 'stack' && backsUpFirst(plan) && { beforeRelease: true }),
     volumes: volumes.map((one) => one.name),
     leftOut,
     state: stateOf({ ...standing, error }),

@@ -112,6 +112,13 @@ export function backupPlans(state: State): BackupPlan[] {
   return [...own, ...plansOfMesh(state, own)].sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
+export const stackPlan = (state: State, stack: string | null): BackupPlan | undefined =>
+  backupPlans(state).find(({ kind, name }) => kind === 'stack' && name === stack);
+
+/** One service with the setting is enough, since a deploy of some services leaves the labels of the others. */
+export const backsUpFirst = ({ settings, members }: BackupPlan): boolean =>
+  [settings, ...members.map((one) => one.settings)].some(({ beforeRelease }) => beforeRelease);
+
 /** Returns the stacks whose backups go to the mesh's repository. */
 export const stacksOfMesh = (state: State): BackupPlan[] =>
   backupPlans(state).filter(({ isOfMesh, kind }) => isOfMesh && kind === 'stack');

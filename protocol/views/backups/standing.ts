@@ -19,7 +19,7 @@ export const MAX_GONE = 2_000;
 export const SHORT_ID = 8;
 const time = integer(0, LAST_DATE_MS);
 const id = text(64);
-const listed = object({ id, at: time, dataAt: optional(time) });
+const listed = object({ id, at: time, dataAt: optional(time), isBeforeRelease: optional(flag) });
 
 const shape = object({
   /** when the mesh first saw this plan */
@@ -29,6 +29,12 @@ const shape = object({
   /** the last request of an operator that a try has taken up, and whether it may create the repository again */
   asked: nullable(id),
   mayInit: flag,
+  /** the tries are for a release, until one has succeeded */
+  isForRelease: optional(flag),
+  /** the last backup before a release, with the checksum of the release that it has saved */
+  beforeRelease: optional(object({ at: time, endedAt: time, release: id })),
+  /** if `last` was made before a release: the start of the last other backup, since only those cover ticks (rule G15) */
+  coveredAt: optional(time),
   last: nullable(
     object({
       id,
@@ -68,7 +74,7 @@ export const firstSeen = ({ members, isOfMesh, since }: BackupPlan): Millis =>
 /** Ticks up to this time need no backup. A stack that was removed and deployed again makes up for none. */
 function coveredUntil(state: State, plan: BackupPlan, memory: BackupMemory | null): Millis {
   const now = jobTime(state);
-  const times = [memory?.since ?? firstSeen(plan), memory?.last?.at ?? 0, plan.since];
+  const times = [memory?.since ?? firstSeen(plan), memory?.coveredAt ?? memory?.last?.at ?? 0, plan.since];
   return Math.max(...times.map((at) => pastTime(state, at, now)));
 }
 

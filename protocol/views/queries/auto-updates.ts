@@ -36,6 +36,10 @@ export function standingOf(state: State, set: UpdateSet, last: LastCheck | null)
       message: `the new image reaches its min_age of ${timeWord(set.minAgeMs)} at ${minuteText(ripeAt)}`,
     };
   if (busy) return { state: 'waiting', message: `for the update of ${busy}` };
+  const backup = last.backups?.find(({ stack }) => stack === set.stack);
+  if (backup?.error)
+    return { state: 'blocked', message: `the backup before the update failed: ${backup.error}` };
+  if (backup) return { state: 'waiting', message: `for the backup of ${backup.stack}` };
   return { state: 'waiting', message: 'for one more check', due: behind };
 }
 

@@ -1,7 +1,9 @@
 /** A client of an agent's routes, without HTTP. */
+
 import { firstLineOf } from '../../../agent/base/system/error-text.ts';
 import { HANDLERS, OPERATED } from '../../../agent/serve/api/endpoints/index.ts';
 import type { OperationLine } from '../../../protocol/base/contract/operations.ts';
+import type { User } from '../../../protocol/base/contract/rights.ts';
 import { enter } from './fakes/life.ts';
 import { type Bed, type Machine, play } from './mesh.ts';
 
@@ -10,6 +12,8 @@ export interface Order {
   params?: Record<string, string>;
   query?: Record<string, string>;
   body?: object;
+  /** absent: an admin */
+  user?: User | undefined;
 }
 
 export interface Asked {
@@ -18,20 +22,28 @@ export interface Asked {
   /** the failure, and all notes */
   said: string[];
   data?: unknown;
+  plannedAt?: number;
+  /** the kind of the failure */
+  kind?: string | undefined;
   /** null: the order cannot be cancelled */
   cancel: (() => void) | null;
 }
 
-export function ask({ life, member, host }: Machine, { route, params = {}, query, body }: Order): Asked {
+export function ask(
+  { life, member, host }: Machine,
+  { route, params = {}, query, body, user }: Order,
+): Asked {
   let end: 'done' | 'failed' | null = null;
   const asked: Asked = { end: () => end ?? (life.isDead ? 'lost' : null), said: [], cancel: null };
-  const caller = { name: null, right: 'admin' };
+  const caller = { name: null, right: user?.role ?? 'admin', user };
   const own = { name: host.name, member, keyFiles: () => null };
   const request = { host: own, params, body, caller, query: new URLSearchParams(query) };
   async function hear(written: object): Promise<void> {
     const line = written as OperationLine<unknown>;
     if (life.isDead) return;
     if ('result' in line) asked.data = Object(line.result).data;
+    if ('result' in line) asked.plannedAt = Object(line.result).plannedAt;
+    if ('error' in line) asked.kind = line.error.kind;
     if ('note' in line) asked.said.push(line.note);
     if ('error' in line) asked.said.push(line.error.message);
     if ('error' in line || 'result' in line) end = 'error' in line ? 'failed' : 'done';
@@ -43,7 +55,9 @@ export function ask({ life, member, host }: Machine, { route, params = {}, query
     if (planned.isCancellable) asked.cancel = () => enter(life, () => member.operations.cancel(id));
     await member.operations.follow(id)(hear, new AbortController().signal);
   }
-  enter(life, () => send().catch((error) => hear({ error: { message: firstLineOf(error) } })));
+  enter(life, () =>
+    send().catch((error) => hear({ error: { ...error.failure, message: firstLineOf(error) } })),
+  );
   return asked;
 }
 

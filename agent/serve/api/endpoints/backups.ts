@@ -5,15 +5,17 @@ import { z } from 'zod';
 import type { BackupInfo } from '../../../../protocol/base/contract/backups.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { hint } from '../../../../protocol/base/text/nearest.ts';
+import { hlcTick } from '../../../../protocol/base/time.ts';
 import { meshBackupOf, whyHeld } from '../../../../protocol/model/objects/mesh-backup.ts';
 import { read as readObject } from '../../../../protocol/model/objects/store.ts';
 import { backupRequest } from '../../../../protocol/model/objects/types/backup-request.ts';
-import { contentsOf } from '../../../../protocol/views/backups/contents.ts';
+import { contentsOf, NO_DATA_YET } from '../../../../protocol/views/backups/contents.ts';
 import { backupInfo } from '../../../../protocol/views/backups/info.ts';
 import { type BackupPlan, backupPlans, stacksOfMesh } from '../../../../protocol/views/backups/plans.ts';
 import { backupStanding } from '../../../../protocol/views/backups/standing.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { delay } from '../../../base/waiting.ts';
+import { type Report, withOutcome } from '../../../between/operations/operation.ts';
 import type { Planned } from '../../../between/operations/registry.ts';
 import { removeMeshBackup } from '../../../data/backups/mesh-settings.ts';
 import { watchUploads } from '../../../data/backups/progress.ts';
@@ -23,7 +25,7 @@ import { foreignBackups, secondOf } from '../../../data/restore/find.ts';
 import type { Restoring } from '../../../data/restore/write.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import type { Answer, Core } from '../../../loop/core.ts';
-import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+import { allowed, command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
 
 const LOOK_MS = 250;
 /** A deploy waits for this answer. */
@@ -109,18 +111,54 @@ export function planBackupRun(request: Request<BackingUp>): Planned<Answer<Backu
         const value = { id: randomBytes(8).toString('hex'), plan: id, mayInit: init };
         await command(request, { command: 'putObject', type: backupRequest.type, name, value });
       }
-      report({ step: `backing up ${plans.map(({ name }) => name).join(', ')} to ${named.settings.to}` });
-      const uploadLines = watchUploads(memberOf(request));
-      for (; ; await delay(LOOK_MS)) {
-        cancelled.throwIfAborted();
-        const outcomes = plans.map((plan) => read(request, (state) => outcomeOf(state, plan)));
-        const progress = outcomes.flatMap((one) => one.progress ?? []);
-        const failures = outcomes.flatMap((one) => one.failure ?? []);
-        const data = outcomes.at(-1)?.info;
-        const running = plans.filter((_, at) => outcomes[at]?.progress);
-        if (progress.length > 0) report({ progress: [...progress, ...(await uploadLines(running))] });
-        else if (data && failures.length === 0) return { data };
-        else throw new ApiError('NOT_RUNNING', failures.join('; '));
+      return { data: await awaitBackups(request, plans, report, cancelled) };
+    },
+  };
+}
+
+/** Returns the last of these backups, once all have succeeded. */
+async function awaitBackups(
+  request: Request<BackingUp>,
+  plans: BackupPlan[],
+  report: Report,
+  cancelled: AbortSignal,
+) {
+  report({ step: `backing up ${plans.map(({ name }) => name).join(', ')} to ${plans.at(-1)?.settings.to}` });
+  const uploadLines = watchUploads(memberOf(request));
+  for (; ; await delay(LOOK_MS)) {
+    cancelled.throwIfAborted();
+    const outcomes = plans.map((plan) => read(request, (state) => outcomeOf(state, plan)));
+    const progress = outcomes.flatMap((one) => one.progress ?? []);
+    const failures = outcomes.flatMap((one) => one.failure ?? []);
+    const info = outcomes.at(-1)?.info;
+    const running = plans.filter((_, at) => outcomes[at]?.progress);
+    if (progress.length > 0) report({ progress: [...progress, ...(await uploadLines(running))] });
+    else if (info && failures.length === 0) return info;
+    else throw new ApiError('NOT_RUNNING', failures.join('; '));
+  }
+}
+
+/** A client that cancels ends only its wait (rule G14). */
+export function planReleaseBackup(request: Request<BackingUp>): Planned<Answer<BackupInfo>> {
+  const wanted = allowed(request, { command: 'requestBackup', stack: request.params['name'] ?? '' });
+  const plan = read(request, (state) => namedPlan(state, request));
+  // The deploy that waits must not undo one that was sent after it (rule C93).
+  const plannedAt = read(request, ({ meta, wall }) => hlcTick(meta.hlc, wall));
+  return {
+    title: `back up ${plan.name} before a release`,
+    isCancellable: true,
+    async run(report, cancelled) {
+      try {
+        await command(request, wanted);
+        const data = await awaitBackups(request, [plan], report, cancelled);
+        for (const { name, why } of data.leftOut.filter((one) => one.why !== NO_DATA_YET))
+          report({ note: `the backup omits ${name}, since ${why}` });
+        return { data, plannedAt };
+      } catch (error) {
+        throw withOutcome(
+          error,
+          `${plan.name} is unchanged, and an admin can skip the backup with --no-backup`,
+        );
       }
     },
   };

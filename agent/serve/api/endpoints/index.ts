@@ -17,7 +17,7 @@ import { type Answering, type Handlers, memberOf, ownRoutes, type Request } from
 import { access } from './access.ts';
 import { beginAttach } from './attach.ts';
 import { backup } from './backup.ts';
-import { backups, planBackupRun, planBackupSet } from './backups.ts';
+import { backups, planBackupRun, planBackupSet, planReleaseBackup } from './backups.ts';
 import { beginClone, beginDrill, clones } from './clones.ts';
 import { beginCopy } from './copy.ts';
 import { domains } from './domains.ts';
@@ -119,6 +119,7 @@ export const OPERATED = {
     resumeRun(memberOf(request), request, ownRoutes(HANDLERS, request)),
   'POST /backups': planBackupSet,
   'POST /backups/:name/run': planBackupRun,
+  'POST /backups/:name/before-release': planReleaseBackup,
   'POST /stacks/:stack/clone': beginClone,
   'POST /stacks/:stack/drill': beginDrill,
   'POST /hosts/:host/drain': planDrain,

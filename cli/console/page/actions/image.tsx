@@ -1,8 +1,9 @@
 /** Changes the image of a service. */
+
 import { useState } from 'preact/hooks';
 import { imageFault, withoutDigest } from '../../../../protocol/base/formats/image-name.ts';
-import { call } from '../connection/index.ts';
 import { Confirm, Field } from '../parts/index.ts';
+import { updateService } from './backup-first.tsx';
 import { type ActionProps, Effects, hurts, useChange } from './change.tsx';
 import { releaseEffects } from './effects.ts';
 import { release } from './outcomes.ts';
@@ -20,13 +21,7 @@ export function ChangeImage({ service, onClose }: ActionProps) {
   );
   const how = former?.details?.replacement ?? change.update;
   const effects = how && releaseEffects(change.subject, how);
-  const run = () =>
-    release(id, `Update ${name} to ${image}`, () =>
-      call('POST /services/:service/update', {
-        params: { service: id },
-        body: { image, version },
-      }),
-    );
+  const run = () => release(id, `Update ${name} to ${image}`, () => updateService(id, { image, version }));
   return (
     <Confirm
       title={`Change the image of ${name}`}

@@ -1,7 +1,8 @@
 /** Restarts the tasks of a service, or runs a job again. */
+
 import { isRestartable, unhealthyFirst } from '../../../base/words/restarting.ts';
-import { call } from '../connection/index.ts';
 import { byName, Confirm, Notice } from '../parts/index.ts';
+import { updateService } from './backup-first.tsx';
 import { type ActionProps, Effects, hurts, useChange } from './change.tsx';
 import { releaseEffects, restartEffects } from './effects.ts';
 import { release, restartTasks } from './outcomes.ts';
@@ -44,13 +45,7 @@ export function RunAgain({ service, onClose }: ActionProps) {
   const change = useChange(service);
   const { id, name, version } = change.read;
   const effects = change.update && releaseEffects(change.subject, change.update);
-  const run = () =>
-    release(id, `Run ${name} again`, () =>
-      call('POST /services/:service/update', {
-        params: { service: id },
-        body: { force: true, version },
-      }),
-    );
+  const run = () => release(id, `Run ${name} again`, () => updateService(id, { force: true, version }));
   return (
     <Confirm
       title={`Run ${name} again`}

@@ -1,8 +1,9 @@
 /** Sets or removes one environment variable of a service. */
+
 import { useState } from 'preact/hooks';
 import { HIDDEN } from '../../../../protocol/base/formats/passwords.ts';
-import { call } from '../connection/index.ts';
 import { Confirm, Field } from '../parts/index.ts';
+import { updateService } from './backup-first.tsx';
 import { type ActionProps, Effects, hurts, useChange } from './change.tsx';
 import { Differences } from './differences.tsx';
 import { releaseEffects } from './effects.ts';
@@ -24,9 +25,7 @@ export function ChangeVariable({ service, variable, values, onClose }: Props) {
   const effects = change.update && releaseEffects(change.subject, change.update);
   const run = async () => {
     const body = { version, ...(isRemoved ? { envRemove: [key] } : { envAdd: [`${key}=${value}`] }) };
-    await release(id, `${isRemoved ? 'Remove' : 'Set'} ${key}`, () =>
-      call('POST /services/:service/update', { params: { service: id }, body }),
-    );
+    await release(id, `${isRemoved ? 'Remove' : 'Set'} ${key}`, () => updateService(id, body));
   };
   const text = { class: 'mono', spellcheck: false, autocapitalize: 'off', autocomplete: 'off' } as const;
   return (

@@ -1,13 +1,8 @@
 /** Says which jobs a deploy runs again and which services with data it restarts, and why (rule C52). */
 
 import { pullPolicyOf } from '../../../auction/images/pull.ts';
-import { runsToEnd } from '../../../auction/jobs/former-runs.ts';
-import { keepsFiles } from '../../../auction/jobs/job-files.ts';
-import { hasSucceededOnce } from '../../../auction/jobs/once.ts';
-import { keepsData, wantedClaims } from '../../../auction/slots/rollout-rows.ts';
-import { lastingSlots, runningClaims } from '../../../auction/slots/slots.ts';
-import { hasEndedBadly } from '../../../auction/start-order/awaited.ts';
-import type { DeployEffect, DeployResult } from '../../../base/contract/results.ts';
+import { runningClaims } from '../../../auction/slots/slots.ts';
+import type { DeployResult } from '../../../base/contract/results.ts';
 import { RUNS_LABEL } from '../../../base/formats/labels.ts';
 import { hasNoContainers } from '../../../base/formats/stop.ts';
 import type { Deploy } from '../../../base/input.ts';
@@ -15,23 +10,14 @@ import type { State } from '../../../base/state.ts';
 import { makesVersion } from '../../../base/wait/standing.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { imageIn, isFixed, isOfTag, withImage } from '../../../model/services/image.ts';
-import { isGlobal, replicasOf } from '../../../model/services/parts.ts';
-import { isAtStop, type Service } from '../../../model/services/read.ts';
-import { writesData } from '../../../model/volumes/of-slot.ts';
+import type { Service } from '../../../model/services/read.ts';
+import { hasFailedTask, renewalEffect } from '../../change/renewal.ts';
 import type { Step } from '../../guards/change.ts';
 import { addNotes } from '../../notes/findings.ts';
 import { repeatFor } from './defaults.ts';
 import { needsRemount } from './live-folders.ts';
 
 const WORDS = { rerun: 'runs again', restart: 'has data and restarts' };
-
-function kindOf(state: State, held: Service, spec = held.spec): DeployEffect['kind'] | undefined {
-  if (held.schedule || (!isGlobal(spec) && replicasOf(spec) === 0)) return undefined;
-  if (hasSucceededOnce(state, held, spec)) return undefined;
-  if (runsToEnd(state, held) || keepsFiles(state, held)) return 'rerun';
-  const hasData = keepsData(state, held) || writesData(held);
-  return hasData && !isAtStop(held) ? 'restart' : undefined;
-}
 
 const isAskedFor = ({ renew, named }: Deploy, held: Service): boolean =>
   Boolean(renew) && (named?.includes(held.ownName) ?? true);
@@ -41,8 +27,7 @@ function whyRenewed(state: State, command: Deploy, held: Service, { spec }: Step
   if (spec.TaskTemplate.ForceUpdate === held.spec.TaskTemplate.ForceUpdate) return undefined;
   if (isAskedFor(command, held)) return 'the command asks for new containers';
   if (hasNoContainers(held.spec)) return 'its containers were removed';
-  const claims = lastingSlots(state, held).flatMap((slot) => wantedClaims(state, held, slot));
-  if (claims.some(({ body }) => hasEndedBadly(body))) return 'its last run has failed';
+  if (hasFailedTask(state, held)) return 'its last run has failed';
   if (needsRemount(state, command, held, spec)) return 'a path that it mounts was replaced';
   if (command.rerun && command.named?.includes(spec.Name)) return 'the command names it';
   if (repeatFor(state, command, held, spec) !== 'yes') return undefined;
@@ -62,7 +47,7 @@ function isOnlyMovedTag(state: State, held: Service, { spec, writtenImage }: Ste
 export function prepareEffects(state: State, command: Deploy, steps: readonly Step[]) {
   const found = steps.map((step) => {
     const { held, spec } = step;
-    const kind = held && kindOf(state, held, spec);
+    const kind = held && renewalEffect(state, held, spec);
     if (!held || !kind) return {};
     const hasMoved = kind === 'restart' && !isAskedFor(command, held) && isOnlyMovedTag(state, held, step);
     return { kind, why: whyRenewed(state, command, held, step), movedTag: hasMoved && step.writtenImage };
@@ -73,7 +58,7 @@ export function prepareEffects(state: State, command: Deploy, steps: readonly St
       const resumes = result.changeList?.some(({ kind }) => kind === 'resumed');
       if (!held || !(resumes || makesVersion(result.changed))) continue;
       const own = found[at];
-      const kind = own ? own.kind : kindOf(state, held);
+      const kind = own ? own.kind : renewalEffect(state, held);
       if (!kind) continue;
       result.effect = { kind, text: own?.why ? `${WORDS[kind]}, since ${own.why}` : WORDS[kind] };
       if (!own?.movedTag) continue;

@@ -25,7 +25,7 @@ import { sourcesOf } from '../../../model/volumes/of-slot.ts';
 import { putInPlace } from '../../change/release.ts';
 import { formerCopiesOf } from '../../notes/former-copies.ts';
 import { copyOf } from '../copy-state.ts';
-import { carryOut } from '../execute.ts';
+import { carryOut, withAssumedBackup } from '../execute.ts';
 
 /** A file or folder of the client, with the answers of the hosts about its path. */
 export interface Compared extends LocalFile {
@@ -51,7 +51,7 @@ export function checkLocalFiles(
   files: readonly Compared[],
 ): string[] | Failure {
   const after = copyOf(before);
-  const results = carryOut(after, command) as DeployResult[] | Failure;
+  const results = carryOut(after, withAssumedBackup(command)) as DeployResult[] | Failure;
   if (isFailure(results)) return [];
   for (const { id } of results) {
     const next = nextReleaseOf(after.table, id);

@@ -3,7 +3,6 @@
 import { hasSucceededOnce } from '../../../auction/jobs/once.ts';
 import { formerInSlot, keepsData, wantedClaims } from '../../../auction/slots/rollout-rows.ts';
 import { lastingSlots } from '../../../auction/slots/slots.ts';
-import { hasEndedBadly } from '../../../auction/start-order/awaited.ts';
 import { viewsOf } from '../../../auction/updates/watch.ts';
 import type { DeployResult, Wanted } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
@@ -20,7 +19,7 @@ import { RENEWAL_GROUP } from '../../../model/volumes/anonymous.ts';
 import { updateInfo } from '../../../views/queries/update.ts';
 import { chooseHomes } from '../../change/homes.ts';
 import { DROPPED } from '../../change/release.ts';
-import { renewed } from '../../change/renewal.ts';
+import { hasFailedTask, renewed } from '../../change/renewal.ts';
 import type { Step } from '../../guards/change.ts';
 import { addNotes } from '../../notes/findings.ts';
 import type { Decision } from '../execute.ts';
@@ -42,12 +41,9 @@ export function pruneNotes(state: State, results: readonly DeployResult[], since
 export function withRerun(state: State, held: Service | undefined, spec: ServiceSpec): ServiceSpec {
   if (!held) return spec;
   const slots = lastingSlots(state, held);
-  const hasFailed = slots.some((slot) =>
-    wantedClaims(state, held, slot).some(({ body }) => hasEndedBadly(body)),
-  );
   // Another try costs a task without data only a short pause (rule D8).
   const isPutBack = slots.some((slot) => formerInSlot(state, held, slot)) && !keepsData(state, held);
-  return hasFailed || isPutBack ? renewed(state, held, spec) : spec;
+  return hasFailedTask(state, held) || isPutBack ? renewed(state, held, spec) : spec;
 }
 
 /** True if the update has stopped, and exit code 0 is no longer a failure. The version then gets a fresh try. */

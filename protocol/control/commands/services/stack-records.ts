@@ -12,6 +12,7 @@ import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
 import { hostName } from '../../../membership/verdict/view.ts';
 import { put, read, remove } from '../../../model/objects/store.ts';
+import { backedUpReleases } from '../../../model/objects/types/backed-up-releases.ts';
 import { type StoredDeploy, stackDeploys } from '../../../model/objects/types/stack-deploys.ts';
 import { stackFile } from '../../../model/objects/types/stack-file.ts';
 import { listChanges, type Made } from '../../../model/services/changes.ts';
@@ -204,5 +205,5 @@ export function storeStackFile(
 export function forgetStacks(state: State, removed: readonly Service[]): void {
   for (const stack of new Set(removed.flatMap((one) => one.stack ?? [])))
     if (membersOf(state, stack).every((one) => removed.includes(one)))
-      for (const type of [stackDeploys, stackFile]) remove(state, type, stack);
+      for (const type of [stackDeploys, stackFile, backedUpReleases]) remove(state, type, stack);
 }

@@ -7,6 +7,7 @@ import { happened } from '../../../membership/verdict/happened.ts';
 import { whyHeld } from '../../../model/objects/mesh-backup.ts';
 import { jobTime } from '../../../model/schedules/ticks.ts';
 import { ERROR_LENGTH, readDuty } from '../../../rows/records/duty.ts';
+import { releaseChecksum } from '../../../views/backups/before-release.ts';
 import { type BackupPlan, backupPlans } from '../../../views/backups/plans.ts';
 import {
   awaitsStacks,
@@ -29,10 +30,12 @@ export interface BackupAction {
   at: number;
   /** only a backup of the schedule deletes old ones (rule G9) */
   isScheduled: boolean;
+  /** only before a release: the checksum of the present one (rule G14) */
+  release?: string | undefined;
 }
 
 /** `dataAt`: the moment of its newest data; older versions have recorded none */
-type Listed = { id: string; at: number; dataAt?: number | undefined };
+type Listed = { id: string; at: number; dataAt?: number | undefined; isBeforeRelease?: boolean | undefined };
 
 export interface BackupResult {
   id: string;
@@ -56,6 +59,9 @@ const NOTHING_YET = {
   warnings: 0,
   count: 0,
   gone: undefined,
+  isForRelease: undefined,
+  beforeRelease: undefined,
+  coveredAt: undefined,
 };
 
 export const backup: Duty<BackupPlan, BackupMemory, BackupAction, BackupResult> = {
@@ -75,21 +81,29 @@ export const backup: Duty<BackupPlan, BackupMemory, BackupAction, BackupResult> 
     if (trialOf(state, plan).state === 'running') return { memory };
     const at = jobTime(state);
     const begun = readDuty(state.table, BACKUPS, plan)?.tries ?? 0;
-    const next = { ...memory, begun, ...(isUrgent && { asked: request.id, mayInit: request.mayInit }) };
-    return { memory: next, isUrgent, action: { name: plan.name, at, isScheduled: isDue && !isUrgent } };
+    const { isForRelease } = isUrgent ? request : memory;
+    const asked = isUrgent && { asked: request.id, mayInit: request.mayInit };
+    const next = { ...memory, begun, isForRelease, ...asked };
+    const release = isForRelease ? releaseChecksum(state, plan) : undefined;
+    const isScheduled = isDue && !isUrgent && !isForRelease;
+    return { memory: next, isUrgent, action: { name: plan.name, at, isScheduled, release } };
   },
 
-  finish(state, { memory }, { name, at, isScheduled }, { backups, warning, deleted = [], gone, ...figures }) {
+  finish(state, { memory }, { name, at, isScheduled, release }, result) {
     if (!memory) return null;
+    const { backups, warning, deleted = [], gone, ...figures } = result;
     const cause = deleted.map((one) => `${one.id.slice(0, 8)} of ${secondText(one.dataAt ?? one.at)}`);
     if (deleted.length > 0)
       happened(state, { kind: 'backup.deleted', detail: name, cause: fewOf(cause, MAX_DELETED) });
-    const withMoment = ({ id, at, dataAt }: Listed) => ({ id, at, dataAt });
+    const withMoment = ({ id, at, dataAt, isBeforeRelease }: Listed) => ({ id, at, dataAt, isBeforeRelease });
     const tookMs = Math.max(0, jobTime(state) - at);
     return {
       ...memory,
       begun: null,
       mayInit: false,
+      isForRelease: undefined,
+      beforeRelease: release ? { at, endedAt: at + tookMs, release } : memory.beforeRelease,
+      coveredAt: release ? (memory.coveredAt ?? memory.last?.at ?? 0) : undefined,
       last: {
         ...figures,
         at,

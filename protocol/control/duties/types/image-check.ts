@@ -17,6 +17,7 @@ import { hasDigest, refusalOf } from '../../../model/autoupdate/refused.ts';
 import { imageOf, type UpdateSet, updateSets } from '../../../model/autoupdate/sets.ts';
 import { MAX_PLATFORMS } from '../../../model/services/platforms.ts';
 import { isAtStop } from '../../../model/services/read.ts';
+import { pendingBackup } from '../../../views/backups/before-release.ts';
 import { standingOf } from '../../../views/queries/auto-updates.ts';
 import type { TagQuery } from '../../../views/queries/tags.ts';
 import { lastStamp, releaseImage, whyUnfit } from '../../commands/services/auto-release.ts';
@@ -63,18 +64,20 @@ export const imageCheck: Duty<Tag, LastCheck, CheckAction, CheckResult> = {
     hostBody(state, host)?.engineKind !== 'none' && !state.membership.engineGone.has(host),
   newNotes: () => null,
 
-  look(state, { subject: { tag, sets }, memory }) {
+  look(state, { subject: { tag, sets }, memory: held }) {
+    const memory = held && { ...held, backups: awaitedBackups(state, sets) };
     // The host of the last check may have had a clock that was ahead.
     const pauseMs = memory ? Math.abs(state.wall - memory.at) : Number.POSITIVE_INFINITY;
     const isDue = (set: UpdateSet): boolean =>
       pauseMs >= set.everyMs || (pauseMs >= MIN_PAUSE_MS && standingOf(state, set, memory).due !== undefined);
-    if (!sets.some(isDue)) return null;
+    if (!sets.some(isDue)) return memory && { memory };
     const members = sets.flatMap((set) => set.members);
     // The platforms of a known digest are not asked for, since Docker Hub would count that as a pull.
     const [digest = null, ...others] = new Set(members.map((one) => digestOf(imageOf(one))));
     const known = memory?.digest ?? (others.length === 0 ? digest : null);
     const read = Object.fromEntries(members.map((one) => [one.id, lastStamp(state, one)]));
-    return { action: { query: { image: tag, need: 'always', ...(known && { known }) }, read } };
+    const query: TagQuery = { image: tag, need: 'always', ...(known && { known }) };
+    return { memory: memory ?? undefined, action: { query, read } };
   },
 
   finish(state, { subject, memory }, { read }, result) {
@@ -88,6 +91,14 @@ export const imageCheck: Duty<Tag, LastCheck, CheckAction, CheckResult> = {
     return last;
   },
 };
+
+function awaitedBackups(state: State, sets: readonly UpdateSet[]): LastCheck['backups'] {
+  const backups = sets.flatMap(({ stack }) => {
+    const pending = pendingBackup(state, stack);
+    return stack && pending ? { stack, error: pending.error && shorten(pending.error, MAX_CHARACTERS) } : [];
+  });
+  return backups.length > 0 ? backups.slice(0, MAX_UNFIT) : undefined;
+}
 
 function noteCheck(
   state: State,
@@ -115,5 +126,6 @@ function noteCheck(
     platforms,
     left: left.slice(0, MAX_LEFT),
     unfit: unfit.slice(0, MAX_UNFIT),
+    backups: before?.backups,
   };
 }

@@ -5,14 +5,17 @@ import { flag, object, optional, text } from '../../../base/wire/shape.ts';
 import { type ObjectType, PLAIN_NAMES } from '../type.ts';
 
 /** `isRenewal`: a restore, undo or revert has asked, so the backup waits until that data is in use */
-export const backupRequest: ObjectType<{
-  id: string;
-  plan: string;
-  mayInit: boolean;
-  isRenewal?: boolean | undefined;
-}> = {
+type Causes = Partial<Record<'isRenewal' | 'isForRelease', boolean | undefined>>;
+
+export const backupRequest: ObjectType<{ id: string; plan: string; mayInit: boolean } & Causes> = {
   type: 'backup-request',
-  shape: object({ id: text(64), plan: text(64), mayInit: flag, isRenewal: optional(flag) }),
+  shape: object({
+    id: text(64),
+    plan: text(64),
+    mayInit: flag,
+    isRenewal: optional(flag),
+    isForRelease: optional(flag),
+  }),
   names: { ...PLAIN_NAMES, pattern: new RegExp(`^${MESH_BACKUP}$|${PLAIN_NAMES.pattern.source}`) },
   equalNames: 'newer',
   sealedFor: null,

@@ -1,6 +1,6 @@
 /** The repository of the whole mesh. No file of `shoal backup` has these objects, so restoring one starts no backup into it. */
 import type { MeshBackupSettings, Repository } from '../../../base/contract/backups.ts';
-import { integer, list, nullable, object, optional, pair, text } from '../../../base/wire/shape.ts';
+import { flag, integer, list, nullable, object, optional, pair, text } from '../../../base/wire/shape.ts';
 import { keepShape } from '../../services/backups.ts';
 import { type ObjectType, OPERATORS, PLAIN_NAMES } from '../type.ts';
 
@@ -20,6 +20,7 @@ export const meshBackup: ObjectType<MeshBackupSettings> = {
     keep: optional(keepShape),
     exclude: optional(list(text(4_096), 100)),
     image: optional(text(500)),
+    beforeRelease: optional(flag),
   }),
   sealedFor: null,
 };

@@ -55,11 +55,13 @@ export function* restic(
       writeFiles(mounted, found!.files);
       return [0, ''];
     case 'forget': {
-      // Any rule keeps only the newest backup, as if all were of one hour.
+      // Any other rule than `last` keeps only the newest backup, as if all were of one hour.
+      const kept = Number(flags('keep-last')[0] ?? 1);
       const manifests = snapshots.filter(
         ({ tags, hostname }) => tags.includes('manifest') && flags('host').includes(hostname),
       );
-      if (args.includes('--dry-run')) return [0, [{ remove: manifests.slice(0, -1) }]];
+      const groups = [...Map.groupBy(manifests, ({ hostname }) => hostname).values()];
+      if (args.includes('--dry-run')) return [0, groups.map((all) => ({ remove: all.slice(0, -kept) }))];
       repository.snapshots = snapshots.filter(({ id }) => !args.includes(id));
       repository.forgotten = (repository.forgotten ?? 0) + snapshots.length - repository.snapshots.length;
       return [0, ''];

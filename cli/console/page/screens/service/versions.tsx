@@ -1,6 +1,8 @@
 /** The versions of a service, each with what it changed. */
+
 import type { ServiceInfo, VersionInfo } from '../../../../../protocol/base/contract/api.ts';
 import { pinnedText } from '../../../../../protocol/base/formats/image-name.ts';
+import { RestoreCommand } from '../../actions/backup-first.tsx';
 import { useVersions } from '../../actions/change.tsx';
 import { Differences } from '../../actions/differences.tsx';
 import { mesh } from '../../connection/index.ts';
@@ -58,6 +60,7 @@ function Version({ version, service, onRollback }: VersionsProps & { version: Ve
               (number === 1 ? 'The first version' : 'No previous version to compare with')}
           </p>
         )}
+        <RestoreCommand restore={version.restore} />
       </div>
       {!current && (
         <Button changes aria-label={`Roll back to version ${number}`} onClick={() => onRollback(number)}>

@@ -1,7 +1,9 @@
 /** The deploys of a stack, and its compose file. */
+
 import { useState } from 'preact/hooks';
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { StackDeploy } from '../../../../../protocol/base/contract/stacks.ts';
+import { RestoreCommand } from '../../actions/backup-first.tsx';
 import {
   Age,
   Button,
@@ -30,12 +32,16 @@ const COLUMNS: Column<StackDeploy>[] = [
   { title: 'By', cell: ({ by, caller }) => (caller ? `${caller} on ${by}` : by), isMinor: true },
   {
     title: 'Changed',
-    cell: ({ services }) =>
-      services.map(({ service, result, changes }) => (
-        <div key={service} class="service-text">
-          <strong>{service}</strong> {changes.join('; ') || result}
-        </div>
-      )),
+    cell: ({ services, restore }) => (
+      <>
+        {services.map(({ service, result, changes }) => (
+          <div key={service} class="service-text">
+            <strong>{service}</strong> {changes.join('; ') || result}
+          </div>
+        ))}
+        <RestoreCommand restore={restore} />
+      </>
+    ),
   },
 ];
 

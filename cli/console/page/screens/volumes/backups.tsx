@@ -43,7 +43,8 @@ function supersededRemarks(backups: BackupInfo['backups']): string[] {
   return times.length > 0 ? [`Superseded, since you went back to other data: ${fewOf(times)}`] : [];
 }
 
-const remarksOf = ({ error, last, leftOut, isHeld, backups }: BackupInfo): string[] => [
+const remarksOf = ({ error, last, leftOut, isHeld, backups, beforeRelease }: BackupInfo): string[] => [
+  ...(beforeRelease ? ['Also backed up before each release'] : []),
   ...(error === null ? [] : [isHeld ? error : `The last attempt failed: ${error}`]),
   ...(last?.warning ? [`Old backups were not deleted: ${last.warning}`] : []),
   ...(last?.deleted?.length ? [`The last backup has deleted ${deletedText(last.deleted)}`] : []),

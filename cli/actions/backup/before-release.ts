@@ -1,0 +1,31 @@
+/** Takes the backup that a deploy or an update needs first (rule G14). */
+import { Option } from 'commander';
+import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
+import { bytes } from '../../../protocol/base/text/bytes.ts';
+import { span } from '../../base/output/output.ts';
+import type { Context } from '../../connection/context.ts';
+import { showOperation } from '../../follow/operation.ts';
+
+export interface BackupOptions {
+  /** false: `--no-backup` */
+  backup?: boolean | undefined;
+}
+
+export const noBackupOption = (): Option =>
+  new Option('--no-backup', 'for admins: skip the backup that `before_release` asks for');
+
+export const backupQuery = ({ backup }: BackupOptions) => ({ noBackup: backup === false || undefined });
+
+export function backupFigures({ last }: BackupInfo): string {
+  const { tookMs = 0, pauseMs = 0, bytes: size = 0, addedBytes = 0 } = last ?? {};
+  return `${bytes(size)}, ${bytes(addedBytes)} added, in ${span(tookMs)} with a pause of ${(pauseMs / 1000).toFixed(1)} s`;
+}
+
+/** Returns a stamp from before the backup. */
+export async function backUpFirst(context: Context, stack: string): Promise<number | undefined> {
+  const lines = context.operation('POST /backups/:name/before-release', { params: { name: stack } });
+  const onCancel = (): void => context.tell(`${stack} was not changed, and its backup continues`);
+  const { data, plannedAt } = await showOperation(context, lines, { cancels: () => true, onCancel });
+  context.tell(`backed up ${stack}: ${backupFigures(data)}`);
+  return plannedAt;
+}

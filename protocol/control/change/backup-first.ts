@@ -1,0 +1,145 @@
+/** Refuses a release until its stack has a backup for it, and records the way back to that backup (rule G14). */
+
+import type { Failure } from '../../base/contract/errors.ts';
+import type { DeployResult } from '../../base/contract/results.ts';
+import type { ServiceSpec } from '../../base/contract/spec.ts';
+import { failure } from '../../base/failures/errors.ts';
+import { BUILT_ID_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
+import { STACK_LABEL } from '../../base/formats/spec.ts';
+import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
+import { shorten } from '../../base/text/shorten.ts';
+import type { Millis } from '../../base/time.ts';
+import { makesVersion } from '../../base/wait/standing.ts';
+import { restoreOffer, restoreText } from '../../base/words/restore.ts';
+import { refuseUntilUpgraded, SINCE_0_8 } from '../../membership/verdict/level.ts';
+import { followersOf } from '../../model/autoupdate/followers.ts';
+import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
+import { put, read } from '../../model/objects/store.ts';
+import { backedUpReleases } from '../../model/objects/types/backed-up-releases.ts';
+import { backupRequest } from '../../model/objects/types/backup-request.ts';
+import { backupSettingsOf } from '../../model/services/backups.ts';
+import { readService } from '../../model/services/read.ts';
+import { spanText } from '../../rows/trust/certificate.ts';
+import { usableBackup, wantedVersion } from '../../views/backups/before-release.ts';
+import { contentsOf } from '../../views/backups/contents.ts';
+import { type BackupPlan, backsUpFirst, servicesOfPlan, stackPlan } from '../../views/backups/plans.ts';
+import { memoryOf } from '../../views/backups/standing.ts';
+import type { Change, Origin, Step } from '../guards/change.ts';
+import { addNotes } from '../notes/findings.ts';
+import { hasFailedTask, renewalEffect } from './renewal.ts';
+import { groupsToWrite } from './spec-rows.ts';
+
+const RELEASING: Origin[] = ['file', 'docker', 'update', 'automatic'];
+const MAX_RECORDED = 20;
+
+/** A stack with backups and data, to which a change gives a new image or in which it runs a job again. */
+export interface Released {
+  plan: BackupPlan;
+  volumes: string[];
+  rerunsJob: boolean;
+  /** the stack has `before_release`, or gets it with this change */
+  wantsBackup: boolean;
+  backupAt: Millis | undefined;
+  followsFailure: boolean;
+  /** the change gives the stack's backups another address, or ends them */
+  movesBackups: boolean;
+}
+
+const imageKey = ({ TaskTemplate: { ContainerSpec } }: ServiceSpec): string =>
+  `${ContainerSpec.Image} ${ContainerSpec.Labels?.[BUILT_ID_LABEL]}`;
+const stackIn = ({ spec }: Step): string | undefined => spec.Labels?.[STACK_LABEL];
+const stackSettings = ({ spec }: Step) => backupSettingsOf(spec).find(({ volume }) => volume === undefined);
+
+/** Call this before the change is written. */
+export function releasedStacks(state: State, change: Change): Released[] {
+  if (!RELEASING.includes(change.origin)) return [];
+  const steps = change.services.filter(({ part, spec }) => !part && !spec.Labels?.[ONE_OFF_LABEL]);
+  const isRenewed = ({ held, spec }: Step) => !held || makesVersion(groupsToWrite(state, held.id, spec));
+  const renewed = steps.filter(isRenewed);
+  const replaced = renewed.flatMap(({ held }) => held ?? []);
+  const followers = followersOf(state, replaced).filter((held) => !change.spares?.(held));
+  const restarted = [...renewed, ...followers.map((held) => ({ held, spec: held.spec }))];
+  const reruns = restarted.filter(({ held, spec }) => held && renewalEffect(state, held, spec) === 'rerun');
+  const newImages = renewed.filter(({ held, spec }) => !held || imageKey(held.spec) !== imageKey(spec));
+  return [...new Set([...reruns, ...newImages].map(stackIn))].flatMap((stack) => {
+    const plan = stackPlan(state, stack ?? null);
+    const volumes = plan ? contentsOf(state, plan).volumes.map(({ name }) => name) : [];
+    if (!plan || volumes.length === 0) return [];
+    const settings = steps.filter((step) => stackIn(step) === stack).map(stackSettings);
+    return {
+      plan,
+      volumes,
+      rerunsJob: reruns.some((step) => stackIn(step) === stack),
+      wantsBackup: backsUpFirst(plan) || settings.some((one) => one?.beforeRelease),
+      backupAt: usableBackup(state, plan),
+      followsFailure: servicesOfPlan(state, plan).some((service) => hasFailedTask(state, service)),
+      movesBackups: settings.some((one) => (one ?? meshBackupOf(state))?.to !== plan.settings.to),
+    };
+  });
+}
+
+export const lacksBackup = ({ wantsBackup, backupAt }: Released): boolean =>
+  wantsBackup && backupAt === undefined;
+
+/** Docker's clients are not refused, since they cannot take a backup and try again. */
+export function refuseWithoutBackup({ origin, backup }: Change, all: readonly Released[]): Failure | null {
+  const stack = all.find(lacksBackup)?.plan.name;
+  if (stack === undefined || backup !== undefined || origin === 'docker') return null;
+  return failure(
+    'BUSY',
+    `${stack} needs a backup of its present release first: repeat the command with shoal 0.8 or later, which takes one, or have an admin add --no-backup`,
+    'backup-first',
+  );
+}
+
+/** The duty makes the backup. */
+export function requestBackup(state: State, stack: string): Failure | null {
+  const plan = stackPlan(state, stack);
+  if (!plan) return failure('NOT_FOUND', `the stack ${stack} has no backups: see \`shoal backups ls\``);
+  const request = { id: String(state.meta.hlc), plan: plan.id, mayInit: false, isForRelease: true };
+  return (
+    refuseUntilUpgraded(state, SINCE_0_8, 'a backup before a release') ??
+    put(state, backupRequest, stack, request)
+  );
+}
+
+function lastBackupText(state: State, plan: BackupPlan): string {
+  const last = memoryOf(state, plan)?.last;
+  return last ? `its last backup is ${spanText(state.wall - last.at)} old` : 'it has no backup yet';
+}
+
+/** Stores which backup came before the release, and returns the note with the way back. */
+function recordBackup(state: State, released: Released, backupAt: Millis, results: readonly DeployResult[]) {
+  const { name: stack, settings } = released.plan;
+  const services = results.flatMap(({ id, result }) => {
+    const service = readService(state.table, id);
+    const isChanged = service?.stack === stack && result !== 'unchanged';
+    return isChanged ? { id, version: wantedVersion(state, service) } : [];
+  });
+  const release = {
+    at: Math.floor(state.wall),
+    backupAt,
+    to: settings.to,
+    volumes: shorten(fewOf(released.volumes), 300),
+    followsFailure: released.followsFailure,
+    services,
+  };
+  const all = [...(read(state, backedUpReleases, stack) ?? []), release].slice(-MAX_RECORDED);
+  // A full row loses its oldest releases.
+  for (const at of all.keys()) if (put(state, backedUpReleases, stack, all.slice(at)) === null) break;
+  return restoreText(restoreOffer(stack, release, released.movesBackups ? settings.to : undefined));
+}
+
+/** Call this once the change is written. */
+export function noteBackup(state: State, change: Change, released: Released, results: DeployResult[]): void {
+  const { plan, wantsBackup, rerunsJob, backupAt } = released;
+  const stack = plan.name;
+  const note = (text: string): void => addNotes(results[0], 'release-backup', [text], { stack });
+  const isPlan = change.backup === 'assumed';
+  if (!wantsBackup) {
+    if (isPlan && rerunsJob) note(`a job of ${stack} runs again, and ${lastBackupText(state, plan)}`);
+  } else if (isPlan) note(`${stack} is backed up before this release`);
+  else if (backupAt !== undefined) note(recordBackup(state, released, backupAt, results));
+  else note(`${stack} gets this release without a new backup, and ${lastBackupText(state, plan)}`);
+}

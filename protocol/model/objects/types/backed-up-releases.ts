@@ -1,0 +1,29 @@
+/** The last releases of a stack that had a backup before them, the oldest first, under the stack's name (rule G14). */
+import { flag, integer, list, object, text } from '../../../base/wire/shape.ts';
+import { type ObjectType, PLAIN_NAMES } from '../type.ts';
+import { moment } from './shapes.ts';
+
+const release = object({
+  /** when it was accepted; the same as in the stack's deploys */
+  at: moment,
+  /** the start of the backup, its address, and its volumes in words */
+  backupAt: moment,
+  to: text(500),
+  volumes: text(300),
+  /** a task of the stack, such as a migration, had failed, so the backup may have damaged data */
+  followsFailure: flag,
+  /** the services that it has changed, each with the number of its new version */
+  services: list(object({ id: text(80), version: integer() })),
+});
+
+export type BackedUpRelease = ReturnType<typeof release>;
+
+export const backedUpReleases: ObjectType<BackedUpRelease[]> = {
+  type: 'backed-up-releases',
+  shape: list(release),
+  names: PLAIN_NAMES,
+  equalNames: 'newer',
+  sealedFor: null,
+  wakes: 'nothing',
+  isInBackups: false,
+};

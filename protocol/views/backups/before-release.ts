@@ -1,0 +1,88 @@
+/** Finds the backup that a release needs, and the restores that take earlier releases back (rule G14). */
+
+import type { RestoreOffer } from '../../base/contract/backups.ts';
+import type { VersionInfo } from '../../base/contract/results.ts';
+import type { StackDeploy } from '../../base/contract/stacks.ts';
+import { hashText } from '../../base/random.ts';
+import type { State } from '../../base/state.ts';
+import { isoText, type Millis } from '../../base/time.ts';
+import { restoreOffer } from '../../base/words/restore.ts';
+import { pastTime } from '../../membership/verdict/past.ts';
+import { whyHeld } from '../../model/objects/mesh-backup.ts';
+import { read } from '../../model/objects/store.ts';
+import { type BackedUpRelease, backedUpReleases } from '../../model/objects/types/backed-up-releases.ts';
+import { jobTime } from '../../model/schedules/ticks.ts';
+import { versionsOf } from '../../model/services/history.ts';
+import { releaseOf, type Service } from '../../model/services/read.ts';
+import { stackHistory } from '../queries/stacks.ts';
+import { keptBackups } from './info.ts';
+import { type BackupPlan, backsUpFirst, servicesOfPlan, stackPlan } from './plans.ts';
+import { backupStanding, demandOf, memoryOf } from './standing.ts';
+import { isNewestSuperseded } from './superseded.ts';
+
+const MAX_AGE_MS = 300_000;
+
+/** Differs after each release. The latest stamp would not, since an automatic update has an old one (rule I2). */
+export function releaseChecksum(state: State, plan: BackupPlan): string {
+  const releases = servicesOfPlan(state, plan).map((service) => `${service.id} ${releaseOf(service)}`);
+  return hashText(releases.sort().join(), 16);
+}
+
+/** Returns the start of the backup on which a release may be accepted now. */
+export function usableBackup(state: State, plan: BackupPlan): Millis | undefined {
+  const backup = memoryOf(state, plan)?.beforeRelease;
+  if (backup?.release !== releaseChecksum(state, plan) || isNewestSuperseded(state, plan)) return undefined;
+  const now = jobTime(state);
+  return now - pastTime(state, backup.endedAt, now) <= MAX_AGE_MS ? backup.at : undefined;
+}
+
+/** Returns null unless a backup before a release was asked for and has not succeeded yet. */
+export function pendingBackup(state: State, stack: string | null): { error: string | null } | null {
+  const plan = stackPlan(state, stack);
+  if (!plan || !backsUpFirst(plan)) return null;
+  const { memory, error } = backupStanding(state, plan);
+  const isPending = memory?.isForRelease || demandOf(state, plan).request?.isForRelease;
+  return isPending ? { error: whyHeld(state, plan.settings.to) ?? error } : null;
+}
+
+const releasesIn = (state: State, stack: string | null): BackedUpRelease[] =>
+  stack === null ? [] : (read(state, backedUpReleases, stack) ?? []);
+
+/** A deleted backup is not offered, since its time would choose an older one. */
+function offerFor(state: State, stack: string | null, release?: BackedUpRelease): RestoreOffer | undefined {
+  if (stack === null || !release) return undefined;
+  const plan = stackPlan(state, stack);
+  if (plan?.settings.to !== release.to) return restoreOffer(stack, release, release.to);
+  const isKept = keptBackups(state, plan).some(({ at }) => at === release.backupAt);
+  return isKept ? restoreOffer(stack, release) : undefined;
+}
+
+export function deploysWithRestores(state: State, stack: string): StackDeploy[] {
+  const releases = releasesIn(state, stack);
+  return stackHistory(state, stack).map((deploy) => {
+    const release = releases.find(({ at }) => isoText(at) === deploy.at);
+    return { ...deploy, restore: offerFor(state, stack, release) };
+  });
+}
+
+const brings = ({ services }: BackedUpRelease, { id }: Service, version: number): boolean =>
+  services.some((one) => one.id === id && one.version === version);
+
+export function versionsWithRestores(state: State, service: Service, all: VersionInfo[]): VersionInfo[] {
+  const releases = releasesIn(state, service.stack);
+  return all.map((info) => {
+    const release = releases.find((one) => brings(one, service, info.number));
+    return { ...info, restore: offerFor(state, service.stack, release) };
+  });
+}
+
+export const wantedVersion = (state: State, { id, next }: Service): number =>
+  (versionsOf(state, id).at(-1)?.number ?? 0) + (next?.spec ? 1 : 0);
+
+/** Returns the restore to the time before a service's present release. After fixes that failed too, that is before the first failure. */
+export function restoreBeforeFailure(state: State, service: Service): RestoreOffer | undefined {
+  const releases = releasesIn(state, service.stack);
+  const present = releases.findLastIndex((one) => brings(one, service, wantedVersion(state, service)));
+  const first = releases.slice(0, present + 1).findLast(({ followsFailure }) => !followsFailure);
+  return offerFor(state, service.stack, first);
+}

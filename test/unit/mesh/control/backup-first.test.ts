@@ -1,0 +1,96 @@
+/** Backups before automatic updates, beside the schedule and beside older hosts, in virtual time (rules G14, G15). */
+import { expect, it } from 'vitest';
+import { expiredBeforeReleases } from '../../../../agent/data/backups/displaced.ts';
+import type { Snapshot } from '../../../../agent/data/backups/layout.ts';
+import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import { BACKUP_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import type { Command } from '../../../../protocol/base/input.ts';
+import type { BackupAction } from '../../../../protocol/control/duties/types/backup.ts';
+import { listProblems } from '../../../../protocol/views/problems/index.ts';
+import { alive, command, commandOk, runFor } from '../../../../sim/mesh/mesh.ts';
+import { deployOf, service, shop, stack } from '../following.ts';
+
+const PASSWORD = { kind: 'secret', name: 'shop_pass', bytes: Uint8Array.of(97), isFolder: false } as const;
+const db = service('db', { Image: 'db', Mounts: [{ Type: 'volume', Source: 'shop_data', Target: '/data' }] });
+
+function withBackups(settings: object, letter = '1'): Command {
+  const own = {
+    to: '/mnt/b',
+    schedule: '0 0 29 2 *',
+    password: 'shop_pass',
+    beforeRelease: true,
+    ...settings,
+  };
+  const label = (spec: ServiceSpec) => ({
+    ...spec,
+    Labels: { ...spec.Labels, [BACKUP_LABEL]: JSON.stringify([own]) },
+  });
+  return { ...deployOf([...stack(), db].map(label), letter), files: [PASSWORD] };
+}
+
+function backedUpShop(settings: object = {}) {
+  const following = shop([...stack(), db]);
+  const { mesh } = following;
+  const store = { isDown: false, made: [] as BackupAction[] };
+  mesh.world.outside.acts['repository'] = () => ({ ok: true, result: { error: null } });
+  mesh.world.outside.acts['backup'] = (_, action: BackupAction) => {
+    if (store.isDown) return { ok: false, error: 'connection refused', retryAfterMs: 60_000 };
+    store.made.push(action);
+    const backups = store.made.map(({ at }) => ({ id: String(at), at }));
+    return { ok: true, result: { id: 'a', pauseMs: 1, bytes: 2, addedBytes: 3, warning: null, backups } };
+  };
+  const give = (order: Command) => commandOk(mesh, alive(mesh)[0]!, order);
+  give(withBackups(settings));
+  runFor(mesh, 5_000);
+  return { ...following, store, give };
+}
+
+it('holds an automatic update until its backup is made, reports the failure, and does not blame the image', () => {
+  const { mesh, registry, store, state, info, runs, until, migrate, settled } = backedUpShop();
+  store.isDown = true;
+  registry.has = '2';
+  until(() => info().state === 'blocked');
+  const asked = registry.askedBy.length;
+  runFor(mesh, 60_000);
+  expect(registry.askedBy.length - asked).toBeLessThanOrEqual(3);
+  expect(listProblems(state()).find(({ kind }) => kind === 'image-check')?.cause).toContain(
+    'connection refused',
+  );
+  expect([runs('migrate'), runs('app')]).toEqual(['', '11']);
+  store.isDown = false;
+  migrate('2', 0);
+  settled('22');
+  expect(store.made).toHaveLength(1);
+  registry.has = '3';
+  migrate('3', 0);
+  expect(store.made).toHaveLength(2);
+});
+
+it('accepts a release only within five minutes of its backup', () => {
+  const { mesh, give } = backedUpShop();
+  give({ command: 'requestBackup', stack: 'shop' });
+  runFor(mesh, 310_000);
+  const answer = command(mesh, alive(mesh)[0]!, withBackups({}, '2'));
+  runFor(mesh, 100);
+  expect(answer.result).toMatchObject({ ok: false, failure: { kind: 'backup-first' } });
+});
+
+it('lets no backup before a release stand in for one of the schedule', () => {
+  const { mesh, store, give, until } = backedUpShop({ schedule: '*/2 * * * *' });
+  until(() => store.made.length === 1);
+  store.isDown = true;
+  runFor(mesh, 130_000);
+  store.isDown = false;
+  give({ command: 'requestBackup', stack: 'shop' });
+  runFor(mesh, 10_000);
+  expect(store.made.map(({ isScheduled }) => isScheduled)).toEqual([true, false, true]);
+});
+
+it('keeps all backups before releases for a day, and the ten newest of each stack for a week', () => {
+  const HOUR = 3_600_000;
+  const made = (name: string, hours: number[], isBeforeRelease = true) =>
+    hours.map((age) => ({ id: `${name} ${age}`, name, at: -age * HOUR, isBeforeRelease }) as Snapshot);
+  const busy = made('busy', [25, 23, ...Array.from({ length: 12 }, (_, at) => 12 - at)]);
+  const all = [...made('nightly', [900], false), ...made('calm', [169, 167, 30]), ...busy];
+  expect(expiredBeforeReleases(all, 0).sort()).toEqual(['busy 25', 'calm 169']);
+});
