@@ -12,8 +12,8 @@ import {
   backupQuery,
   noBackupOption,
 } from '../actions/backup/before-release.ts';
-import { sendAfterBackup } from '../base/backup-first.ts';
 import { EXIT, UsageError } from '../base/failure.ts';
+import { sendAfterBackup } from '../base/words/backup-first.ts';
 import { type Context, show } from '../connection/context.ts';
 import { resultTable } from '../follow/results.ts';
 import { follow, settleAll, withEarlierProblems } from '../follow/wait/changes.ts';

@@ -34,7 +34,7 @@ const RELEASING: Origin[] = ['file', 'docker', 'update', 'automatic'];
 const MAX_RECORDED = 20;
 
 /** A stack with backups and data, to which a change gives a new image or in which it runs a job again. */
-export interface Released {
+interface Released {
   plan: BackupPlan;
   volumes: string[];
   rerunsJob: boolean;

@@ -33,6 +33,12 @@ describe('x-shoal.backup', () => {
     );
   });
 
+  it('takes `before_release` for a stack, leaves it out when it is off, and refuses it for a volume', () => {
+    expect(labels(file(backup('before_release: true')))[0]).toMatchObject([{ beforeRelease: true }]);
+    expect(labels(file(backup('before_release: false')))).toEqual(labels(file(backup())));
+    expect(String(mistakes(file('', backup('before_release: true'))))).toContain('backup of a stack');
+  });
+
   it('labels only the services that mount a volume', () => {
     const text = file('', backup('credentials: keys', 'sftp:me@there:/b'));
     expect(labels(text)).toMatchObject([

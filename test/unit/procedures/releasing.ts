@@ -1,7 +1,7 @@
 /** A stack whose migration changes its data, and a client that releases it as the command line does. */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { sendAfterBackup } from '../../../cli/base/backup-first.ts';
+import { sendAfterBackup } from '../../../cli/base/words/backup-first.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { User } from '../../../protocol/base/contract/rights.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';

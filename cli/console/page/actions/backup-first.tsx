@@ -1,7 +1,7 @@
 /** Takes the backup that an update needs first, and shows the way back to such a backup (rule G14). */
 import type { RestoreOffer } from '../../../../protocol/base/contract/backups.ts';
 import type { ServiceChange } from '../../../../protocol/base/contract/spec.ts';
-import { sendAfterBackup } from '../../../base/backup-first.ts';
+import { sendAfterBackup } from '../../../base/words/backup-first.ts';
 import { call, mesh, stream } from '../connection/index.ts';
 import { Command } from '../parts/index.ts';
 

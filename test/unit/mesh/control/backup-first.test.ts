@@ -1,4 +1,5 @@
 /** Backups before automatic updates, beside the schedule and beside older hosts, in virtual time (rules G14, G15). */
+
 import { expect, it } from 'vitest';
 import { expiredBeforeReleases } from '../../../../agent/data/backups/displaced.ts';
 import type { Snapshot } from '../../../../agent/data/backups/layout.ts';
@@ -6,9 +7,13 @@ import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { BACKUP_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import type { BackupAction } from '../../../../protocol/control/duties/types/backup.ts';
+import { serviceNamed } from '../../../../protocol/model/services/find.ts';
+import { withImage } from '../../../../protocol/model/services/image.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { alive, command, commandOk, runFor } from '../../../../sim/mesh/mesh.ts';
+import { told } from '../findings.ts';
 import { deployOf, service, shop, stack } from '../following.ts';
+import { readyMesh } from '../scenario.ts';
 
 const PASSWORD = { kind: 'secret', name: 'shop_pass', bytes: Uint8Array.of(97), isFolder: false } as const;
 const db = service('db', { Image: 'db', Mounts: [{ Type: 'volume', Source: 'shop_data', Target: '/data' }] });
@@ -73,6 +78,21 @@ it('accepts a release only within five minutes of its backup', () => {
   const answer = command(mesh, alive(mesh)[0]!, withBackups({}, '2'));
   runFor(mesh, 100);
   expect(answer.result).toMatchObject({ ok: false, failure: { kind: 'backup-first' } });
+});
+
+it('refuses the setting while a host runs the previous release', () => {
+  const mesh = readyMesh(2, { older: ['h2'] });
+  const answer = command(mesh, alive(mesh)[0]!, withBackups({}));
+  runFor(mesh, 100);
+  expect(told(answer.result)).toContain('needs shoal 0.8 on every host');
+});
+
+it("only warns Docker's clients, which cannot repeat their request", () => {
+  const { state, give } = backedUpShop();
+  const { id, version, spec } = serviceNamed(state(), 'shop_db')!;
+  const edit = { id, version, isRollback: false };
+  const { result } = give({ command: 'deploy', stack: null, services: [withImage(spec, 'db:2')], edit });
+  expect(told(result)).toContain('shop gets this release without a new backup');
 });
 
 it('lets no backup before a release stand in for one of the schedule', () => {
