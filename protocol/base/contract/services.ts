@@ -5,7 +5,7 @@ import type { Finding } from './findings.ts';
 import type { Reserved } from './hosts.ts';
 import type { RunOutcome } from './jobs.ts';
 import type { Problem, RollbackOffer } from './problems.ts';
-import type { KeptPart } from './results.ts';
+import type { DeployQuery, KeptPart, Monitor } from './results.ts';
 import type { ServiceSpec } from './spec.ts';
 
 export interface ServiceInfo {
@@ -214,3 +214,5 @@ export interface Dependency {
   /** false: start even if the other service fails or does not exist */
   required: boolean;
 }
+
+export type UpdateQuery = Monitor & Pick<DeployQuery, 'noBackup'>;

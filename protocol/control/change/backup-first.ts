@@ -23,7 +23,13 @@ import { readService } from '../../model/services/read.ts';
 import { spanText } from '../../rows/trust/certificate.ts';
 import { usableBackup, wantedVersion } from '../../views/backups/before-release.ts';
 import { contentsOf } from '../../views/backups/contents.ts';
-import { type BackupPlan, backsUpFirst, servicesOfPlan, stackPlan } from '../../views/backups/plans.ts';
+import {
+  type BackupPlan,
+  backsUpFirst,
+  backupPlans,
+  servicesOfPlan,
+  stackPlan,
+} from '../../views/backups/plans.ts';
 import { memoryOf } from '../../views/backups/standing.ts';
 import type { Change, Origin, Step } from '../guards/change.ts';
 import { addNotes } from '../notes/findings.ts';
@@ -53,7 +59,7 @@ const stackSettings = ({ spec }: Step) => backupSettingsOf(spec).find(({ volume 
 
 /** Call this before the change is written. */
 export function releasedStacks(state: State, change: Change): Released[] {
-  if (!RELEASING.includes(change.origin)) return [];
+  if (!RELEASING.includes(change.origin) || backupPlans(state).length === 0) return [];
   const steps = change.services.filter(({ part, spec }) => !part && !spec.Labels?.[ONE_OFF_LABEL]);
   const isRenewed = ({ held, spec }: Step) => !held || makesVersion(groupsToWrite(state, held.id, spec));
   const renewed = steps.filter(isRenewed);

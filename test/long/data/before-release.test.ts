@@ -82,13 +82,13 @@ it.skipIf(!available().ok)(
     expect([await sql('select count(*) from orders'), await version()]).toEqual(['1000', '1']);
     renameSync(`${to}-unmounted`, to);
 
-    const { code, out, err } = await release();
-    console.log(err + out);
+    const { code, err } = await release();
+
     expect(code, err).toBe(0);
     expect([await sql("select to_regclass('orders')"), await version()]).toEqual(['', '2']);
     const [command = ''] = /(?<=`)shoal restore [^`]+/.exec(err) ?? [];
     for (const name of ['shop', 'shop_web']) expect(await tell(admin, 'history', name)).toContain(command);
-    console.log(await tell(admin, 'history', 'shop'));
+
     await tell(admin, ...command.split(' ').slice(1), '--yes');
     expect([await sql('select count(*) from orders'), await version()]).toEqual(['1000', '1']);
 
@@ -99,7 +99,7 @@ it.skipIf(!available().ok)(
       const info = await listed();
       return info.last?.deleted?.length ? info : undefined;
     });
-    console.log(await tell(admin, 'backups', 'ls', 'shop'));
+
     expect(backups.filter(({ isBeforeRelease }) => !isBeforeRelease)).toHaveLength(1);
     expect(backups.some(({ at }) => command.includes(at.slice(0, 19)))).toBe(true);
   },

@@ -64,7 +64,8 @@ function createRestic(life: Life, docker: Docker, id: string, body: Restic['body
     end(code, output = '') {
       docker.restics.delete(id);
       const bytes = Buffer.from(JSON.stringify(output));
-      const header = Buffer.from([1, 0, 0, 0, 0, 0, bytes.length >> 8, bytes.length & 255]);
+      const header = Buffer.from([1, 0, 0, 0, 0, 0, 0, 0]);
+      header.writeUInt32BE(bytes.length, 4);
       if (!life.isDead && ['init', 'backup', 'restore'].includes(body.Cmd[0]!))
         life.onStep(`restic ${body.Cmd[0]}`);
       enter(life, () => {
