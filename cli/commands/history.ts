@@ -2,7 +2,7 @@
 
 import type { StackDeploy } from '../../protocol/base/contract/stacks.ts';
 import { pinnedText } from '../../protocol/base/formats/image-name.ts';
-import { restoreText } from '../../protocol/base/words/restore.ts';
+import { fixText } from '../../protocol/base/words/fixes.ts';
 import { type Version, withGoneImages } from '../actions/services/gone-images.ts';
 import { stackNamed } from '../actions/services/stack-named.ts';
 import { since } from '../base/output/output.ts';
@@ -33,7 +33,7 @@ const deployRows = ({ number, at, by, caller, services }: StackDeploy): string[]
   ]);
 
 const restoreLines = (noun: string, all: readonly (StackDeploy | Version)[]): string =>
-  all.map(({ number, restore }) => (restore ? `\n${noun} ${number}: ${restoreText(restore)}` : '')).join('');
+  all.map(({ number, restore }) => (restore ? `\n${noun} ${number}: ${fixText(restore)}` : '')).join('');
 
 async function stackHistory(context: Context, stack: string): Promise<void> {
   show(context, await context.call('GET /stacks/:stack/history', { params: { stack } }), (deploys) =>

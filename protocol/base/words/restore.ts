@@ -26,6 +26,3 @@ export function restoreOffer(
     loses: `all writes to ${volumes} since ${time}`,
   };
 }
-
-export const restoreText = ({ command, does, loses }: RestoreOffer): string =>
-  `\`${command}\` ${does}, and loses ${loses}`;

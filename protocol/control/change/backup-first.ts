@@ -11,7 +11,8 @@ import { fewOf } from '../../base/text/few-of.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import type { Millis } from '../../base/time.ts';
 import { makesVersion } from '../../base/wait/standing.ts';
-import { restoreOffer, restoreText } from '../../base/words/restore.ts';
+import { fixText } from '../../base/words/fixes.ts';
+import { restoreOffer } from '../../base/words/restore.ts';
 import { refuseUntilUpgraded, SINCE_0_8 } from '../../membership/verdict/level.ts';
 import { followersOf } from '../../model/autoupdate/followers.ts';
 import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
@@ -134,7 +135,7 @@ function recordBackup(state: State, released: Released, backupAt: Millis, result
   const all = [...(read(state, backedUpReleases, stack) ?? []), release].slice(-MAX_RECORDED);
   // A full row loses its oldest releases.
   for (const at of all.keys()) if (put(state, backedUpReleases, stack, all.slice(at)) === null) break;
-  return restoreText(restoreOffer(stack, release, released.movesBackups ? settings.to : undefined));
+  return fixText(restoreOffer(stack, release, released.movesBackups ? settings.to : undefined));
 }
 
 /** Call this once the change is written. */

@@ -1,6 +1,7 @@
 /** Finds the backup that a release needs, and the restores that take earlier releases back (rule G14). */
 
 import type { RestoreOffer } from '../../base/contract/backups.ts';
+import type { Fix } from '../../base/contract/problems.ts';
 import type { VersionInfo } from '../../base/contract/results.ts';
 import type { StackDeploy } from '../../base/contract/stacks.ts';
 import { hashText } from '../../base/random.ts';
@@ -80,9 +81,10 @@ export const wantedVersion = (state: State, { id, next }: Service): number =>
   (versionsOf(state, id).at(-1)?.number ?? 0) + (next?.spec ? 1 : 0);
 
 /** Returns the restore to the time before a service's present release. After fixes that failed too, that is before the first failure. */
-export function restoreBeforeFailure(state: State, service: Service): RestoreOffer | undefined {
+export function restoreFixes(state: State, service: Service): Fix[] {
   const releases = releasesIn(state, service.stack);
   const present = releases.findLastIndex((one) => brings(one, service, wantedVersion(state, service)));
   const first = releases.slice(0, present + 1).findLast(({ followsFailure }) => !followsFailure);
-  return offerFor(state, service.stack, first);
+  const offer = offerFor(state, service.stack, first);
+  return offer ? [offer] : [];
 }

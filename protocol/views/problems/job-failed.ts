@@ -3,6 +3,7 @@
 import { manualFix } from '../../base/words/fixes.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';
 import { isJob } from '../../model/services/read.ts';
+import { restoreFixes } from '../backups/before-release.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, severityOf, shoal, taskText } from './finding.ts';
 import { missingTasks } from './late.ts';
@@ -21,6 +22,7 @@ export const jobFailed: Check<ServiceReport> = (state, report) => {
   const again = manualFix(
     `remove the cause, then deploy again or run \`${shoal('update', '--force', info.name)}\``,
   );
+  const restores = runsOnce ? restoreFixes(state, service) : [];
   return {
     kind: runsOnce ? 'job-failed' : 'crashing',
     severity: severityOf(info),
@@ -28,7 +30,7 @@ export const jobFailed: Check<ServiceReport> = (state, report) => {
     cause: taskText(failed),
     done: 'shoal does not start it again, because of its restart policy',
     ...(rollback && { rollback }),
-    fixes: rollback ? [rollbackFix(rollback), again] : [again],
+    fixes: rollback ? [rollbackFix(rollback), again, ...restores] : [again, ...restores],
     command: shoal('logs', info.name),
   };
 };

@@ -6,6 +6,7 @@ import type { State } from '../../base/state.ts';
 import { manualFix } from '../../base/words/fixes.ts';
 import { heldBackText } from '../../base/words/held-back.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';
+import { restoreFixes } from '../backups/before-release.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, type Fixes, NEW_VERSION, runsText, severityOf, shoal, taskText } from './finding.ts';
 import { isHindered } from './late.ts';
@@ -18,13 +19,14 @@ function adviceOf(state: State, { service, info }: ServiceReport) {
   const isJob = runsToEnd(state, service);
   const stopped = `shoal replaces no more tasks, and ${info.name} ${runsText(info)}${twoReleasesText(state, service)}`;
   const done = isJob ? 'shoal updates no service that waits for this job' : stopped;
-  if (!rollback) return { done, fixes: [NEW_VERSION] satisfies Fixes };
+  const restores = isJob ? restoreFixes(state, service) : [];
+  if (!rollback) return { done, fixes: [NEW_VERSION, ...restores] satisfies Fixes };
   const back = rollbackFix(rollback);
   // Unlike the job's own rollback, that of its stack runs no old migration on the present data.
   const fixes: Fixes =
     isJob && rollback.type === 'service'
-      ? [NEW_VERSION, { ...back, does: 'runs the previous version of this job again' }]
-      : [back, NEW_VERSION];
+      ? [NEW_VERSION, { ...back, does: 'runs the previous version of this job again' }, ...restores]
+      : [back, NEW_VERSION, ...restores];
   return { done, fixes, rollback };
 }
 

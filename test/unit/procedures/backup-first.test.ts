@@ -1,12 +1,12 @@
 /** Which changes take a backup first, and what they tell, with real agents on a fake restic (rules G14, G15). */
+
 import { expect, it } from 'vitest';
 import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
 import type { VersionInfo } from '../../../protocol/base/contract/results.ts';
 import type { StackDeploy } from '../../../protocol/base/contract/stacks.ts';
 import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { restoreText } from '../../../protocol/base/words/restore.ts';
-import { serviceNamed } from '../../../protocol/model/services/find.ts';
-import { restoreBeforeFailure } from '../../../protocol/views/backups/before-release.ts';
+import { fixText } from '../../../protocol/base/words/fixes.ts';
+import { listProblems } from '../../../protocol/views/problems/index.ts';
 import type { Order } from './ask.ts';
 import { from, service } from './crm.ts';
 import { fakeMachine } from './fakes/machine.ts';
@@ -82,21 +82,25 @@ it('names the former address if the release moves the backups', async () => {
   const { release, history } = await deployed(ON);
   const { said } = await release(deployOf('v2', { ...ON, to: 's3:s3.test/new' }));
   expect(said).toContain(`--overwrite --from ${OWN.to}\``);
-  expect(said).toContain(restoreText((await history())[0]!.restore!));
+  expect(said).toContain(fixText((await history())[0]!.restore!));
 });
 
 it('names one restore in the deploy and both histories, and after a failed fix still the one from before the damage', async () => {
   const { release, order, history, state } = await deployed(ON);
-  const afterFailure = () => restoreBeforeFailure(state(), serviceNamed(state(), 'crm_migrate')!);
-  expect(afterFailure()).toBeUndefined();
+  const lastFixes = () =>
+    listProblems(state())
+      .filter(({ subject }) => subject.name === 'crm_migrate')
+      .map(({ fixes }) => fixes?.at(-1));
   await release(deployOf('v2', ON));
   const { said } = await release(deployOf('bad', ON));
+  const afterDamage = lastFixes();
   await release(deployOf('bad-fix', ON));
   const [fix, damage, , first] = (await history()).map(({ restore }) => restore);
-  expect(said).toContain(restoreText(damage!));
+  expect(said).toContain(fixText(damage!));
   expect(damage?.loses).toMatch(/^all writes to crm_db, crm_uploads since \S+Z$/);
   expect(fix).not.toEqual(damage);
-  expect([first, afterFailure()]).toEqual([undefined, damage]);
+  expect(first).toBeUndefined();
+  for (const fixes of [afterDamage, lastFixes()]) expect(fixes).toEqual([damage]);
   const params = { service: 'crm_migrate' };
   const versions = await order<VersionInfo[]>('GET /services/:service/history', undefined, params);
   expect(versions.find(({ image }) => image === 'app:bad')?.restore).toEqual(damage);
