@@ -100,7 +100,8 @@ it('names one restore in the deploy and both histories, and after a failed fix s
   expect(damage?.loses).toMatch(/^all writes to crm_db, crm_uploads since \S+Z$/);
   expect(fix).not.toEqual(damage);
   expect(first).toBeUndefined();
-  for (const fixes of [afterDamage, lastFixes()]) expect(fixes).toEqual([damage]);
+  // The job has failed, and its update has stopped.
+  for (const fixes of [afterDamage, lastFixes()]) expect(fixes).toEqual([damage, damage]);
   const params = { service: 'crm_migrate' };
   const versions = await order<VersionInfo[]>('GET /services/:service/history', undefined, params);
   expect(versions.find(({ image }) => image === 'app:bad')?.restore).toEqual(damage);
