@@ -55,7 +55,7 @@ function sendUpdate(context: Context, service: string, body: ServiceChange, opti
   const send = () => context.call('POST /services/:service/update', { params, body, query });
   return sendAfterBackup(send, async () => {
     const { data } = await context.call('GET /services/:service', { params });
-    await backUpFirst(context, data.stack ?? '');
+    await backUpFirst(context, data.stack ?? '', options.timeout);
   });
 }
 

@@ -1,7 +1,9 @@
 /** Takes the backup that a deploy or an update needs first (rule G14). */
 import { Option } from 'commander';
+import { MAX_TIMER_MS } from '../../../agent/base/waiting.ts';
 import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
 import { bytes } from '../../../protocol/base/text/bytes.ts';
+import { CommandError } from '../../base/failure.ts';
 import { span } from '../../base/output/output.ts';
 import type { Context } from '../../connection/context.ts';
 import { showOperation } from '../../follow/operation.ts';
@@ -22,10 +24,15 @@ export function backupFigures({ last }: BackupInfo): string {
 }
 
 /** Returns a stamp from before the backup. */
-export async function backUpFirst(context: Context, stack: string): Promise<number | undefined> {
-  const lines = context.operation('POST /backups/:name/before-release', { params: { name: stack } });
-  const onCancel = (): void => context.tell(`${stack} was not changed, and its backup continues`);
-  const { data, plannedAt } = await showOperation(context, lines, { cancels: () => true, onCancel });
+export async function backUpFirst(context: Context, stack: string, timeoutMs?: number) {
+  const abandon = timeoutMs ? AbortSignal.timeout(Math.min(Math.ceil(timeoutMs), MAX_TIMER_MS)) : undefined;
+  const lines = context.operation('POST /backups/:name/before-release', { params: { name: stack }, abandon });
+  const outcome = `${stack} is unchanged, and its backup continues`;
+  const showing = { cancels: () => true, onCancel: () => context.tell(outcome) };
+  const { data, plannedAt } = await showOperation(context, lines, showing).catch((error) => {
+    const message = `the backup of ${stack} took longer than the timeout: ${outcome}; repeat the command with a longer one`;
+    throw abandon?.aborted ? new CommandError({ code: 'TIMED_OUT', message }) : error;
+  });
   context.tell(`backed up ${stack}: ${backupFigures(data)}`);
   return plannedAt;
 }

@@ -163,7 +163,7 @@ export interface BackupRoutes {
   'POST /backups/:name/run': { body: { init?: boolean }; out: OperationLine<BackupInfo> };
   /**
    * Makes the backup that a stack needs before a release. Call it when a deploy or an update is refused with the kind `backup-first`, and then
-   * repeat that request, a deploy with the `plannedAt` of this answer. A deployer may call it for its stacks.
+   * repeat that request, a deploy with the `plannedAt` of this answer. A deployer may call it for its stacks that have `before_release`.
    */
   'POST /backups/:name/before-release': { out: OperationLine<BackupInfo> };
   /** Gives the mesh a repository for its settings and for each stack without a `backup`. Changes nothing unless all live operator hosts can write to it. */

@@ -48,7 +48,8 @@ interface Released {
   /** the stack has `before_release`, or gets it with this change */
   wantsBackup: boolean;
   backupAt: Millis | undefined;
-  followsFailure: boolean;
+  /** the ids of the services with a failed task */
+  failed: string[];
   /** the change gives the stack's backups another address, or ends them */
   movesBackups: boolean;
 }
@@ -80,7 +81,7 @@ export function releasedStacks(state: State, change: Change): Released[] {
       rerunsJob: reruns.some((step) => stackIn(step) === stack),
       wantsBackup: backsUpFirst(plan) || settings.some((one) => one?.beforeRelease),
       backupAt: usableBackup(state, plan),
-      followsFailure: servicesOfPlan(state, plan).some((service) => hasFailedTask(state, service)),
+      failed: servicesOfPlan(state, plan).flatMap((one) => (hasFailedTask(state, one) ? one.id : [])),
       movesBackups: settings.some((one) => (one ?? meshBackupOf(state))?.to !== plan.settings.to),
     };
   });
@@ -89,10 +90,11 @@ export function releasedStacks(state: State, change: Change): Released[] {
 export const lacksBackup = ({ wantsBackup, backupAt }: Released): boolean =>
   wantsBackup && backupAt === undefined;
 
-/** Docker's clients are not refused, since they cannot take a backup and try again. */
-export function refuseWithoutBackup({ origin, backup }: Change, all: readonly Released[]): Failure | null {
+/** Docker's clients cannot try again, and `--replace-compose` has stopped its containers by now. */
+export function refuseWithoutBackup(change: Change, all: readonly Released[]): Failure | null {
   const stack = all.find(lacksBackup)?.plan.name;
-  if (stack === undefined || backup !== undefined || origin === 'docker') return null;
+  if (stack === undefined || change.backup || change.origin === 'docker' || change.replacesCompose)
+    return null;
   return failure(
     'BUSY',
     `${stack} needs a backup of its present release first: repeat the command with shoal 0.8 or later, which takes one, or have an admin add --no-backup`,
@@ -121,15 +123,14 @@ function recordBackup(state: State, released: Released, backupAt: Millis, result
   const { name: stack, settings } = released.plan;
   const services = results.flatMap(({ id, result }) => {
     const service = readService(state.table, id);
-    const isChanged = service?.stack === stack && result !== 'unchanged';
-    return isChanged ? { id, version: wantedVersion(state, service) } : [];
+    if (service?.stack !== stack || result === 'unchanged') return [];
+    return { id, version: wantedVersion(state, service), hadFailed: released.failed.includes(id) };
   });
   const release = {
     at: Math.floor(state.wall),
     backupAt,
     to: settings.to,
     volumes: shorten(fewOf(released.volumes), 300),
-    followsFailure: released.followsFailure,
     services,
   };
   const all = [...(read(state, backedUpReleases, stack) ?? []), release].slice(-MAX_RECORDED);

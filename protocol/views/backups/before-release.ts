@@ -16,10 +16,11 @@ import { jobTime } from '../../model/schedules/ticks.ts';
 import { versionsOf } from '../../model/services/history.ts';
 import { releaseOf, type Service } from '../../model/services/read.ts';
 import { stackHistory } from '../queries/stacks.ts';
+import { contentsOf } from './contents.ts';
 import { keptBackups } from './info.ts';
 import { type BackupPlan, backsUpFirst, servicesOfPlan, stackPlan } from './plans.ts';
 import { backupStanding, demandOf, memoryOf } from './standing.ts';
-import { isNewestSuperseded } from './superseded.ts';
+import { supersededMarks } from './superseded.ts';
 
 const MAX_AGE_MS = 300_000;
 
@@ -31,8 +32,10 @@ export function releaseChecksum(state: State, plan: BackupPlan): string {
 
 /** Returns the start of the backup on which a release may be accepted now. */
 export function usableBackup(state: State, plan: BackupPlan): Millis | undefined {
-  const backup = memoryOf(state, plan)?.beforeRelease;
-  if (backup?.release !== releaseChecksum(state, plan) || isNewestSuperseded(state, plan)) return undefined;
+  const { beforeRelease: backup, backups = [] } = memoryOf(state, plan) ?? {};
+  if (backup?.release !== releaseChecksum(state, plan)) return undefined;
+  const listed = backups.find(({ at }) => at === backup.at);
+  if (!listed || supersededMarks(state, contentsOf(state, plan).volumes, listed)) return undefined;
   const now = jobTime(state);
   return now - pastTime(state, backup.endedAt, now) <= MAX_AGE_MS ? backup.at : undefined;
 }
@@ -66,13 +69,14 @@ export function deploysWithRestores(state: State, stack: string): StackDeploy[] 
   });
 }
 
-const brings = ({ services }: BackedUpRelease, { id }: Service, version: number): boolean =>
-  services.some((one) => one.id === id && one.version === version);
+/** Returns the release that has given a service this version. */
+const findRelease = (all: BackedUpRelease[], { id }: Service, version: number) =>
+  all.findLast(({ services }) => services.some((one) => one.id === id && one.version === version));
 
 export function versionsWithRestores(state: State, service: Service, all: VersionInfo[]): VersionInfo[] {
   const releases = releasesIn(state, service.stack);
   return all.map((info) => {
-    const release = releases.find((one) => brings(one, service, info.number));
+    const release = findRelease(releases, service, info.number);
     return { ...info, restore: offerFor(state, service.stack, release) };
   });
 }
@@ -80,11 +84,14 @@ export function versionsWithRestores(state: State, service: Service, all: Versio
 export const wantedVersion = (state: State, { id, next }: Service): number =>
   (versionsOf(state, id).at(-1)?.number ?? 0) + (next?.spec ? 1 : 0);
 
-/** Returns the restore to the time before a service's present release. After fixes that failed too, that is before the first failure. */
+/** Returns the restore to before a job's present release, or to before its first failure in a row. */
 export function restoreFixes(state: State, service: Service): Fix[] {
   const releases = releasesIn(state, service.stack);
-  const present = releases.findLastIndex((one) => brings(one, service, wantedVersion(state, service)));
-  const first = releases.slice(0, present + 1).findLast(({ followsFailure }) => !followsFailure);
-  const offer = offerFor(state, service.stack, first);
+  function firstToFail(version: number): BackedUpRelease | undefined {
+    const release = findRelease(releases, service, version);
+    const isFix = release?.services.some(({ id, hadFailed }) => id === service.id && hadFailed);
+    return (isFix && firstToFail(version - 1)) || release;
+  }
+  const offer = offerFor(state, service.stack, firstToFail(wantedVersion(state, service)));
   return offer ? [offer] : [];
 }

@@ -9,6 +9,7 @@ import { fixText } from '../../../protocol/base/words/fixes.ts';
 import { listProblems } from '../../../protocol/views/problems/index.ts';
 import type { Order } from './ask.ts';
 import { from, service } from './crm.ts';
+import { endContainer } from './fakes/engine.ts';
 import { fakeMachine } from './fakes/machine.ts';
 import { play } from './mesh.ts';
 import { DEPLOYER, deployOf, NEVER, OWN, releasingMesh, restoreTimeIn, send, updateOf } from './releasing.ts';
@@ -105,6 +106,37 @@ it('names one restore in the deploy and both histories, and after a failed fix s
   const params = { service: 'crm_migrate' };
   const versions = await order<VersionInfo[]>('GET /services/:service/history', undefined, params);
   expect(versions.find(({ image }) => image === 'app:bad')?.restore).toEqual(damage);
+});
+
+it('offers no earlier restore for a failed migration because another job has long been failing', async () => {
+  const report = service('crm_report', 'v1', [], { RestartPolicy: { Condition: 'none' } });
+  const { bed, release, history, state } = await deployed(ON);
+  const { onStart } = bed;
+  bed.onStart = (machine, container) => {
+    onStart?.(machine, container);
+    if (container.labels['run'] !== 'crm_report v1') return;
+    endContainer(container);
+    container.seen.exitCode = 1;
+  };
+  await release(deployOf('v2', ON, [report]));
+  await release(deployOf('bad', ON, [report]));
+  const problem = listProblems(state()).find(({ subject }) => subject.name === 'crm_migrate');
+  expect(problem?.fixes?.at(-1)).toEqual((await history())[0]!.restore);
+});
+
+it('takes another backup if a restore has replaced the data of the last one', async () => {
+  const { release, order, backUp, restore } = await deployed(ON);
+  await backUp('crm');
+  const [info] = await order<BackupInfo[]>('GET /backups');
+  await order('POST /backups/:name/before-release', undefined, { name: 'crm' });
+  await restore('crm', { atMs: Date.parse(info!.backups[0]!.at), overwrite: true });
+  expect(await release(deployOf('v2', ON))).toMatchObject({ end: 'done', backups: 1 });
+});
+
+it('lets a deployer ask for a backup only where the setting is on', async () => {
+  const { release } = await deployed({});
+  const asking: Order = { route: 'POST /backups/:name/before-release', params: { name: 'crm' } };
+  expect((await release({ ...asking, user: DEPLOYER })).said).toContain('ci may not back up crm');
 });
 
 it('offers no restore to a backup that is gone, since its time would choose an older one', async () => {

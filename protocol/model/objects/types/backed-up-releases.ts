@@ -10,10 +10,8 @@ const release = object({
   backupAt: moment,
   to: text(500),
   volumes: text(300),
-  /** a task of the stack, such as a migration, had failed, so the backup may have damaged data */
-  followsFailure: flag,
-  /** the services that it has changed, each with the number of its new version */
-  services: list(object({ id: text(80), version: integer() })),
+  /** the services that it has changed, each with its new version, and whether the one before had failed */
+  services: list(object({ id: text(80), version: integer(), hadFailed: flag })),
 });
 
 export type BackedUpRelease = ReturnType<typeof release>;

@@ -5,9 +5,13 @@ import { flag, object, optional, text } from '../../../base/wire/shape.ts';
 import { type ObjectType, PLAIN_NAMES } from '../type.ts';
 
 /** `isRenewal`: a restore, undo or revert has asked, so the backup waits until that data is in use */
-type Causes = Partial<Record<'isRenewal' | 'isForRelease', boolean | undefined>>;
-
-export const backupRequest: ObjectType<{ id: string; plan: string; mayInit: boolean } & Causes> = {
+export const backupRequest: ObjectType<{
+  id: string;
+  plan: string;
+  mayInit: boolean;
+  isRenewal?: boolean | undefined;
+  isForRelease?: boolean | undefined;
+}> = {
   type: 'backup-request',
   shape: object({
     id: text(64),

@@ -95,6 +95,12 @@ it("only warns Docker's clients, which cannot repeat their request", () => {
   expect(told(result)).toContain('shop gets this release without a new backup');
 });
 
+it('only warns the replacement of a Compose project, whose containers are stopped by then', () => {
+  const { give } = backedUpShop();
+  const { result } = give({ ...withBackups({}, '2'), handovers: [] } as Command);
+  expect(told(result)).toContain('shop gets this release without a new backup');
+});
+
 it('lets no backup before a release stand in for one of the schedule', () => {
   const { mesh, store, give, until } = backedUpShop({ schedule: '*/2 * * * *' });
   until(() => store.made.length === 1);
