@@ -10,9 +10,16 @@ export const backupRequest: ObjectType<{
   plan: string;
   mayInit: boolean;
   isRenewal?: boolean | undefined;
+  isForRelease?: boolean | undefined;
 }> = {
   type: 'backup-request',
-  shape: object({ id: text(64), plan: text(64), mayInit: flag, isRenewal: optional(flag) }),
+  shape: object({
+    id: text(64),
+    plan: text(64),
+    mayInit: flag,
+    isRenewal: optional(flag),
+    isForRelease: optional(flag),
+  }),
   names: { ...PLAIN_NAMES, pattern: new RegExp(`^${MESH_BACKUP}$|${PLAIN_NAMES.pattern.source}`) },
   equalNames: 'newer',
   sealedFor: null,
