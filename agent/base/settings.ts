@@ -36,6 +36,8 @@ export interface Settings {
   monitorMs: number | null;
   /** how long a release stays on trial after its deploy; null: as the protocol's defaults say */
   trialMs: number | null;
+  /** how long a replica must be spare before autoscaling removes it; null: as the protocol's defaults say */
+  autoscaleWaitMs: number | null;
   /** how long a DNS challenge stands on the name servers before the CA is asked to check it */
   challengeDelayMs: number;
   logLevel: string;

@@ -1,6 +1,7 @@
 /** Makes the calls to the outside that duties of the core ask for. To add a duty's call, add a line to `ACTS`. */
 
 import type { StandbyAction } from '../../protocol/base/contract/standby.ts';
+import type { HostId } from '../../protocol/base/identity.ts';
 import type { Outcome } from '../../protocol/control/duties/duty.ts';
 import type { BackupAction } from '../../protocol/control/duties/types/backup.ts';
 import type { Parcel } from '../../protocol/control/duties/types/delivery.ts';
@@ -13,6 +14,7 @@ import type { Question } from '../../protocol/control/whatif/trial.ts';
 import { withLinks } from '../../protocol/network/domains/access/console.ts';
 import { oneLineOf } from '../base/system/error-text.ts';
 import { noAnswer, within } from '../base/waiting.ts';
+import { askLoads } from '../between/calls/load.ts';
 import type { BackingUp } from '../data/backups/request.ts';
 import type { Cloning } from '../data/clone/steps.ts';
 import type { Keeping } from '../data/standby/open.ts';
@@ -28,6 +30,7 @@ type Act = (member: Parts, action: never, signal: AbortSignal) => Promise<Outcom
 
 /** Libraries are imported on demand, so that an agent without the duty does not load them. */
 const ACTS: Record<string, Act> = {
+  autoscale: async (member, hosts: HostId[]) => ({ ok: true, result: await askLoads(member, hosts) }),
   backup: async (member, action: BackupAction, signal) =>
     (await import('../data/backups/act.ts')).actOnBackup(member, action, signal),
   delivery: async ({ loop }, { target, message }: Parcel, signal) =>

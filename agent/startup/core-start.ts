@@ -54,8 +54,9 @@ export function configOf(settings: Settings, dns: Dns): Config {
   const { domain, seeds, rebalances, monitorMs } = settings;
   const watches = monitorMs === null ? {} : { firstTaskMs: monitorMs, laterTaskMs: monitorMs };
   const trialMs = settings.trialMs ?? DEFAULTS.trialMs;
+  const autoscaleCalmMs = settings.autoscaleWaitMs ?? DEFAULTS.autoscaleCalmMs;
   return {
-    ...defaultConfig({ ...watches, trialMs }),
+    ...defaultConfig({ ...watches, trialMs, autoscaleCalmMs, autoscaleWarmUpMs: autoscaleCalmMs / 2 }),
     domain,
     containerDns,
     hasSeeds: seeds.length > 0,

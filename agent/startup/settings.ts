@@ -89,6 +89,11 @@ export const FLAGS = {
     help: 'how long a new version stays on trial after its deploy, instead of 10 minutes; use the same value on all hosts',
     value: 'SECONDS',
   },
+  'autoscale-wait': {
+    type: 'string',
+    help: 'how long autoscaling waits before it removes a replica, instead of 10 minutes; it ignores new replicas for half as long. Use the same value on all hosts',
+    value: 'SECONDS',
+  },
   'challenge-delay': {
     type: 'string',
     help: 'extra wait between the name servers serving a DNS challenge and the CA checking it',
@@ -235,6 +240,7 @@ function check(raw: Raw): Settings {
     rebalances: oneOf('--rebalance', one('rebalance'), ['on', 'off']) === 'on',
     monitorMs: one('monitor') === '' ? null : seconds('--monitor', one('monitor')),
     trialMs: one('trial') === '' ? null : seconds('--trial', one('trial')),
+    autoscaleWaitMs: one('autoscale-wait') === '' ? null : seconds('--autoscale-wait', one('autoscale-wait')),
     challengeDelayMs: seconds('--challenge-delay', one('challenge-delay')),
     logLevel: oneOf('--log-level', one('log-level'), ['debug', 'info', 'warn', 'error', 'silent']),
   };

@@ -1,5 +1,7 @@
 /** `shoal ps [NAME...] [-a]`: lists tasks. */
 
+import type { TaskInfo } from '../../protocol/base/contract/api.ts';
+import { autoscaleText } from '../../protocol/base/words/autoscale.ts';
 import { type Context, show } from '../connection/context.ts';
 import { tellIfScheduled } from '../follow/schedule-hint.ts';
 import { taskTable } from '../follow/task-table.ts';
@@ -10,12 +12,18 @@ interface Options {
   host?: string;
 }
 
+/** One line for each service whose replicas follow its load. */
+const autoscaleLines = (tasks: readonly TaskInfo[]): Set<string> =>
+  new Set(
+    tasks.flatMap(({ service, autoscale }) => (autoscale ? `${service} ${autoscaleText(autoscale)}` : [])),
+  );
+
 const list = async (context: Context, names: readonly string[], { all, host }: Options): Promise<void> => {
   const service = names.length === 0 ? undefined : names.join();
   // Scripts expect that `ps --json` lists only the new tasks once a deploy has ended.
   const old = all || !context.json || undefined;
   const envelope = await context.call('GET /tasks', { query: { service, host, all, old } });
-  show(context, envelope, (tasks) => taskTable(tasks, context));
+  show(context, envelope, (tasks) => [taskTable(tasks, context), ...autoscaleLines(tasks)].join('\n'));
   if (service !== undefined && envelope.data.length === 0) await tellIfScheduled(context, service);
 };
 

@@ -1,6 +1,8 @@
 /** `shoal scale SERVICE=N ...`: sets the number of tasks and waits until they run. */
+
 import type { Envelope, Routes, ServiceInfo } from '../../protocol/base/contract/api.ts';
 import type { Wanted } from '../../protocol/base/contract/results.ts';
+import { boundsSuffix } from '../../protocol/base/words/autoscale.ts';
 import { EXIT } from '../base/failure.ts';
 import { type Context, show } from '../connection/context.ts';
 import { tellResults } from '../follow/results.ts';
@@ -12,8 +14,9 @@ type Scaled = Routes['POST /services/:service/scale']['out'];
 
 const text = (services: readonly ServiceInfo[]): string =>
   services
-    .map(({ name, desired, nextRun }) => {
-      if (nextRun === undefined) return `${name}: ${desired} replica${desired === 1 ? '' : 's'} wanted`;
+    .map(({ name, desired, nextRun, autoscale }) => {
+      if (nextRun === undefined)
+        return `${name}: ${desired} replica${desired === 1 ? '' : 's'} wanted${boundsSuffix(autoscale)}`;
       return `${name}: ${nextRun === null ? 'its schedule is paused' : 'the new replica count applies from its next run'}`;
     })
     .join('\n');

@@ -1,6 +1,7 @@
 /** `shoal why SERVICE[.SLOT]`: explains where each task runs, and which hosts were compared or ruled out. */
 
 import type { WhyInfo } from '../../protocol/base/contract/why.ts';
+import { autoscaleText } from '../../protocol/base/words/autoscale.ts';
 import { strainText } from '../../protocol/base/words/strain.ts';
 import { comparedHosts, whySentences } from '../../protocol/base/words/why.ts';
 import { mille, oneLine, type Style, span } from '../base/output/output.ts';
@@ -34,6 +35,7 @@ function explain(info: WhyInfo, context: Context): string {
   const [lead = '', ...more] = whySentences(info).map((sentence) => oneLine(sentence));
   const refusals = info.refused.map(({ host, reason }) => [host, reason]);
   return [
+    ...(info.autoscale ? [`${info.task.replace(/\.\d+$/, '')} ${autoscaleText(info.autoscale)}\n`] : []),
     context.style.bold(lead),
     ...more.map(indent),
     ...section(

@@ -270,6 +270,8 @@ export interface ServiceDraft {
   unhealthy?: 'restart' | 'keep';
   /** `x-shoal: {update: ...}`, as the value of its label */
   autoUpdate?: string;
+  /** `x-shoal: {autoscale: ...}`, as the value of its label */
+  autoscale?: string;
   /** the entries of its label for backups */
   backups?: BackupSettings[];
   readsMetrics?: boolean;

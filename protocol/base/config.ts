@@ -84,6 +84,10 @@ export const DEFAULTS = {
   quarantineWindowMs: 300_000,
   /** failures are held against a release for this long after its deploy: time for a quiet site to get requests (rule C59) */
   trialMs: 600_000,
+  /** the CPU use of a younger container adds no replica, since programs are busy when they start (rule U20) */
+  autoscaleWarmUpMs: 300_000,
+  /** a replica is removed once the others could have done its work for this long: visitors often come in waves */
+  autoscaleCalmMs: 600_000,
   /** a disk this full counts against its host in bids, and more the fuller it is */
   diskTightMille: 800,
   /** a host takes nothing new if its disk is this full and has less than `diskSpareBytes` left */

@@ -138,6 +138,10 @@ export const EVENT_KINDS = {
     when: 'The specification of a service has changed, for example by a deploy, an update or scaling.',
     words: (it) => `service ${it.service} was changed (${it.detail})`,
   },
+  'service.scaled': {
+    when: 'The load has changed the number of replicas of a service with `autoscale`. `detail` is the new number.',
+    words: (it) => `service ${it.service} ${it.detail}`,
+  },
   'service.rolled-back': {
     when: 'An operator, `failure_action: rollback` or a failed automatic update has started a rollback.',
     words: (it) => `service ${it.service} is rolling back to the previous version`,

@@ -25,6 +25,14 @@ export interface Reading {
   oomKills?: number;
 }
 
+/** The CPU that a container has used since the last measurement. */
+export interface CpuRate {
+  /** in thousandths of one core */
+  cpuMille: number;
+  /** the time since the container started */
+  upMs: number;
+}
+
 export interface Disk {
   /** in steps of 10, as sent in heartbeats */
   usedMille: number;

@@ -9,12 +9,15 @@ import { running } from '../engine/engine.ts';
 import type { Host } from '../machine/host.ts';
 import { enter } from '../machine/process.ts';
 import { after } from '../world/world.ts';
+import { type Demand, readCpu } from './demand.ts';
 import { type Mesh, stateOf } from './mesh.ts';
 
 export interface Loads {
   /** what a host would measure without its tasks */
   ofHost(host: Host): Partial<Reading>;
   bytesOf(container: ObservedContainer): number;
+  /** absent: tasks use no CPU */
+  demand?: Demand | undefined;
 }
 
 const EVERY_MS = 5_000;
@@ -25,16 +28,19 @@ export function memoryMilleOf(host: Host, loads: Loads): number {
   return Math.min(1000, ofTasks + (loads.ofHost(host).memoryMille ?? 0));
 }
 
-function report(host: Host, loads: Loads): void {
+function report(mesh: Mesh, host: Host, loads: Loads): void {
   if (!host.agent) return;
   const { loop, process } = host.agent;
   // Neither a frozen agent nor one that has not begun measures anything.
   if (process.frozen || stateOf(host).membership.startedAt === 0) return;
   const memoryMille = memoryMilleOf(host, loads);
   const bytes = Object.fromEntries(running(host.engine).map((one) => [one.id, loads.bytesOf(one)]));
+  const reading = { cpuMille: 0, ...loads.ofHost(host), memoryMille };
+  const ofTasks = loads.demand && readCpu(mesh, host, loads.demand, reading.cpuMille);
+  reading.cpuMille = ofTasks?.cpuMille ?? reading.cpuMille;
   enter(process, () => {
-    loop.post({ kind: 'load', cpuMille: 0, ...loop.delays(), ...loads.ofHost(host), memoryMille });
-    loop.post({ kind: 'used', bytes });
+    loop.post({ kind: 'load', ...loop.delays(), ...reading });
+    loop.post({ kind: 'used', bytes, ...(ofTasks && { cpu: ofTasks.cpu }) });
   });
 }
 
@@ -50,7 +56,7 @@ export function reportLastingLoad(host: Host, load: SteadyLoad): void {
 }
 
 export function measureLoads(mesh: Mesh, loads: Loads): void {
-  for (const host of mesh.hosts) report(host, loads);
+  for (const host of mesh.hosts) report(mesh, host, loads);
   after(mesh.world, EVERY_MS, () => measureLoads(mesh, loads));
 }
 

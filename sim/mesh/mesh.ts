@@ -21,6 +21,7 @@ import { mend, partition } from '../network/paths.ts';
 import { countRare } from '../run/counters.ts';
 import type { Broken } from '../run/rest.ts';
 import { after, createWorld, runUntil, type World } from '../world/world.ts';
+import { askLoads } from './demand.ts';
 import { doStandbyAction } from './standbys.ts';
 import { retire } from './twins.ts';
 
@@ -88,6 +89,7 @@ export function createMesh(options: MeshOptions): Mesh {
   };
   world.outside.acts['visit'] = () => ({ ok: true, result: [] });
   world.outside.acts['standby'] = (host, action) => doStandbyAction(mesh, host, action);
+  world.outside.acts['autoscale'] = (host, hosts) => askLoads(mesh, host, hosts);
   for (let i = 1; i <= options.hosts; i++) addHost(mesh);
   return mesh;
 }

@@ -6,7 +6,7 @@ import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { domainsOf } from '../../../protocol/network/domains/routes.ts';
 import { type Asking, askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
 import { remoteHistory } from '../history/call.ts';
-import { DOMAIN, OWN_HOST, SEEN_HOST, SERVICE } from '../history/names.ts';
+import { DOMAIN, OWN_HOST, REPLICAS, SEEN_HOST, SERVICE } from '../history/names.ts';
 import type { History } from '../history/open.ts';
 import { type Point, summed } from '../history/point.ts';
 import { type Range, timesOf } from '../history/range.ts';
@@ -36,7 +36,7 @@ export async function gatherHistory(
     .map(({ name }) => name);
   const names =
     service !== undefined
-      ? [SERVICE + service, ...domains.map((name) => DOMAIN + name)]
+      ? [SERVICE + service, REPLICAS + service, ...domains.map((name) => DOMAIN + name)]
       : host !== undefined
         ? [OWN_HOST]
         : null;
@@ -57,13 +57,21 @@ export async function gatherHistory(
     });
   }
 
+  function replicasOf(name: string): Pick<UsageSeries, 'replicas'> {
+    const parts = answers.map(({ series }) => series.get(REPLICAS + name) ?? []);
+    if (!parts.flat().some(Boolean)) return {};
+    return {
+      replicas: sumsOf(parts, range).map((sum) => sum && Math.round(10 * (sum.figures[0] ?? 0)) / 10),
+    };
+  }
+
   return {
     ...timesOf(range),
     hosts: service === undefined ? await hosts() : [],
     services: [...services].map(([name, parts]) => ({
       service: name.slice(SERVICE.length),
       hosts: [...parts.keys()].map(nameOf).sort(),
-      usage: seriesOf([...parts.values()], range),
+      usage: { ...seriesOf([...parts.values()], range), ...replicasOf(name.slice(SERVICE.length)) },
     })),
     ...(domains.length > 0 && {
       domains: domains.map((domain) => ({

@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { totalmem } from 'node:os';
+import type { CpuRate } from '../../../protocol/base/load.ts';
 import { slotService, splitClaimId } from '../../../protocol/base/slot.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { hostBody, hostState, nearPeers } from '../../../protocol/membership/verdict/view.ts';
@@ -11,7 +12,7 @@ import type { Engine } from '../../drivers/engine/engine.ts';
 import { usageReader } from '../../drivers/engine/host-usage.ts';
 import type { Loop } from '../../loop/loop.ts';
 import type { Requests, Totals } from '../domains/requests.ts';
-import { DOMAIN, OWN_HOST, SEEN_HOST, SERVICE } from './names.ts';
+import { DOMAIN, OWN_HOST, REPLICAS, SEEN_HOST, SERVICE } from './names.ts';
 import { FIGURES, type Figures, TICK_MS } from './point.ts';
 import { figuresOf, perSecond, sumOf } from './rates.ts';
 
@@ -36,23 +37,34 @@ export function measurer(
     const [at, nowMs, traffic] = [performance.now(), Date.now(), hostTraffic()];
     const { cpuMille, memoryMille } = await hostUsage();
     const counters = (await engine.counters?.(running)) ?? new Map<string, Counters>();
-    if (counters.size > 0) loop.post({ kind: 'used', bytes: memoryById(counters) });
-    const before = last;
+    const before = last && at - last.at >= MIN_MS ? last : undefined;
     last = { at, counters, traffic, totals: requests?.totals() ?? [] };
-    if (!before || at - before.at < MIN_MS) return null;
-    const tookMs = at - before.at;
+    const tookMs = at - (before?.at ?? at);
+    const figuresOfContainer = (id: string) =>
+      figuresOf(before?.counters.get(id), counters.get(id), tookMs, nowMs);
+    const autoscaled = running.filter(({ isAutoscaled }) => isAutoscaled);
+    const cpu: Record<string, CpuRate> = {};
+    for (const { id } of before ? autoscaled : []) {
+      const [cpuMille] = figuresOfContainer(id);
+      if (typeof cpuMille === 'number') cpu[id] = { cpuMille, upMs: nowMs - counters.get(id)!.startedMs };
+    }
+    if (counters.size > 0)
+      loop.post({ kind: 'used', bytes: memoryById(counters), ...(autoscaled.length > 0 && { cpu }) });
+    if (!before) return null;
     const rate = (key: keyof Traffic) =>
       sumOf([...traffic].map(([name, now]) => perSecond(before.traffic.get(name)?.[key], now[key], tookMs)));
     const own = [cpuMille, (memoryMille * totalmem()) / 1_000, rate('receivedBytes'), rate('sentBytes')];
     const series = new Map([[OWN_HOST, own]]);
     for (const { id, service } of running) {
-      const figures = figuresOf(before.counters.get(id), counters.get(id), tookMs, nowMs);
+      const figures = figuresOfContainer(id);
       const others = series.get(SERVICE + service);
       series.set(
         SERVICE + service,
         others ? FIGURES.map((at) => sumOf([others[at]!, figures[at]!])) : figures,
       );
     }
+    for (const [service, replicas] of Map.groupBy(autoscaled, (one) => one.service))
+      series.set(REPLICAS + service, [replicas.length, 0, 0, 0]);
     return new Map([...series, ...requestRates(before.totals, last.totals, tookMs), ...loop.read(seenOf)]);
   };
 }
@@ -76,10 +88,12 @@ const requestRates = (before: Totals[], now: Totals[], ms: number): [string, Fig
       return [DOMAIN + totals.domain, [...rates, 0]];
     });
 
-const runningOf = ({ local, services }: State): { id: string; name: string; service: string }[] =>
+const runningOf = ({ local, services }: State) =>
   [...local.containers.values()].flatMap(({ id, name, claim, state }) => {
     const service = state === 'running' && services.get(slotService(splitClaimId(claim).slot));
-    return service ? [{ id, name, service: service.name }] : [];
+    return service
+      ? [{ id, name, service: service.name, isAutoscaled: service.autoscale !== undefined }]
+      : [];
   });
 
 /** The load in fresh heartbeats, so that the last hours of a dead host can still be read. */

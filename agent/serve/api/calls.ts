@@ -14,6 +14,7 @@ import { serveDockerLine } from '../../between/calls/docker.ts';
 import { serveEnded } from '../../between/calls/ended.ts';
 import { serveEvents } from '../../between/calls/events.ts';
 import { serveExec } from '../../between/calls/exec.ts';
+import { loadCall } from '../../between/calls/load.ts';
 import { serveLogs } from '../../between/calls/logs.ts';
 import { oldTasksCall } from '../../between/calls/old-tasks.ts';
 import { refuse } from '../../between/calls/opening.ts';
@@ -140,6 +141,7 @@ export const CALLS: Record<string, Call> = {
   image: forReaders(({ engine }, request, stream) => serveImage(engine, request, stream)),
   inService: forReaders(inServiceCall.serve),
   logs: forReaders(({ engine }, request, stream) => serveLogs(engine, request, stream)),
+  load: forReaders(onceStarted(loadCall.serve)),
   platforms: forReaders(onceStarted(platformsCall.serve)),
   proxy: forReaders(({ domains }, _request, stream) => serveProxy(domains().status(), stream)),
   requests: forReaders(({ domains }, request, stream) =>

@@ -6,6 +6,7 @@
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import type { HostInfo } from '../../../protocol/base/contract/api.ts';
 import type { JobInfo } from '../../../protocol/base/contract/jobs.ts';
+import type { AutoscaleInfo } from '../../../protocol/base/contract/services.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { isFailed, lastEnded } from '../../../protocol/base/words/job-words.ts';
 import { STRAINS } from '../../../protocol/base/words/strain.ts';
@@ -86,6 +87,23 @@ const running = gauge(
   'service',
 );
 const desired = gauge('service_tasks_desired', 'tasks that a service should run', 'service');
+const fewest = gauge('service_autoscale_min_replicas', 'the minimum of a service with autoscale', 'service');
+const most = gauge('service_autoscale_max_replicas', 'the maximum of a service with autoscale', 'service');
+const targetCpus = gauge(
+  'service_autoscale_target_cpus',
+  'the cores that each replica should use',
+  'service',
+);
+const scaledAge = gauge(
+  'service_autoscale_last_change_seconds',
+  'time since the load last changed the number of replicas',
+  'service',
+);
+const scaledCpus = gauge(
+  'service_autoscale_last_change_cpus',
+  'the cores that each replica used at that change',
+  'service',
+);
 const restarts = new Counter({
   name: 'shoal_service_task_restarts_total',
   help: 'tasks of a service that failed on this host since its agent started, and were started again',
@@ -180,7 +198,21 @@ function readState(state: State, restarted: ReadonlyMap<string, number>): void {
     desired.set(name, wanted);
     restarts.inc(name, restarted.get(service.name) ?? 0);
     updateWait.set(name, updateWaitMs(state, service) / 1000);
+    if (service.autoscale) setAutoscale(name, service.autoscale, state.wall);
   }
+}
+
+function setAutoscale(
+  name: { service: string },
+  { min, max, cpus, lastChange }: AutoscaleInfo,
+  wall: number,
+): void {
+  fewest.set(name, min);
+  most.set(name, max);
+  targetCpus.set(name, cpus);
+  if (!lastChange) return;
+  scaledAge.set(name, (wall - Date.parse(lastChange.at)) / 1000);
+  scaledCpus.set(name, lastChange.usedCpus);
 }
 
 function setJob(job: JobInfo, wall: number): void {

@@ -1,6 +1,8 @@
 /** Shows the table of services. */
+
 import type { ServiceInfo } from '../../../protocol/base/contract/api.ts';
 import { imageText } from '../../../protocol/base/formats/image-name.ts';
+import { boundsSuffix, lastScalingText } from '../../../protocol/base/words/autoscale.ts';
 import { isFailed } from '../../../protocol/base/words/job-words.ts';
 import { span } from '../../base/output/output.ts';
 import { type Cell, table } from '../../base/output/table.ts';
@@ -24,15 +26,15 @@ const remark = (service: ServiceInfo): string => {
     conflict === null ? null : `an older service (${conflict}) has the same name`,
     message,
   ];
-  return [...parts, nextText(service)].filter((part) => part).join('; ');
+  return [...parts, nextText(service), lastScalingText(service.autoscale)].filter((part) => part).join('; ');
 };
 
 /** A scheduled job between its runs is neither good nor bad, unless its last run has failed. */
 const runningCell = (
-  { running, desired, schedule, lastResult, stopped }: ServiceInfo,
+  { running, desired, schedule, lastResult, stopped, autoscale }: ServiceInfo,
   { style }: Context,
 ): Cell => {
-  const text = `${running}/${desired}`;
+  const text = `${running}/${desired}${boundsSuffix(autoscale)}`;
   if (stopped) return text;
   if (running < desired || isFailed(lastResult)) return { text, paint: style.bad };
   return schedule !== undefined && desired === 0 ? text : { text, paint: style.good };

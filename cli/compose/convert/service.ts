@@ -18,6 +18,7 @@ import { dependsOnText } from '../../../protocol/base/formats/depends-on.ts';
 import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
 import {
   ATTACHABLE_LABEL,
+  AUTOSCALE_LABEL,
   CREATE_LABEL,
   DEFAULT_PORT_LABEL,
   DEPENDS_ON_LABEL,
@@ -292,6 +293,7 @@ export const convertService = (
     ...(draft.unhealthy ? [[UNHEALTHY_LABEL, draft.unhealthy] as [string, string]] : []),
     ...(project.site ? [[STACK_SITE_LABEL, project.site] as [string, string]] : []),
     ...(draft.autoUpdate ? [[UPDATE_LABEL, draft.autoUpdate] as [string, string]] : []),
+    ...(draft.autoscale ? [[AUTOSCALE_LABEL, draft.autoscale] as [string, string]] : []),
     ...(port === undefined ? [] : [[DEFAULT_PORT_LABEL, String(port)] as [string, string]]),
     ...listensLabel(draft),
     ...selinuxLabel(draft),

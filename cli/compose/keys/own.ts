@@ -17,6 +17,7 @@ import type { Value } from '../read/tree.ts';
 import { expected, readFlag, readParsed, readText, type Scope, within } from '../read/values.ts';
 import { note, problem } from '../report.ts';
 import { readAutoUpdate } from './auto-update.ts';
+import { readAutoscale } from './autoscale.ts';
 import { addOption, honoured, type Key } from './key.ts';
 import { readSchedule, readTimeout, readTimezone } from './schedule.ts';
 
@@ -60,6 +61,12 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
       draft.allowsOtherWriters = isOn;
     },
   ),
+  autoscale: {
+    about:
+      'A map of `max` and `cpus`: the [replicas follow the load](../guides/placement.md#scale-with-the-load), from `replicas` up to `max`. ' +
+      '`cpus` is the target for each replica. Default: 0.6, or 60 % of a CPU limit below one core.',
+    read: readAutoscale,
+  },
   check: {
     about:
       'A path such as `/healthz`, or with a port `8080/healthz`: the agent [checks it over HTTP](../guides/updates.md#write-a-health-check), so the image needs no tool.',

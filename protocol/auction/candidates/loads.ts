@@ -5,8 +5,9 @@ import type { State } from '../../base/state.ts';
 import { availableOf, conditionOf, spareOf } from '../../membership/verdict/condition.ts';
 import { IDLE } from '../../membership/verdict/steady-load.ts';
 import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
+import type { Service } from '../../model/services/read.ts';
 import type { Bid } from '../../rows/records/claim.ts';
-import type { Candidate } from '../filters/filter.ts';
+import type { Candidate, Item } from '../filters/filter.ts';
 
 const MAX_AGE_MS = 60_000;
 const UNKNOWN_MILLE = 500;
@@ -23,7 +24,10 @@ function heardLoadOf(state: State, host: HostId): Candidate['heard'] {
   return { load: heard.load, ageMs: Math.max(0, Math.round(state.now - heard.at)) };
 }
 
-type Usage = Pick<Candidate, 'heard' | 'strain' | 'cpuMille' | 'memoryMille' | 'headroomBytes'>;
+type Usage = Pick<
+  Candidate,
+  'heard' | 'strain' | 'cpuMille' | 'memoryMille' | 'headroomBytes' | 'idleNanoCpus'
+>;
 
 export function usageOf(state: State, host: HostId): Usage {
   const heard = heardLoadOf(state, host);
@@ -32,10 +36,21 @@ export function usageOf(state: State, host: HostId): Usage {
   // Without a measured figure, the host's record knows best.
   const isFullByRecord = strain.includes('memory') && !heard?.load.memoryMille;
   const memoryMille = isFullByRecord ? 1000 : (heard?.load.memoryMille ?? UNKNOWN_MILLE);
-  const memoryBytes = hostBody(state, host)?.memoryBytes ?? 0;
+  const { memoryBytes = 0, nanoCpus = 0, load: recorded = IDLE } = hostBody(state, host) ?? {};
   const headroomBytes = availableOf(memoryBytes, memoryMille) - spareOf(memoryBytes);
-  return { heard, strain, cpuMille, memoryMille, headroomBytes };
+  // The record follows only lasting changes, so a busy host has no room in a quiet moment either.
+  const busyMille = Math.max(heard?.load.cpuMille ?? 0, recorded.cpuMille);
+  const idleNanoCpus = (nanoCpus * (1000 - busyMille)) / 1000;
+  return { heard, strain, cpuMille, memoryMille, headroomBytes, idleNanoCpus };
 }
+
+/** Returns the idle CPU that a new replica should find. Counts that a person has chosen need none (rule U21). */
+export const idleCpuFor = ({ autoscale, slots }: Service): number =>
+  autoscale && slots.length > autoscale.min ? autoscale.cpus * 1e9 : 0;
+
+/** A task that replaces one on the same host gets the CPU of that one. */
+export const hasCpuFor = (host: Candidate, { slot, idleNanoCpus }: Item): boolean =>
+  !idleNanoCpus || host.slots.has(slot) || idleNanoCpus <= host.idleNanoCpus;
 
 /** Sets the loads that count for the score: those of the records, which are the same on every host. */
 export function setScoredLoads(state: State, hosts: readonly Candidate[]): void {

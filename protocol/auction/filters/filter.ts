@@ -59,6 +59,8 @@ export interface Candidate extends Described {
   memoryMille: number;
   /** available memory above the host's spare, less the needs of tasks that its load does not show yet */
   headroomBytes: number;
+  /** CPU that nothing uses, less the needs of tasks that have yet to serve */
+  idleNanoCpus: number;
   /** the memory that a task is expected to use */
   needOf(item: Pick<Item, 'slot' | 'memoryBytes'>): number;
   disk: Disk | undefined;
@@ -89,6 +91,8 @@ export interface Item {
   nanoCpus: number;
   /** the CPU limit; 0: none */
   limitNanoCpus: number;
+  /** the idle CPU that it should find, while its service has grown above its minimum (rule U21) */
+  idleNanoCpus?: number;
   /** absent: the emptiest host is best */
   packing?: Packing;
   /** fixed host ports, as `tcp/8080` */

@@ -10,6 +10,7 @@ import type { State } from '../../base/state.ts';
 import { bytes } from '../../base/text/bytes.ts';
 import { alikeOn } from '../candidates/anti-affinity.ts';
 import { candidatesOf, itemOf, reserve } from '../candidates/candidates.ts';
+import { hasCpuFor } from '../candidates/loads.ts';
 import { hasMemoryFor } from '../candidates/memory.ts';
 import { replicasOn, zoneOf } from '../candidates/spread.ts';
 import type { ClaimEntry } from '../claims/order.ts';
@@ -83,6 +84,7 @@ export function whyUnwelcome(host: Candidate, item: Item): string | null {
   const refusal = host.quarantine.get(item.service) ?? firstRefusal(host, item)?.reason;
   if (refusal !== undefined) return refusal;
   if (host.strain.includes('memory') || host.headroomBytes <= 0) return 'its memory is nearly full';
+  if (!hasCpuFor(host, item)) return 'it has too little idle CPU';
   return hasMemoryFor(host, item) ? null : `it cannot spare ${bytes(host.needOf(item))} of memory`;
 }
 

@@ -2,6 +2,7 @@
 
 import { hashAfter } from '../../base/random.ts';
 import { alikeOn } from '../candidates/anti-affinity.ts';
+import { hasCpuFor } from '../candidates/loads.ts';
 import { hasMemoryFor } from '../candidates/memory.ts';
 import { othersInZones, othersOn } from '../candidates/spread.ts';
 import type { Candidate, Item } from '../filters/filter.ts';
@@ -26,6 +27,12 @@ const memory: Entry = {
   name: 'memory',
   advantage: 'enough available memory for the task',
   measures: (item) => [(host) => Number(!hasMemoryFor(host, item))],
+};
+
+const cpu: Entry = {
+  name: 'cpu',
+  advantage: 'enough idle CPU for an added replica',
+  measures: (item) => (item.idleNanoCpus ? [(host) => Number(!hasCpuFor(host, item))] : []),
 };
 
 const zones: Entry = { name: 'zones', advantage: 'fewer replicas in its zone', measures: othersInZones };
@@ -65,7 +72,7 @@ const paths: Entry = {
 };
 
 /** The first entry in which two hosts differ decides. If they differ in none, their scores do. */
-export const ORDER: readonly Entry[] = [container, memory, zones, replicas, ports, alike, well, paths];
+export const ORDER: readonly Entry[] = [container, memory, cpu, zones, replicas, ports, alike, well, paths];
 /** The entries that make a service even. Only they move running tasks at any time (rule C65). */
 export const SPREAD: readonly Entry[] = [zones, replicas];
 

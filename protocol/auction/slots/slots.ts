@@ -9,7 +9,7 @@ import { availabilityOf, isDrained, liveHosts } from '../../membership/verdict/v
 import { type DueTask, dueTasks } from '../../model/schedules/due.ts';
 import { describeHost } from '../../model/services/constraints/describe.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
-import { isAtStop, isGlobal, replicasOf, type Service } from '../../model/services/read.ts';
+import { isAtStop, isGlobal, type Service } from '../../model/services/read.ts';
 import { isAwayFromData } from '../../model/volumes/home.ts';
 import { isUndone } from '../../model/volumes/repeat.ts';
 import { hasWon, isHealthy, isReleased, isStarting, MAX_TERM, ranTerm } from '../../rows/records/claim.ts';
@@ -76,7 +76,7 @@ export function isSpecified(state: State, service: Service, slot: Slot): boolean
   const index = slotIndex(slot);
   if (isGlobal(service.spec)) return liveHosts(state).includes(index) && isGlobalHost(state, service, index);
   const number = Number(index);
-  return Number.isInteger(number) && number >= 1 && number <= replicasOf(service.spec);
+  return Number.isInteger(number) && number >= 1 && number <= service.slots.length;
 }
 
 function isGlobalHost(state: State, service: Service, host: HostId): boolean {

@@ -26,6 +26,7 @@ export type GuardKind =
   | 'added-domains'
   | 'agent-checks'
   | 'auto-updates'
+  | 'autoscale'
   | 'backup-settings'
   | 'bypass'
   | 'data-apart'

@@ -37,6 +37,8 @@ export interface UsageSeries {
   sentBytesPerSecond: (number | null)[];
   /** tasks that failed in the step and were tried again; a count, not a mean */
   restarts: (number | null)[];
+  /** only of a service that had `autoscale` in this range: its running containers */
+  replicas?: (number | null)[];
 }
 
 /** One mean for each step, as in `UsageSeries`. */

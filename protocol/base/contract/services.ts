@@ -61,6 +61,8 @@ export interface ServiceInfo {
   notListening?: string;
   /** only while it has something that the last file no longer has */
   kept?: KeptPart[];
+  /** only with `x-shoal: {autoscale: ...}` */
+  autoscale?: AutoscaleInfo;
   /** only on request: whether its wanted version is good; absent before 0.6 */
   outcome?: Outcome;
   /** only for a failed job whose release was rolled back; `desired` is 0 */
@@ -83,6 +85,28 @@ export interface ServiceInfo {
   lastResult?: RunOutcome | null;
   /** first task that does not run as wanted, and why; null if all do or nothing is known yet */
   message: string | null;
+}
+
+/** The bounds within which the replicas of a service follow its load. */
+export interface AutoscaleInfo {
+  /** its `replicas`; 0 suspends autoscaling */
+  min: number;
+  max: number;
+  /** the cores that each replica should use */
+  cpus: number;
+  /** the replicas that are wanted now */
+  count: number;
+  /** null: the count comes from a command, not from the load */
+  lastChange: Scaling | null;
+}
+
+export interface Scaling {
+  /** ISO time */
+  at: string;
+  /** the count before */
+  from: number;
+  /** the cores that a replica used then, on average */
+  usedCpus: number;
 }
 
 /** A replica of the same service, or of another member of its cluster. */
@@ -181,6 +205,8 @@ export interface TaskInfo {
   isLeftRunning?: boolean;
   /** only if its service was scaled down, and it keeps serving until the remaining replicas are ready */
   isSurplus?: boolean;
+  /** only if its service has `autoscale` */
+  autoscale?: AutoscaleInfo;
   /** the application refuses the request of its `check`, as with status 404, so waiting will not help */
   isCheckRefused?: boolean;
   /** number of its version in the service's history; null if that version is no longer kept */

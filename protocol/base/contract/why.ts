@@ -3,6 +3,7 @@
 import type { Load } from '../load.ts';
 import type { TaskState } from './api.ts';
 import type { Strain } from './hosts.ts';
+import type { AutoscaleInfo } from './services.ts';
 
 export interface WhyInfo {
   task: string;
@@ -21,6 +22,8 @@ export interface WhyInfo {
     won: boolean;
     parts?: { name: string; score: number }[];
   }[];
+  /** only for the first of the tasks of a service with `autoscale` */
+  autoscale?: AutoscaleInfo | undefined;
   /** hosts that could not take the task, and the constraint that refused it */
   refused: { host: string; filter: string; reason: string }[];
   /** the loads by which hosts were ranked, and their age at that time; null: unknown, or placed before 0.6 */

@@ -6,8 +6,9 @@ import { STACK_LABEL } from './spec.ts';
 /**
  * Only `release` goes back with a version. `data-protection` is the part of the protection that a deployer may give to a further
  * service as it is, and neither change nor drop. `state` is no setting: it records what a command has made of the service.
+ * `scaling` belongs to the service, like its replicas.
  */
-type LabelClass = 'release' | 'protection' | 'data-protection' | 'state';
+type LabelClass = 'release' | 'scaling' | 'protection' | 'data-protection' | 'state';
 type ServiceLabel = (typeof label)[keyof typeof label] | typeof STACK_LABEL;
 
 const CLASSES: Record<ServiceLabel, LabelClass> = {
@@ -35,6 +36,7 @@ const CLASSES: Record<ServiceLabel, LabelClass> = {
   [label.CHOSEN_PORTS_LABEL]: 'release',
   [label.ATTACHABLE_LABEL]: 'release',
   [label.ENCRYPTED_LABEL]: 'release',
+  [label.AUTOSCALE_LABEL]: 'scaling',
   [label.BACKUP_LABEL]: 'data-protection',
   [label.STANDBY_LABEL]: 'data-protection',
   [label.FENCED_LABEL]: 'data-protection',

@@ -32,6 +32,8 @@ export const RUNS_LABEL = 'shoal.runs'; // rule C67
 export const FINISHES_LABEL = 'shoal.finishes'; // rule C67
 /** `build`: the checksum of the sources, and the id of the image that was built from them */
 export const SOURCES_LABEL = 'shoal.sources'; // rule N20
+/** `x-shoal: {autoscale: ...}`: such as `max=8,cpus=0.6` */
+export const AUTOSCALE_LABEL = 'shoal.autoscale'; // rule U20
 /** `x-shoal: {rebalance: ...}`: `true` or `false` */
 export const REBALANCE_LABEL = 'shoal.rebalance'; // rule C43
 /** `x-shoal: {site: ...}` of the file: the site at which the service prefers to run */

@@ -2,6 +2,7 @@
 
 import type { AnyDuty } from './duty.ts';
 import { alerts } from './types/alerts.ts';
+import { autoscale } from './types/autoscale.ts';
 import { backup } from './types/backup.ts';
 import { delivery } from './types/delivery.ts';
 import { drill } from './types/drill.ts';
@@ -28,4 +29,5 @@ export const DUTIES: AnyDuty[] = [
   publicDns,
   expiry,
   visit,
+  autoscale,
 ];

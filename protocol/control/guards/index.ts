@@ -8,6 +8,7 @@ import { accessRules } from './access-rules.ts';
 import { addedDomains } from './added-domains.ts';
 import { agentChecks } from './agent-checks.ts';
 import { autoUpdates } from './auto-updates.ts';
+import { autoscale } from './autoscale.ts';
 import { backups } from './backups.ts';
 import { bypass } from './bypass.ts';
 import { type Change, type Fault, type Guard, ORIGINS, unchanged } from './change.ts';
@@ -90,6 +91,7 @@ export const GUARDS: readonly Line[] = [
   [agentChecks,       'agent-checks',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [unhealthySetting,  'unhealthy',        REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [runsSetting,       'job-runs',         REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [autoscale,         'autoscale',        REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [knownSite,         'unknown-site',     REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [autoUpdates,       'auto-updates',     REFUSE, REFUSE, SKIP,   WARN,   REFUSE, REFUSE, WARN,    REFUSE, SKIP,     REFUSE],
   [folders,           'folders',          REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],

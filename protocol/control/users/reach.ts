@@ -31,6 +31,7 @@ const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
       label.PULL_POLICY_LABEL,
     ],
     ...[
+      label.AUTOSCALE_LABEL,
       label.FINISHES_LABEL,
       label.ONCE_LABEL,
       label.RUNS_LABEL,

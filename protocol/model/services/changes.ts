@@ -5,6 +5,7 @@ import type { PortConfig, ServiceSpec, TaskTemplate } from '../../base/contract/
 import { imageText } from '../../base/formats/image-name.ts';
 import {
   ATTACHABLE_LABEL,
+  AUTOSCALE_LABEL,
   BACKUP_LABEL,
   BUILT_ID_LABEL,
   CHOSEN_PORTS_LABEL,
@@ -193,6 +194,7 @@ const LABELS: Record<string, string> = {
   [FINISHES_LABEL]: 'restart after exit code 0',
   [SOURCES_LABEL]: 'build sources',
   [REBALANCE_LABEL]: 'rebalancing',
+  [AUTOSCALE_LABEL]: 'autoscaling',
   [STACK_SITE_LABEL]: 'site',
   [UNHEALTHY_LABEL]: 'handling of unhealthy tasks',
   [STANDBY_LABEL]: 'standby copies',

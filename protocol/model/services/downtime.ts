@@ -2,6 +2,7 @@
 
 import type { State } from '../../base/state.ts';
 import { hlcWall, stampedAt } from '../../base/time.ts';
+import { COUNT_GROUP } from './autoscale.ts';
 import { GROUPS, type Service } from './read.ts';
 import { groupRow } from './rows.ts';
 
@@ -17,5 +18,6 @@ export function allowsDowntime({ table }: Pick<State, 'table'>, { id, generation
   // An automatic update has a stamp just after the version that it replaces, however late it comes.
   if (auto?.stamp === updatedAt && hlcWall(allowedAt) <= auto.at) return false;
   const scaledAt = groupRow(table, id, GROUPS.mode)?.row.hlc ?? 0;
-  return allowedAt >= Math.max(updatedAt, scaledAt);
+  const countedAt = groupRow(table, id, COUNT_GROUP)?.row.hlc ?? 0;
+  return allowedAt >= Math.max(updatedAt, scaledAt, countedAt);
 }

@@ -22,6 +22,7 @@ import type { Answers } from '../../network/domains/answers.ts';
 import type { PathCount } from '../../network/domains/paths.ts';
 import type { Trial } from '../../network/domains/requests.ts';
 import type { DomainAlarm, ImageReport, PathDifference, PathReport } from '../../rows/records/host.ts';
+import type { CpuRates } from './used-cpu.ts';
 
 export interface Failures {
   slot: Slot;
@@ -166,6 +167,8 @@ export interface LocalState {
   steadyLoad: LoadWatch;
   /** when the memory of each running container was first measured, by its id */
   measuredSince: Map<string, Millis>;
+  /** the last CPU rates of the containers of autoscaled services, by their ids */
+  cpuRates: Map<string, CpuRates>;
   /**
    * epoch to begin once the inventory is known, because other hosts have rows of this host that its store has
    * lost (rule R5)
@@ -220,6 +223,7 @@ export const createLocal = (): LocalState => ({
   strain: createStrainWatch(),
   steadyLoad: { trends: new Map() },
   measuredSince: new Map(),
+  cpuRates: new Map(),
   nextEpoch: null,
   isReady: false,
   resumedAt: null,

@@ -10,6 +10,7 @@ import { refusedDigests } from '../../model/autoupdate/refused.ts';
 import { updateSets } from '../../model/autoupdate/sets.ts';
 import { list } from '../../model/objects/store.ts';
 import { network } from '../../model/objects/types/network.ts';
+import { COUNT_GROUP } from '../../model/services/autoscale.ts';
 import { serviceRows } from '../../model/services/rows.ts';
 import { allAnonymous } from '../../model/volumes/anonymous.ts';
 import { filledHome } from '../../model/volumes/home.ts';
@@ -47,7 +48,7 @@ export function backupServices(state: State): BackupService[] {
         ...(endedAt !== undefined && { succeededAt: endedAt }),
         ...(anonymous.length > 0 && { unnamed: anonymous }),
         ...(refused.length > 0 && { refused }),
-        stamp: stampOf(serviceRows(state.table, id)),
+        stamp: stampOf(serviceRows(state.table, id).filter(({ row }) => row.group !== COUNT_GROUP)),
       };
     })
     .sort((a, b) => (a.name < b.name ? -1 : 1));

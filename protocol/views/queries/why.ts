@@ -33,11 +33,13 @@ export function whyService(state: State, service: Service, index: string | null)
   // all replicas, so one forecast is enough.
   let shared: Nomination | undefined;
   const forKept: Forecast = isGlobal(service.spec) ? forecast : (slot) => (shared ??= forecast(slot));
-  return slots.map((slot) =>
+  const infos = slots.map((slot) =>
     whySlot(state, service, slot, tasks.get(slotIndex(slot)) ?? [], (kept) =>
       (kept ? forKept : forecast)(slot),
     ),
   );
+  if (infos[0] && service.autoscale) infos[0].autoscale = service.autoscale;
+  return infos;
 }
 
 function whySlot(

@@ -24,7 +24,9 @@ export function isDisturbed(state: State, service: Service, stack: readonly Serv
     const views = viewsOf(state, one);
     const goesBack =
       one !== service && isRollback(state.table, one) && views.some(({ older }) => older.length > 0);
-    return goesBack || views.some((view) => !endsOnPurpose(view) && !publishedClaim(state, view.slot));
+    // A release that makes its service grow must stay watched meanwhile (rule U23).
+    const needed = one.autoscale ? views.slice(0, one.autoscale.min) : views;
+    return goesBack || needed.some((view) => !endsOnPurpose(view) && !publishedClaim(state, view.slot));
   };
   return isHostJustLost(state) || stack.filter(isLasting).some(isDown);
 }

@@ -120,6 +120,7 @@ const OTHER_EDITS: Edit[] = [
   ofLabel(label.ATTACHABLE_LABEL, 's_back', {}, ['network']),
   ofLabel(label.ENCRYPTED_LABEL, 's_back', {}, ['network']),
   { ...ofLabel(label.STACK_SITE_LABEL, SITE), isLasting: true },
+  { ...ofLabel(label.AUTOSCALE_LABEL, 'max=8', {}, FRONT), isLasting: true },
   ofDatabase(label.BACKUP_LABEL, BACKUP),
   ofDatabase(label.DRILL_LABEL, JSON.stringify({ schedule: NEVER }), { [label.BACKUP_LABEL]: BACKUP }),
   ofDatabase(label.STANDBY_LABEL, 's_rows:copies=1'),

@@ -155,7 +155,14 @@ export function scaleEffects(
   { volumes, unnamed }: ReplacementInfo,
   replicas: number,
 ): Effect[] {
-  const { name, desired } = service;
+  const { name, desired, autoscale } = service;
+  if (autoscale && replicas > 0 && replicas <= desired)
+    return [
+      {
+        subject: 'Order',
+        text: `No task starts or stops now. The load decides how many run, but at least ${replicas}.`,
+      },
+    ];
   const hasData = volumes.length > 0 || unnamed !== null;
   if (replicas > desired) {
     const text = `${count(replicas - desired, 'new task')} will start on the most suitable hosts. Existing tasks are not affected.`;

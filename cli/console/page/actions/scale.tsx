@@ -8,7 +8,8 @@ import { followScale } from './outcomes.ts';
 
 export function Scale({ service, onClose }: ActionProps) {
   const change = useChange(service);
-  const { id, name, desired, version } = change.read;
+  const { id, name, autoscale, version } = change.read;
+  const desired = autoscale?.min ?? change.read.desired;
   const [text, setText] = useState(String(desired));
   const replicas = /^\d{1,9}$/.test(text) ? Number(text) : null;
   const isNew = replicas !== null && replicas !== desired;
@@ -31,7 +32,7 @@ export function Scale({ service, onClose }: ActionProps) {
       isDanger={hurts(effects)}
     >
       <Field
-        label={isJob(service) ? 'Runs to complete' : 'Replicas'}
+        label={isJob(service) ? 'Runs to complete' : autoscale ? 'Minimum of replicas' : 'Replicas'}
         hint={
           replicas === null
             ? 'Enter a whole number, 0 or more.'

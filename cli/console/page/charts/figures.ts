@@ -37,6 +37,14 @@ export const FIGURES: Figure[] = [
   { title: 'Restarts', lines: [{ key: 'restarts' }], text: String, least: 2, ticks: DECIMAL, isCount: true },
 ];
 
+export const REPLICAS: Figure = {
+  title: 'Replicas',
+  lines: [{ key: 'replicas' }],
+  text: (value) => String(Math.round(value * 10) / 10),
+  least: 2,
+  ticks: DECIMAL,
+};
+
 export const REQUEST_FIGURES: Figure[] = [
   {
     title: 'Requests',

@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { HistoryInfo } from '../../../../protocol/base/contract/history.ts';
 import { duration, Empty, Failed, Loading, Notice, useCall } from '../parts/index.ts';
 import { Chart } from './chart.tsx';
-import { FIGURES, REQUEST_FIGURES } from './figures.ts';
+import { FIGURES, REPLICAS, REQUEST_FIGURES } from './figures.ts';
 import './charts.css';
 
 const RANGES = [
@@ -69,7 +69,7 @@ function Charts({ host, service }: Subject) {
       <Gaps history={data} isHost={host !== undefined} />
       {isMeasured ? (
         <div class="charts">
-          {FIGURES.map((figure, at) => (
+          {(usage.replicas ? FIGURES.toSpliced(1, 0, REPLICAS) : FIGURES).map((figure, at) => (
             <Chart
               key={figure.title}
               figure={figure}

@@ -7,6 +7,7 @@ import type {
   TaskInfo,
   TaskState,
 } from '../../../../protocol/base/contract/api.ts';
+import { boundsSuffix } from '../../../../protocol/base/words/autoscale.ts';
 import { isFailed } from '../../../../protocol/base/words/job-words.ts';
 import { SHUTDOWN_WORDS } from '../../../../protocol/base/words/shutdown.ts';
 
@@ -73,7 +74,7 @@ export function serviceTone(
   if (service.stopped) return [service.stopped === 'stopping' ? 'busy' : 'idle', service.stopped];
   if (service.schedule !== undefined) return scheduleTone(service, tasks);
   const { running, desired, update, wentBack, mode } = service;
-  const counts = `${running}/${desired}`;
+  const counts = `${running}/${desired}${boundsSuffix(service.autoscale)}`;
   if (update === 'paused') return ['warn', `${counts}, update paused`];
   if (desired === 0) return ['idle', 'no tasks'];
   const hasFinished = tasks.length > 0 && tasks.every(({ state }) => state === 'finished');

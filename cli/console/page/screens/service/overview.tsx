@@ -3,6 +3,7 @@
 import { Fragment } from 'preact';
 import type { ServiceInfo, VolumeInfo } from '../../../../../protocol/base/contract/api.ts';
 import { pinnedText } from '../../../../../protocol/base/formats/image-name.ts';
+import { autoscaleText } from '../../../../../protocol/base/words/autoscale.ts';
 import { copyText } from '../../../../../protocol/base/words/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import { type Column, Facts, links, Section, State, Table } from '../../parts/index.ts';
@@ -56,6 +57,7 @@ export function Overview({
                 </code>,
               ],
               ['Mode', MODES[mode]],
+              ['Autoscaling', service.autoscale && `It ${autoscaleText(service.autoscale)}.`],
               ['Ports', ports.join(', ')],
               [
                 'Domains',

@@ -1,0 +1,27 @@
+/** The call `load`: the CPU that a host's autoscaled replicas use, and its room for more. */
+import type { HostId } from '../../../protocol/base/identity.ts';
+import { dictionary, integer, object } from '../../../protocol/base/wire/shape.ts';
+import type { Reports } from '../../../protocol/control/duties/autoscale/use.ts';
+import { loadReport } from '../../../protocol/reconcile/containers/used-cpu.ts';
+import { type Asking, answersOf } from './ask-hosts.ts';
+import { NOTHING, question } from './question.ts';
+
+const MAX_REPLICAS = 10_000;
+const ANSWER_MS = 5_000;
+
+export const loadCall = question({
+  call: 'load',
+  wanted: NOTHING,
+  answer: object({
+    cpuMille: integer(),
+    idleNanoCpus: integer(),
+    headroomBytes: integer(),
+    replicas: dictionary(object({ cpuMille: integer(), upMs: integer() }), MAX_REPLICAS),
+  }),
+  here: async ({ loop }: Pick<Asking, 'loop'>) => loop.read(loadReport),
+});
+
+export async function askLoads(member: Asking, hosts: HostId[]): Promise<Reports> {
+  const asked = await loadCall.ask(member, hosts, ANSWER_MS, {}, { isOptional: true });
+  return Object.fromEntries(answersOf(asked).map(({ host, answer }) => [host, answer]));
+}

@@ -1,0 +1,25 @@
+/** Writes the count of a service with `autoscale`, and keeps it through changes of the service (rule U23). */
+
+import type { State } from '../../base/state.ts';
+import { COUNT_GROUP, type StoredCount, storedCounts, withinBounds } from '../../model/services/autoscale.ts';
+import { isAtStop, readService, type Service } from '../../model/services/read.ts';
+import { writeGroup } from '../../model/services/write.ts';
+import { whyFixed } from '../guards/autoscale.ts';
+
+export function writeCount(state: State, id: string, count: number, change?: StoredCount['change']): void {
+  const others = storedCounts(state.table, id).filter(({ row }) => row.origin !== state.self);
+  const seen = Object.fromEntries(others.map(({ row }) => [row.origin, row.hlc]));
+  writeGroup(state, id, COUNT_GROUP, change ? { count, seen, change } : { count, seen });
+}
+
+/**
+ * Call this after a change of `held`. The replicas that it had stay, within the new bounds, also if they were a fixed number
+ * until now. A service that had none begins at its minimum.
+ */
+export function keepCount(state: State, held: Service): void {
+  const after = readService(state.table, held.id);
+  if (!after?.autoscale) return;
+  const before = isAtStop(held) || whyFixed(after.spec) !== null ? 0 : held.slots.length;
+  const count = withinBounds(after.autoscale, before);
+  if (count !== after.autoscale.count) writeCount(state, held.id, count);
+}

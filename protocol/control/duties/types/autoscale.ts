@@ -1,0 +1,168 @@
+/** One host adds and removes the replicas of all services with `autoscale`, by the CPU that they use (rules U20 to U23). */
+
+import { fallsBack } from '../../../auction/slots/rollout-rows.ts';
+import { viewsOf } from '../../../auction/updates/watch.ts';
+import type { AutoscaleInfo } from '../../../base/contract/services.ts';
+import type { HostId } from '../../../base/identity.ts';
+import { slotOf } from '../../../base/slot.ts';
+import type { State } from '../../../base/state.ts';
+import { shorten } from '../../../base/text/shorten.ts';
+import type { Millis } from '../../../base/time.ts';
+import { scalingCause, scalingText } from '../../../base/words/autoscale.ts';
+import { happened } from '../../../membership/verdict/happened.ts';
+import { meshLevel, SINCE_0_8 } from '../../../membership/verdict/level.ts';
+import { liveHosts } from '../../../membership/verdict/view.ts';
+import { isAtStop, type Service } from '../../../model/services/read.ts';
+import { beginCommand } from '../../../model/services/write.ts';
+import type { Subject } from '../../../rows/records/duty.ts';
+import { MESH } from '../../../views/problems/targets.ts';
+import {
+  MAX_UNMET,
+  UNMET_DEMAND,
+  UNMET_LENGTH,
+  type Unmet,
+  unmetAmong,
+} from '../../../views/queries/unmet-demand.ts';
+import { updateInfo } from '../../../views/queries/update.ts';
+import { writeCount } from '../../change/count.ts';
+import { whyFixed } from '../../guards/autoscale.ts';
+import { roomToGrow } from '../autoscale/room.ts';
+import { provenUse, type Reports, undoubtedUse } from '../autoscale/use.ts';
+import type { Duty } from '../duty.ts';
+
+/** Agents measure their containers as often. */
+const EVERY_MS = 15_000;
+/** Nothing is known about a longer time between two rounds. */
+const MAX_GAP_MS = 60_000;
+/** A shorter peak is no problem, even if the service cannot grow. */
+const UNMET_MS = 300_000;
+/** The shares of the target above which a service grows, and below which it shrinks. Noise between them changes nothing. */
+const BUSY = 1.1;
+const CALM = 0.75;
+
+type Autoscaled = Service & { autoscale: AutoscaleInfo };
+
+/** Since when a service with this count has had a replica to spare, or too few. */
+interface Watch {
+  count: number;
+  calmSince?: Millis | undefined;
+  shortSince?: Millis | undefined;
+}
+
+interface Notes {
+  askedAt: Millis;
+  watches: Map<string, Watch>;
+}
+
+/** What the services of one round share. */
+interface Round {
+  reports: Reports;
+  unmet: readonly Unmet[];
+  /** Only one service grows in a round, since the next one must see what room is left. */
+  hasGrown: boolean;
+}
+
+const isAutoscaled = (service: Service): service is Autoscaled =>
+  service.autoscale !== undefined && service.autoscale.min > 0 && !isAtStop(service);
+
+export const autoscale: Duty<Subject, Unmet[], HostId[], Reports, Notes> = {
+  ...UNMET_DEMAND,
+  timeoutMs: MAX_GAP_MS,
+  longestPauseMs: EVERY_MS,
+  isForEachSide: true,
+  subjects(state) {
+    for (const service of state.services.values())
+      if (isAutoscaled(service)) return meshLevel(state) >= SINCE_0_8.level ? [MESH] : [];
+    return [];
+  },
+  newNotes: () => ({ askedAt: Number.NEGATIVE_INFINITY, watches: new Map() }),
+  look(state, { notes }) {
+    const gapMs = state.now - notes.askedAt;
+    if (gapMs < EVERY_MS) return null;
+    if (gapMs > MAX_GAP_MS) notes.watches.clear();
+    notes.askedAt = state.now;
+    return { action: [...liveHosts(state)] };
+  },
+  finish(state, { memory, notes }, _hosts, reports) {
+    const round: Round = { reports, unmet: memory ?? [], hasGrown: false };
+    const before = notes.watches;
+    notes.watches = new Map();
+    const unmet: Unmet[] = [];
+    for (const service of state.services.values()) {
+      if (!isAutoscaled(service) || whyFixed(service.spec) !== null) continue;
+      const { count } = service.autoscale;
+      const held = before.get(service.id);
+      const watch = held?.count === count ? held : { count };
+      notes.watches.set(service.id, watch);
+      const { update } = updateInfo(state, service, viewsOf(state, service));
+      shrinkIfCalm(state, service, watch, update === null ? undoubtedUse(state, service, reports) : null);
+      const use = mayGrow(state, service, update) ? provenUse(state, service, reports) : null;
+      const lack = growIfBusy(state, service, watch, use, round);
+      if (lack) unmet.push(lack);
+    }
+    return unmet.length === 0 && !memory ? null : unmet.slice(0, MAX_UNMET);
+  },
+};
+
+/** An update keeps the count. One that has failed may last for days, so the last version that worked may grow meanwhile. */
+function mayGrow(state: State, service: Service, update: 'updating' | 'paused' | null): boolean {
+  if (update === null || (update === 'paused' && service.next?.spec)) return true;
+  return fallsBack(state, service, slotOf(service.id, service.slots.length + 1));
+}
+
+function shrinkIfCalm(state: State, service: Autoscaled, watch: Watch, use: number | null): void {
+  const { count, min, cpus } = service.autoscale;
+  if (use === null || count <= min || use >= CALM * cpus * (count - 1)) {
+    watch.calmSince = undefined;
+    return;
+  }
+  watch.calmSince ??= state.now;
+  if (state.now - watch.calmSince >= state.config.tunables.autoscaleCalmMs)
+    scale(state, service, count - 1, use);
+}
+
+/** Returns the demand that stays unmet. Its entry keeps its words until the use is back at the target, so that it is written once. */
+function growIfBusy(
+  state: State,
+  service: Autoscaled,
+  watch: Watch,
+  use: number | null,
+  round: Round,
+): Unmet | undefined {
+  const { count, max, cpus } = service.autoscale;
+  const known = unmetAmong(round.unmet, service);
+  if (use === null || use <= BUSY * cpus * count) {
+    watch.shortSince = undefined;
+    return use === null || use > cpus * count ? known : undefined;
+  }
+  if (round.hasGrown) return known;
+  const room = roomToGrow(state, service, Math.min(max, 2 * count, Math.ceil(use / cpus)), round.reports);
+  if (room.count > count) {
+    scale(state, service, room.count, use);
+    round.hasGrown = true;
+    return undefined;
+  }
+  watch.shortSince ??= state.now;
+  if (known || state.now - watch.shortSince < UNMET_MS) return known;
+  return { service: service.id, count, max, why: room.why && shorten(room.why, UNMET_LENGTH) };
+}
+
+function scale(
+  state: State,
+  { id, name, autoscale: { count: from } }: Autoscaled,
+  to: number,
+  use: number,
+): void {
+  const cpuMille = Math.round((1000 * use) / from);
+  beginCommand(state);
+  writeCount(state, id, to, { from, cpuMille });
+  happened(state, {
+    kind: 'service.scaled',
+    service: name,
+    serviceId: id,
+    host: null,
+    detail: String(to),
+    change: scalingText(from, to),
+    cause: scalingCause({ usedCpus: cpuMille / 1000 }),
+  });
+}

@@ -1,0 +1,125 @@
+/**
+ * From any state, under constant demand and with room, the count comes to rest at or above the need, within its bounds. No
+ * deploy, silence or start-up changes it, and no added replica goes to a host without CPU or memory for it (rules U20 to U23).
+ * The oracle counts the engines' containers, and computes the need from the demand.
+ */
+
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { boot, cutPower, killAgent, startAgent } from '../../sim/machine/host.ts';
+import { addHost, alive, command, heal, runFor, split } from '../../sim/mesh/mesh.ts';
+import { MINUTE, replicasOn, SHORT_WAITS, type Visited, visitedMesh, web } from '../unit/mesh/autoscaled.ts';
+import { draw, SEEDS } from './projects.ts';
+
+interface Play extends Visited {
+  release(image: string, onFailure?: 'pause' | 'rollback'): undefined;
+}
+
+/** Each of these begins a disturbance, and may return what ends it. */
+const DISTURBANCES = {
+  'good release': ({ release, mesh }) => release(`web:${mesh.world.now}`),
+  'slow release': ({ release }) => release('web:slow-20'),
+  'release that rolls back': ({ release }) => release('web:fail-2', 'rollback'),
+  'release that pauses': ({ release, mesh }) => {
+    release('web:fail-3', 'pause');
+    return () => command(mesh, alive(mesh)[0]!, { command: 'rollback', service: 'web' });
+  },
+  'lost host': ({ mesh }, at) => {
+    cutPower(mesh.hosts[at]!);
+    return () => boot(mesh.hosts[at]!);
+  },
+  'silent agent': ({ mesh }, at) => {
+    killAgent(mesh.hosts[at]!);
+    return () => startAgent(mesh.hosts[at]!);
+  },
+  partition: ({ mesh }, at) => {
+    split(mesh, mesh.hosts.slice(0, at + 1), mesh.hosts.slice(at + 1));
+    return () => heal(mesh);
+  },
+  'new host': ({ mesh }) => void addHost(mesh),
+} satisfies Record<string, (play: Play, host: number) => (() => unknown) | undefined>;
+
+const disturbance = fc.record({
+  kind: fc.constantFrom(...(Object.keys(DISTURBANCES) as (keyof typeof DISTURBANCES)[])),
+  host: fc.nat(1),
+});
+const cores = fc.integer({ min: 0, max: 45 }).map((tenths) => tenths / 10);
+const scenario = fc.record({
+  min: fc.integer({ min: 1, max: 3 }),
+  max: fc.integer({ min: 4, max: 8 }),
+  target: fc.constantFrom(0.4, 0.6, 0.75),
+  startUpMs: fc.constantFrom(0, 40_000),
+  past: fc.array(fc.record({ cores, disturbance }), { minLength: 1, maxLength: 2 }),
+  cores,
+  later: fc.array(disturbance, { minLength: 2, maxLength: 3 }),
+});
+
+/** Returns the counts during the disturbance and its end. */
+function disturb(play: Play, { kind, host }: { kind: keyof typeof DISTURBANCES; host: number }): number[] {
+  const end = DISTURBANCES[kind](play, host);
+  const during = play.countsDuring(3 * MINUTE);
+  end?.();
+  return [...during, ...play.countsDuring(3 * MINUTE)];
+}
+
+it.each(SEEDS)('the count follows the demand, and nothing else: seed %i', (seed) => {
+  const { min, max, target, startUpMs, past, cores: demand, later } = draw(scenario, seed);
+  const visited = visitedMesh(3, { seed, tunables: SHORT_WAITS }, startUpMs);
+  const { mesh, count, visit, countsDuring } = visited;
+  const release: Play['release'] = (image, FailureAction = 'pause') =>
+    void visited.deploy({ ...web(min, `max=${max},cpus=${target}`, image), UpdateConfig: { FailureAction } });
+  const play = { ...visited, release };
+  release('web:1');
+  runFor(mesh, 2 * MINUTE);
+  for (const step of past) {
+    visit(step.cores);
+    expect(Math.max(...disturb(play, step.disturbance))).toBeLessThanOrEqual(max);
+  }
+
+  visit(demand);
+  runFor(mesh, 5 * MINUTE);
+  while (countsDuring(3 * MINUTE).length > 1) expect(mesh.world.now).toBeLessThan(3 * 60 * MINUTE);
+  const rest = count();
+  const need = Math.ceil(demand / (1.1 * target));
+  expect(rest).toBeGreaterThanOrEqual(Math.max(min, Math.min(max, need)));
+  expect(rest).toBeLessThanOrEqual(Math.min(max, Math.max(min, 1 + demand / (0.75 * target))));
+
+  for (const one of later) {
+    expect(Math.max(...disturb(play, one)), one.kind).toBe(rest);
+    expect(new Set(mesh.hosts.flatMap(replicasOn)).size, one.kind).toBe(rest);
+  }
+});
+
+const CROWDED = { busy: { cpuMille: 900 }, full: { memoryMille: 930 } };
+
+it.each(SEEDS)('added replicas go only to hosts with room, and doubt removes none: seed %i', (seed) => {
+  const crowding = fc.array(fc.constantFrom(CROWDED.busy, CROWDED.full), { minLength: 1, maxLength: 2 });
+  const doubt = fc.constantFrom('lost host' as const, 'silent agent' as const, 'partition' as const);
+  const [crowded, kind, host] = draw(fc.tuple(crowding, doubt, fc.nat(1)), seed);
+  const visited = visitedMesh(3, { seed, tunables: SHORT_WAITS });
+  const { mesh, others, count, visit, countsDuring } = visited;
+  visited.deploy(web(1, 'max=20'));
+  runFor(mesh, 2 * MINUTE);
+  const empty = mesh.hosts.filter((one) => replicasOn(one).length === 0);
+  const shunned = crowded.map((reading, at) => {
+    others.set(empty[at]!, reading);
+    return empty[at]!;
+  });
+  visit(30);
+  const counts = countsDuring(8 * MINUTE);
+  for (const [at, one] of counts.entries()) expect(one).toBeLessThanOrEqual(2 * (counts[at - 1] ?? 1));
+  expect(shunned.flatMap(replicasOn)).toEqual([]);
+  const grown = count();
+  // Each host has four cores. One step may fill them at the target, before the visitors saturate them.
+  const roomy = mesh.hosts.length - shunned.length;
+  expect(grown).toBeGreaterThanOrEqual(4 * roomy);
+  expect(grown).toBeLessThanOrEqual((4 / 0.6) * roomy);
+
+  visit(0);
+  const end = DISTURBANCES[kind]({ ...visited, release: () => undefined }, host);
+  runFor(mesh, 6 * MINUTE);
+  expect(count()).toBe(grown);
+  end();
+  runFor(mesh, 6 * MINUTE);
+  expect(count()).toBeLessThan(grown);
+});
