@@ -27,6 +27,8 @@ export const spreadKept: Check = {
       const service = state.services.get(slotService(row.id));
       if (!service || body.run !== RUN.bidding) return [];
       if (isRepeated(host, row) || !isPrompt(state, row.id)) return [];
+      // Idle CPU comes before the spread while a service has grown (rule U21).
+      if (service.autoscale && service.autoscale.count > service.autoscale.min) return [];
       return emptierHosts(state, service, row.id, rows).map(
         (other) =>
           `${host.name} bids for ${service.name}, though ${hostName(state, other)} has fewer replicas`,

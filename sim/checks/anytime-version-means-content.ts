@@ -1,3 +1,4 @@
+import { COUNT_GROUP } from '../../protocol/model/services/autoscale.ts';
 import { DEFERRED_GROUP } from '../../protocol/model/services/deferred.ts';
 import type { Service } from '../../protocol/model/services/read.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
@@ -30,9 +31,9 @@ export const versionMeansContent: Check = {
         if (seen.has(service) && seen.get(service) === changedAt) continue;
         seen.set(service, changedAt);
         if (isCountedAnew(mesh, state, id)) continue;
-        // What a deploy takes away last is no part of the specification, and makes no version (rule C91).
+        // What a deploy takes away last, and an autoscaled count, are no part of the specification and make no version (rules C91, U23).
         const content = entriesOf(state.table, 'service', id)
-          .filter(({ row }) => row.group !== DEFERRED_GROUP)
+          .filter(({ row }) => row.group !== DEFERRED_GROUP && row.group !== COUNT_GROUP)
           .map(({ row }) => `${row.group} ${row.hlc} ${row.origin}`)
           .sort()
           .join();
