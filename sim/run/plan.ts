@@ -34,6 +34,8 @@ export interface Plan {
   slowdowns?: number[];
   /** if not empty, the hosts differ, and these operations and faults happen besides the others */
   unlike?: string[];
+  /** if not empty, a service follows its visitors, and these operations happen besides the others */
+  scaling?: string[];
   /** hosts behind a router; no seed chooses this by itself */
   home?: string[];
 }
@@ -54,6 +56,7 @@ const ORDER = 'deploy-order';
 const REVOKE = 'revoke-host';
 const NOTIFY = 'notify';
 const RELEASE = 'deploy-release';
+const AUTOSCALE = 'autoscale';
 const STORES = Object.keys(ON_STORES);
 const STANDBYS = Object.keys(ON_STANDBYS);
 const JOBS = Object.keys(ON_JOBS);
@@ -104,12 +107,21 @@ function hasReleases(seed: number, options: PlanOptions): boolean {
   return nextBelow(createRandom(hash32(`releases of ${seed}`)), 6) === 0;
 }
 
+/** A sixth of the seeds has an autoscaled service, by a random stream of its own, unless the caller chooses what happens. */
+function scalingOf(seed: number, { operations, faults }: PlanOptions): string[] {
+  const random = createRandom(hash32(`visitors of ${seed}`));
+  return operations || faults || nextBelow(random, 6) !== 0 ? [] : [AUTOSCALE];
+}
+
 export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const random = createRandom(seed * 2_654_435_761);
   const hosts = options.hosts ?? 1 + nextBelow(random, 7);
   const names = Array.from({ length: hosts }, (_, i) => `h${i + 1}`);
   const usual = Object.keys(OPERATIONS).filter(
-    (name) => ![DATA, NEEDS, ORDER, REVOKE, NOTIFY, RELEASE, ...STORES, ...JOBS, ...STANDBYS].includes(name),
+    (name) =>
+      ![DATA, NEEDS, ORDER, REVOKE, NOTIFY, RELEASE, AUTOSCALE, ...STORES, ...JOBS, ...STANDBYS].includes(
+        name,
+      ),
   );
   const operations = someOf(random, usual, 0.7);
   const volumes = createRandom(hash32(`volumes of ${seed}`));
@@ -163,6 +175,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     hasLoads: true,
     slowdowns: slowdownsOf(seed, hosts),
     unlike: unlikeOf(seed, options),
+    scaling: scalingOf(seed, options),
     ...options,
   };
 }

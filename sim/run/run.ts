@@ -12,7 +12,7 @@ import { hlcWall, type Millis } from '../../protocol/base/time.ts';
 import { ANNOUNCE_MS } from '../../protocol/membership/verdict/discovery.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
 import { LONG_PAUSE_MS } from '../../protocol/membership/verdict/refute.ts';
-import { hostState, isEverybodyHeard, knownHosts } from '../../protocol/membership/verdict/view.ts';
+import { isEverybodyHeard, knownHosts } from '../../protocol/membership/verdict/view.ts';
 import { versions } from '../../protocol/model/objects/files/versions.ts';
 import { hasUnsent } from '../checks/finally-alerts-told.ts';
 import { isPlacing } from '../checks/finally-suited-groups-run.ts';
@@ -21,7 +21,7 @@ import type { Watcher } from '../checks/watch.ts';
 import { FAULTS } from '../faults/index.ts';
 import { measuredRows } from '../mesh/loads.ts';
 import { alive, command, type Mesh, runFor, stateOf } from '../mesh/mesh.ts';
-import { RESTLESS } from '../network/fabric.ts';
+import { awaitSteadyCounts, FIRST_DEPLOY } from '../workload/autoscale.ts';
 import { OPERATIONS } from '../workload/index.ts';
 import { removeRivals } from '../workload/rivals.ts';
 import { untilLastTickMs } from '../workload/schedule.ts';
@@ -34,6 +34,7 @@ import { meshOf } from './mesh-of.ts';
 import { type Plan, type PlanOptions, planOf } from './plan.ts';
 import { watchRare } from './rare.ts';
 import { isAgentSilent } from './rest.ts';
+import { QUIET_MS, restlessness } from './restless.ts';
 
 export interface Outcome {
   plan: Plan;
@@ -55,6 +56,8 @@ export interface Outcome {
 const MAX_SETTLE_MS = 90_000;
 /** The mean number of further events in a run whose hosts differ. */
 const UNLIKE_EVENTS = 10;
+/** Leaves an autoscaled service time to grow between two commands. */
+const SCALING_EVERY_MS = 60_000;
 const START_UP_MS = 4_000;
 /** Time for acknowledged rows of a host that was cut off to reach the other hosts before operators act again. */
 const SPREAD_MS = 3_000;
@@ -65,10 +68,6 @@ const LOOK_ENOUGH_EVERY_MS = 1_000;
 const STAYS_MS = 5_000;
 /** a host that is cut off judges all other hosts and starts their tasks, which takes longer than in the core */
 const OUTSIDE_MS = 40_000;
-/**
- * time for the last work to end before messages are counted, as after an engine restart or a released port
- */
-const QUIET_MS = 10_000;
 /** quarantines end after five minutes, and may begin again */
 const LAST_MOVES_MS = 30 * 60_000;
 /** Time for a row that was written at the last moment to reach the other hosts. */
@@ -143,8 +142,9 @@ function conclude(session: Session): Outcome {
   runFor(mesh, ticksMs);
   const settledMs = settle(mesh, mendedAt + ticksMs);
   runFor(mesh, mesh.outside.size > 0 ? OUTSIDE_MS : STAYS_MS);
+  const unsteady = awaitSteadyCounts(mesh);
   const before = runQuietly(mesh);
-  const look = (): string[] => [...faults(mesh), ...lastFaults(mesh, watcher.memory)];
+  const look = (): string[] => [...unsteady, ...faults(mesh), ...lastFaults(mesh, watcher.memory)];
   let atEnd = look();
   if (atEnd.length > 0) {
     runFor(mesh, IN_FLIGHT_MS);
@@ -204,6 +204,8 @@ const actionOf = (what: string): Action | undefined => OPERATIONS[what] ?? FAULT
 function draw(session: Session): void {
   const { plan, mesh } = session;
   const from = START_MS + START_UP_MS;
+  // A service needs most of a run to grow.
+  if (plan.scaling?.length) at(mesh.world, from, () => happen(session, FIRST_DEPLOY));
   // Among many operations a target would be added too late to hear of most faults.
   if (plan.operations.includes('notify'))
     at(mesh.world, from, () => happen(session, { what: 'notify', args: { host: 'h1', number: 0, ms: 0 } }));
@@ -211,6 +213,7 @@ function draw(session: Session): void {
     ['workload', plan.operations, plan.commandEveryMs],
     ['faults', plan.faults, plan.faultEveryMs],
     ['unlike', plan.unlike ?? [], plan.chaosMs / UNLIKE_EVENTS],
+    ['scaling', plan.scaling ?? [], SCALING_EVERY_MS],
   ] as const) {
     if (kinds.length > 0) drawNext(session, streamOf(mesh.world, stream), kinds, everyMs, from);
   }
@@ -350,50 +353,3 @@ function longestAsideMs(mesh: Mesh): Millis {
   });
   return Math.max(0, ...waits);
 }
-
-/**
- * Lists message types that hosts still send although all work has ended. Types that never end are left out.
- */
-const restlessness = (mesh: Mesh, before: Map<string, number>): string[] => {
-  const left = (what: string): number => (mesh.net.sent.get(what) ?? 0) - (before.get(what) ?? 0);
-  // While hosts confirm tombstones or send alerts one by one, two heartbeats in a row may carry different digests.
-  const isCompared = (what: string): boolean =>
-    (left('collection') + left('duty') > 0 && COMPARING.has(what)) ||
-    (isAnyWithoutEpoch(mesh) && REPAIRING.has(what)) ||
-    (isAnyProbedInVain(mesh) && what === 'rows') ||
-    what === 'lease' ||
-    what === 'granted' ||
-    ((what === 'ping' || what === 'pong') && left(what) <= 1 + pingsToUnknown(mesh));
-  return [...mesh.net.sent.keys()]
-    .filter((what) => !RESTLESS.has(what) && what !== 'stored' && !isCompared(what) && left(what) > 0)
-    .map((what) => `${what} ${left(what)}`);
-};
-
-/** Messages that compare tables. If nothing differs, no row follows. */
-const COMPARING: ReadonlySet<string> = new Set(['buckets', 'held']);
-const REPAIRING: ReadonlySet<string> = new Set(['buckets', 'held', 'want', 'rows']);
-
-/**
- * The most pings that may go to broken hosts in `QUIET_MS`. A host that started later pings them every five seconds,
- * since no observer of theirs is left. One more may arrive late over a slow link.
- */
-const pingsToUnknown = ({ hosts }: Mesh): number =>
-  hosts
-    .filter(({ agent }) => agent !== null)
-    .map(stateOf)
-    .flatMap((state) => knownHosts(state).filter((id) => hostState(state, id) === 'unknown')).length *
-  (1 + QUIET_MS / 5_000);
-
-/**
- * True if a host's agent does not answer while packets are lost. Other hosts probe it over TCP, and now and then it
- * seems to be off.
- */
-const isAnyProbedInVain = ({ outside, net }: Mesh): boolean =>
-  net.paths.lossy.size > 0 && [...outside.values()].some(isAgentSilent);
-
-/**
- * True if a host has lost its store and has a full disk. It cannot write its new epoch, so it differs from all other
- * hosts, which back off their comparisons.
- */
-const isAnyWithoutEpoch = ({ outside }: Mesh): boolean =>
-  [...outside].some(([host, how]) => how === 'full' && host.agent && stateOf(host).local.nextEpoch !== null);

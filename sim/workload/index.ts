@@ -1,6 +1,7 @@
 /** Lists everything that operators do. To add an operation, write its file and add a line here. */
 
 import type { Action } from '../run/event.ts';
+import { autoscale } from './autoscale.ts';
 import { availability } from './availability.ts';
 import { deploy } from './deploy.ts';
 import { deployData } from './deploy-data.ts';
@@ -65,6 +66,7 @@ export const OPERATIONS: Record<string, Action> = {
   rollback,
   'revoke-host': revokeHost,
   notify,
+  autoscale,
   ...ON_STORES,
   ...ON_JOBS,
   ...ON_STANDBYS,
