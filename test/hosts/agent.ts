@@ -25,6 +25,7 @@ export async function startAgent(state: BedState, index: number, launch: AgentLa
     SHOAL_REBALANCE: 'off',
     SHOAL_MONITOR: process.env['SHOAL_MONITOR'] ?? '',
     SHOAL_TRIAL: process.env['SHOAL_TRIAL'] ?? '',
+    SHOAL_AUTOSCALE_WAIT: process.env['SHOAL_AUTOSCALE_WAIT'] ?? '',
     SHOAL_CHALLENGE_DELAY: '0',
     ...launch.env,
   };

@@ -9,6 +9,7 @@ import { expect, it } from 'vitest';
 import { boot, cutPower, killAgent, startAgent } from '../../sim/machine/host.ts';
 import { addHost, alive, command, heal, runFor, split } from '../../sim/mesh/mesh.ts';
 import { MINUTE, replicasOn, SHORT_WAITS, type Visited, visitedMesh, web } from '../unit/mesh/autoscaled.ts';
+import { imagesOf } from '../unit/mesh/releases.ts';
 import { draw, SEEDS } from './projects.ts';
 
 interface Play extends Visited {
@@ -87,6 +88,7 @@ it.each(SEEDS)('the count follows the demand, and nothing else: seed %i', (seed)
   for (const one of later) {
     expect(Math.max(...disturb(play, one)), one.kind).toBe(rest);
     expect(new Set(mesh.hosts.flatMap(replicasOn)).size, one.kind).toBe(rest);
+    expect(imagesOf(mesh, 'web').join(), one.kind).not.toContain('fail');
   }
 });
 

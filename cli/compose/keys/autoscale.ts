@@ -8,7 +8,7 @@ import { MAX_REPLICAS } from '../../../protocol/base/formats/spec.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, readInteger, readNanoCpus, reject, type Scope } from '../read/values.ts';
-import { field, type Keys, readKeys } from './key.ts';
+import { field, type Keys, readKeys, refused } from './key.ts';
 
 const MAX_TARGET_CPUS = 1_000;
 
@@ -27,6 +27,7 @@ const KEYS: Keys<Partial<AutoscaleSetting>> = {
     readInteger(value, scope, 1, MAX_REPLICAS, `a number from 1 to ${MAX_REPLICAS}`),
   ),
   cpus: field('cpus', readTarget),
+  min: refused('the minimum is deploy.replicas'),
 };
 
 export function readAutoscale(value: Value, draft: ServiceDraft, scope: Scope): void {

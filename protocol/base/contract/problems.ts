@@ -48,6 +48,7 @@ export type ProblemKind =
   | 'backups-pile-up'
   | 'drill-failed'
   | 'no-room'
+  | 'cannot-grow'
   | 'target-fails'
   | 'certificate'
   | 'domain-fault'

@@ -73,6 +73,7 @@ export const PROBLEM_KINDS: Record<ProblemKind, Treatment> = {
   'backups-pile-up': { delayS: 10, role: 'alone', isShared: false, weight: null, reboot: null },
   'drill-failed': { delayS: 10, role: 'alone', isShared: false, weight: null, reboot: null },
   'no-room': { delayS: 0, role: 'alone', isShared: true, weight: null, reboot: 'mesh' },
+  'cannot-grow': { delayS: 0, role: 'alone', isShared: false, weight: null, reboot: 'mesh' },
   'target-fails': { delayS: 0, role: 'alone', isShared: false, weight: null, reboot: null },
   // People deploy first, and switch their DNS records afterwards.
   certificate: { delayS: 10, role: 'alone', isShared: false, weight: 'warns', reboot: null },

@@ -22,6 +22,7 @@ import { beganEmpty, unsavedData } from './anonymous-data.ts';
 import { backupProblem } from './backups.ts';
 import { largePackets, noHeartbeats, noLink } from './bad-paths.ts';
 import { noCallBack, secondSite } from './behind-nat.ts';
+import { cannotGrow } from './cannot-grow.ts';
 import { withCauses } from './causes.ts';
 import { certificate } from './certificate.ts';
 import { crashing, slowCrashes } from './crashing.ts';
@@ -113,6 +114,7 @@ const OF_SERVICES = {
   images: [imageCheck],
   encryption: [serviceUnencrypted],
   expiry: [stackExpires],
+  growth: [cannotGrow],
 };
 const OF_STOPPED = {
   tasks: [stoppedData],

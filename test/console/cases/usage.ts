@@ -38,7 +38,26 @@ export function cases(bed: () => Bed): void {
       .waitFor();
     await page.getByRole('img', { name: /Restarts: 4 in total/ }).waitFor();
     await page.getByText('Not measured in this period').waitFor();
+    expect(await page.getByRole('img', { name: /Replicas/ }).count()).toBe(0);
     expect(await seriousFindings(page)).toEqual([]);
+  });
+
+  test('a service with autoscale shows its bounds, and has a chart of its replicas', async () => {
+    await bed().deploy(
+      'auto',
+      'services: {app: {image: x, command: [sleep, "600"], x-shoal: {autoscale: {max: 3}}}}',
+    );
+    const page = await bed().open('#/services/auto_app');
+    await page.getByText('It runs 1 to 3 replicas, with a target of 0.6 cores each.').waitFor();
+    await page.getByText('1/1 (auto 1-3) running').first().waitFor();
+    for (const host of bed().hosts.slice(1)) await writePast(host, 'replicas:auto_app', 1);
+    await writePast(bed().hosts[1]!, 'service:auto_app', 250);
+    const usage = await bed().open('#/services/auto_app/usage');
+    await usage.getByRole('button', { name: '35 d' }).click();
+    await usage
+      .getByRole('img', { name: /Replicas: .*peak 2,/ })
+      .locator('canvas')
+      .waitFor();
   });
 
   test('a removed service is found by its name, and a wrong question gets one line', async () => {

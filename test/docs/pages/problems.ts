@@ -78,6 +78,8 @@ const PROBLEMS: Record<ProblemKind, string> = {
     'An update has failed and was rolled back. The next version, or a rollback of its stack, ends this problem.',
   'no-room':
     'After the loss of one more host, a task would find no room. One host looks for this while the mesh has a target of alerts.',
+  'cannot-grow':
+    'A service with `autoscale` has needed more replicas for five minutes, but it is at its `max`, or no host has room.',
   'target-fails': 'A target of alerts has taken no message in six tries.',
   certificate:
     'The order of a certificate fails or is overdue, or an own certificate is missing or expires within 14 days.',

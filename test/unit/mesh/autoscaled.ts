@@ -1,6 +1,8 @@
 /** A mesh whose service `web` follows a demand that the test sets. Everything is counted on the simulated machines. */
 
+import { DEFAULTS } from '../../../protocol/base/config.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import { AUTOSCALE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { Reading } from '../../../protocol/base/load.ts';
 import { slotIndex, splitClaimId } from '../../../protocol/base/slot.ts';
 import { serving } from '../../../sim/checks/truth.ts';
@@ -16,7 +18,7 @@ export const SHORT_WAITS = { autoscaleWarmUpMs: MINUTE, autoscaleCalmMs: 2 * MIN
 
 export function web(replicas: number, setting: string | null, image = 'web:1'): ServiceSpec {
   const spec = service(image, replicas);
-  return setting === null ? spec : { ...spec, Labels: { 'shoal.autoscale': setting } };
+  return setting === null ? spec : { ...spec, Labels: { [AUTOSCALE_LABEL]: setting } };
 }
 
 export const replicasOn = (host: Host): number[] =>
@@ -25,7 +27,11 @@ export const replicasOn = (host: Host): number[] =>
     .map(({ claim }) => Number(slotIndex(splitClaimId(claim).slot)));
 
 export function visitedMesh(hosts: number, options: Partial<MeshOptions> = {}, startUpMs = 0) {
-  const mesh = releaseMesh(hosts, options);
+  const { firstTaskMs, laterTaskMs } = DEFAULTS;
+  const mesh = releaseMesh(hosts, {
+    ...options,
+    tunables: { firstTaskMs, laterTaskMs, ...options.tunables },
+  });
   const visitors = { cores: (_host: Host): number => 0 };
   /** what other programs use of a host */
   const others = new Map<Host, Partial<Reading>>();

@@ -15,14 +15,14 @@ import { liveHosts } from '../../../membership/verdict/view.ts';
 import { isAtStop, type Service } from '../../../model/services/read.ts';
 import { beginCommand } from '../../../model/services/write.ts';
 import type { Subject } from '../../../rows/records/duty.ts';
-import { MESH } from '../../../views/problems/targets.ts';
 import {
   MAX_UNMET,
   UNMET_DEMAND,
   UNMET_LENGTH,
   type Unmet,
   unmetAmong,
-} from '../../../views/queries/unmet-demand.ts';
+} from '../../../views/problems/cannot-grow.ts';
+import { MESH } from '../../../views/problems/targets.ts';
 import { updateInfo } from '../../../views/queries/update.ts';
 import { writeCount } from '../../change/count.ts';
 import { whyFixed } from '../../guards/autoscale.ts';

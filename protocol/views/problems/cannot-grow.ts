@@ -1,0 +1,42 @@
+/** A service with `autoscale` has needed more replicas for five minutes, and got none. The duty `autoscale` finds that out. */
+
+import { integer, list, nullable, object, text } from '../../base/wire/shape.ts';
+import type { Service } from '../../model/services/read.ts';
+import { type Remembered, readDuty } from '../../rows/records/duty.ts';
+import type { ServiceReport } from '../queries/services.ts';
+import { type Check, shoal } from './finding.ts';
+import { MESH } from './targets.ts';
+
+export const MAX_UNMET = 50;
+export const UNMET_LENGTH = 400;
+
+/** `service`: its id; `why`: what the hosts lack, or null if the service is at its `max` */
+const unmet = object({
+  service: text(80),
+  count: integer(),
+  max: integer(),
+  why: nullable(text(UNMET_LENGTH)),
+});
+export type Unmet = ReturnType<typeof unmet>;
+
+export const UNMET_DEMAND: Remembered<Unmet[]> = { type: 'autoscale', shape: list(unmet, MAX_UNMET) };
+
+/** An entry ends with the count or the bounds that it was made for. */
+export const unmetAmong = (all: readonly Unmet[], { id, autoscale }: Service): Unmet | undefined =>
+  all.find(
+    ({ service, count, max }) => service === id && count === autoscale?.count && max === autoscale.max,
+  );
+
+export const cannotGrow: Check<ServiceReport> = ({ table }, { service }) => {
+  const found = service.autoscale && unmetAmong(readDuty(table, UNMET_DEMAND, MESH)?.memory ?? [], service);
+  if (!found) return null;
+  const replicas = found.count === 1 ? 'its replica is' : `its ${found.count} replicas are`;
+  return {
+    kind: 'cannot-grow',
+    severity: 'warning',
+    text: `${service.name} needs ${found.why === null ? 'a higher max under autoscale' : 'another host'}: ${replicas} too busy`,
+    cause: found.why ?? `max is ${found.max}`,
+    done: null,
+    command: shoal('top', service.name),
+  };
+};
