@@ -22,7 +22,7 @@ import { numberOf } from './ways-back.ts';
 
 /** Makes one transaction that replaces all rules. `open`: ports that this host may open, since nobody else has them. */
 export function portRulesOf(plan: NetworkPlan, open: readonly Entry[]): string {
-  const own = open.map((entry) => ({ ...entry, to: nearest(plan, entry.to) }));
+  const own = open.map((entry) => (entry.isSpread ? entry : { ...entry, to: nearest(plan, entry.to) }));
   const portSet = (name: string, hasTasks: boolean): string => {
     const ports = own.filter(({ to }) => to.length > 0 === hasTasks);
     const elements = elementsOf(ports.map(({ protocol, port }) => `${protocol} . ${port}`));

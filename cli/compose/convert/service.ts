@@ -266,7 +266,9 @@ export const convertService = (
 ): ServiceSpec => {
   const { networks, volumes } = project;
   const deploy: DeployDraft = draft.deploy ?? {};
-  const { mode, replicas = draft.scale, labels, endpointMode, update, rollback } = deploy;
+  const { mode, replicas = draft.scale, labels, update, rollback } = deploy;
+  // A client that resolves the name only once must reach the added replicas too (rule U24).
+  const endpointMode = deploy.endpointMode ?? (draft.autoscale ? 'vip' : undefined);
   const wanted = networksOf(draft, networks);
   const external = externalVolumes(stack, draft, volumes);
   const port = exposedPort(draft);

@@ -24,3 +24,10 @@ it.each([
 ])('refuses autoscale: %s', (setting, words) => {
   expect(mistakes(file(setting))).toEqual([expect.stringContaining(words)]);
 });
+
+it('spreads connections by one virtual IP, unless the file chooses a mode', () => {
+  const modeOf = (...keys: string[]) => load(withKeys(...keys)).services[0]?.EndpointSpec?.Mode;
+  expect(modeOf()).toBeUndefined();
+  expect(modeOf('x-shoal: {autoscale: {max: 8}}')).toBe('vip');
+  expect(modeOf('x-shoal: {autoscale: {max: 8}}', 'deploy: {endpoint_mode: dnsrr}')).toBe('dnsrr');
+});
