@@ -141,7 +141,6 @@ export const CALLS: Record<string, Call> = {
   image: forReaders(({ engine }, request, stream) => serveImage(engine, request, stream)),
   inService: forReaders(inServiceCall.serve),
   logs: forReaders(({ engine }, request, stream) => serveLogs(engine, request, stream)),
-  load: forReaders(onceStarted(loadCall.serve)),
   platforms: forReaders(onceStarted(platformsCall.serve)),
   proxy: forReaders(({ domains }, _request, stream) => serveProxy(domains().status(), stream)),
   requests: forReaders(({ domains }, request, stream) =>
@@ -176,6 +175,7 @@ export const CALLS: Record<string, Call> = {
   reach: forAdmins('check other hosts', onceStarted(reachCall.serve)),
   hostLogs: forAdmins('read the logs of other agents and proxies', onceStarted(serveHostLogs)),
   users: forAdmins('ask other hosts for their users', onceStarted(usersCall.serve)),
+  load: forAdmins('ask other hosts for their load', onceStarted(loadCall.serve)),
   keepEvents: forAdmins('report what users have done', onceStarted(keepEventsCall.serve)),
   restart: forAdmins('restart tasks on other hosts', onceStarted(restartCall.serve)),
   // Volume names may reveal what an operator runs.

@@ -18,7 +18,7 @@ import { needsHostPort } from '../../model/volumes/replacement.ts';
 import { type Change, faultsOfEach, type Guard, type Step, specsAfterChange } from './change.ts';
 
 /** Replicas must be able to use clearly more than their target, or they would never seem busy. */
-const MAX_SHARE_OF_LIMIT = 0.8;
+const MAX_TARGET_SHARE = 0.8;
 
 const SETTING_FORM = `settings such as max=8,cpus=0.6, with max up to ${MAX_REPLICAS} and cpus from ${MIN_TARGET_CPUS}`;
 
@@ -50,7 +50,7 @@ function settingFault({ origin }: Change, { held, spec }: Step): string | null {
   const isNew = origin === 'file' || (origin === 'docker' && label !== held?.spec.Labels?.[AUTOSCALE_LABEL]);
   if (isNew && setting.max < replicasOf(spec))
     return `autoscale has max: ${setting.max}, but replicas: ${replicasOf(spec)} is the minimum: raise max, or lower replicas`;
-  const highest = Number((MAX_SHARE_OF_LIMIT * cpuLimitOf(spec)).toFixed(3));
+  const highest = Number((MAX_TARGET_SHARE * cpuLimitOf(spec)).toFixed(3));
   if ((setting.cpus ?? 0) > highest)
     return `autoscale has cpus: ${setting.cpus}, so replicas with a limit of ${coresText(cpuLimitOf(spec))} would never seem busy: set cpus to at most ${highest}, or raise the limit`;
   return null;

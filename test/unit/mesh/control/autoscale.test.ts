@@ -4,8 +4,10 @@ import { describe, expect, it } from 'vitest';
 import { DEPENDS_ON_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { createRandom, nextFraction } from '../../../../protocol/base/random.ts';
+import { allowsDowntime } from '../../../../protocol/model/services/downtime.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { whyService } from '../../../../protocol/views/queries/why.ts';
+import { isDisturbed } from '../../../../protocol/views/requests/disturbed.ts';
 import type { Host } from '../../../../sim/machine/host.ts';
 import {
   addHost,
@@ -170,6 +172,20 @@ it('a service whose update has failed grows by the last version that worked', ()
   runFor(mesh, 3 * MINUTE);
   expect(count()).toBe(6);
   expect(imagesOf(mesh, 'web').filter((image) => image === 'web:1')).toHaveLength(6);
+});
+
+it('added replicas that are still starting suspend no watch on requests, and an old --allow-downtime ends with them', () => {
+  const { mesh, visit } = visitedMesh(1, { tunables: SHORT_WAITS });
+  give(mesh, { command: 'deploy', stack: null, services: [web(1, 'max=8', 'web:slow-20')] });
+  give(mesh, { command: 'scale', service: 'web', replicas: 2, allowDowntime: true });
+  const state = stateOf(mesh.hosts[0]!);
+  const now = () => [...state.services.values()][0]!;
+  expect(allowsDowntime(state, now())).toBe(true);
+  visit(2.2);
+  runUntilTrue(mesh, 5 * MINUTE, () => infoOf(mesh, 'web')?.desired === 4);
+  expect(infoOf(mesh, 'web')?.running).toBe(2);
+  expect(isDisturbed(state, now(), [now()])).toBe(false);
+  expect(allowsDowntime(state, now())).toBe(false);
 });
 
 it('after a partition the higher count wins, although the lower one is later', () => {
