@@ -60,6 +60,7 @@ const PLAIN: Scenario = {
 it.each<[string, Partial<Scenario>]>([
   ['drops a volume, whose host is then lost', { edits: ['no volume'], accident: 'host lost' }],
   ['leaves a network, and renames an alias', { edits: ['leaves a network', 'alias'] }],
+  ['brings autoscale, and rolls back', { edits: ['shoal.autoscale'], action: 'rollback' }],
   ['adds an access rule', { edits: ['access rule'] }],
   ['adds an access rule, and waits for its migration', { edits: ['access rule'], failure: 'migration' }],
   ['drops an access rule, and moves the domain', { edits: ['no access rule', 'domain'] }],

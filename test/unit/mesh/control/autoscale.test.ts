@@ -176,8 +176,14 @@ it('a service whose update has failed grows by the last version that worked', ()
 
 it('added replicas that are still starting suspend no watch on requests, and an old --allow-downtime ends with them', () => {
   const { mesh, visit } = visitedMesh(1, { tunables: SHORT_WAITS });
-  give(mesh, { command: 'deploy', stack: null, services: [web(1, 'max=8', 'web:slow-20')] });
-  give(mesh, { command: 'scale', service: 'web', replicas: 2, allowDowntime: true });
+  give(mesh, { command: 'deploy', stack: null, services: [web(2, 'max=8')] });
+  runFor(mesh, 30_000);
+  give(mesh, {
+    command: 'deploy',
+    stack: null,
+    services: [web(2, 'max=8', 'web:slow-20')],
+    allowDowntime: true,
+  });
   const state = stateOf(mesh.hosts[0]!);
   const now = () => [...state.services.values()][0]!;
   expect(allowsDowntime(state, now())).toBe(true);
