@@ -1,8 +1,11 @@
+import { AUTOSCALE_LABEL } from '../../protocol/base/formats/labels.ts';
 import { slotService, splitClaimId } from '../../protocol/base/slot.ts';
 import { hlcWall } from '../../protocol/base/time.ts';
-import { GROUPS, isGlobal, replicasOf, type Service } from '../../protocol/model/services/read.ts';
+import { COUNT_GROUP } from '../../protocol/model/services/autoscale.ts';
+import { GROUPS, isGlobal, type Service } from '../../protocol/model/services/read.ts';
 import { isExclusive } from '../../protocol/model/volumes/replacement.ts';
 import { RUN } from '../../protocol/rows/records/claim.ts';
+import { labelGroup } from '../../protocol/rows/records/label.ts';
 import { isRemovedService } from '../../protocol/rows/records/service.ts';
 import { entryOf, latest } from '../../protocol/rows/records/table.ts';
 import type { Host } from '../machine/host.ts';
@@ -14,6 +17,8 @@ import { isBegun, serving } from './truth.ts';
 /** A service when it last had all its replicas, and all trouble of the mesh up to then. */
 interface Complete {
   generation: string;
+  /** after a partition, a higher autoscaled count wins even if it was written earlier */
+  replicas: number;
   /** when the number of replicas was last written: it may have been lower for a moment between two looks */
   scaledAt: number;
   trouble: string;
@@ -22,6 +27,7 @@ interface Complete {
 const recall = remembering(() => new Map<string, Complete>());
 /** By then each host has heard of a new number of replicas, or of a switch to global, and has acted on it. */
 const SCALED_MS = 10_000;
+const SCALING_GROUPS = [GROUPS.mode, COUNT_GROUP, labelGroup(AUTOSCALE_LABEL)];
 
 /** An update leaves all replicas serving, or all but one where a fixed port, a volume or a reservation must be freed first. */
 export const rolloutKeepsReplicas: Check = {
@@ -56,7 +62,7 @@ export const rolloutKeepsReplicas: Check = {
 };
 
 const scaledHereAt = (host: Host, { id }: Service): number =>
-  latest(stateOf(host).table, 'service', id, GROUPS.mode)?.row.hlc ?? 0;
+  Math.max(...SCALING_GROUPS.map((group) => latest(stateOf(host).table, 'service', id, group)?.row.hlc ?? 0));
 
 /**
  * Returns the time at which the number of replicas was last written, as far as any host knows. The first host may not know yet.
@@ -74,15 +80,17 @@ function judge(
   { served, hosts }: { served: number; hosts: number },
   { scaledAt, trouble }: Pick<Complete, 'scaledAt' | 'trouble'>,
 ): string[] {
-  const replicas = replicasOf(service.spec);
+  const replicas = service.slots.length;
   const before = kept.get(service.id);
   if (
     !before ||
     before.trouble !== trouble ||
     before.generation === service.generation ||
-    before.scaledAt !== scaledAt
+    before.scaledAt !== scaledAt ||
+    before.replicas !== replicas
   ) {
-    if (served >= replicas) kept.set(service.id, { generation: service.generation, scaledAt, trouble });
+    if (served >= replicas)
+      kept.set(service.id, { generation: service.generation, replicas, scaledAt, trouble });
     else kept.delete(service.id);
     return [];
   }

@@ -69,8 +69,12 @@ export const servedUntilReplaced: Check = {
             ? faultOfGivingUp(state, service, own, isReached)
             : faultOfUpdate(state, service, own, isReached);
         const isUnwanted = reason?.kind === 'scaled-down' || reason?.kind === 'unsuitable';
+        // An autoscaled service wants more slots than `Mode` says. Without news of it, the disk has the count of now.
+        const hasSameCount = service.autoscale && !rows.some(({ id }) => id === service.id);
         const wasUnwanted =
-          wasStoredUnwanted(host, own) || wasScaledTwice(host, state, service) || wasSetTwice(rows, host);
+          (!hasSameCount && wasStoredUnwanted(host, own)) ||
+          wasScaledTwice(host, state, service) ||
+          wasSetTwice(rows, host);
         if (isUnwanted && wasUnwanted) return [];
         if (wasDrainedAway && (isTakenSince(host, state, own) || hasNewsOfHosts(rows))) return [];
         if (reason?.kind === 'replaced' && (hasSuccessorEnded(own, claims) || hadSuccessor(own, rows)))
