@@ -57,7 +57,7 @@ export async function gatherHistory(
     });
   }
 
-  function replicasOf(name: string): Pick<UsageSeries, 'replicas'> {
+  function replicaSeries(name: string): Pick<UsageSeries, 'replicas'> {
     const parts = answers.map(({ series }) => series.get(REPLICAS + name) ?? []);
     if (!parts.flat().some(Boolean)) return {};
     return {
@@ -71,7 +71,7 @@ export async function gatherHistory(
     services: [...services].map(([name, parts]) => ({
       service: name.slice(SERVICE.length),
       hosts: [...parts.keys()].map(nameOf).sort(),
-      usage: { ...seriesOf([...parts.values()], range), ...replicasOf(name.slice(SERVICE.length)) },
+      usage: { ...seriesOf([...parts.values()], range), ...replicaSeries(name.slice(SERVICE.length)) },
     })),
     ...(domains.length > 0 && {
       domains: domains.map((domain) => ({
