@@ -4,6 +4,7 @@ import type { Failure } from '../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
 import {
+  AUTOSCALE_LABEL,
   DEFAULT_PORT_LABEL,
   ENCRYPTED_LABEL,
   EXTERNAL_LABEL,
@@ -139,10 +140,17 @@ export function editedSpec(state: State, held: ServiceSpec, given: ServiceSpec, 
   );
   const kept = Object.fromEntries(same.map(([key]) => [key, held[key]]));
   const chosen = 'EndpointSpec' in kept ? chosenPortsOf(held) : [];
-  const merged = { ...spec, ...kept };
+  const merged = { ...spec, ...kept, ...(echoesCount(state, given) && held.Mode && { Mode: held.Mode }) };
   const edited = isOfFile(given) ? withStackFiles(state, merged) : merged;
   return chosen.length > 0 ? withPorts(edited, portsOf(held), chosen) : edited;
 }
+
+/** True if the client sends back the count of a service that stays autoscaled. It does not ask for a new minimum by that. */
+const echoesCount = (state: State, given: ServiceSpec): boolean =>
+  given.Labels?.[AUTOSCALE_LABEL] !== undefined &&
+  !isOfFile(given) &&
+  given.Mode?.Replicated !== undefined &&
+  given.Mode.Replicated.Replicas === serviceNamed(state, given.Name)?.autoscale?.count;
 
 const isOfFile = ({ Labels, TaskTemplate }: ServiceSpec): boolean =>
   Labels?.[IMAGE_LABEL] !== undefined && TaskTemplate['Runtime'] === undefined;

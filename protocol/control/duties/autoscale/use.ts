@@ -5,6 +5,7 @@ import type { HostId } from '../../../base/identity.ts';
 import type { Slot } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
 import { fromNanos } from '../../../base/time.ts';
+import { conditionOf } from '../../../membership/verdict/condition.ts';
 import { hostState, presentHosts } from '../../../membership/verdict/view.ts';
 import type { Service } from '../../../model/services/read.ts';
 import type { LoadReport } from '../../../reconcile/containers/used-cpu.ts';
@@ -47,6 +48,14 @@ export function provenUse(state: State, service: Service, reports: Reports): num
   const mean = sum(warm) / warm.length;
   return (sum(warm) + sum(young.map((mille) => Math.min(mille, mean)))) / 1000;
 }
+
+/** True if a replica's host is saturated, and has been for so long that no start-up explains it. */
+export const hasStarvedReplica = (state: State, service: Service, reports: Reports): boolean =>
+  service.slots.some((slot) => {
+    const { claim, report } = replicaIn(state, slot, reports);
+    if (!claim || !report || report.cpuMille < SATURATED_MILLE) return false;
+    return conditionOf(state, claim.row.origin).strain.includes('processor');
+  });
 
 /** Returns the cores that all replicas use together; null if there is any doubt that this shows the whole demand. */
 export function undoubtedUse(state: State, service: Service, reports: Reports): number | null {

@@ -27,7 +27,7 @@ import { updateInfo } from '../../../views/queries/update.ts';
 import { writeCount } from '../../change/count.ts';
 import { whyFixed } from '../../guards/autoscale.ts';
 import { roomToGrow } from '../autoscale/room.ts';
-import { provenUse, type Reports, undoubtedUse } from '../autoscale/use.ts';
+import { hasStarvedReplica, provenUse, type Reports, undoubtedUse } from '../autoscale/use.ts';
 import type { Duty } from '../duty.ts';
 
 /** Agents measure their containers as often. */
@@ -39,6 +39,8 @@ const UNMET_MS = 300_000;
 /** The shares of the target above which a service grows, and below which it shrinks. Noise between them changes nothing. */
 const BUSY = 1.1;
 const CALM = 0.75;
+/** Replicas that use less than this share of the target are quiet, whatever saturates their host. */
+const WORKING = 0.5;
 
 type Autoscaled = Service & { autoscale: AutoscaleInfo };
 
@@ -121,6 +123,13 @@ function shrinkIfCalm(state: State, service: Autoscaled, watch: Watch, use: numb
     scale(state, service, count - 1, use);
 }
 
+/** Starved replicas cannot show how much more they need, so their service grows one by one. */
+function neededCount(state: State, service: Autoscaled, use: number, reports: Reports): number {
+  const { count, cpus } = service.autoscale;
+  if (use > BUSY * cpus * count) return Math.ceil(use / cpus);
+  return use > WORKING * cpus * count && hasStarvedReplica(state, service, reports) ? count + 1 : count;
+}
+
 /** Returns the demand that stays unmet. Its entry keeps its words until the use is back at the target, so that it is written once. */
 function growIfBusy(
   state: State,
@@ -131,12 +140,13 @@ function growIfBusy(
 ): Unmet | undefined {
   const { count, max, cpus } = service.autoscale;
   const known = unmetAmong(round.unmet, service);
-  if (use === null || use <= BUSY * cpus * count) {
+  const needed = use === null ? count : neededCount(state, service, use, round.reports);
+  if (use === null || needed === count) {
     watch.shortSince = undefined;
     return use === null || use > cpus * count ? known : undefined;
   }
   if (round.hasGrown) return known;
-  const room = roomToGrow(state, service, Math.min(max, 2 * count, Math.ceil(use / cpus)), round.reports);
+  const room = roomToGrow(state, service, Math.min(max, 2 * count, needed), round.reports);
   if (room.count > count) {
     scale(state, service, room.count, use);
     round.hasGrown = true;

@@ -1,13 +1,18 @@
 /** Single cases of autoscaling, and its two aims. `test/laws/autoscale.test.ts` has the law (rules U20 to U23). */
 
 import { describe, expect, it } from 'vitest';
+import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DEPENDS_ON_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { IMAGE_LABEL } from '../../../../protocol/base/formats/spec.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { createRandom, nextFraction } from '../../../../protocol/base/random.ts';
 import { allowsDowntime } from '../../../../protocol/model/services/downtime.ts';
+import { replicasOf } from '../../../../protocol/model/services/parts.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { whyService } from '../../../../protocol/views/queries/why.ts';
 import { isDisturbed } from '../../../../protocol/views/requests/disturbed.ts';
+import { editedSpec } from '../../../../protocol/views/swarm/given-spec.ts';
+import { swarmService } from '../../../../protocol/views/swarm/services.ts';
 import type { Host } from '../../../../sim/machine/host.ts';
 import {
   addHost,
@@ -212,6 +217,43 @@ it('replicas that starve on a saturated host are not taken for spare', () => {
   const { mesh, others, countsDuring } = grown();
   for (const host of mesh.hosts) others.set(host, { cpuMille: 950 });
   expect(countsDuring(6 * MINUTE)).toEqual([4]);
+});
+
+it('a service that its saturated host holds below the target asks for another host, and grows there', () => {
+  const { mesh, deploy, visit, count, countsDuring } = visitedMesh(1, { tunables: SHORT_WAITS });
+  // Eight replicas share the four cores, so none gets its 0.6.
+  deploy(web(8, 'max=10'));
+  visit(7);
+  runFor(mesh, 17 * MINUTE);
+  expect(problemsOf(mesh)).toMatchObject([{ kind: 'cannot-grow', cause: 'h1: it has too little idle CPU' }]);
+  addHost(mesh);
+  countsDuring(4 * MINUTE);
+  expect(count()).toBe(10);
+});
+
+it('a quiet service does not grow because other programs saturate its host', () => {
+  const { mesh, deploy, others, visit, countsDuring } = visitedMesh(2, { tunables: SHORT_WAITS });
+  deploy(web(2, 'max=8'));
+  others.set(mesh.hosts[0]!, { cpuMille: 950 });
+  visit(0.4);
+  expect(countsDuring(13 * MINUTE)).toEqual([0, 2]);
+});
+
+it("Docker's clients read the count, which they wait for, and sending it back keeps the minimum", () => {
+  const { mesh } = grown();
+  const state = stateOf(mesh.hosts[0]!);
+  const held = [...state.services.values()][0]!;
+  const { Spec } = swarmService(state, held);
+  const minimumAfter = (changes: Partial<ServiceSpec>): number =>
+    replicasOf(editedSpec(state, held.spec, { ...Spec, ...changes }, 50));
+  expect(replicasOf(Spec)).toBe(4);
+  expect(minimumAfter({})).toBe(2);
+  expect(minimumAfter({ Mode: { Replicated: { Replicas: 3 } } })).toBe(3);
+  // Without autoscale, the number is fixed at what runs.
+  expect(minimumAfter({ Labels: {} })).toBe(4);
+  // `docker stack deploy` sends the number of its file.
+  const Labels = { ...Spec.Labels, [IMAGE_LABEL]: 'web:1' };
+  expect(minimumAfter({ Labels, TaskTemplate: held.spec.TaskTemplate })).toBe(4);
 });
 
 it('`status` asks for another host after five minutes without room, until there is one', () => {
