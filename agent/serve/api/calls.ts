@@ -14,6 +14,7 @@ import { serveDockerLine } from '../../between/calls/docker.ts';
 import { serveEnded } from '../../between/calls/ended.ts';
 import { serveEvents } from '../../between/calls/events.ts';
 import { serveExec } from '../../between/calls/exec.ts';
+import { loadCall } from '../../between/calls/load.ts';
 import { serveLogs } from '../../between/calls/logs.ts';
 import { oldTasksCall } from '../../between/calls/old-tasks.ts';
 import { refuse } from '../../between/calls/opening.ts';
@@ -174,6 +175,7 @@ export const CALLS: Record<string, Call> = {
   reach: forAdmins('check other hosts', onceStarted(reachCall.serve)),
   hostLogs: forAdmins('read the logs of other agents and proxies', onceStarted(serveHostLogs)),
   users: forAdmins('ask other hosts for their users', onceStarted(usersCall.serve)),
+  load: forAdmins('ask other hosts for their load', onceStarted(loadCall.serve)),
   keepEvents: forAdmins('report what users have done', onceStarted(keepEventsCall.serve)),
   restart: forAdmins('restart tasks on other hosts', onceStarted(restartCall.serve)),
   // Volume names may reveal what an operator runs.

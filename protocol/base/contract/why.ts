@@ -4,6 +4,7 @@ import type { Load } from '../load.ts';
 import type { TaskState } from './api.ts';
 import type { Strain } from './hosts.ts';
 import type { Fix } from './problems.ts';
+import type { AutoscaleInfo } from './services.ts';
 
 export interface WhyInfo {
   task: string;
@@ -16,7 +17,7 @@ export interface WhyInfo {
   updateFailure?: string | undefined;
   /** why `holder` got the task, in words that follow its name; missing if that is not known */
   choice?: string | undefined;
-  /** what chose the host among several: `container`, `memory`, `zones`, `replicas`, `ports`, `alike`, `well`, `paths` or `score`; `tie`; or `late` if a better host did not bid in time */
+  /** what chose the host among several: `container`, `memory`, `cpu`, `zones`, `replicas`, `ports`, `alike`, `well`, `paths` or `score`; `tie`; or `late` if a better host did not bid in time */
   decidedBy?: { entry: string; text: string } | undefined;
   /** `parts`: the terms that add up to the score, such as `rank` and `memory`; kept for the best three bids */
   bids: {
@@ -26,6 +27,8 @@ export interface WhyInfo {
     won: boolean;
     parts?: { name: string; score: number }[];
   }[];
+  /** only for the first of the tasks of a service with `autoscale` */
+  autoscale?: AutoscaleInfo | undefined;
   /** hosts that could not take the task, and the constraint that refused it */
   refused: { host: string; filter: string; reason: string }[];
   /** the loads by which hosts were ranked, and their age at that time; null: unknown, or placed before 0.6 */

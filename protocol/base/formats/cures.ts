@@ -52,6 +52,7 @@ export const CURES = {
   'backups-pile-up': 'let shoal delete from the repository',
   'drill-failed': 'remove the cause, and run the drill again',
   'no-room': 'add a host, or lower the reservations or constraints of the service',
+  'cannot-grow': 'add a host if none has room, or else raise max under autoscale',
   'target-fails': 'repair the receiver, or add the target again with another address',
   certificate: "check that the domain's DNS record leads to your hosts, and that port 80 is open",
   'domain-fault': 'remove the cause in the service, its DNS record or the firewall',
