@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { PUBLIC_ADDRESS_LABEL } from '../../protocol/base/formats/labels.ts';
 import { type FakeAgent, host, refuse, startFakeAgent } from './fake-agent.ts';
 import { LAUNCHER } from './hosts.ts';
@@ -36,6 +36,7 @@ describe.skipIf(withoutSshd)('a laptop that knows only the first host', () => {
       joined('worker', '127.0.0.4', { confirmed: {} }),
       joined('former', '127.0.0.5', { state: 'left' }),
     ];
+    agent.freshness.hosts.push({ name: 'second', id: 'second', state: 'alive', heardMsAgo: 0 });
     await laptop('used', 'volume ls');
     await laptop('late', `context add ${sshd.address}`);
     setMesh(null);
@@ -63,10 +64,15 @@ describe.skipIf(withoutSshd)('a laptop that knows only the first host', () => {
     expect((await laptop('idle', 'ps')).err).toContain('`shoal context add ssh://USER@HOST`');
   });
 
-  it('runs its command, and forgets nothing, when the list of hosts is refused', async () => {
+  it('asks once for each change of the members, and forgets nothing when that is refused', async () => {
     setMesh('m');
-    agent.answers['GET /hosts'] = () => refuse('INTERNAL', 'broken');
-    expect(await laptop('used', 'volume ls')).toMatchObject({ code: 0 });
+    const listHosts = vi.fn(() => refuse('INTERNAL', 'broken'));
+    agent.answers['GET /hosts'] = listHosts;
+    await laptop('used', 'volume ls');
+    listHosts.mockClear();
+    agent.freshness.hosts.pop();
+    for (const _ of [1, 2]) expect(await laptop('used', 'volume ls')).toMatchObject({ code: 0 });
+    expect(listHosts).toHaveBeenCalledOnce();
     await agent.close();
     expect((await laptop('used', 'ps')).err).toContain(adding('127.0.0.2'));
   });

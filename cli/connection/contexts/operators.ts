@@ -1,8 +1,10 @@
 /** Remembers the operator hosts of a mesh, so that this machine can go on when the hosts of its context are gone. */
-import { isDeepStrictEqual } from 'node:util';
-import type { HostInfo } from '../../../protocol/base/contract/api.ts';
+
+import type { Freshness, HostInfo } from '../../../protocol/base/contract/api.ts';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { addressesIn } from '../../../protocol/base/formats/public-address.ts';
+import { hash32 } from '../../../protocol/base/random.ts';
 import { shellWord } from '../../../protocol/base/text/shell-word.ts';
 import type { Client } from '../client/client.ts';
 import { readSshAddress } from '../ssh/address.ts';
@@ -15,6 +17,12 @@ export function likelyLogin(remote: string, host: HostInfo): string {
   return `ssh://${user === null ? '' : `${user}@`}${labelled ?? host.address}`;
 }
 
+/** Changes with the members, which every answer lists, and once a day, since their roles and labels may change too. */
+export function membersStamp({ hosts }: Freshness): string {
+  const ids = hosts.map(({ id }) => id).sort();
+  return `${new Date().toISOString().slice(0, 10)} ${hash32(ids.join())}`;
+}
+
 /** `client` is connected to `login`. Never rejects, since the command works without this. */
 export async function learnOperators(
   client: Client,
@@ -22,19 +30,20 @@ export async function learnOperators(
   context: Remembered,
   env: NodeJS.ProcessEnv,
 ): Promise<void> {
-  try {
-    const { data } = await client.call('GET /hosts', {});
-    // Only workers have `confirmed`.
-    const others = data.filter(({ self, state, confirmed }) => !self && state !== 'left' && !confirmed);
-    const operators = Object.fromEntries(others.map((host) => [host.name, likelyLogin(login, host)]));
-    if (isDeepStrictEqual(operators, context.operators ?? {})) return;
-    context.operators = operators;
+  const hosts = await client.call('GET /hosts', {}).then(
+    ({ data }) => data,
+    () => [],
+  );
+  // Only workers have `confirmed`.
+  const others = hosts.filter(({ self, state, confirmed }) => !self && state !== 'left' && !confirmed);
+  if (hosts.length > 0)
+    context.operators = Object.fromEntries(others.map((host) => [host.name, likelyLogin(login, host)]));
+  const { mesh, operators, stamp } = context;
+  tryOr(undefined, () =>
     changeContexts(env, ({ contexts }) => {
-      for (const one of contexts) if (one.mesh === context.mesh) one.operators = operators;
-    });
-  } catch {
-    return;
-  }
+      for (const one of contexts) if (one.mesh === mesh) Object.assign(one, { operators, stamp });
+    }),
+  );
 }
 
 /** Says how to go on when no host of the context answers. */

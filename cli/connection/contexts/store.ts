@@ -13,6 +13,8 @@ export interface Remembered {
   hosts: string[];
   /** likely logins of the mesh's other operator hosts, by their names. They are only advised, and never tried. */
   operators?: Record<string, string>;
+  /** the result of `membersStamp` when they were last asked for */
+  stamp?: string;
 }
 
 export interface Contexts {

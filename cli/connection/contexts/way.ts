@@ -5,7 +5,7 @@ import { createClient } from '../client/client.ts';
 import type { Way } from '../client/way.ts';
 import { readSshAddress } from '../ssh/address.ts';
 import { bySsh, MAX_SSH_CALLS } from '../ssh/way.ts';
-import { learnOperators, otherOperators } from './operators.ts';
+import { learnOperators, membersStamp, otherOperators } from './operators.ts';
 import { changeContexts, type Remembered } from './store.ts';
 
 /** Other hosts are at hand, so a silent one gets less time than with -H. */
@@ -27,10 +27,12 @@ export function byContext(context: Remembered, env: NodeJS.ProcessEnv, tell: (li
     if (isMultiplexed) next.multiplex?.();
     try {
       const client = createClient(next);
-      const { data } = await client.call('GET /ping', {});
+      const { data, freshness } = await client.call('GET /ping', {});
       // The machine may have been given to another mesh since, which this command must not change.
       if (data.mesh !== context.mesh) throw new Error(`${next.name} is no longer a member of this mesh`);
-      await learnOperators(client, address, context, env);
+      const stamp = membersStamp(freshness);
+      if (stamp !== context.stamp)
+        await learnOperators(client, address, Object.assign(context, { stamp }), env);
       return next;
     } catch (error) {
       next.close();
