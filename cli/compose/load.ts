@@ -164,8 +164,8 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
   // All services are resolved, so that a chosen one gets the same specification as in a deploy of the whole file.
   const chosen = isRead ? selectServices(project, options, first, report) : project.services;
   const home = options.env['HOME'];
-  resolveVolumes(project, report);
   const relativeMounts = findRelativeMounts(project, stack);
+  resolveVolumes(project, report);
   const writers = findWriters(project, home);
   const leftBehind = takeFilesAlong(project, writers, options, report);
   const mounted = resolveFolders(project, home, (path) => writersOf(path, writers).length > 0, report);

@@ -8,7 +8,7 @@ import { createHost, endAll, type Host, LAUNCHER, on, startAgent } from './hosts
 import { shoal } from './run.ts';
 import { type Sshd, startSshd, withoutSshd } from './sshd.ts';
 
-type Project = Record<string, { image: string; volumes: string[] }>;
+type Project = Record<string, { image: string; volumes: (string | object)[] }>;
 
 const PATHS = ['./data', './var/db', './shop data/', '../shared', './a/../files'];
 const seeds = Array.from({ length: Number(process.env['SEEDS'] ?? 3) }, (_, at) => at + 1);
@@ -19,12 +19,15 @@ describe.skipIf(withoutSshd)('a project with relative bind mounts, over ssh', ()
   let sshd: Sshd;
 
   /** Writes the project into a person's checkout, and returns that folder. Its name is that of the stack. */
-  function checkOut(person: string, stack: string, project: Project): string {
+  function checkOut(person: string, stack: string, project: Project, more = {}): string {
     const folder = join(host.dir, `${stack}-${person}`, stack);
     const idle = { command: ['sleep', '1000'], stop_grace_period: '1s' };
     const services = Object.entries(project).map(([name, service]) => [name, { ...idle, ...service }]);
     mkdirSync(folder, { recursive: true });
-    writeFileSync(join(folder, 'compose.yaml'), JSON.stringify({ services: Object.fromEntries(services) }));
+    writeFileSync(
+      join(folder, 'compose.yaml'),
+      JSON.stringify({ services: Object.fromEntries(services), ...more }),
+    );
     return folder;
   }
 
@@ -82,7 +85,7 @@ describe.skipIf(withoutSshd)('a project with relative bind mounts, over ssh', ()
     expect(refused).toContain(resolve(first, pathAt(0)));
     for (const [name, { volumes }] of Object.entries(project))
       expect(await sourcesIn(`${stack}_${name}`)).toEqual(
-        volumes.map((mount) => resolve(first, mount.split(':')[0]!)).sort(),
+        volumes.map((mount) => resolve(first, String(mount).split(':')[0]!)).sort(),
       );
   });
 
@@ -98,9 +101,48 @@ describe.skipIf(withoutSshd)('a project with relative bind mounts, over ssh', ()
     expect(await run(bob, 'volume move ./data --to h1')).toContain(`${ann}/data`);
     expect((await on(host, 'stack', 'config', 'shop')).out).toContain(`${ann}/data:/data`);
     expect((await shoal(['deploy'], { cwd: bob, socket: host.socket })).code).toBe(1);
+  });
 
+  it('starts no checkout empty beside the data of the project, unless it writes its path in full', async () => {
+    const [ann, bob] = [checkOut('ann', 'wiki', { db }), checkOut('bob', 'wiki', { db })];
+    const refusal = new RegExp(`^exit 1.*would start empty.*${ann}/data`, 's');
+    expect(await run(ann, 'deploy')).toMatch(DONE);
+    const otherTarget = checkOut('cid', 'wiki', { db: { ...db, volumes: ['./data:/other'] } });
+    expect(await run(otherTarget, 'deploy')).toMatch(refusal);
     expect(await run(bob, 'compose down')).toMatch(DONE);
-    expect(await run(bob, 'deploy --dry-run')).toContain(`no service uses the data in ${ann}/data`);
+    expect(await run(bob, 'compose up -d')).toMatch(refusal);
+    for (const [folder, line] of [
+      [ann, 'deploy'],
+      [bob, 'deploy preview'],
+    ] as const)
+      expect(await run(folder, `${line} --dry-run`)).toMatch(DONE);
+    const renamed = checkOut('bob', 'notes', { db });
+    expect(await run(renamed, 'deploy --dry-run')).toContain(`no service uses the data in ${ann}/data`);
+    checkOut('bob', 'wiki', { db: { ...db, volumes: [`${bob}/data:/data`] } });
+    expect(await run(bob, 'deploy --detach')).toMatch(DONE);
+  });
+
+  it('keeps the paths in labels, and the device of a volume', async () => {
+    const shared = { type: 'bind', source: './media', target: '/media', 'x-shoal': { shared: true } };
+    const volumes = { files: { driver_opts: { type: 'none', o: 'bind', device: './files' } } };
+    for (const [stack, mount] of [
+      ['label', shared],
+      ['device', 'files:/files'],
+    ] as const) {
+      const specs = [];
+      for (const person of ['ann', 'bob']) {
+        const folder = checkOut(person, stack, { web: { image: 'web', volumes: [mount] } }, { volumes });
+        expect(await run(folder, 'deploy --detach')).toMatch(DONE);
+        specs.push(await specNamed(`${stack}_web`));
+      }
+      expect(specs[1]).toEqual(specs[0]);
+    }
+  });
+
+  it("gives a one-off command the server's paths in its labels", async () => {
+    const project = { db: { ...db, volumes: ['./data:/data:z'] } };
+    expect(await run(checkOut('ann', 'once', project), 'deploy')).toMatch(DONE);
+    expect(await run(checkOut('bob', 'once', project), 'compose run --rm db true')).toMatch(DONE);
   });
 
   it('keeps a renamed service of another project off the data, even if one service is alike', async () => {
@@ -111,14 +153,17 @@ describe.skipIf(withoutSshd)('a project with relative bind mounts, over ssh', ()
     expect(await run(checkOut('eve', 'app', { mongo, cache }), 'deploy')).toMatch(/^exit 1/);
   });
 
-  it('takes no edit of a path for another checkout, and obeys `volume use`', async () => {
+  it('takes no edit of a path for another checkout, and keeps a path that was once written in full', async () => {
     const ann = checkOut('ann', 'blog', { db: { ...db, volumes: ['./old/data:/data'] } });
     expect(await run(ann, 'deploy')).toMatch(DONE);
     expect(await run(checkOut('ann', 'blog', { db }), 'deploy')).toMatch(/^exit 1/);
     const bob = checkOut('bob', 'blog', { db });
     mkdirSync(join(bob, 'data'));
     expect(await run(bob, `volume use ${bob}/data h1`)).toMatch(DONE);
-    expect(await run(bob, 'deploy --detach')).toMatch(DONE);
+    for (const source of [`${bob}/data`, './data']) {
+      checkOut('bob', 'blog', { db: { ...db, volumes: [`${source}:/data`] } });
+      expect(await run(bob, 'deploy --detach')).toMatch(DONE);
+    }
     expect(await sourcesIn('blog_db')).toEqual([`${bob}/data`]);
   });
 
@@ -127,6 +172,13 @@ describe.skipIf(withoutSshd)('a project with relative bind mounts, over ssh', ()
     expect(await run(ann, 'deploy')).toMatch(DONE);
     expect(await run(bob, 'deploy staging')).toMatch(DONE);
     expect(await run(bob, 'deploy --detach')).toMatch(DONE);
+    const unclear = new RegExp(`^exit 1.*${ann}/data.*${bob}/data`, 's');
+    expect(await run(bob, 'volume move ./data --to h1')).toMatch(unclear);
+    expect(await run(bob, 'compose -p staging down')).toMatch(DONE);
+    expect(await run(bob, 'deploy --detach')).toMatch(DONE);
+    expect(await sourcesIn('live_db')).toEqual([`${ann}/data`]);
+    checkOut('bob', 'live', { db: { ...db, image: 'postgis' } });
+    expect(await run(bob, 'deploy --detach')).toMatch(unclear);
     expect(await sourcesIn('live_db')).toEqual([`${ann}/data`]);
   });
 

@@ -5,7 +5,13 @@ import { changeListOf } from '../../../protocol/base/words/older.ts';
 import type { Loaded } from '../../compose/load.ts';
 
 type Reference = { ConfigName?: string; SecretName?: string; File?: { Name?: string } };
-type Mount = { Type?: string; Source: string; Target: string; ReadOnly?: boolean };
+type Mount = {
+  Type?: string;
+  Source: string;
+  Target: string;
+  ReadOnly?: boolean;
+  VolumeOptions?: { DriverConfig?: { Options?: Record<string, string> } };
+};
 
 /** Lists the configs and secrets of a service. `key` is `KIND NAME`. */
 export function copiesOf({

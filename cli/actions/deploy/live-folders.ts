@@ -9,6 +9,7 @@ import {
   DATA_FOLDERS_LABEL,
   READS_FOLDERS_LABEL,
   SELINUX_LABEL,
+  SHARED_FOLDERS_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import { inodeOf } from '../../../protocol/base/formats/local-files.ts';
 import type { Loaded } from '../../compose/load.ts';
@@ -70,7 +71,7 @@ export async function withHeldBinds(context: Context, loaded: Loaded): Promise<L
   return paths.length === 0 ? loaded : reloaded(loaded, { bound: paths });
 }
 
-const PATH_LABELS = [DATA_FOLDERS_LABEL, READS_FOLDERS_LABEL, SELINUX_LABEL];
+const PATH_LABELS = [DATA_FOLDERS_LABEL, READS_FOLDERS_LABEL, SELINUX_LABEL, SHARED_FOLDERS_LABEL];
 
 /** Reads the files again. Flags may have changed the services, so only their files, mounts and paths are taken over. */
 export function reloaded(loaded: Loaded, more: Parameters<Loaded['reload']>[0]): Loaded {

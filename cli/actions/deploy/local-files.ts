@@ -1,5 +1,4 @@
 /** Asks the agent, before a deploy, whether the tasks would get the files that bind mounts name on this machine. */
-
 import { opendirSync, type Stats, statSync } from 'node:fs';
 import type { LocalFile } from '../../../protocol/base/contract/local-files.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';

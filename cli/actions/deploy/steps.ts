@@ -31,7 +31,7 @@ export async function prepareRequest(
   loaded: Loaded,
   options: DeployOptions,
 ): Promise<DeployBody> {
-  const deploy = await load(context, await withStoredFolder(context, loaded), options);
+  const deploy = await load(context, loaded, options);
   tellFindings(context, await ownFindings(deploy), deploy.isVerbose);
   return build(deploy);
 }

@@ -1,9 +1,12 @@
 /** Over ssh, a relative bind mount means the folder that the stack already has, from any checkout (rule D6). */
-import { basename, relative, resolve } from 'node:path';
+
+import { basename, join, relative, resolve } from 'node:path';
 import type { VolumeInfo } from '../../../protocol/base/contract/api.ts';
+import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { cleanPath, isBelow } from '../../../protocol/base/formats/folder.ts';
 import { repositoryOf } from '../../../protocol/base/formats/image-name.ts';
 import { uploadOf } from '../../../protocol/base/formats/upload-name.ts';
+import { badRequest } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
 import type { RelativeMount } from '../../compose/resolve/host-folder.ts';
 import type { Context } from '../../connection/context.ts';
@@ -14,6 +17,12 @@ import { reloaded } from './live-folders.ts';
 /** `stored`: the path that the stored service mounts at that target. `keepsImage` is absent for a new service. */
 type Compared = RelativeMount & { stored?: string | undefined; keepsImage?: boolean };
 
+/** A volume that is made of a folder has that folder as its `device`. */
+function sourceAt(spec: ServiceSpec, target: string): string | undefined {
+  const mount = mountsOf(spec).find(({ Target }) => cleanPath(Target) === cleanPath(target));
+  return mount?.Type === 'bind' ? mount.Source : mount?.VolumeOptions?.DriverConfig?.Options?.['device'];
+}
+
 async function compare(context: Context, { relativeMounts }: Loaded): Promise<Compared[]> {
   const found = [...Map.groupBy(relativeMounts, (one) => one.service)].map(async ([service, mounts]) => {
     const asked = context.call('GET /services/:service', { params: { service } });
@@ -21,10 +30,9 @@ async function compare(context: Context, { relativeMounts }: Loaded): Promise<Co
     const spec = answer?.data.spec;
     if (spec?.Name !== service) return mounts;
     const { Image } = spec.TaskTemplate.ContainerSpec;
-    const binds = mountsOf(spec).filter(({ Type }) => Type === 'bind');
     return mounts.map((one) => ({
       ...one,
-      stored: binds.find(({ Target }) => cleanPath(Target) === cleanPath(one.mount.target))?.Source,
+      stored: sourceAt(spec, one.mount.target),
       // A deployer's build is stored under the name of its upload.
       keepsImage:
         repositoryOf(Image) === repositoryOf(one.image) || (one.isBuilt && uploadOf(Image) !== null),
@@ -43,6 +51,11 @@ function isSameProject(mounts: Compared[], volumes: VolumeInfo[]): boolean {
     .every(({ services }) => services.length === 0 || services.some((name) => kept.includes(name)));
 }
 
+const twoMeanings = (written: string, stored: string, own: string): Error =>
+  badRequest(
+    `${written} could mean the stack's data in ${stored}, or other data in ${own}: write one of these paths`,
+  );
+
 /** Undefined: the paths of this machine count, and the agent refuses those that would leave data behind. */
 async function findHostFolder(context: Context, { folder }: Loaded, mounts: Compared[]) {
   const pathIn = (other: string, { path }: Compared): string => resolve(other, relative(folder, path));
@@ -52,24 +65,49 @@ async function findHostFolder(context: Context, { folder }: Loaded, mounts: Comp
   // A folder inside this one comes from an edit, such as of `./old/data` to `./data`.
   if (found === undefined || isBelow(found, folder)) return undefined;
   const { data: volumes } = await context.call('GET /volumes', {});
-  // `shoal volume use` has given a path of this machine a home, and no other stack uses it.
-  const unused = volumes.filter(({ host, services }) => host !== null && services.length === 0);
-  if (unused.some(({ name }) => matches.some(({ path }) => path === name))) return undefined;
   const moved = mounts.map((one) => ({ ...one, path: pathIn(found, one) }));
-  return isSameProject(moved, volumes) ? found : undefined;
+  if (isSameProject(moved, volumes)) return found;
+  // The agent would accept a folder that has data already, such as that of a staging stack.
+  const taken = matches.find(
+    ({ path, mount }) => !mount.readOnly && volumes.some(({ name }) => name === path),
+  );
+  if (taken) throw twoMeanings(taken.written, pathIn(found, taken), taken.path);
+  return undefined;
 }
 
-/** After `shoal compose down` no service tells the stack's folder, so another checkout would start empty. */
-async function warnOfUnusedData(context: Context, mounts: Compared[]): Promise<void> {
+/** After `shoal compose down`, or with a new target, no stored mount tells the stack's folder. */
+async function checkNewFolders(
+  context: Context,
+  { stack, folder }: Loaded,
+  mounts: Compared[],
+): Promise<void> {
   const volumes = await orNone(context.call('GET /volumes', {}));
-  const added = mounts.filter(({ path }) => volumes.every(({ name }) => name !== path));
-  for (const { name, services } of volumes) {
-    const alike = services.length === 0 && added.find(({ path }) => name.endsWith(`/${basename(path)}`));
-    if (alike)
-      context.tell(
-        `warning: no service uses the data in ${name}: if ${alike.written} is meant to have it, write that path`,
-      );
+  for (const { written, path, service, mount } of mounts) {
+    if (volumes.some(({ name }) => name === path)) continue;
+    for (const { name, services } of volumes) {
+      const isOfStack = isBelow(path, folder) && name.endsWith(join('/', stack, relative(folder, path)));
+      if (isOfStack && !mount.readOnly && services.every((one) => one === service))
+        throw badRequest(
+          `${written} would start empty, but another checkout has data in ${name}: write that path to use the data, or write ${path} to start empty`,
+        );
+      if (services.length === 0 && name.endsWith(`/${basename(path)}`))
+        context.tell(
+          `warning: no service uses the data in ${name}: if ${written} is meant to have it, write that path`,
+        );
+    }
   }
+}
+
+/** Returns the path on the hosts that a relative path means in the project's folder. */
+export async function findHostPath(context: Context, loaded: Loaded, written: string): Promise<string> {
+  const own = resolve(context.io.cwd, written);
+  const hostFolder = await findHostFolder(context, loaded, await compare(context, loaded));
+  if (!hostFolder) return own;
+  const stored = resolve(hostFolder, relative(loaded.folder, own));
+  const { data: volumes } = await context.call('GET /volumes', {});
+  if (volumes.some(({ name }) => name === own)) throw twoMeanings(written, stored, own);
+  context.tell(`note: ${written} is ${stored} on the server`);
+  return stored;
 }
 
 /** Also prints the paths that are new on the hosts, or differ from those of this machine. */
@@ -83,7 +121,8 @@ export async function withStoredFolder(context: Context, given: Loaded): Promise
     ({ path, stored }) => (hostFolder || !stored) && bound.includes(loaded.onHost(path)),
   );
   const texts = new Set(told.map(({ written, path }) => `${written} is ${loaded.onHost(path)}`));
-  if (told.length > 0) context.tell(`note: ${[...texts].join(', ')} on the server`);
-  if (told.length > 0 && !hostFolder) await warnOfUnusedData(context, told);
+  if (told.length === 0) return loaded;
+  if (!hostFolder) await checkNewFolders(context, loaded, told);
+  context.tell(`note: ${[...texts].join(', ')} on the server`);
   return loaded;
 }

@@ -106,13 +106,14 @@ async function settleVolumePaths({ processedArgs }: Command, open: () => Context
   const words: string[] = [processedArgs[0] ?? []].flat();
   const isRelative = (word: string): boolean => /^\.\.?(\/|$)/.test(word);
   if (!words.some(isRelative)) return;
-  const { io, remote } = open();
+  const context = open();
+  const { cwd, env } = context.io;
   const { loadFiles } = await import('../../actions/deploy/load-files.ts');
-  const { withStoredFolder } = await import('../../actions/deploy/stored-folder.ts');
-  const isRemoteProject = remote !== null && (await projectHere(io)) !== null;
-  const own = isRemoteProject && (await loadFiles({ cwd: io.cwd, env: io.env, withoutFiles: true }));
-  const onHost = own ? (await withStoredFolder(open(), own)).onHost : resolve;
-  const paths = words.map((word) => (isRelative(word) ? onHost(resolve(io.cwd, word)) : word));
+  const { findHostPath } = await import('../../actions/deploy/stored-folder.ts');
+  const isRemoteProject = context.remote !== null && (await projectHere(context.io)) !== null;
+  const loaded = isRemoteProject ? await loadFiles({ cwd, env, withoutFiles: true }) : null;
+  const absolute = (word: string) => (loaded ? findHostPath(context, loaded, word) : resolve(cwd, word));
+  const paths = await Promise.all(words.map((word) => (isRelative(word) ? absolute(word) : word)));
   processedArgs[0] = Array.isArray(processedArgs[0]) ? paths : paths[0];
 }
 

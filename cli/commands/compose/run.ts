@@ -1,4 +1,5 @@
 /** `shoal compose run SERVICE [COMMAND...]`: runs a one-off command with a service as the compose file has it now. */
+
 import { Option } from 'commander';
 import type { RunRequest, RunSettings, ServiceOfFile } from '../../../protocol/base/contract/run.ts';
 import type { PullChoice, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
@@ -11,6 +12,7 @@ import {
 import { tellFileNotes } from '../../actions/deploy/file-notes.ts';
 import { reading } from '../../actions/deploy/load-files.ts';
 import { prepareRequest } from '../../actions/deploy/steps.ts';
+import { withStoredFolder } from '../../actions/deploy/stored-folder.ts';
 import { showRun } from '../../actions/tasks/run.ts';
 import { EXIT } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
@@ -71,8 +73,9 @@ async function runOnce(
   options: Options,
 ): Promise<number> {
   const mounts = [...(options.volume ?? []), ...(options.volumes ?? [])];
-  const loaded = await project.load({ only: [name], withoutDependencies: true, mounts });
+  const read = await project.load({ only: [name], withoutDependencies: true, mounts });
   await project.announce(name);
+  const loaded = await withStoredFolder(context, read);
   const idle = options.deps ? await findIdle(context, project, name) : null;
   const fromFile = await prepare(context, loaded, options);
   const { spec } = fromFile;
