@@ -4,7 +4,6 @@ import type { Freshness, HostInfo } from '../../../protocol/base/contract/api.ts
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { addressesIn } from '../../../protocol/base/formats/public-address.ts';
-import { hash32 } from '../../../protocol/base/random.ts';
 import { shellWord } from '../../../protocol/base/text/shell-word.ts';
 import type { Client } from '../client/client.ts';
 import { readSshAddress } from '../ssh/address.ts';
@@ -20,7 +19,7 @@ export function likelyLogin(remote: string, host: HostInfo): string {
 /** Changes with the members, which every answer lists, and once a day, since their roles and labels may change too. */
 export function membersStamp({ hosts }: Freshness): string {
   const ids = hosts.map(({ id }) => id).sort();
-  return `${new Date().toISOString().slice(0, 10)} ${hash32(ids.join())}`;
+  return `${new Date().toISOString().slice(0, 10)} ${ids.join(' ')}`;
 }
 
 /** `client` is connected to `login`. Never rejects, since the command works without this. */
