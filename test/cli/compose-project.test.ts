@@ -126,6 +126,7 @@ it.each([
   ['-f deep/blog.yaml --env-file live.env config', 'db:live'],
   ['-f one.yaml config --format yaml', 'image: web'],
   ['-f one.yaml config --format json', '"name": "shop_default"'],
+  ['-f one.yaml config --format json --json', '"data":{"text":"{'],
 ])('%s prints %j', async (line, text) => {
   expect(await compose(line)).toMatchObject({ code: 0, out: expect.stringContaining(text) });
 });

@@ -29,13 +29,13 @@ async function print(context: Context, project: Project, options: Options): Prom
       context,
       services.map(({ TaskTemplate }) => TaskTemplate.ContainerSpec.Image),
     );
-  if (options.format === 'json') return context.say(json());
-  const text = merged(services);
+  const isJson = options.format === 'json';
+  const text = isJson ? json() : merged(services);
   if (text === null)
     throw badRequest(
       'the files are valid, but shoal cannot write them as one file that gives the same services',
     );
-  if (builds.length > 0 || files.length > 0)
+  if (!isJson && (builds.length > 0 || files.length > 0))
     context.tell(
       'note: this file has no `build` keys, and refers to the configs and secrets that the mesh stores: deploy your own files to send changes',
     );

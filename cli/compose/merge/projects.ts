@@ -1,4 +1,5 @@
 /** Merges several compose files. Keys of later files win; lists of ports and constraints grow. */
+import { posix } from 'node:path';
 import type {
   AttachmentDraft,
   BuildDraft,
@@ -116,9 +117,12 @@ const mergeVolumes = (base: MountDraft[] = [], over: MountDraft[] = []): MountDr
   ...new Map([...base, ...over].map((mount) => [mount.target, mount])).values(),
 ];
 
-/** Keeps each config and secret of a service once. The later file wins. */
+const pathInContainer = ({ kind, source, target = source }: FileUseDraft): string =>
+  posix.resolve(kind === 'secret' ? '/run/secrets' : '/', target);
+
+/** Keeps one config and one secret for each target path. The later file wins. */
 const mergeFiles = (base: FileUseDraft[] = [], over: FileUseDraft[] = []): FileUseDraft[] => [
-  ...new Map([...base, ...over].map((use) => [`${use.kind} ${use.source}`, use])).values(),
+  ...new Map([...base, ...over].map((use) => [`${use.kind} ${pathInContainer(use)}`, use])).values(),
 ];
 
 function mergeBuild(base: BuildDraft | undefined, over: BuildDraft | undefined): BuildDraft | undefined {

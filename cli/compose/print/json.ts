@@ -138,7 +138,10 @@ export function composeJson(files: Files): string {
     return mapped(printed, (value, key) => {
       const { name, external, file, folder } = Object(written[kind]?.get(key));
       const path = file && absolutePath(folder, file, home);
-      return { ...toObject(value), name: name ?? (external ? key : `${stack}_${key}`), external, file: path };
+      const keys = toObject(value);
+      // Only shoal accepts `content` for a secret, and no command prints a secret.
+      if (kind === 'secrets') delete keys['content'];
+      return { ...keys, name: name ?? (external ? key : `${stack}_${key}`), external, file: path };
     });
   };
   const others = Object.fromEntries(KINDS.map((kind) => [kind, declared(kind)]));

@@ -1,5 +1,4 @@
 /** Reads the content of configs and secrets that services use, and names them for the mesh. */
-
 import { statSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import type { FileInput } from '../../../protocol/base/contract/files.ts';

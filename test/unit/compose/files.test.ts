@@ -9,7 +9,7 @@ import { load, mistakes, type Options, withKeys } from './load-text.ts';
 const text = (content: string | undefined): string => Buffer.from(content ?? '', 'base64').toString();
 
 /** Contents by name, and the uses of the first service. */
-const loaded = (file: string, options: Options = {}) => {
+const loaded = (file: string | string[], options: Options = {}) => {
   const { services, files, notes } = load(file, options);
   const { Configs, Secrets } = services[0]!.TaskTemplate.ContainerSpec;
   const contents = Object.fromEntries(files.map(({ name, content }) => [name, text(content)]));
@@ -33,6 +33,24 @@ describe('a config or secret', () => {
     const { contents, uses } = loaded(using('config', 'a', declared), options);
     expect(contents).toEqual(content === undefined ? {} : { [name]: content });
     expect(uses).toEqual([{ File: place('a'), ConfigName: name }]);
+  });
+
+  it.each([
+    ['config', '/a'],
+    ['secret', '/run/secrets/a'],
+  ] as const)('is replaced by a later file only at the same target, as a %s', (kind, usual) => {
+    const first = using(kind, 'a, {source: a, target: /x}', '{content: x}');
+    const usesAfter = (key: string) => loaded([first, withKeys(key)]).uses;
+    const at = (...targets: string[]) => targets.map((target) => ({ File: place(target) }));
+    expect(usesAfter('user: me')).toMatchObject(at('/x', 'a'));
+    expect(usesAfter(`${kind}s: [{source: a, target: /y}]`)).toMatchObject(at('/x', '/y', 'a'));
+    expect(usesAfter(`${kind}s: [{source: a, target: ${usual}}]`)).toMatchObject(at(usual, '/x'));
+    expect(usesAfter(`${kind}s: !override [{source: a, target: /y}]`)).toMatchObject(at('/y'));
+  });
+
+  it('has no content in the JSON if it is a secret', () => {
+    const { json } = load(using('secret', 'a', '{content: $PASSWORD}'), { env: { PASSWORD: 'opensesame' } });
+    expect(JSON.parse(json()).secrets).toEqual({ a: { name: 'st_a' } });
   });
 
   it.each(['config', 'secret'] as const)('is refused as a %s if its file has no end', (kind) => {
