@@ -1,6 +1,6 @@
 /** Configs and secrets on two real agents: tasks have their content wherever they run, and nobody else does. */
 import { spawnSync } from 'node:child_process';
-import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, createReadStream, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -74,6 +74,13 @@ it('a file and a folder beside the compose file travel with the service, with th
   expect(await deploy('beside', script, { volumes })).toMatchObject({ code: 0 });
   await printed('beside_web', 'started with shop');
   expect((await on(first, 'secret', 'ls')).out).toContain('beside_conf.d');
+});
+
+it('content without an end is refused, from a file and from standard input', async () => {
+  const refusal = { code: 1, err: expect.stringContaining(`the limit is ${MAX_BYTES.secret}`) };
+  expect(await on(first, 'secret', 'set', 'endless', '/dev/zero')).toMatchObject(refusal);
+  const stdin = createReadStream('/dev/zero');
+  expect(await shoal(['secret', 'set', 'endless'], { socket: first.socket, stdin })).toMatchObject(refusal);
 });
 
 it('content at the limit reaches all hosts, and above it nothing is stored', async () => {

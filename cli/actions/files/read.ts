@@ -1,25 +1,50 @@
 /** Reads the content of a config or secret as bytes: from a file, from standard input, or from a prompt. */
-import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { createInterface, type Interface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
+import { MAX_BYTES } from '../../../protocol/base/formats/files.ts';
 import { badRequest, UsageError } from '../../base/failure.ts';
+import { readUpTo } from '../../base/text/text-file.ts';
 import type { Context } from '../../connection/context.ts';
 
-/** `file`: `-` is standard input; undefined asks on a terminal, and reads standard input elsewhere. */
-export const readContent = async (
+interface Source {
+  kind: 'config' | 'secret';
+  name: string;
+  /** `-` is standard input; undefined asks on a terminal, and reads standard input elsewhere. */
+  file: string | undefined;
+}
+
+export const readContent = async (context: Context, source: Source): Promise<Uint8Array> => {
+  const { kind, name } = source;
+  const most = MAX_BYTES[kind];
+  const content = await readSource(context, source, most);
+  if (content.length <= most) return content;
+  const advice = kind === 'config' ? 'put it into the image or a volume' : 'keep only what must stay secret';
+  throw badRequest(`the content for ${name} is too large, since the limit is ${most} bytes: ${advice}`);
+};
+
+/** Stops soon after `most` bytes, since a pipe or a device may have no end. */
+const readSource = async (
   context: Context,
-  { kind, name, file }: { kind: string; name: string; file: string | undefined },
+  { kind, name, file }: Source,
+  most: number,
 ): Promise<Uint8Array> => {
   const { io } = context;
   // Some people write the secret itself in place of a file, and errors end up in logs.
   const shown = kind === 'secret' ? `the file for ${name}` : file;
-  if (file !== undefined && file !== '-') return readFile(resolve(io.cwd, file), `${shown}`);
+  if (file !== undefined && file !== '-') return readFile(resolve(io.cwd, file), `${shown}`, most);
   if (file === undefined && io.stdin?.isTTY)
     return Buffer.from(await askHidden(context, `Content of ${kind} ${name}`));
   if (!io.stdin) throw new UsageError('specify a file: there is no standard input');
-  return buffer(io.stdin);
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of io.stdin) {
+    const bytes = Buffer.from(chunk);
+    chunks.push(bytes);
+    size += bytes.length;
+    if (size > most) break;
+  }
+  return Buffer.concat(chunks);
 };
 
 const REASONS: Readonly<Record<string, string>> = {
@@ -28,9 +53,9 @@ const REASONS: Readonly<Record<string, string>> = {
   EACCES: 'this user may not read it',
 };
 
-const readFile = (path: string, shown: string): Uint8Array => {
+const readFile = (path: string, shown: string, most: number): Uint8Array => {
   try {
-    return readFileSync(path);
+    return readUpTo(path, most);
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? String(error.code) : '';
     const why = REASONS[code] ?? String(error);
