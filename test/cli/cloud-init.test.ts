@@ -215,6 +215,12 @@ describe('the script', () => {
     expect(stdout).toMatch(/installer arm64 .* -- --seed mesh.test:7950\n/);
   });
 
+  it('first completes an installation that a reboot has interrupted, since apt-get refuses until then', async () => {
+    const programs = { dpkg: `${ECHO}; : >$0.ran`, 'apt-get': '[ -e "$PATH/dpkg.ran" ]' };
+    expect((await boot(programs)).stdout).toMatch(/^dpkg --configure -a\n.*installer x64/s);
+    expect((await boot({ ...COMPLETE, dpkg: 'exit 2' })).stdout).toContain('installer x64');
+  });
+
   it('repeats a failed installation and a broken download', async () => {
     const failOnce = '[ -e $0.ran ] || { echo half; : >$0.ran; exit 1; }';
     const { stdout } = await boot({ 'apt-get': `${failOnce}; ${ECHO}`, curl: `${failOnce}; ${USUAL.curl}` });

@@ -80,6 +80,9 @@ ${downloads.map(caseOf).join('\n')}
   *) fail "this user data has no package for $(uname -m): create it again with another --package" ;;
 esac
 
+# A reboot by the provider may have interrupted an installation, and apt-get would then refuse to run.
+if has dpkg; then DEBIAN_FRONTEND=noninteractive dpkg --configure -a || true; fi
+
 . /etc/os-release
 missing=
 need curl curl
