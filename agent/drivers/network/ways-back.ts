@@ -105,7 +105,10 @@ export async function loosenFilter(): Promise<void> {
   if (Math.max(...strict.map(Number)) === 1) await writeFile(settingOf(TUNNEL, 'rp_filter'), '2');
 }
 
-/** Also lets the host itself use 127.0.0.1. Packets to that address from outside are dropped by our firewall. */
+/**
+ * Loosens the filter, and lets the host itself use 127.0.0.1. Packets to that address from outside are dropped
+ * by our firewall.
+ */
 export async function admitClients(): Promise<void> {
   await loosenFilter();
   // A container may not change this. Then only 127.0.0.1 does not lead to tasks.
