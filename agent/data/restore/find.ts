@@ -68,7 +68,10 @@ export async function choose<One extends Snapshot & { repository: Repository }>(
 ): Promise<(One & Chosen) | null> {
   if (!Number.isFinite(atMs)) refuseUnknownOrder(all, Date.now());
   let skipped: (One & { manifest: Manifest }) | undefined;
-  for (const one of all.filter(({ at, dataAt = at }) => floored(Math.min(at, dataAt)) <= atMs).reverse()) {
+  // A host with a slow clock may have dated the data of a later backup before the start of the named one.
+  const named = all.findLast(({ at }) => floored(at) === atMs);
+  const inTime = all.filter(({ at, dataAt = at }) => floored(named ? at : Math.min(at, dataAt)) <= atMs);
+  for (const one of inTime.reverse()) {
     const manifest = await readManifest(member, one.repository, one.id, signal);
     const volumes = manifest.volumes.filter(({ name }) => name === (of ?? name));
     if (skipped && of !== undefined && volumes.length === 0) continue;

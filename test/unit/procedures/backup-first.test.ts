@@ -1,6 +1,7 @@
 /** Which changes take a backup first, and what they tell, with real agents on a fake restic (rules G14, G15). */
 
 import { expect, it } from 'vitest';
+import { MANIFEST_PATH } from '../../../agent/data/backups/layout.ts';
 import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
 import type { VersionInfo } from '../../../protocol/base/contract/results.ts';
 import type { StackDeploy } from '../../../protocol/base/contract/stacks.ts';
@@ -131,6 +132,18 @@ it('takes another backup if a restore has replaced the data of the last one', as
   await order('POST /backups/:name/before-release', undefined, { name: 'crm' });
   await restore('crm', { atMs: Date.parse(info!.backups[0]!.at), overwrite: true });
   expect(await release(deployOf('v2', ON))).toMatchObject({ end: 'done', backups: 1 });
+});
+
+it('restores the printed backup although a slow clock has dated the data of the next one before it', async () => {
+  const { bed, release, restore, running } = await deployed(ON);
+  const atMs = restoreTimeIn((await release(deployOf('v2', ON))).said);
+  await release(deployOf('v3', ON));
+  const next = bed.repository.snapshots!.at(-1)!;
+  const slow = atMs! - 1_000;
+  next.tags = next.tags.map((tag) => tag.replace(/^data=.*/, `data=${slow}`));
+  next.files[MANIFEST_PATH] = next.files[MANIFEST_PATH]!.replaceAll(/"takenAt":[\d.]+/g, `"takenAt":${slow}`);
+  await restore('crm', { atMs, overwrite: true });
+  expect(running()).toContain('crm_app v1');
 });
 
 it('lets a deployer ask for a backup only where the setting is on', async () => {
