@@ -42,7 +42,7 @@ function neverListened(ports: readonly number[], time: string): string {
     ports.length === 0
       ? 'if it no longer listens, write `expose: []`'
       : 'if it no longer listens there, remove the port from the file, and write `expose: []` if none is left';
-  return `did not listen on ${portsText(ports)} ${time}, though the previous version did (it must listen on 0.0.0.0; for a slower start set \`healthcheck: {start_period: 5m}\`; ${declare})`;
+  return `did not listen on ${portsText(ports)} ${time}, though the previous version could be reached (check the port, and that it listens on 0.0.0.0; for a slower start set \`healthcheck: {start_period: 5m}\`; ${declare})`;
 }
 
 const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => string } = {

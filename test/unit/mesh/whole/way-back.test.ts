@@ -72,12 +72,13 @@ it.each([{}, RETURNS])(
   },
 );
 
-it('a deploy that only breaks the port of a domain is undone without the release before it', () => {
-  const web = (version: string, port: number) =>
-    service(`web:${version}-80`, undefined, { Labels: { [DOMAINS_LABEL]: `a.test:${port}` } });
-  const mesh = start(web('one', 80));
-  deployFile(mesh, [web('two', 80)]);
-  deployFile(mesh, [web('two', 81)]);
+it('a deploy that only moves a domain to a closed port is undone without the release before it', () => {
+  const web = (version: string, route: string) =>
+    service(`web:${version}-80`, undefined, { Labels: { [DOMAINS_LABEL]: route } });
+  const mesh = start(web('one', 'a.test:80'));
+  deployFile(mesh, [web('two', 'a.test:80')]);
+  // Under its old name, the deploy would be refused (rule C57).
+  deployFile(mesh, [web('two', 'b.test:81')]);
   expect(rollbackOffer(stateOf(mesh.hosts[0]!), servicesIn(mesh)[0]!)).toEqual(STACK);
   order(mesh, { command: 'rollbackStack', stack: 's' });
   runFor(mesh, 30_000);
