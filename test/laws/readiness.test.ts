@@ -3,32 +3,42 @@
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { delay } from '../../agent/base/waiting.ts';
-import type { Healthcheck, ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { DOMAINS_LABEL, ENGINE_SOCKET_LABEL } from '../../protocol/base/formats/labels.ts';
+import { ENGINE_SOCKET_LABEL } from '../../protocol/base/formats/labels.ts';
 import { die } from '../../sim/engine/hands.ts';
 import { boot, cutPower, killAgent, startAgent } from '../../sim/machine/host.ts';
-import { alive, command, stateOf } from '../../sim/mesh/mesh.ts';
+import { alive } from '../../sim/mesh/mesh.ts';
 import { infoOf } from '../unit/mesh/releases.ts';
 import { draw } from './projects.ts';
+import {
+  answering,
+  BAD_STATES,
+  begin,
+  deploy,
+  enter,
+  eventsOf,
+  isServed,
+  type Release,
+  running,
+  settle,
+  specOf,
+  TIMES,
+  wait,
+  works,
+  world,
+} from './ready/operator.ts';
 import {
   ageOf,
   CHECKS,
   type CheckKind,
   healthyUnderDockerMs,
-  isRunning,
   openPorts,
-  openWorld,
   type Program,
   type Run,
   runAt,
   runUntil,
   STEP_MS,
   UNNOTICED_MS,
-  type World,
 } from './ready/programs.ts';
-import { openAddresses } from './whole/clients.ts';
-
-let world: World;
 
 const isOpen = (address: string | undefined, port: number): boolean => {
   const run = runAt(world, address);
@@ -55,94 +65,6 @@ afterEach(() => {
 
 const seeds = (count: number) =>
   Array.from({ length: Number(process.env['LAW_RUNS'] ?? count) }, (_, at) => at + 1);
-
-interface Release {
-  program: Program;
-  check?: Healthcheck | undefined;
-  /** the container port behind each published port or domain */
-  addresses: Record<string, number>;
-  hasVolume?: boolean;
-  replicas?: number;
-}
-
-function specOf({ program, check, addresses, hasVolume, replicas = 1 }: Release, Name = 'web'): ServiceSpec {
-  const known = [...world.programs].find(([, one]) => one === program)?.[0];
-  const Image = known ?? `${Name}:${world.programs.size + 1}`;
-  world.programs.set(Image, program);
-  const [ports, domains] = [true, false].map((isPort) =>
-    Object.entries(addresses).filter(([address]) => address.startsWith('port ') === isPort),
-  );
-  const Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
-  return {
-    Name,
-    Labels: domains!.length > 0 ? { [DOMAINS_LABEL]: domains!.map((one) => one.join(':')).join(', ') } : {},
-    TaskTemplate: { ContainerSpec: { Image, Healthcheck: check, ...(hasVolume && { Mounts }) } },
-    Mode: { Replicated: { Replicas: replicas } },
-    EndpointSpec: {
-      Ports: ports!.map(([address, TargetPort]) => ({ PublishedPort: Number(address.slice(5)), TargetPort })),
-    },
-  } as ServiceSpec;
-}
-
-async function tell(what: Parameters<typeof command>[2]) {
-  const answer = command(world.mesh, alive(world.mesh)[0]!, what);
-  await runUntil(world, 5_000, () => answer.result !== null);
-  return answer.result!;
-}
-
-const deploy = (...services: ServiceSpec[]) => tell({ command: 'deploy', stack: null, services });
-const wait = (ms: number) => runUntil(world, ms, () => false);
-const running = (): Run[] => world.runs.filter((run) => isRunning(world, run));
-const eventsOf = (kind: string) =>
-  alive(world.mesh).flatMap((host) => host.agent!.process.events.filter((one) => one.kind === kind));
-
-/** Lists the containers to which a client of this address gets. Undefined stands for a refused connection. */
-function answering(address: string): (Run | undefined)[] {
-  for (const run of running()) run.container.seen.listening = openPorts(world, run);
-  const open = openAddresses(world.mesh, alive(world.mesh)[0]!).find((one) => one.address === address);
-  for (const run of running()) delete run.container.seen.listening;
-  return (open?.targets ?? []).map(({ task }) => task && runAt(world, task.seen.address));
-}
-
-const works = (run: Run | undefined): boolean =>
-  run !== undefined &&
-  ageOf(world, run) >= run.program.worksMs &&
-  run.killedAtMs === undefined &&
-  (run.program.pageMs ?? 0) < 60_000;
-
-function isServed(address: string): boolean {
-  const runs = answering(address);
-  return runs.length > 0 && runs.every(works);
-}
-
-async function settle(release: Release): Promise<void> {
-  expect(await deploy(specOf(release))).toMatchObject({ ok: true });
-  expect(await runUntil(world, 700_000, () => isServed('port 8080'))).toBe(true);
-  await wait(20_000);
-}
-
-const CRASHING: Program = { opensMs: {}, worksMs: 1e9, endsMs: 500 };
-const TIMES = fc.constantFrom<Healthcheck>(
-  {},
-  { Interval: 10e9 },
-  { Interval: 300e9 },
-  { StartPeriod: 60e9 },
-  { Interval: 60e9, Timeout: 2e9 },
-);
-const BAD_STATES = fc.constantFrom('none', 'a host is down', 'the last release has failed');
-
-async function enter(badState: string, release: Release): Promise<void> {
-  const idle = alive(world.mesh).findLast((host) => running().every((run) => run.host !== host));
-  if (badState === 'a host is down' && idle) cutPower(idle);
-  if (badState !== 'the last release has failed') return;
-  const UpdateConfig = { FailureAction: 'rollback' as const };
-  await deploy({ ...specOf({ ...release, program: CRASHING }), UpdateConfig });
-  await runUntil(world, 60_000, () =>
-    [...stateOf(alive(world.mesh)[0]!).services.values()].some(({ back }) => back),
-  );
-  await runUntil(world, 700_000, () => isServed('port 8080'));
-  await wait(20_000);
-}
 
 /** Each makes the service start a container. */
 const STARTS = {
@@ -185,7 +107,7 @@ type Story = ReturnType<typeof stories> extends fc.Arbitrary<infer T> ? T : neve
 
 /** Returns the container that serves after the story's start, and all that were started for it. */
 async function play({ release, start, badState }: Story, seed: number) {
-  world = openWorld(2, seed);
+  begin(2, seed);
   if (start !== 'first') await settle(release);
   if (start !== 'first') await enter(badState, release);
   const before = { runs: world.runs.length, failures: eventsOf('task.failed').length };
@@ -253,7 +175,7 @@ const updates = fc.record({
 /** Deploys the release while a client asks at each address that has worked and is still in the file. */
 async function update({ addresses = ADDRESSES, ...change }: (typeof GOOD)[string], seed: number) {
   const { kind, times, replicas, badState } = draw(updates, seed);
-  world = openWorld(2, seed);
+  begin(2, seed);
   const old = {
     program: OLD,
     addresses: ADDRESSES,
@@ -288,7 +210,7 @@ describe.each(seeds(2))('with seed %i, no address stops answering, and a release
 });
 
 it('a hanging release fails although the old version is slow for a while', async () => {
-  world = openWorld(1, 1);
+  begin(1, 1);
   const old = { program: { ...OLD }, addresses: ADDRESSES };
   await settle(old);
   old.program.pageMs = 6_000;
@@ -300,7 +222,7 @@ describe('a change of only an address', () => {
   const old = { program: OLD, addresses: ADDRESSES };
 
   it.each(['port 8080', 'a.test'])('is refused if it leads %s nowhere', async (address) => {
-    world = openWorld(2, 1);
+    begin(2, 1);
     await settle(old);
     const result = await deploy(specOf({ ...old, addresses: { ...ADDRESSES, [address]: 8_000 } }));
     expect(result).toMatchObject({ failure: { message: expect.stringMatching(/8000.*only on 80, 9000/) } });
@@ -313,7 +235,7 @@ describe('a change of only an address', () => {
     ['has never worked', { 'port 8443': 444 }],
     ['is new', { 'port 7000': 7_000 }],
   ])('is accepted if it %s', async (_name, change) => {
-    world = openWorld(1, 1);
+    begin(1, 1);
     await settle(old);
     expect(await deploy(specOf({ ...old, addresses: { ...ADDRESSES, ...change } }))).toMatchObject({
       ok: true,
@@ -326,7 +248,7 @@ describe('the early check', () => {
   const web = { program: { opensMs: { 80: 0 }, worksMs: 0 }, addresses: { 'port 8080': 80 }, check };
 
   it('runs once, and its pass outlasts a restart of the agent', async () => {
-    world = openWorld(1, 1);
+    begin(1, 1);
     await settle(web);
     killAgent(world.mesh.hosts[0]!);
     startAgent(world.mesh.hosts[0]!);
@@ -339,7 +261,7 @@ describe('the early check', () => {
     ['with a start_interval', { ContainerSpec: { Healthcheck: { ...check, StartInterval: 20e9 } } }],
     ['for a task that may not restart', { RestartPolicy: { Condition: 'none' } }],
   ])('does not run %s', async (_name, { ContainerSpec, ...task }: Record<string, object>) => {
-    world = openWorld(1, 1);
+    begin(1, 1);
     const spec = specOf(web);
     Object.assign(spec.TaskTemplate, task);
     Object.assign(spec.TaskTemplate.ContainerSpec, ContainerSpec);
@@ -349,7 +271,7 @@ describe('the early check', () => {
   });
 
   it('updates a worker without a port within seconds', async () => {
-    world = openWorld(1, 1);
+    begin(1, 1);
     const worker = () => specOf({ program: { opensMs: {}, worksMs: 0 }, addresses: {}, check });
     await deploy(worker());
     await wait(60_000);
@@ -358,7 +280,7 @@ describe('the early check', () => {
   });
 
   it('does not make a task run twice that finishes by itself', async () => {
-    world = openWorld(1, 1);
+    begin(1, 1);
     for (const _ of [1, 2]) {
       const spec = specOf({
         program: { opensMs: {}, worksMs: 0, endsMs: 35_000, exitCode: 0 },
@@ -382,7 +304,7 @@ describe('the early check', () => {
     ],
     ['a new server that names no port', { opensMs: { 80: 10_000 }, worksMs: 10_000 }, false],
   ])('does not interrupt %s', async (_name, program: Program, hasVolume) => {
-    world = openWorld(1, 1);
+    begin(1, 1);
     const addresses = hasVolume ? web.addresses : {};
     await deploy(specOf({ program, addresses, hasVolume, check: { ...check, Test: CHECKS.hiddenKilling } }));
     await wait(65_000);
@@ -391,7 +313,7 @@ describe('the early check', () => {
   });
 
   it('does not pass once the process has gone', async () => {
-    world = openWorld(1, 1);
+    begin(1, 1);
     const program = { ...web.program, worksMs: 3_000, stopMs: UNNOTICED_MS };
     await deploy(specOf({ ...web, program, check: { Test: CHECKS.hiddenKilling } }));
     await wait(10_000);
@@ -399,7 +321,7 @@ describe('the early check', () => {
   });
 
   it('names start_interval once it has ended a container', async () => {
-    world = openWorld(1, 1);
+    begin(1, 1);
     await settle({
       ...web,
       program: { ...web.program, worksMs: 3_000 },
@@ -412,7 +334,7 @@ describe('the early check', () => {
   });
 
   it('still runs after a restart that came right after it', async () => {
-    world = openWorld(1, 1);
+    begin(1, 1);
     await deploy(specOf(web));
     await runUntil(world, 5_000, () => isServed('port 8080'));
     await STARTS.restart(web);
@@ -422,7 +344,7 @@ describe('the early check', () => {
   });
 
   it('still runs after a crash that came right after its pass', async () => {
-    world = openWorld(1, 1);
+    begin(1, 1);
     await deploy(specOf(web));
     await runUntil(world, 5_000, () => isServed('port 8080'));
     await STARTS.crash();
@@ -431,14 +353,14 @@ describe('the early check', () => {
   });
 
   it('gives way to Docker if a program ends long after it', async () => {
-    world = openWorld(1, 1);
+    begin(1, 1);
     const program = { ...web.program, worksMs: 9_000, stopMs: 12_000, listensWhileStopping: true };
     await deploy(specOf({ ...web, program, check: { Test: CHECKS.hiddenKilling } }));
     expect(await runUntil(world, 200_000, () => isServed('port 8080'))).toBe(true);
   });
 
   it('lets a release fail that crashes right after it', async () => {
-    world = openWorld(1, 1);
+    begin(1, 1);
     await settle(web);
     await deploy(specOf({ ...web, program: { ...web.program, endsMs: 3_000 } }));
     expect(await runUntil(world, 30_000, () => infoOf(world.mesh, 'web')?.update === 'paused')).toBe(true);
@@ -453,7 +375,7 @@ describe('the early check', () => {
   ])(
     'leaves an update to Docker beside a proxy on %s',
     async (_name, ofProxy, Labels, execs, hasVolume = false) => {
-      world = openWorld(1, 1);
+      begin(1, 1);
       const proxy = specOf({ program: { opensMs: {}, worksMs: 0 }, addresses: {} }, 'proxy');
       const Mounts = [{ Type: 'bind', Source: '/var/run/docker.sock', Target: '/var/run/docker.sock' }];
       Object.assign(proxy.TaskTemplate.ContainerSpec, { Mounts, Labels: ofProxy });

@@ -1,12 +1,14 @@
 /** Takes the backup that a deploy or an update needs first (rule G14). */
 import { Option } from 'commander';
-import { MAX_TIMER_MS } from '../../../agent/base/waiting.ts';
 import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
 import { bytes } from '../../../protocol/base/text/bytes.ts';
 import { CommandError } from '../../base/failure.ts';
 import { span } from '../../base/output/output.ts';
 import type { Context } from '../../connection/context.ts';
 import { showOperation } from '../../follow/operation.ts';
+
+/** A longer timer of Node.js would fire at once. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export interface BackupOptions {
   /** false: `--no-backup` */

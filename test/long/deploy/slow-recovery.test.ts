@@ -95,7 +95,8 @@ describe.skipIf(!available().ok)('a failing health check', () => {
     async function deploySlow(file: string, advice: string, timeout: string): Promise<string> {
       const { code, err } = await deploy('slow', release(`test -e ${file}`), '--timeout', timeout);
       console.log(err);
-      expect([code, err]).toEqual([1, expect.stringMatching(`was left running.*${advice}.*start_period`)]);
+      expect([code, err]).toEqual([1, expect.stringMatching(/was left running.*start_period/)]);
+      expect(err).toContain(advice);
       expect(await statesOf('slow_db')).toEqual(['unhealthy']);
       const [container] = await running(bed, 'slow_db');
       return container!.id;

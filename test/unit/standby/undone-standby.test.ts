@@ -1,9 +1,10 @@
 /** An automatic failover never takes a standby whose data an undo has given up, but a person may (rule F7). */
+
 import { expect, it } from 'vitest';
 import { allAside } from '../../../protocol/model/volumes/aside.ts';
 import { boot, cutPower } from '../../../sim/machine/host.ts';
 import { commandOk, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
-import { AUTO, story, taskAt, writerNames } from './story.ts';
+import { AUTO, problemsAt, story, writerNames } from './story.ts';
 
 /** The first primary has failed over and is back, and its failover is undone. */
 function afterUndo() {
@@ -23,7 +24,8 @@ it('waits for a person if the host of an undo is lost before the next sync', () 
   cutPower(primary);
   runFor(mesh, 90_000);
   expect(writerNames(mesh)).toEqual([]);
-  expect(taskAt(second)?.message).toContain('the data that an undo has given up');
+  const [waiting] = problemsAt(second, 'waits-for-data');
+  expect(JSON.stringify(waiting)).toContain('the data that an undo has given up');
   commandOk(mesh, second, { command: 'takeOver', volume: 'data', host: keeper.name });
   runFor(mesh, 30_000);
   expect(writerNames(mesh)).toEqual([keeper.name]);
