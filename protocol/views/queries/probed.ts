@@ -33,9 +33,20 @@ export interface ProbedTask {
 
 const serves = ({ run, finished }: ClaimBody): boolean => isHealthy({ run }) && !finished;
 
-/** A page also fails through its backends, so it is probed anew when a service of its stack gets a version, starts or ends. */
-function stageOf(state: State, service: Service): string {
+/** True if the service has no serving task, and one is starting that has not failed so far. */
+function isOnlyStarting(state: State, service: Service): boolean {
+  const claims = viewsOf(state, service).flatMap(({ holder, older }) => [holder ?? [], older].flat());
+  const isFresh = ({ body }: ClaimEntry) => body.reason?.kind === 'not-healthy-yet' && !body.lastFailure;
+  return claims.some(isFresh) && !claims.some(({ body }) => serves(body));
+}
+
+/**
+ * A page also fails through its backends, so it is probed anew when a service of its stack gets a version, starts or ends.
+ * Returns null while one is starting: after a failed request, a proxy such as nginx would shun it for ten seconds.
+ */
+function stageOf(state: State, service: Service): string | null {
   const mates = stackMates(state, service);
+  if (mates.some((mate) => !mate.schedule && isOnlyStarting(state, mate))) return null;
   const stages = mates
     .filter(({ schedule }) => !schedule)
     .map((mate) => {
@@ -73,7 +84,7 @@ export function knownProbes(state: State, container: ObservedContainer) {
 
 /** The returned function gives null for a container with nothing to probe. It looks at each stack only once. */
 export function probePlanner(state: State): (container: ObservedContainer) => ProbePlan | null {
-  const stages = new Map<string, string>();
+  const stages = new Map<string, string | null>();
   return (container) => {
     const service = state.services.get(slotService(container.claim));
     const pages = service ? pagesOf(service) : [];
@@ -83,6 +94,7 @@ export function probePlanner(state: State): (container: ObservedContainer) => Pr
     const stack = service.stack ?? service.id;
     const stage = stages.get(stack) ?? stageOf(state, service);
     stages.set(stack, stage);
+    if (stage === null) return null;
     return {
       address,
       key: probeKey(stage, pages, body),
@@ -100,10 +112,10 @@ const addressOf = ({ spec }: Service, { address }: ClaimBody): string | null =>
 export function probedTasks(state: State, service: Service, views = viewsOf(state, service)): ProbedTask[] {
   const claims = views.flatMap(({ holder }) => (holder && serves(holder.body) ? holder : []));
   const pages = claims.some(({ body }) => body.probed) ? pagesOf(service) : [];
-  const stage = pages.length > 0 ? stageOf(state, service) : '';
+  const stage = pages.length > 0 ? stageOf(state, service) : null;
   return claims.map((claim) => {
     const { probed } = claim.body;
-    if (!probed || pages.length === 0 || !addressOf(service, claim.body))
+    if (!probed || stage === null || !addressOf(service, claim.body))
       return { claim, isAwaited: false, results: [] };
     if (probed.key !== probeKey(stage, pages, claim.body)) return { claim, isAwaited: true, results: [] };
     const results = probed.pages.flatMap((result, at) => (pages[at] ? { ...result, page: pages[at] } : []));

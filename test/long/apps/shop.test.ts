@@ -182,8 +182,13 @@ describe.skipIf(!ready.ok)('the shop', () => {
       'replicas: 3',
       'replicas: 3\n      placement: {constraints: [node.labels.app == yes]}',
     );
+    const label = (...words: string[]) =>
+      Promise.all(bed.hosts().map(({ name }) => shoal('host', 'label', name, ...words)));
+    await label('app=yes');
+    await shop.deploy();
     await scaleTo(0);
-    await shop.deploy('--detach');
+    await label('app=no');
+    await shoal('scale', '--detach', 'shop_app=3');
     await shoal('restart', 'shop_web');
     expect(await running(bed, 'shop_app')).toEqual([]);
     await withSameProxies(async () => {

@@ -183,3 +183,18 @@ describe('a front page behind a published proxy', () => {
     expect(await problemsAfter(310)).toHaveLength(1);
   });
 });
+
+it('asks no front page while a service behind it is starting', async () => {
+  let requests = 0;
+  const { tell, run } = probedMesh(1, () => {
+    requests += 1;
+    return { status: 200 };
+  });
+  const web = spec('s_web', { Image: 'web:listen-1-80' }, { Labels: { 'shoal.host': 'a.test:80' } });
+  const app = spec('s_app', { Image: 'app:slow-20', Healthcheck: { Test: ['CMD', 'true'] } });
+  expect(tell(deploying('s', [web, app]))).toBe('');
+  await run(12);
+  expect(requests).toBe(0);
+  await run(25);
+  expect(requests).toBeGreaterThan(0);
+});
