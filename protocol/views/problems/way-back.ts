@@ -57,7 +57,9 @@ function lastSound(state: State, service: Service): Version | undefined {
     !one.failed &&
     !(current && isSameMade(one, current)) &&
     !isUndone(state, service, one.number);
-  const good = lastWorking(former.filter((one) => one.hasData || isSound(one)));
+  const candidates = former.filter((one) => one.hasData || isSound(one));
+  const withoutCrash = candidates.filter((one) => one.hasData || !one.crashedOnTrial);
+  const good = lastWorking(withoutCrash) ?? lastWorking(candidates);
   return good?.isUnproven ? undefined : good;
 }
 

@@ -4,7 +4,7 @@ import { wantedClaims } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { Finding } from '../../base/contract/findings.ts';
 import type { State } from '../../base/state.ts';
-import type { Millis } from '../../base/time.ts';
+import { type Millis, stampedAt } from '../../base/time.ts';
 import { pastTime } from '../../membership/verdict/past.ts';
 import type { Service } from '../../model/services/read.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
@@ -31,13 +31,27 @@ const CALM_INTERVALS = 3;
 /** Claims that 0.4 has stored list only the crashes of containers that had run for a while. */
 const timesOf = (exit: Exit): Millis[] => exit.crashes ?? exit.lateCrashes;
 
-/** Returns undefined if the service does not keep crashing, or has recovered. */
-export function crashesOf(state: State, service: Service): Crashes | undefined {
-  if (service.schedule) return undefined;
-  const exits = desiredSlots(state, service)
+const lastExits = (state: State, service: Service): Exit[] =>
+  desiredSlots(state, service)
     .map((slot) => wantedClaims(state, service, slot))
     .filter((claims) => !claims.some(({ body }) => body.finished))
     .flatMap((claims) => claims.flatMap(({ body }) => body.lastExit ?? []));
+
+/** True if the version is still on trial and has crashed. Early crashes during its deploy do not count. */
+export function hasCrashedOnTrial(state: State, service: Service): boolean {
+  const period = trialPeriodOf(state, service);
+  if (!period || state.wall >= period.until) return false;
+  const isAfterDeploy = (at: Millis): boolean => !period.isEstimated && at >= period.from;
+  return lastExits(state, service).some(
+    (exit) =>
+      exit.lateCrashes.some((at) => at >= stampedAt(service.generation)) || timesOf(exit).some(isAfterDeploy),
+  );
+}
+
+/** Returns undefined if the service does not keep crashing, or has recovered. */
+export function crashesOf(state: State, service: Service): Crashes | undefined {
+  if (service.schedule) return undefined;
+  const exits = lastExits(state, service);
   const times = exits.flatMap(timesOf).sort((a, b) => a - b);
   // A crash from before the clocks were set back must not hide those since (rule R19).
   const latest = times.toSorted((a, b) => pastTime(state, a) - pastTime(state, b)).at(-1) ?? 0;

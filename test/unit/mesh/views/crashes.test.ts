@@ -83,3 +83,19 @@ it('the deploy of a worker that crashes ends once its previous version runs agai
     { isLost: true, running: 1, progress: null, problems: [{ kind: 'update-stopped' }] },
   ]);
 });
+
+it.each([
+  ['skips a release that has crashed during its trial', ['1', 'fail-30'], 1],
+  ['returns to a release that has crashed once after its trial', ['1', 'fail-90'], undefined],
+  ['returns to a release that has crashed once if there is no other', ['fail-30'], undefined],
+])('the advised rollback %s', (_, versions, to) => {
+  const mesh = releaseMesh(1, { tunables: { trialMs: 60_000, firstTaskMs: 5_000 } });
+  for (const version of versions) expect(deployAndWait(mesh, [service(`app:${version}`)]).isGood).toBe(true);
+  const deaths = deathsIn(mesh);
+  runUntilTrue(mesh, 100_000, () => deathsIn(mesh) > deaths);
+  runFor(mesh, 3_000);
+  release(mesh, hostOf(mesh, 1), [service('app:fail-20')]);
+  runFor(mesh, 70_000);
+  const [problem] = statusOf(stateOf(hostOf(mesh, 1))).troubles;
+  expect(problem?.fixes?.[0]?.command).toBe(`shoal rollback app${to ? ` --to ${to}` : ''}`);
+});
