@@ -172,7 +172,7 @@ const adviceFor = (causes: readonly Standing[]): string => {
     ({ state, isLeftRunning, isFormer }) => state === 'unhealthy' && isLeftRunning && !isFormer,
   );
   if (left) return leftRunningAdvice(left);
-  if (causes.some(isResumable)) return 'the update has stopped: repeating this command resumes it';
+  if (causes.some(isResumable)) return 'repeating this command resumes the update';
   const down = paused.find(({ running }) => running === 0);
   if (down)
     return `the update has stopped, and no task is running: \`shoal why ${down.name}\` shows the reason`;

@@ -5,7 +5,7 @@ import { rollbackFix } from '../../base/words/rollback.ts';
 import { isJob } from '../../model/services/read.ts';
 import { restoreFixes } from '../backups/before-release.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type Check, severityOf, shoal, taskText } from './finding.ts';
+import { type Check, type Fixes, NEW_VERSION, severityOf, shoal, taskText } from './finding.ts';
 import { missingTasks } from './late.ts';
 import { releaseFixes } from './way-back.ts';
 
@@ -20,9 +20,10 @@ export const jobFailed: Check<ServiceReport> = (state, report) => {
   // Only the rollback of its stack runs no old migration on the present data.
   const rollback = !runsOnce || offer?.type === 'stack' ? offer : undefined;
   const again = manualFix(
-    `remove the cause, then deploy again or run \`${shoal('update', '--force', info.name)}\``,
+    `if the cause lies elsewhere, remove it and run \`${shoal('update', '--force', info.name)}\``,
   );
   const restores = runsOnce ? restoreFixes(state, service) : [];
+  const others: Fixes = [NEW_VERSION, again, ...restores];
   return {
     kind: runsOnce ? 'job-failed' : 'crashing',
     severity: severityOf(info),
@@ -30,7 +31,7 @@ export const jobFailed: Check<ServiceReport> = (state, report) => {
     cause: taskText(failed),
     done: 'shoal does not start it again, because of its restart policy',
     ...(rollback && { rollback }),
-    fixes: rollback ? [rollbackFix(rollback), again, ...restores] : [again, ...restores],
+    fixes: rollback ? [rollbackFix(rollback), ...others] : others,
     command: shoal('logs', info.name),
   };
 };

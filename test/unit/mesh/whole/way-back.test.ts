@@ -1,6 +1,7 @@
 /** The advised rollback brings back the last release that worked (rules C51, C92). */
 
 import { expect, it } from 'vitest';
+import { fixLines } from '../../../../cli/follow/problem-text.ts';
 import type { DeployPlan } from '../../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL, EXPOSED_LABEL } from '../../../../protocol/base/formats/labels.ts';
@@ -19,6 +20,7 @@ import {
   behindDomain,
   deployChecking,
   deployFile,
+  MIGRATED,
   on,
   order,
   overlayMesh,
@@ -170,4 +172,18 @@ it('a rename is refused until the file names the added domains, or the user agre
 it('without a successor, a prune only names the added domains', () => {
   const results = begin(startExposed(), [service('db:good-5432')]);
   expect(results.at(-1)?.notes).toContain('a.test will go offline with s_web');
+});
+
+it('a deploy whose migration fails gives each piece of advice once', () => {
+  const file = (migration: string, web: string) => [
+    service(`migrate:${migration}`),
+    service(`web:${web}-80`, 8080, MIGRATED),
+  ];
+  const mesh = start(...file('good', 'one'));
+  deployFile(mesh, file('bad', 'two'));
+  const lists = statusOf(stateOf(mesh.hosts[0]!)).troubles.map(({ fixes = [] }) => fixes);
+  const text = fixLines(lists).join('\n');
+  expect(text).toContain('shoal update --force s_migrate');
+  expect(text.match(/deploy again/g), text).toHaveLength(1);
+  expect(text).not.toMatch(/^and:/m);
 });
