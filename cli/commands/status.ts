@@ -51,8 +51,9 @@ export function drawStatus(status: StatusInfo, isAll: boolean, style: Style): st
     more > 0 && count(more, 'more problem'),
     dismissed > 0 && count(dismissed, 'dismissed risk'),
   ].filter(Boolean);
-  // Without a problem, an address is only starting, or was stopped on purpose.
-  const outages = status.isWell ? [] : outageLines(status.addresses ?? []);
+  // If nothing is wrong and no task is starting, the user has stopped a service on purpose.
+  const isSettled = status.isWell && status.tasks.running >= status.tasks.desired;
+  const outages = isSettled ? [] : outageLines(status.addresses ?? []);
   const parts = [
     outages.map((line) => style.bad(oneLine(line))),
     [verdictOf(status, groups.length, style)],

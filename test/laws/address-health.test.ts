@@ -290,3 +290,19 @@ it.each([
     expect(healthOf(shop)).toMatchObject({ 'blog.test': ofDomain, '9090/tcp': ofPort });
   },
 );
+
+it('status names the addresses that fail while the database is starting', () => {
+  const shop = openShop(1, 1, true);
+  pass(shop, 20, 0);
+  const repair = stop(shop, 'shop_db');
+  pass(shop, 20, 0);
+  repair();
+  const texts: string[] = [];
+  for (let looks = 0; looks < 100; looks++) {
+    const text = drawStatus(statusOf(stateOf(shop.asked)), false, createStyle({}, {}));
+    if (text.includes('tasks are starting')) texts.push(text);
+    runFor(shop.mesh, 100);
+  }
+  expect(texts).not.toEqual([]);
+  for (const text of texts) expect(text).toMatch(/^shop\.test.* 8080\/tcp are at risk/);
+});
