@@ -1,4 +1,4 @@
-/** Finds and records the jobs whose work an undo or a restore loses. They never run again by themselves (rule J10). */
+/** Records the jobs whose work is lost when a person chooses older data. They only run again if asked (rule J10). */
 
 import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
@@ -46,6 +46,10 @@ export function noteOlderData(state: State, data: readonly OlderData[]): null {
   const now = Math.max(state.wall, hlcWall(state.meta.hlc));
   for (const { volume, since, at = now, rejectsNothing } of data)
     recordReturn(state, volume, { since: rejectsNothing ? at : since, at });
+  return noteLostWork(state, data);
+}
+
+export function noteLostWork(state: State, data: readonly OlderData[]): null {
   for (const job of jobsOn(state, data)) {
     const known = lostWorkOf(state, job, runsOf(state, job));
     const others = known.filter((one) => !data.some(({ volume }) => volume === one.volume));

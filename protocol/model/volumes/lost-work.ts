@@ -1,4 +1,4 @@
-/** The record that an undo or a restore has brought back data from before a job's end (rule J10). */
+/** The record that a person has chosen data from before a job's end (rule J10). */
 
 import type { State } from '../../base/state.ts';
 import { integer, list, object, readStored, text } from '../../base/wire/shape.ts';

@@ -47,7 +47,7 @@ import { hostSilent } from './host-silent.ts';
 import { hostTooOld } from './host-too-old.ts';
 import { imageCheck } from './image-check.ts';
 import { jobFailed } from './job-failed.ts';
-import { jobUndone } from './job-undone.ts';
+import { jobUndone, withJobsBeforeRollback } from './job-undone.ts';
 import { longPause } from './long-pause.ts';
 import { lostWrites } from './lost-writes.ts';
 import { noMemory } from './no-memory.ts';
@@ -215,7 +215,7 @@ export function listProblems(
         find(isAtStop(one.service) ? OF_STOPPED : ofServices, one, one.info.id, {
           type: 'service',
           name: one.info.name,
-        }),
+        }).map((problem) => withJobsBeforeRollback(state, one.service, problem)),
       ),
     ...domainsOf(state).flatMap((one) => find(OF_DOMAINS, one, one.name, { type: 'domain', name: one.name })),
     ...zonesOf(state).flatMap((one) => find(OF_ZONES, one, one.name, { type: 'domain', name: one.name })),

@@ -1,26 +1,46 @@
-/** An undo or a restore has lost the work of a job, and the release that needs it still runs (rule J10). */
+/** Older or empty data lacks the work of a job, and the release that needs it still runs (rule J10). */
 
 import { isRolledBack, runsOf } from '../../auction/standby/repeat-jobs.ts';
+import { stackMates } from '../../auction/start-order/dependency-down.ts';
+import type { Fix, Problem } from '../../base/contract/problems.ts';
+import { roleOf } from '../../base/formats/problem-kinds.ts';
+import type { State } from '../../base/state.ts';
 import { manualFix } from '../../base/words/fixes.ts';
-import { lostWorkOf, recordedLosses } from '../../model/volumes/lost-work.ts';
+import type { Service } from '../../model/services/read.ts';
+import { type LostWork, lostWorkOf, recordedLosses } from '../../model/volumes/lost-work.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, shoal } from './finding.ts';
 
+const missingWork = (state: State, job: Service): LostWork[] =>
+  recordedLosses(state, job).length === 0 || isRolledBack(state, job)
+    ? []
+    : lostWorkOf(state, job, runsOf(state, job));
+
+const runAgainFix = ({ name }: Service): Fix => ({
+  command: shoal('update', '--force', name),
+  does: 'runs the job again',
+  loses: null,
+});
+
+/** If a service fails on data that was replaced after its release, the missing work is the likelier cause. */
+export function withJobsBeforeRollback(state: State, service: Service, problem: Problem): Problem {
+  if (!problem.rollback || !['failure', 'answers'].includes(roleOf(problem))) return problem;
+  const isUndoneSince = (job: Service): boolean =>
+    missingWork(state, job).some(({ at }) => at > service.updatedAt);
+  const jobs = stackMates(state, service).filter(isUndoneSince);
+  return { ...problem, fixes: [...jobs.map(runAgainFix), ...(problem.fixes ?? [])] };
+}
+
 export const jobUndone: Check<ServiceReport> = (state, { service }) => {
-  if (recordedLosses(state, service).length === 0 || isRolledBack(state, service)) return null;
-  const volumes = lostWorkOf(state, service, runsOf(state, service)).map(({ volume }) => volume);
+  const volumes = missingWork(state, service).map(({ volume }) => volume);
   if (volumes.length === 0) return null;
-  const command = shoal('update', '--force', service.name);
   return {
     kind: 'job-undone',
     severity: 'warning',
     text: `the data may lack the work of the job ${service.name}`,
-    cause: `an undo or a restore has replaced the data of ${volumes.sort().join(', ')} since the job ran`,
+    cause: `older or empty data has replaced that of ${volumes.sort().join(', ')} since the job ran`,
     done: 'shoal does not repeat the job, in case it damaged the data',
-    fixes: [
-      { command, does: 'runs the job again', loses: null },
-      manualFix('deploy a version that fits the data'),
-    ],
+    fixes: [runAgainFix(service), manualFix('deploy a version that fits the data')],
     command: shoal('logs', service.name),
   };
 };

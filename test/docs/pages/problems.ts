@@ -64,7 +64,7 @@ const PROBLEMS: Record<ProblemKind, string> = {
   'began-empty': 'A task has started empty, because the host of its anonymous volume is lost.',
   'unsaved-data':
     'A task whose named volume has a standby or backups also keeps data in an anonymous volume.',
-  'job-undone': 'An undo or a restore has brought back data from before a job, which has not run since.',
+  'job-undone': 'The data in use is from before a job, which has not run since.',
   'job-failed': 'A job, or a service that is never restarted, has ended with an error.',
   'service-fault': 'An older service has the name or the published port of this one.',
   'update-stopped':

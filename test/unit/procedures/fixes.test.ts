@@ -22,9 +22,9 @@ import { boot } from '../../../sim/machine/host.ts';
 import { heal, split, stateOf } from '../../../sim/mesh/mesh.ts';
 import { pick } from '../../../sim/run/event.ts';
 import { lookAt } from '../mesh/deploy-and-wait.ts';
-import { carryOut } from './ask.ts';
-import { from, type Mesh, newMesh, service } from './crm.ts';
-import { folderOf, runningOn } from './fakes/engine.ts';
+import { carryOut, type Order } from './ask.ts';
+import { crm, from, type Mesh, newMesh, service } from './crm.ts';
+import { endContainer, folderOf, runningOn } from './fakes/engine.ts';
 import { fakeFileTimes } from './fakes/file-times.ts';
 import { fakeMachine } from './fakes/machine.ts';
 import { type Bed, type Machine, play, pullPlug } from './mesh.ts';
@@ -55,7 +55,6 @@ const NEVER_RUN: ProblemKind[] = [
   'lost-writes',
   'began-empty',
   'job-failed',
-  'job-undone',
 ];
 
 const MAX_COMMANDS = 3;
@@ -214,6 +213,71 @@ describe('after the loss of the host with the data', () => {
     await mesh.order('POST /hosts/:host/availability', { availability: 'drain' }, { host: home.host.name });
     expect(mesh.running()).toEqual([]);
     await operatorAt(mesh.bed, home, []).pasteUntil(() => runsOn([home]).length === 1);
+  });
+});
+
+describe('when the stack goes on with other data', () => {
+  const WAYS = ['use', 'forget', 'forget both', 'move', 'use and return'] as const;
+  const cases = WAYS.flatMap((way) => [true, false].map((isNewer) => [way, isNewer] as const));
+
+  it.each(cases)(
+    '%s names a migration only if the data lacks it (ran after the move: %s)',
+    async (way, isNewer) => {
+      const mesh = await newMesh(3);
+      const { bed } = mesh;
+      const release = (name: string) => mesh.deploy('crm', crm(name).slice(0, 2));
+      const decide = (route: Order['route'], body: object) => mesh.order(route, body, { volume: 'crm_db' });
+      await release('v1');
+      const old = mesh.homeOf('crm_db');
+      const [home, third] = [...bed.machines.values()].filter((one) => one !== old) as [Machine, Machine];
+      await decide('POST /volumes/:volume/move', { to: home.host.name });
+      if (isNewer) await release('v2');
+      const lost = way === 'forget both' ? [old, home] : [home];
+      if (way !== 'move') for (const machine of lost) pullPlug(bed, machine);
+      await play(bed, 60_000);
+      mesh.started.length = 0;
+      if (way === 'move') await decide('POST /volumes/:volume/move', { to: old.host.name });
+      else if (way.startsWith('use')) await decide('POST /volumes/:volume/use', { host: old.host.name });
+      else for (const { host } of lost) await decide('POST /volumes/:volume/forget', { host: host.name });
+      if (way === 'use and return') {
+        boot(home.host);
+        await play(bed, 30_000);
+        await decide('POST /volumes/:volume/use', { host: home.host.name });
+      }
+      await play(bed, 30_000);
+      expect(mesh.started.join()).not.toContain('migrate');
+      const operator = operatorAt(bed, third, []);
+      const isMissing = way === 'forget both' || (isNewer && (way === 'use' || way === 'forget'));
+      expect(operator.firstCommand()?.command).toBe(
+        isMissing ? 'shoal update --force crm_migrate' : undefined,
+      );
+      await operator.pasteUntil(() => operator.firstCommand() === undefined);
+      expect(mesh.started.filter((run) => run.includes('migrate'))).toHaveLength(Number(isMissing));
+    },
+  );
+
+  it('the migration comes before a rollback when the service then fails', async () => {
+    const mesh = await newMesh(2);
+    const { bed } = mesh;
+    const release = (name: string) =>
+      mesh.deploy('crm', [...crm(name).slice(0, 2), service('crm_web', name, ['crm_db:ro'])]);
+    await release('v1');
+    await play(bed, 120_000);
+    await release('v2');
+    const home = mesh.homeOf('crm_db');
+    const other = [...bed.machines.values()].find((one) => one !== home)!;
+    pullPlug(bed, home);
+    await play(bed, 60_000);
+    bed.onStart = (_, container) => {
+      if (container.labels['run'] !== 'crm_web v2') return;
+      endContainer(container);
+      container.seen.exitCode = 1;
+    };
+    await mesh.order('POST /volumes/:volume/forget', { host: home.host.name }, { volume: 'crm_db' });
+    await play(bed, 60_000);
+    const operator = operatorAt(bed, other, []);
+    expect(operator.screen()).toContain('shoal rollback');
+    expect(operator.firstCommand()?.command, operator.told()).toBe('shoal update --force crm_migrate');
   });
 });
 

@@ -14,6 +14,7 @@ const OPTIONS = {
   to: VALUE,
   overwrite: FLAG,
   keep: FLAG,
+  force: FLAG,
   yes: FLAG,
 } as const;
 
@@ -39,6 +40,12 @@ export function orderOf(command: string): Order {
           body: { to: to && Number(to) },
         }
       : { route: 'POST /stacks/:stack/rollback', params: { stack: second }, body: {} };
+  if (first === 'update')
+    return {
+      route: 'POST /services/:service/update',
+      params: { service: second },
+      body: { force: values.force },
+    };
   if (first === 'host' && second === 'activate')
     return {
       route: 'POST /hosts/:host/availability',

@@ -1,6 +1,7 @@
 /** Carries out operators' decisions about the copies of a volume (rules D3, D5). */
 
 import { whyUnfit } from '../../../auction/standby/choose.ts';
+import { noteLostWork } from '../../../auction/standby/older-data.ts';
 import { setOf } from '../../../auction/standby/sets.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
@@ -17,6 +18,7 @@ import {
   copiesOf,
   filledHome,
   giveUpCopy,
+  holdersOf,
   homeOf,
   mayHaveOwnWrites,
   writeHome,
@@ -24,6 +26,7 @@ import {
 } from '../../../model/volumes/home.ts';
 import { giveUpLost, lostOn } from '../../../model/volumes/lost.ts';
 import { anonymousUseOf, isRemoteVolume } from '../../../model/volumes/of-slot.ts';
+import { copyUntil } from '../../../model/volumes/recoveries.ts';
 import { failoverAdvice } from '../../../model/volumes/standbys.ts';
 import { isFailingOver } from '../../../model/volumes/volume-failover.ts';
 import { isRemovedHost } from '../../../rows/records/merge.ts';
@@ -70,10 +73,17 @@ export function useVolume(
   if (homeOf(state, volume) !== host) {
     closeFailoversOf(state, [volume]);
     noteAbandoned(state, volume);
+    // A restore knows the moment of its data, and nobody knows that of a copy without a record.
+    if (!isImplied && holders(state, volume).includes(host)) noteSwitch(state, volume, host);
   }
   writeHome(state, volume, host, true, { isByOperator: true });
   if (isShared !== undefined) writeSharing(state, volume, isShared);
   return null;
+}
+
+/** Call this before tasks get the copy of `next`, or an empty volume, since that may lack the work of jobs. */
+function noteSwitch(state: State, volume: string, next: HostId | undefined): void {
+  noteLostWork(state, [{ volume, since: next === undefined ? 0 : copyUntil(state, volume, next) }]);
 }
 
 /** Says why the volume's tasks could not run on the chosen host, or returns null. */
@@ -88,7 +98,10 @@ export function forgetVolume(
   { volume, host: name }: CommandOf<'forgetVolume'>,
 ): Failure | null {
   const former = lostOn(state, volume);
-  if (former !== null && (name ?? former) === former) return giveUpLost(state, volume);
+  if (former !== null && (name ?? former) === former) {
+    noteSwitch(state, volume, undefined);
+    return giveUpLost(state, volume);
+  }
   if (former !== null) return failure('BAD_REQUEST', `no host has ${volume}: omit --host to start empty`);
   if (name === undefined)
     return failure(
@@ -107,7 +120,11 @@ export function forgetVolume(
   }
   const advice = host === homeOf(state, volume) ? failoverAdvice(state, volume) : null;
   if (advice !== null) return failure('BUSY', `${volume} does not need to start empty: ${advice}`);
-  if (host === homeOf(state, volume)) noteAbandoned(state, volume);
+  if (host === homeOf(state, volume)) {
+    const next = holdersOf(state, volume).find((one) => one !== host);
+    noteAbandoned(state, volume);
+    noteSwitch(state, volume, next);
+  }
   giveUpCopy(state, volume, host);
   return null;
 }
