@@ -13,7 +13,7 @@ import { fixText } from '../../base/words/fixes.ts';
 import { isOffered, recoveryName, secondText } from '../../base/words/volume-info.ts';
 import { hostName, hostState, hostWord, presentHosts } from '../../membership/verdict/view.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { copiesOf, homeOf, isCreated, isNoted, mayHaveOwnWrites } from './home.ts';
+import { copiesOf, holdersOf, homeOf, isCreated, isNoted, mayHaveOwnWrites } from './home.ts';
 import { isOnEachHost, namesOfVolumes } from './known.ts';
 import { isRemoteVolume, usersOf } from './of-slot.ts';
 import { copyUntil, firstToRecover, lostWith, recoveriesOf } from './recoveries.ts';
@@ -158,8 +158,22 @@ export function hostOfCopy(state: State, volume: string, host: HostId): string {
     : name;
 }
 
+/** Returns the host whose copy takes the place of a forgotten one. Undefined: tasks start empty. */
+export const nextHolder = (state: State, volume: string, lost: HostId): HostId | undefined =>
+  holdersOf(state, volume).find((host) => host !== lost && !isOut(state, host));
+
+export function forgetEffect(state: State, volume: string, lost: HostId): Pick<Fix, 'does' | 'loses'> {
+  const next = nextHolder(state, volume, lost);
+  if (next === undefined || isOnEachHost(state, volume))
+    return { does: 'lets its task start empty', loses: `all data of ${volume}` };
+  return {
+    does: `makes its task use the older copy on ${hostName(state, next)}`,
+    loses: `all writes since ${unusedSince(state, volume, next)}`,
+  };
+}
+
 export const forgetAdvice = (state: State, volume: string, lost: HostId): string =>
-  `\`shoal volume forget ${volume} --host ${hostOfCopy(state, volume, lost)}\` lets its task start empty`;
+  `\`shoal volume forget ${volume} --host ${hostOfCopy(state, volume, lost)}\` ${forgetEffect(state, volume, lost).does}`;
 
 /** Lists the volumes whose data in use is on this host. */
 export const volumesAt = (state: State, host: HostId): string[] =>

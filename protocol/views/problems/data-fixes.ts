@@ -11,7 +11,7 @@ import { isOffered, secondText } from '../../base/words/volume-info.ts';
 import { expectedShutdown } from '../../membership/verdict/shutdown.ts';
 import { hostName, hostWord, isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
-import { heldBackText, hostOfCopy, isOut, rejoinFix } from '../../model/volumes/advice.ts';
+import { forgetEffect, heldBackText, hostOfCopy, isOut, rejoinFix } from '../../model/volumes/advice.ts';
 import { homeOf, homesElsewhere } from '../../model/volumes/home.ts';
 import { isOnEachHost, namesOfVolumes } from '../../model/volumes/known.ts';
 import { lostOn } from '../../model/volumes/lost.ts';
@@ -93,6 +93,7 @@ function standbyNotes(state: State, volume: string): string[] {
 function emptyFix(state: State, volume: string, lost?: HostId): Fix {
   const flags = lost === undefined ? [] : ['--host', hostOfCopy(state, volume, lost)];
   const command = shoal('volume', 'forget', volume, ...flags);
+  if (lost !== undefined) return { command, ...forgetEffect(state, volume, lost) };
   return { command, does: 'lets its task start empty', loses: `all data of ${volume}` };
 }
 

@@ -4,20 +4,15 @@
  */
 import { readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import type { Style } from '../../../cli/base/output/output.ts';
 import { shortfallOf } from '../../../cli/base/words/end-words.ts';
-import { drawStatus } from '../../../cli/commands/status.ts';
-import type { Fix, Problem, ProblemKind } from '../../../protocol/base/contract/problems.ts';
+import type { Fix, ProblemKind } from '../../../protocol/base/contract/problems.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import type { WhyInfo } from '../../../protocol/base/contract/why.ts';
 import { CURES } from '../../../protocol/base/formats/cures.ts';
 import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { groupProblems, problemsToFix } from '../../../protocol/base/formats/problem-groups.ts';
 import { createRandom, hash32 } from '../../../protocol/base/random.ts';
 import { wantedOf } from '../../../protocol/base/wait/standing.ts';
 import { createWait } from '../../../protocol/base/wait/waiting.ts';
-import { statusOf } from '../../../protocol/views/overview/status.ts';
 import { boot } from '../../../sim/machine/host.ts';
 import { heal, split, stateOf } from '../../../sim/mesh/mesh.ts';
 import { pick } from '../../../sim/run/event.ts';
@@ -27,8 +22,8 @@ import { crm, from, type Mesh, newMesh, service } from './crm.ts';
 import { endContainer, folderOf, runningOn } from './fakes/engine.ts';
 import { fakeFileTimes } from './fakes/file-times.ts';
 import { fakeMachine } from './fakes/machine.ts';
-import { type Bed, type Machine, play, pullPlug } from './mesh.ts';
-import { orderOf } from './paste.ts';
+import { type Machine, play, pullPlug } from './mesh.ts';
+import { kindsRun, operatorAt } from './operator.ts';
 import { copiesOf, STEPS, sceneOf, seeds, writesIn } from './pasts.ts';
 import { wallOf } from './sequences/oracle.ts';
 import { spansIn } from './sequences/reading.ts';
@@ -56,60 +51,6 @@ const NEVER_RUN: ProblemKind[] = [
   'began-empty',
   'job-failed',
 ];
-
-const MAX_COMMANDS = 3;
-const PLAIN = { bad: String, bold: String, dim: String, good: String } as unknown as Style;
-const kindsRun = new Set<ProblemKind>();
-
-/** Sits at one host, and knows only what `shoal status` prints there. */
-function operatorAt(bed: Bed, machine: Machine, story: string[]) {
-  const status = () => statusOf(stateOf(machine.host));
-  const screen = (): string => drawStatus(status(), false, PLAIN);
-  const told = (): string => [...story, screen()].join('\n');
-  const pasted: string[] = [];
-
-  function firstCommand() {
-    const [, command, effect = ''] =
-      /^ +(?:fix|or|and): +(shoal .*)\n +(.*)$/m.exec(screen().split('\n\nrisk')[0]!) ?? [];
-    return command === undefined ? undefined : { command, effect };
-  }
-
-  /** `isButton`: sends the request that the console would, if the fix has one. Returns what the fix has announced. */
-  async function paste(isButton = false): Promise<string> {
-    const { command = '', effect = '' } = firstCommand() ?? {};
-    expect(command, told()).not.toBe('');
-    expect(pasted, told()).not.toContain(command);
-    // Without a terminal, a failover refuses to ask its question.
-    if (command.startsWith('shoal failover')) expect(command).toMatch(/ --(yes|keep)$/);
-    const isIt = (fix: Fix): boolean => fix.command === command;
-    const shown = groupProblems(status().troubles).flatMap(problemsToFix);
-    const problem = shown.find(({ fixes }: Problem) => fixes?.some(isIt))!;
-    const order = (isButton && problem.fixes?.find(isIt)?.request) || orderOf(command);
-    story.push(screen(), `$ ${command}`);
-    pasted.push(command);
-    kindsRun.add(problem.kind);
-    const refusal = await carryOut(bed, machine, order).then(() => null, String);
-    expect(refusal, told()).toBeNull();
-    await play(bed, 20_000);
-    return effect;
-  }
-
-  /** Returns what the fixes have announced. */
-  async function pasteUntil(isServing: () => boolean, isButton = false): Promise<string> {
-    const effects = [];
-    while (!isServing() && effects.length < MAX_COMMANDS) effects.push(await paste(isButton));
-    expect(isServing(), told()).toBe(true);
-    return effects.join('\n');
-  }
-
-  async function expectWhyAgrees(target: string): Promise<void> {
-    const [why] = await carryOut<WhyInfo[]>(bed, machine, { route: 'GET /why/:target', params: { target } });
-    expect(why?.fixes?.find(({ command }) => command)?.command, told()).toBe(firstCommand()?.command);
-    expect(why?.message ?? '').not.toContain('`shoal ');
-  }
-
-  return { status, screen, told, firstCommand, paste, pasteUntil, expectWhyAgrees };
-}
 
 const runsOn = (machines: readonly Machine[]): string[] =>
   machines.flatMap(({ docker }) => runningOn(docker).map(({ labels }) => labels['run'] ?? '')).sort();
@@ -205,6 +146,33 @@ describe('after the loss of the host with the data', () => {
     expect(fixes?.join()).toMatch(/^fix: +bring,or: +shoal restore \w+,and: +shoal restore \w+$/);
     await operator.pasteUntil(() => runsOn([other]).length === 2);
   });
+
+  it.each(['is removed', 'is dead'])(
+    'forget does as announced if the host of an older copy %s',
+    async (fate) => {
+      const mesh = await newMesh(3);
+      const params = { volume: 'crm_db' };
+      await mesh.deploy('crm', [service('crm_db', 'v1', ['crm_db'])]);
+      const old = mesh.homeOf('crm_db');
+      const [home, third] = [...mesh.bed.machines.values()].filter((one) => one !== old) as [
+        Machine,
+        Machine,
+      ];
+      await mesh.order('POST /volumes/:volume/move', { to: home.host.name }, params);
+      for (const machine of [old, home]) pullPlug(mesh.bed, machine);
+      await play(mesh.bed, 60_000);
+      const removal = { params: { host: old.host.name }, query: { force: 'true' } };
+      if (fate === 'is removed')
+        await carryOut(mesh.bed, third, { route: 'DELETE /hosts/:host', ...removal });
+      await play(mesh.bed, 40_000);
+      const [, host, effect] = /forget crm_db --host (\w+)` (.*)/.exec(
+        operatorAt(mesh.bed, third, []).screen(),
+      )!;
+      await mesh.order('POST /volumes/:volume/forget', { host }, params);
+      expect(effect).toContain(fate === 'is removed' ? 'start empty' : `the older copy on ${old.host.name}`);
+      expect(mesh.running()).toEqual(fate === 'is removed' ? ['crm_db v1'] : []);
+    },
+  );
 
   it('a drained host is activated again', async () => {
     const mesh = await newMesh(2);

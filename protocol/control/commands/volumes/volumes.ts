@@ -12,7 +12,7 @@ import { saveFirstText } from '../../../base/words/volume-info.ts';
 import { hostName, hostState } from '../../../membership/verdict/view.ts';
 import { findHost, isFailure, notFound } from '../../../model/services/find.ts';
 import { closeLostWrites, noteAbandoned } from '../../../model/volumes/abandoned.ts';
-import { hostOfCopy, isOut } from '../../../model/volumes/advice.ts';
+import { hostOfCopy, isOut, nextHolder } from '../../../model/volumes/advice.ts';
 import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 import {
   copiesOf,
@@ -121,9 +121,11 @@ export function forgetVolume(
   const advice = host === homeOf(state, volume) ? failoverAdvice(state, volume) : null;
   if (advice !== null) return failure('BUSY', `${volume} does not need to start empty: ${advice}`);
   if (host === homeOf(state, volume)) {
-    const next = holdersOf(state, volume).find((one) => one !== host);
     noteAbandoned(state, volume);
-    noteSwitch(state, volume, next);
+    noteSwitch(state, volume, nextHolder(state, volume, host));
+    // A host that is out of the mesh never answers again, so its copy must not take this one's place.
+    const unreachable = holdersOf(state, volume).filter((one) => one !== host && isOut(state, one));
+    for (const other of unreachable) giveUpCopy(state, volume, other);
   }
   giveUpCopy(state, volume, host);
   return null;
