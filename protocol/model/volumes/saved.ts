@@ -47,7 +47,7 @@ function plansWith(state: State, volume: string) {
   });
 }
 
-/** Returns the newest backup that nobody has gone back from, as `--at latest` chooses it (rule G12). Null: no plan has the volume. */
+/** Returns the newest backup that nobody has gone back from, as `--at latest` chooses it (rule G12). Null: none can exist. */
 export function latestBackupOf(state: State, volume: string): SavedBackup | null {
   if (isOnEachHost(state, volume)) return null;
   const returns = returnsOf(state, volume);
@@ -64,5 +64,7 @@ export function latestBackupOf(state: State, volume: string): SavedBackup | null
   const [latest] = made
     .filter(({ until }) => until >= begunAt)
     .sort((a, b) => Number(a.isRejected) - Number(b.isRejected) || b.until - a.until);
-  return latest ?? (plans[0] ? { ...plans[0], until: null, isRejected: false } : null);
+  // A stack's own repository may be older than the mesh. That of the mesh only has what it has saved or restored.
+  const possible = plans.find(({ isOfMesh }) => !isOfMesh || made.length > 0 || returns.length > 0);
+  return latest ?? (possible ? { ...possible, until: null, isRejected: false } : null);
 }

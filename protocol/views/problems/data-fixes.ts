@@ -98,10 +98,9 @@ function emptyFix(state: State, volume: string, lost?: HostId): Fix {
 }
 
 function ownBackupFix(state: State, volume: string): Fix {
-  const each = isOnEachHost(state, volume) ? '; run it for each host that had data' : '';
-  return manualFix(
-    `\`${shoal('volume', 'restore', volume)} --host HOST < FILE\` restores a backup if you have made one${each}`,
-  );
+  const each = isOnEachHost(state, volume) ? ' on each host that had data' : '';
+  const help = shoal('help', 'volume', 'restore');
+  return manualFix(`if you have your own backup of ${volume}, restore it${each}: \`${help}\` explains how`);
 }
 
 /** Returns the fix that brings the data in use back, which loses nothing. Null: its host is out of the mesh. */

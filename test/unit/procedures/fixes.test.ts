@@ -113,6 +113,8 @@ describe('after the loss of the host with the data', () => {
     const newest = volumes.map((volume) =>
       Math.max(0, ...copiesOf(reachable, volume).filter(isWanted).flat()),
     );
+    expect(operator.screen()).not.toMatch(/shoal .*(HOST|FILE)/);
+    if (!bed.repository.snapshots?.length) expect(operator.screen()).not.toMatch(/shoal (volume )?restore/);
     if (newest.includes(0)) return expect(operator.screen(), operator.told()).toContain('no usable copy');
 
     const lastWrite = times.size;
@@ -146,6 +148,20 @@ describe('after the loss of the host with the data', () => {
     expect(fixes?.join()).toMatch(/^fix: +bring,or: +shoal restore \w+,and: +shoal restore \w+$/);
     await operator.pasteUntil(() => runsOn([other]).length === 2);
   });
+
+  it.each([true, false])(
+    'a stack without a backup gets no restore (repository: %s)',
+    async (hasRepository) => {
+      const mesh = await newMesh(2);
+      if (hasRepository) await mesh.order('POST /backups', { repository: from });
+      await mesh.deploy('crm', [service('crm_db', 'v1', ['crm_db'])]);
+      const home = mesh.homeOf('crm_db');
+      pullPlug(mesh.bed, home);
+      await play(mesh.bed, 60_000);
+      const other = [...mesh.bed.machines.values()].find((one) => one !== home)!;
+      expect(operatorAt(mesh.bed, other, []).screen()).not.toMatch(/shoal (volume )?restore/);
+    },
+  );
 
   it.each(['is removed', 'is dead'])(
     'forget does as announced if the host of an older copy %s',
