@@ -11,7 +11,7 @@ import { writeRow } from '../../rows/records/write.ts';
 import { list, put, remove } from '../objects/store.ts';
 import { type AbandonedCopy, abandonedCopy } from '../objects/types/abandoned-copy.ts';
 import { beginCommand } from '../services/write.ts';
-import { allAside } from './aside.ts';
+import { allAside, hasLostWrites, recordedFailovers } from './aside.ts';
 import { copiesOf, homeOf, isSuperseded, mayHaveOwnWrites, ownCopy } from './home.ts';
 import { homeRows } from './home-row.ts';
 
@@ -35,6 +35,13 @@ function allAbandoned(state: State): AbandonedCopy[] {
 
 const isStillThere = (state: State, { volume, host, since }: AbandonedCopy): boolean =>
   copyOn(state, volume, host)?.since === since && mayHaveOwnWrites(state, volume, host);
+
+/** Lists the volumes that went on without the latest writes on this host, by an operator's choice or a failover. */
+export function volumesGivenUpOn(state: State, host: HostId): string[] {
+  const abandoned = allAbandoned(state).filter((one) => one.host === host && isStillThere(state, one));
+  const failedOver = recordedFailovers(state).filter(({ volume }) => hasLostWrites(state, volume, host));
+  return [...new Set([...abandoned, ...failedOver].map(({ volume }) => volume))].sort();
+}
 
 /** Call this before a command takes the volume from its home. A home that answers stops its tasks at once. */
 export function noteAbandoned(state: State, volume: string): void {

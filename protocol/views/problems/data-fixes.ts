@@ -6,11 +6,13 @@ import type { Recovery } from '../../base/contract/volume-info.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
 import { fixText, manualFix } from '../../base/words/fixes.ts';
 import { isOffered, secondText } from '../../base/words/volume-info.ts';
 import { expectedShutdown } from '../../membership/verdict/shutdown.ts';
 import { hostName, hostWord, isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
+import { volumesGivenUpOn } from '../../model/volumes/abandoned.ts';
 import { forgetEffect, heldBackText, hostOfCopy, isOut, rejoinFix } from '../../model/volumes/advice.ts';
 import { homeOf, homesElsewhere } from '../../model/volumes/home.ts';
 import { isOnEachHost, namesOfVolumes } from '../../model/volumes/known.ts';
@@ -35,8 +37,12 @@ interface Advice {
 export const homesOfTask = (state: State, service: Service, slot: Slot): HostId[] =>
   homesElsewhere(state, service, slot, '').concat(awaitedDatabase(state, slot)?.host ?? []);
 
-export const returnFix = (host: string): Fix =>
-  manualFix(`bring ${host} back or wait for it, and lose nothing`);
+export function returnFix(state: State, host: HostId, name = hostName(state, host)): Fix {
+  const givenUp = volumesGivenUpOn(state, host);
+  const effect =
+    givenUp.length === 0 ? 'and lose nothing' : `but its latest writes to ${fewOf(givenUp, 3)} stay given up`;
+  return manualFix(`bring ${name} back or wait for it, ${effect}`);
+}
 
 /** One command may bring back several volumes, so the oldest of them says what it loses. */
 function lossOf(state: State, volume: string, { kind, host, command }: Recovery): string | null {
@@ -106,7 +112,7 @@ function ownBackupFix(state: State, volume: string): Fix {
 /** Returns the fix that brings the data in use back, which loses nothing. Null: its host is out of the mesh. */
 function homeFix(state: State, volume: string, home: HostId): Fix | null {
   if (isOut(state, home)) return rejoinFix(state, volume, home);
-  if (!liveHosts(state).includes(home)) return returnFix(hostName(state, home));
+  if (!liveHosts(state).includes(home)) return returnFix(state, home);
   if (!isDrained(state, home))
     return manualFix(`bring the files of ${volume} back on ${hostName(state, home)}`);
   return {

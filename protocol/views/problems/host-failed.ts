@@ -25,7 +25,7 @@ export const hostFailed: Check<HostId> = (state, host) => {
     cause: 'it sends no heartbeats and accepts no connection, so it is off or disconnected',
     done: failedOver(state, host),
     fixes: [
-      returnFix(name),
+      returnFix(state, host),
       manualFix(`if it is gone for good, remove it with \`${shoal('host', 'rm', hostWord(state, host))}\``),
     ],
     command: shoal('events', '--host', name),

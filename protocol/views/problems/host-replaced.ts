@@ -32,7 +32,11 @@ export const hostReplaced: Check<HostId> = (state, host) => {
     text: `${finding.text}, and may have been replaced`,
     kind: finding.kind === 'host-failed' ? 'host-failed' : 'host-silent',
     cause: `the live host ${hostName(state, next)} (${next}) has the same ${shared}`,
-    fixes: [returnFix(`the old ${hostName(state, host)}`), removal, ...oldDiskFixes(state, host, next)],
+    fixes: [
+      returnFix(state, host, `the old ${hostName(state, host)}`),
+      removal,
+      ...oldDiskFixes(state, host, next),
+    ],
     command: shoal('host', 'inspect', next),
   };
 };

@@ -5,7 +5,7 @@ import type { Problem } from '../../base/contract/problems.ts';
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { hostName, isDrained, liveHosts } from '../../membership/verdict/view.ts';
+import { isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import { volumeForFailover } from '../../model/volumes/advice.ts';
 import { failoverNameOf } from '../../model/volumes/failover-name.ts';
@@ -65,7 +65,7 @@ function adviceFor(state: State, service: Service, slot: Slot) {
   if (volume !== undefined) return volumeAdvice(state, volume);
   if (database) return anonymousAdvice(state, database.volume, database.host);
   const home = homesOfTask(state, service, slot).find((one) => isUnusable(state, one)) ?? '';
-  return { fixes: [returnFix(hostName(state, home))] satisfies Fixes, notes: [] };
+  return { fixes: [returnFix(state, home)] satisfies Fixes, notes: [] };
 }
 
 /** The advice is a failover only if that breaks no fence, and none comes by itself (rule D30). */

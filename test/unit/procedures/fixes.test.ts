@@ -127,6 +127,8 @@ describe('after the loss of the host with the data', () => {
     const unannounced = missing.filter((one) => !spans.some(([since]) => since <= times.get(one)!));
     expect(unannounced, operator.told()).toEqual([]);
 
+    if (fate === 'stays away' && missing.length > 0) expect(operator.screen()).not.toContain('lose nothing');
+
     // The fixes of what is left lead to an end too.
     await operator.pasteUntil(() => operator.firstCommand() === undefined);
   });
