@@ -22,7 +22,7 @@ import { crm, from, type Mesh, newMesh, service } from './crm.ts';
 import { endContainer, folderOf, runningOn } from './fakes/engine.ts';
 import { fakeFileTimes } from './fakes/file-times.ts';
 import { fakeMachine } from './fakes/machine.ts';
-import { type Machine, play, pullPlug } from './mesh.ts';
+import { type Bed, type Machine, play, pullPlug } from './mesh.ts';
 import { kindsRun, operatorAt } from './operator.ts';
 import { copiesOf, STEPS, sceneOf, seeds, writesIn } from './pasts.ts';
 import { wallOf } from './sequences/oracle.ts';
@@ -54,6 +54,12 @@ const NEVER_RUN: ProblemKind[] = [
 
 const runsOn = (machines: readonly Machine[]): string[] =>
   machines.flatMap(({ docker }) => runningOn(docker).map(({ labels }) => labels['run'] ?? '')).sort();
+
+async function removeHost(bed: Bed, at: Machine, { host }: Machine): Promise<void> {
+  const params = { host: host.name };
+  await carryOut(bed, at, { route: 'DELETE /hosts/:host', params, query: { force: 'true' } });
+  await play(bed, 40_000);
+}
 
 describe('after the loss of the host with the data', () => {
   const FATES = ['returns', 'stays away', 'stays away', 'is removed'] as const;
@@ -98,12 +104,7 @@ describe('after the loss of the host with the data', () => {
       return;
     }
     if (fate === 'is removed') {
-      await carryOut(bed, others[0]!, {
-        route: 'DELETE /hosts/:host',
-        params: { host: lost.host.name },
-        query: { force: 'true' },
-      });
-      await play(bed, 40_000);
+      await removeHost(bed, others[0]!, lost);
       expect(operator.screen()).toContain('waiting is useless');
       expect(operator.screen()).not.toMatch(/^ +fix: +(bring|shoal volume forget)/m);
     }
@@ -179,10 +180,7 @@ describe('after the loss of the host with the data', () => {
       await mesh.order('POST /volumes/:volume/move', { to: home.host.name }, params);
       for (const machine of [old, home]) pullPlug(mesh.bed, machine);
       await play(mesh.bed, 60_000);
-      const removal = { params: { host: old.host.name }, query: { force: 'true' } };
-      if (fate === 'is removed')
-        await carryOut(mesh.bed, third, { route: 'DELETE /hosts/:host', ...removal });
-      await play(mesh.bed, 40_000);
+      if (fate === 'is removed') await removeHost(mesh.bed, third, old);
       const [, host, effect] = /forget crm_db --host (\w+)` (.*)/.exec(
         operatorAt(mesh.bed, third, []).screen(),
       )!;
