@@ -6,12 +6,14 @@ import type { Recovery } from '../../base/contract/volume-info.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { fewOf } from '../../base/text/few-of.ts';
 import { fixText, manualFix } from '../../base/words/fixes.ts';
 import { isOffered, secondText } from '../../base/words/volume-info.ts';
 import { expectedShutdown } from '../../membership/verdict/shutdown.ts';
 import { hostName, hostWord, isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
-import { heldBackText, hostOfCopy, isOut, rejoinFix } from '../../model/volumes/advice.ts';
+import { volumesGivenUpOn } from '../../model/volumes/abandoned.ts';
+import { forgetEffect, heldBackText, hostOfCopy, isOut, rejoinFix } from '../../model/volumes/advice.ts';
 import { homeOf, homesElsewhere } from '../../model/volumes/home.ts';
 import { isOnEachHost, namesOfVolumes } from '../../model/volumes/known.ts';
 import { lostOn } from '../../model/volumes/lost.ts';
@@ -35,8 +37,12 @@ interface Advice {
 export const homesOfTask = (state: State, service: Service, slot: Slot): HostId[] =>
   homesElsewhere(state, service, slot, '').concat(awaitedDatabase(state, slot)?.host ?? []);
 
-export const returnFix = (host: string): Fix =>
-  manualFix(`bring ${host} back or wait for it, and lose nothing`);
+export function returnFix(state: State, host: HostId, name = hostName(state, host)): Fix {
+  const givenUp = volumesGivenUpOn(state, host);
+  const effect =
+    givenUp.length === 0 ? 'and lose nothing' : `but its latest writes to ${fewOf(givenUp, 3)} stay given up`;
+  return manualFix(`bring ${name} back or wait for it, ${effect}`);
+}
 
 /** One command may bring back several volumes, so the oldest of them says what it loses. */
 function lossOf(state: State, volume: string, { kind, host, command }: Recovery): string | null {
@@ -93,20 +99,20 @@ function standbyNotes(state: State, volume: string): string[] {
 function emptyFix(state: State, volume: string, lost?: HostId): Fix {
   const flags = lost === undefined ? [] : ['--host', hostOfCopy(state, volume, lost)];
   const command = shoal('volume', 'forget', volume, ...flags);
+  if (lost !== undefined) return { command, ...forgetEffect(state, volume, lost) };
   return { command, does: 'lets its task start empty', loses: `all data of ${volume}` };
 }
 
 function ownBackupFix(state: State, volume: string): Fix {
-  const each = isOnEachHost(state, volume) ? '; run it for each host that had data' : '';
-  return manualFix(
-    `\`${shoal('volume', 'restore', volume)} --host HOST < FILE\` restores a backup if you have made one${each}`,
-  );
+  const each = isOnEachHost(state, volume) ? ' on each host that had data' : '';
+  const help = shoal('help', 'volume', 'restore');
+  return manualFix(`if you have your own backup of ${volume}, restore it${each}: \`${help}\` explains how`);
 }
 
 /** Returns the fix that brings the data in use back, which loses nothing. Null: its host is out of the mesh. */
 function homeFix(state: State, volume: string, home: HostId): Fix | null {
   if (isOut(state, home)) return rejoinFix(state, volume, home);
-  if (!liveHosts(state).includes(home)) return returnFix(hostName(state, home));
+  if (!liveHosts(state).includes(home)) return returnFix(state, home);
   if (!isDrained(state, home))
     return manualFix(`bring the files of ${volume} back on ${hostName(state, home)}`);
   return {

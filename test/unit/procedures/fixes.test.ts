@@ -4,31 +4,26 @@
  */
 import { readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import type { Style } from '../../../cli/base/output/output.ts';
 import { shortfallOf } from '../../../cli/base/words/end-words.ts';
-import { drawStatus } from '../../../cli/commands/status.ts';
-import type { Fix, Problem, ProblemKind } from '../../../protocol/base/contract/problems.ts';
+import type { Fix, ProblemKind } from '../../../protocol/base/contract/problems.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import type { WhyInfo } from '../../../protocol/base/contract/why.ts';
 import { CURES } from '../../../protocol/base/formats/cures.ts';
 import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { groupProblems, problemsToFix } from '../../../protocol/base/formats/problem-groups.ts';
 import { createRandom, hash32 } from '../../../protocol/base/random.ts';
 import { wantedOf } from '../../../protocol/base/wait/standing.ts';
 import { createWait } from '../../../protocol/base/wait/waiting.ts';
-import { statusOf } from '../../../protocol/views/overview/status.ts';
 import { boot } from '../../../sim/machine/host.ts';
 import { heal, split, stateOf } from '../../../sim/mesh/mesh.ts';
 import { pick } from '../../../sim/run/event.ts';
 import { lookAt } from '../mesh/deploy-and-wait.ts';
-import { carryOut } from './ask.ts';
-import { from, type Mesh, newMesh, service } from './crm.ts';
-import { folderOf, runningOn } from './fakes/engine.ts';
+import { carryOut, type Order } from './ask.ts';
+import { crm, from, type Mesh, newMesh, service } from './crm.ts';
+import { endContainer, folderOf, runningOn } from './fakes/engine.ts';
 import { fakeFileTimes } from './fakes/file-times.ts';
 import { fakeMachine } from './fakes/machine.ts';
 import { type Bed, type Machine, play, pullPlug } from './mesh.ts';
-import { orderOf } from './paste.ts';
+import { kindsRun, operatorAt } from './operator.ts';
 import { copiesOf, STEPS, sceneOf, seeds, writesIn } from './pasts.ts';
 import { wallOf } from './sequences/oracle.ts';
 import { spansIn } from './sequences/reading.ts';
@@ -55,65 +50,16 @@ const NEVER_RUN: ProblemKind[] = [
   'lost-writes',
   'began-empty',
   'job-failed',
-  'job-undone',
 ];
-
-const MAX_COMMANDS = 3;
-const PLAIN = { bad: String, bold: String, dim: String, good: String } as unknown as Style;
-const kindsRun = new Set<ProblemKind>();
-
-/** Sits at one host, and knows only what `shoal status` prints there. */
-function operatorAt(bed: Bed, machine: Machine, story: string[]) {
-  const status = () => statusOf(stateOf(machine.host));
-  const screen = (): string => drawStatus(status(), false, PLAIN);
-  const told = (): string => [...story, screen()].join('\n');
-  const pasted: string[] = [];
-
-  function firstCommand() {
-    const [, command, effect = ''] =
-      /^ +(?:fix|or|and): +(shoal .*)\n +(.*)$/m.exec(screen().split('\n\nrisk')[0]!) ?? [];
-    return command === undefined ? undefined : { command, effect };
-  }
-
-  /** `isButton`: sends the request that the console would, if the fix has one. Returns what the fix has announced. */
-  async function paste(isButton = false): Promise<string> {
-    const { command = '', effect = '' } = firstCommand() ?? {};
-    expect(command, told()).not.toBe('');
-    expect(pasted, told()).not.toContain(command);
-    // Without a terminal, a failover refuses to ask its question.
-    if (command.startsWith('shoal failover')) expect(command).toMatch(/ --(yes|keep)$/);
-    const isIt = (fix: Fix): boolean => fix.command === command;
-    const shown = groupProblems(status().troubles).flatMap(problemsToFix);
-    const problem = shown.find(({ fixes }: Problem) => fixes?.some(isIt))!;
-    const order = (isButton && problem.fixes?.find(isIt)?.request) || orderOf(command);
-    story.push(screen(), `$ ${command}`);
-    pasted.push(command);
-    kindsRun.add(problem.kind);
-    const refusal = await carryOut(bed, machine, order).then(() => null, String);
-    expect(refusal, told()).toBeNull();
-    await play(bed, 20_000);
-    return effect;
-  }
-
-  /** Returns what the fixes have announced. */
-  async function pasteUntil(isServing: () => boolean, isButton = false): Promise<string> {
-    const effects = [];
-    while (!isServing() && effects.length < MAX_COMMANDS) effects.push(await paste(isButton));
-    expect(isServing(), told()).toBe(true);
-    return effects.join('\n');
-  }
-
-  async function expectWhyAgrees(target: string): Promise<void> {
-    const [why] = await carryOut<WhyInfo[]>(bed, machine, { route: 'GET /why/:target', params: { target } });
-    expect(why?.fixes?.find(({ command }) => command)?.command, told()).toBe(firstCommand()?.command);
-    expect(why?.message ?? '').not.toContain('`shoal ');
-  }
-
-  return { status, screen, told, firstCommand, paste, pasteUntil, expectWhyAgrees };
-}
 
 const runsOn = (machines: readonly Machine[]): string[] =>
   machines.flatMap(({ docker }) => runningOn(docker).map(({ labels }) => labels['run'] ?? '')).sort();
+
+async function removeHost(bed: Bed, at: Machine, { host }: Machine): Promise<void> {
+  const params = { host: host.name };
+  await carryOut(bed, at, { route: 'DELETE /hosts/:host', params, query: { force: 'true' } });
+  await play(bed, 40_000);
+}
 
 describe('after the loss of the host with the data', () => {
   const FATES = ['returns', 'stays away', 'stays away', 'is removed'] as const;
@@ -158,12 +104,7 @@ describe('after the loss of the host with the data', () => {
       return;
     }
     if (fate === 'is removed') {
-      await carryOut(bed, others[0]!, {
-        route: 'DELETE /hosts/:host',
-        params: { host: lost.host.name },
-        query: { force: 'true' },
-      });
-      await play(bed, 40_000);
+      await removeHost(bed, others[0]!, lost);
       expect(operator.screen()).toContain('waiting is useless');
       expect(operator.screen()).not.toMatch(/^ +fix: +(bring|shoal volume forget)/m);
     }
@@ -173,6 +114,8 @@ describe('after the loss of the host with the data', () => {
     const newest = volumes.map((volume) =>
       Math.max(0, ...copiesOf(reachable, volume).filter(isWanted).flat()),
     );
+    expect(operator.screen()).not.toMatch(/shoal .*(HOST|FILE)/);
+    if (!bed.repository.snapshots?.length) expect(operator.screen()).not.toMatch(/shoal (volume )?restore/);
     if (newest.includes(0)) return expect(operator.screen(), operator.told()).toContain('no usable copy');
 
     const lastWrite = times.size;
@@ -184,6 +127,8 @@ describe('after the loss of the host with the data', () => {
     const missing = before.flatMap((writes, at) => writes.filter((one) => !after[at]?.includes(one)));
     const unannounced = missing.filter((one) => !spans.some(([since]) => since <= times.get(one)!));
     expect(unannounced, operator.told()).toEqual([]);
+
+    if (fate === 'stays away' && missing.length > 0) expect(operator.screen()).not.toContain('lose nothing');
 
     // The fixes of what is left lead to an end too.
     await operator.pasteUntil(() => operator.firstCommand() === undefined);
@@ -207,6 +152,44 @@ describe('after the loss of the host with the data', () => {
     await operator.pasteUntil(() => runsOn([other]).length === 2);
   });
 
+  it.each([true, false])(
+    'a stack without a backup gets no restore (repository: %s)',
+    async (hasRepository) => {
+      const mesh = await newMesh(2);
+      if (hasRepository) await mesh.order('POST /backups', { repository: from });
+      await mesh.deploy('crm', [service('crm_db', 'v1', ['crm_db'])]);
+      const home = mesh.homeOf('crm_db');
+      pullPlug(mesh.bed, home);
+      await play(mesh.bed, 60_000);
+      const other = [...mesh.bed.machines.values()].find((one) => one !== home)!;
+      expect(operatorAt(mesh.bed, other, []).screen()).not.toMatch(/shoal (volume )?restore/);
+    },
+  );
+
+  it.each(['is removed', 'is dead'])(
+    'forget does as announced if the host of an older copy %s',
+    async (fate) => {
+      const mesh = await newMesh(3);
+      const params = { volume: 'crm_db' };
+      await mesh.deploy('crm', [service('crm_db', 'v1', ['crm_db'])]);
+      const old = mesh.homeOf('crm_db');
+      const [home, third] = [...mesh.bed.machines.values()].filter((one) => one !== old) as [
+        Machine,
+        Machine,
+      ];
+      await mesh.order('POST /volumes/:volume/move', { to: home.host.name }, params);
+      for (const machine of [old, home]) pullPlug(mesh.bed, machine);
+      await play(mesh.bed, 60_000);
+      if (fate === 'is removed') await removeHost(mesh.bed, third, old);
+      const [, host, effect] = /forget crm_db --host (\w+)` (.*)/.exec(
+        operatorAt(mesh.bed, third, []).screen(),
+      )!;
+      await mesh.order('POST /volumes/:volume/forget', { host }, params);
+      expect(effect).toContain(fate === 'is removed' ? 'start empty' : `the older copy on ${old.host.name}`);
+      expect(mesh.running()).toEqual(fate === 'is removed' ? ['crm_db v1'] : []);
+    },
+  );
+
   it('a drained host is activated again', async () => {
     const mesh = await newMesh(2);
     await mesh.deploy('crm', [service('crm_db', 'v1', ['crm_db'])]);
@@ -214,6 +197,71 @@ describe('after the loss of the host with the data', () => {
     await mesh.order('POST /hosts/:host/availability', { availability: 'drain' }, { host: home.host.name });
     expect(mesh.running()).toEqual([]);
     await operatorAt(mesh.bed, home, []).pasteUntil(() => runsOn([home]).length === 1);
+  });
+});
+
+describe('when the stack goes on with other data', () => {
+  const WAYS = ['use', 'forget', 'forget both', 'move', 'use and return'] as const;
+  const cases = WAYS.flatMap((way) => [true, false].map((isNewer) => [way, isNewer] as const));
+
+  it.each(cases)(
+    '%s names a migration only if the data lacks it (ran after the move: %s)',
+    async (way, isNewer) => {
+      const mesh = await newMesh(3);
+      const { bed } = mesh;
+      const release = (name: string) => mesh.deploy('crm', crm(name).slice(0, 2));
+      const decide = (route: Order['route'], body: object) => mesh.order(route, body, { volume: 'crm_db' });
+      await release('v1');
+      const old = mesh.homeOf('crm_db');
+      const [home, third] = [...bed.machines.values()].filter((one) => one !== old) as [Machine, Machine];
+      await decide('POST /volumes/:volume/move', { to: home.host.name });
+      if (isNewer) await release('v2');
+      const lost = way === 'forget both' ? [old, home] : [home];
+      if (way !== 'move') for (const machine of lost) pullPlug(bed, machine);
+      await play(bed, 60_000);
+      mesh.started.length = 0;
+      if (way === 'move') await decide('POST /volumes/:volume/move', { to: old.host.name });
+      else if (way.startsWith('use')) await decide('POST /volumes/:volume/use', { host: old.host.name });
+      else for (const { host } of lost) await decide('POST /volumes/:volume/forget', { host: host.name });
+      if (way === 'use and return') {
+        boot(home.host);
+        await play(bed, 30_000);
+        await decide('POST /volumes/:volume/use', { host: home.host.name });
+      }
+      await play(bed, 30_000);
+      expect(mesh.started.join()).not.toContain('migrate');
+      const operator = operatorAt(bed, third, []);
+      const isMissing = way === 'forget both' || (isNewer && (way === 'use' || way === 'forget'));
+      expect(operator.firstCommand()?.command).toBe(
+        isMissing ? 'shoal update --force crm_migrate' : undefined,
+      );
+      await operator.pasteUntil(() => operator.firstCommand() === undefined);
+      expect(mesh.started.filter((run) => run.includes('migrate'))).toHaveLength(Number(isMissing));
+    },
+  );
+
+  it('the migration comes before a rollback when the service then fails', async () => {
+    const mesh = await newMesh(2);
+    const { bed } = mesh;
+    const release = (name: string) =>
+      mesh.deploy('crm', [...crm(name).slice(0, 2), service('crm_web', name, ['crm_db:ro'])]);
+    await release('v1');
+    await play(bed, 120_000);
+    await release('v2');
+    const home = mesh.homeOf('crm_db');
+    const other = [...bed.machines.values()].find((one) => one !== home)!;
+    pullPlug(bed, home);
+    await play(bed, 60_000);
+    bed.onStart = (_, container) => {
+      if (container.labels['run'] !== 'crm_web v2') return;
+      endContainer(container);
+      container.seen.exitCode = 1;
+    };
+    await mesh.order('POST /volumes/:volume/forget', { host: home.host.name }, { volume: 'crm_db' });
+    await play(bed, 60_000);
+    const operator = operatorAt(bed, other, []);
+    expect(operator.screen()).toContain('shoal rollback');
+    expect(operator.firstCommand()?.command, operator.told()).toBe('shoal update --force crm_migrate');
   });
 });
 
