@@ -117,7 +117,7 @@ async function database(bed: Bed, runs: number, add: Add): Promise<void> {
       add('postgres_move', 's', await gapOf(load, move));
       await tell(from, 'volume', 'rm', pg.volume, '--host', from.name);
     }
-    await pg.check(load.rows);
+    await pg.check([...load.rows]);
     await deploy(bed, 1, 'pg', postgresFile({ service, volume: { 'x-shoal': { copies: 1, every: '4s' } } }));
     await failOver(bed, pg, load, (name, unit, value) =>
       add(`postgres_${name.replace(/_s$/, '')}`, unit, value),
