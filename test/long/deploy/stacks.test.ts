@@ -1,8 +1,10 @@
 // A stack on real hosts is stopped, started, rolled back and removed (rules C19, C50, C51).
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
+import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { cli, deploy, HEAL_MS, mesh, tasksAt } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
@@ -86,6 +88,7 @@ describe.skipIf(!available().ok)('a stack', () => {
     const { data } = JSON.parse(await shoal('ps', '-a', '--json', 'mill'));
     expect(data).toMatchObject([{ state: 'running' }, { state: 'stopped', stop: { isKilled: true } }]);
     await shoal('service', 'rm', 'mill_worker');
+    await expect.poll(() => running(bed, 'mill_worker'), WAIT).toEqual([]);
   });
 
   it('stops with its dependants first, gives its standby a last pass, and starts with all its data', async () => {

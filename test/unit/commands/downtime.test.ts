@@ -80,7 +80,9 @@ it.concurrent.for([
     write(CHANGED);
     expect(await run('compose up -d --allow-downtime a')).toMatchObject(DONE);
     const { containerId } = await task();
-    expect(await run(`${line} --timeout 5s`)).toMatchObject(HELD_BACK);
+    // A restart is no update, so only repeating it helps.
+    const refusal = { code: 1, err: expect.stringMatching(/which is down.*--allow-downtime restarts it/) };
+    expect(await run(`${line} --timeout 5s`)).toMatchObject(stack === 'again' ? refusal : HELD_BACK);
     expect(await task()).toMatchObject({ containerId });
     expect(await run(`${line} --allow-downtime`)).toMatchObject(DONE);
     expect(await task()).toMatchObject({ version, state: 'running' });
