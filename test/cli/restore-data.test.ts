@@ -146,7 +146,7 @@ it('in a new mesh tasks wait for their files, whether these come before the rest
   for (const service of ['k_db', 'k_shards', 'k_files', 'k_each'])
     for (const { state, message } of await tasksOf(fresh, service))
       expect(`${state}: ${message}`).toMatch(/^pending: waiting for its data: \S+ is lost$/);
-  expect((await on(fresh, 'why', 'k_db')).out).toMatch(/^fix: +`shoal volume restore k_data /m);
+  expect((await on(fresh, 'why', 'k_db')).out).toMatch(/^fix: +if you have your own backup of k_data/m);
   expect((await on(fresh, 'volume', 'ls')).out).toMatch(/k_data .*lost/);
   // A backup of this moment must not forget what is lost.
   const { volumes } = JSON.parse((await on(fresh, 'backup', '-')).out).backup;
