@@ -6,9 +6,18 @@
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { boot, cutPower, killAgent, startAgent } from '../../sim/machine/host.ts';
-import { addHost, alive, command, heal, runFor, split } from '../../sim/mesh/mesh.ts';
-import { MINUTE, replicasOn, SHORT_WAITS, type Visited, visitedMesh, web } from '../unit/mesh/autoscaled.ts';
+import { listProblems } from '../../protocol/views/problems/index.ts';
+import { boot, cutPower, type Host, killAgent, startAgent } from '../../sim/machine/host.ts';
+import { addHost, alive, command, commandOk, heal, runFor, split, stateOf } from '../../sim/mesh/mesh.ts';
+import {
+  MINUTE,
+  REPLICA_BYTES,
+  replicasOn,
+  SHORT_WAITS,
+  type Visited,
+  visitedMesh,
+  web,
+} from '../unit/mesh/autoscaled.ts';
 import { imagesOf } from '../unit/mesh/releases.ts';
 import { draw, SEEDS } from './projects.ts';
 
@@ -125,3 +134,68 @@ it.each(SEEDS)('added replicas go only to hosts with room, and doubt removes non
   runFor(mesh, 6 * MINUTE);
   expect(count()).toBeLessThan(grown);
 });
+
+/** Each of these must work while added replicas wait for memory, and checks its own effect. */
+const WAYS_ON = {
+  'the lost hosts return': ({ mesh }, lost, grown) => {
+    for (const host of lost) boot(host);
+    runFor(mesh, 2 * MINUTE);
+    expect(imagesOf(mesh, 'web')).toHaveLength(grown);
+  },
+  'a host joins': ({ mesh }) => {
+    const before = imagesOf(mesh, 'web').length;
+    addHost(mesh);
+    runFor(mesh, 2 * MINUTE);
+    expect(imagesOf(mesh, 'web').length).toBeGreaterThan(before);
+  },
+  'other programs free memory': ({ mesh, others }) => {
+    const before = imagesOf(mesh, 'web').length;
+    others.clear();
+    runFor(mesh, 2 * MINUTE);
+    expect(imagesOf(mesh, 'web').length).toBeGreaterThan(before);
+  },
+  'a release is deployed': ({ mesh, release }) => {
+    const before = imagesOf(mesh, 'web');
+    release('web:2');
+    runFor(mesh, 5 * MINUTE);
+    expect(imagesOf(mesh, 'web')).toEqual(before.map(() => 'web:2'));
+  },
+  'the lost hosts are removed, and the visitors leave': ({ mesh, visit }, lost, grown) => {
+    for (const { name } of lost)
+      commandOk(mesh, alive(mesh)[0]!, { command: 'removeHost', host: name, force: true });
+    visit(0);
+    runFor(mesh, 3 * grown * MINUTE);
+    expect(imagesOf(mesh, 'web')).toHaveLength(2);
+    expect(listProblems(stateOf(alive(mesh)[0]!))).toEqual([]);
+  },
+} satisfies Record<string, (play: Play, lost: Host[], grown: number) => void>;
+
+it.each(
+  SEEDS.flatMap((seed) => Object.keys(WAYS_ON).map((way) => [way as keyof typeof WAYS_ON, seed] as const)),
+)(
+  'the added replicas of lost hosts never fill the memory of the last one, and then %s: seed %i',
+  (way, seed) => {
+    const [last, fitting] = draw(fc.tuple(fc.nat(2), fc.integer({ min: 5, max: 6 })), seed);
+    const visited = visitedMesh(3, { seed, tunables: SHORT_WAITS });
+    const { mesh, others, visit } = visited;
+    const release = (image: string) => void visited.deploy(web(2, 'max=9', image));
+    release('web:1');
+    visit(6);
+    runFor(mesh, 8 * MINUTE);
+    expect(imagesOf(mesh, 'web')).toHaveLength(9);
+
+    const survivor = mesh.hosts[last]!;
+    const share = (fitting * REPLICA_BYTES) / survivor.engine.info.memoryBytes;
+    // The host keeps a twentieth of its memory spare.
+    others.set(survivor, { memoryMille: Math.floor(940 - 1000 * share) });
+    runFor(mesh, 10_000);
+    const lost = mesh.hosts.filter((host) => host !== survivor);
+    for (const host of lost) cutPower(host);
+    runFor(mesh, 3 * MINUTE);
+    expect(replicasOn(survivor)).toEqual(expect.arrayContaining([1, 2]));
+    expect(replicasOn(survivor).length).toBeGreaterThanOrEqual(fitting);
+    expect(replicasOn(survivor).length).toBeLessThanOrEqual(fitting + 1);
+    expect(JSON.stringify(listProblems(stateOf(survivor)))).toContain('memory');
+    WAYS_ON[way]({ ...visited, release }, lost, 9);
+  },
+);

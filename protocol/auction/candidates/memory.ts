@@ -1,4 +1,4 @@
-/** How much memory a task needs, and whether a host has it. This orders hosts, and never refuses a task (rule C66). */
+/** How much memory a task needs, and whether a host has it. This orders hosts, and refuses only a replica that `autoscale` has added (rules C66, U21). */
 
 import { hash32 } from '../../base/random.ts';
 import { slotService } from '../../base/slot.ts';

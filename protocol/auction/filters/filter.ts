@@ -93,6 +93,8 @@ export interface Item {
   limitNanoCpus: number;
   /** the idle CPU that it should find, while its service has grown above its minimum (rule U21) */
   idleNanoCpus?: number;
+  /** true for a replica above the minimum of a service with `autoscale` */
+  isAddedReplica?: boolean;
   /** absent: the emptiest host is best */
   packing?: Packing;
   /** fixed host ports, as `tcp/8080` */

@@ -1,4 +1,5 @@
 /** All placement filters. The first one that refuses a host gives the reason. To add a filter, write its file and list it here. */
+import { addedReplica } from './added-replica.ts';
 import { availability } from './availability.ts';
 import { cores } from './cores.ts';
 import { data } from './data.ts';
@@ -17,7 +18,7 @@ import { room } from './room.ts';
 import { site } from './site.ts';
 
 const PERMANENT = [expression, requirements, cores];
-const TEMPORARY = [files, availability, engine, disk, pause, replicas, ports, room];
+const TEMPORARY = [files, availability, engine, disk, pause, replicas, ports, room, addedReplica];
 const FILTERS: Filter[] = [ownHost, data, leader, site, ...PERMANENT, ...TEMPORARY];
 
 /** Returns why the host could not run these tasks even if it were idle, or null (rule C71). `hasData`: it has their anonymous volumes. */

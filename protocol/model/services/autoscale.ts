@@ -4,6 +4,7 @@ import type { AutoscaleInfo } from '../../base/contract/services.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { MIN_TARGET_CPUS, readAutoscaleLabel } from '../../base/formats/autoscale.ts';
 import { AUTOSCALE_LABEL } from '../../base/formats/labels.ts';
+import { type Slot, slotIndex } from '../../base/slot.ts';
 import { hlcWall, isoText } from '../../base/time.ts';
 import { dictionary, integer, object, optional, readStored } from '../../base/wire/shape.ts';
 import type { Table } from '../../rows/records/table.ts';
@@ -61,3 +62,6 @@ export function readAutoscale(table: Table, id: string, spec: ServiceSpec): Auto
 
 export const withinBounds = ({ min, max }: Pick<AutoscaleInfo, 'min' | 'max'>, count: number): number =>
   min === 0 ? 0 : Math.max(min, Math.min(max, count));
+
+export const isAddedReplica = ({ autoscale }: { autoscale?: AutoscaleInfo }, slot: Slot): boolean =>
+  autoscale !== undefined && Number(slotIndex(slot)) > autoscale.min;

@@ -1,4 +1,7 @@
-/** Tells from the reports of the hosts how much CPU a service surely needs, and whether it surely has a replica to spare (rules U20, U22). */
+/**
+ * Tells from the reports of the hosts how much CPU a service surely needs, and whether it surely has a
+ * replica to spare (rules U20, U22).
+ */
 
 import { onceHealthyClaim, viewSlot } from '../../../auction/slots/slots.ts';
 import type { HostId } from '../../../base/identity.ts';
@@ -7,6 +10,7 @@ import type { State } from '../../../base/state.ts';
 import { fromNanos } from '../../../base/time.ts';
 import { conditionOf } from '../../../membership/verdict/condition.ts';
 import { hostState, presentHosts } from '../../../membership/verdict/view.ts';
+import { isAddedReplica } from '../../../model/services/autoscale.ts';
 import type { Service } from '../../../model/services/read.ts';
 import type { LoadReport } from '../../../reconcile/containers/used-cpu.ts';
 import { isHealthy } from '../../../rows/records/claim.ts';
@@ -29,8 +33,8 @@ function replicaIn(state: State, slot: Slot, reports: Reports) {
 }
 
 /**
- * Returns the cores that the service uses for its work; null while that is not known. A young replica counts with no more than
- * the mean of the older ones, and one without a figure with that mean.
+ * Returns the cores that the service uses for its work; null while that is not known. A young replica counts
+ * with no more than the mean of the older ones, and one without a figure with that mean.
  */
 export function provenUse(state: State, service: Service, reports: Reports): number | null {
   const startPeriodMs = fromNanos(service.spec.TaskTemplate.ContainerSpec.Healthcheck?.StartPeriod);
@@ -57,17 +61,25 @@ export const hasStarvedReplica = (state: State, service: Service, reports: Repor
     return conditionOf(state, claim.row.origin).strain.includes('processor');
   });
 
-/** Returns the cores that all replicas use together; null if there is any doubt that this shows the whole demand. */
+const lacksHost = (state: State, service: Service, slot: Slot): boolean =>
+  isAddedReplica(service, slot) && state.openSlots.get(slot)?.expected === null;
+
+/**
+ * Returns the cores that all replicas use together; null if there is any doubt that this shows the whole
+ * demand. An added replica that no host has room for counts with the mean of the others. Otherwise it would
+ * keep the service from ever shrinking.
+ */
 export function undoubtedUse(state: State, service: Service, reports: Reports): number | null {
   const isAway = (host: HostId): boolean => hostState(state, host) !== 'alive' || !reports[host];
   if (presentHosts(state).some(isAway)) return null;
+  const placed = service.slots.filter((slot) => !lacksHost(state, service, slot));
   let mille = 0;
-  for (const slot of service.slots) {
+  for (const slot of placed) {
     const { claim, report, rate } = replicaIn(state, slot, reports);
     if (!rate || !report || report.cpuMille >= SATURATED_MILLE || !isHealthy(claim?.body)) return null;
     // The task is being replaced, as in a drain.
     if (viewSlot(state, service, slot).holder !== claim) return null;
     mille += rate.cpuMille;
   }
-  return mille / 1000;
+  return (mille * service.slots.length) / placed.length / 1000;
 }
