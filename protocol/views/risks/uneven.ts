@@ -26,7 +26,7 @@ interface Move {
 }
 
 /** A host that any other filter refuses is not meant to run the task. */
-const OBSTACLES = ['data', 'disk', 'pause', 'ports', 'room'];
+const OBSTACLES = ['added-replica', 'data', 'disk', 'pause', 'ports', 'room'];
 
 /** Replicas that share local data, or follow another service, have no choice of hosts. */
 const isMeantToSpread = (state: State, service: Service): boolean =>
