@@ -1,24 +1,24 @@
-/** Looks whether this host still has the volumes of stopped services, and tells the core (rule C50). */
+/** Looks whether this host has the volumes that no running task would miss, and tells the core (rules C50, U16). */
 import { stoppedDataHere } from '../../../protocol/auction/slots/stopped-data.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
+import { formerVolumesHere } from '../../../protocol/model/volumes/advice.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { Loop } from '../../loop/loop.ts';
 
+type Volumes = Pick<Engine, 'volumes'>;
+type Core = Pick<Loop, 'read' | 'post'>;
+
+export async function lookForMissing(engine: Volumes, loop: Core): Promise<void> {
+  const wanted = loop.read((state) => [...stoppedDataHere(state), ...formerVolumesHere(state)]);
+  const found = wanted.length === 0 ? [] : await engine.volumes(wanted, false);
+  const names = wanted.filter((name) => !found.some((one) => one.name === name)).sort();
+  const known = loop.read(({ local }) => local.missingVolumes);
+  if (!sameValue(names, known)) loop.post({ kind: 'missing', names });
+}
+
 /** Returns the function that ends the watch. */
-export function watchStopped(engine: Pick<Engine, 'volumes'>, loop: Pick<Loop, 'read' | 'post'>): () => void {
-  async function look(): Promise<void> {
-    const wanted = loop.read(stoppedDataHere);
-    const found = wanted.length === 0 ? [] : await engine.volumes(wanted, false);
-    const names = wanted.filter((name) => !found.some((one) => one.name === name)).sort();
-    if (
-      !sameValue(
-        names,
-        loop.read(({ local }) => local.missingVolumes),
-      )
-    )
-      loop.post({ kind: 'missing', names });
-  }
+export function watchStopped(engine: Volumes, loop: Core): () => void {
   // An engine that does not answer is a problem of its own.
-  return everySeconds(15, () => void look().catch(() => undefined));
+  return everySeconds(15, () => void lookForMissing(engine, loop).catch(() => undefined));
 }

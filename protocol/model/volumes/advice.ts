@@ -9,14 +9,21 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shellWord } from '../../base/text/shell-word.ts';
 import type { Millis } from '../../base/time.ts';
-import { fixText } from '../../base/words/fixes.ts';
+import { fixText, manualFix } from '../../base/words/fixes.ts';
 import { isOffered, recoveryName, secondText } from '../../base/words/volume-info.ts';
-import { hostName, hostState, hostWord, presentHosts } from '../../membership/verdict/view.ts';
+import {
+  hostBody,
+  hostName,
+  hostState,
+  hostWord,
+  liveHosts,
+  presentHosts,
+} from '../../membership/verdict/view.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { copiesOf, holdersOf, homeOf, isCreated, isNoted, mayHaveOwnWrites } from './home.ts';
 import { isOnEachHost, namesOfVolumes } from './known.ts';
 import { isRemoteVolume, usersOf } from './of-slot.ts';
-import { copyUntil, firstToRecover, lostWith, recoveriesOf } from './recoveries.ts';
+import { copyUntil, firstToRecover, lostWith, recoveriesOf, whyNotOn } from './recoveries.ts';
 import { bestStandby, failoverAdvice, isFailoverDue, volumeToFailOver } from './standbys.ts';
 
 /** True for a host that no task may wait for, since it does not come back by itself. */
@@ -130,17 +137,34 @@ export function volumeForFailover(state: State, slot: Slot): string | undefined 
   return isFirst || (standby && isFailoverDue(standby)) ? lost : undefined;
 }
 
-/** A host that joins again has a new id, and its Docker still has the volume. */
+/** A host that joins again has a new id. Returns that. */
+export function rejoinedAs(state: State, lost: HostId): HostId | undefined {
+  if (!isOut(state, lost)) return undefined;
+  return presentHosts(state).find((one) => one !== lost && hostName(state, one) === hostName(state, lost));
+}
+
+/** Lists the volumes whose data in use this host had before it joined again. It looks whether it still has them. */
+export const formerVolumesHere = (state: State): string[] =>
+  namesOfVolumes(state).filter((volume) => {
+    const home = homeOf(state, volume);
+    return home !== null && rejoinedAs(state, home) === state.self && !isRemoteVolume(state, volume);
+  });
+
+/** Returns null unless the lost host has joined again and may have the volume. A command that would be refused is only described. */
 export function rejoinFix(state: State, volume: string, lost: HostId): Fix | null {
+  const host = rejoinedAs(state, lost);
+  if (host === undefined || hostBody(state, host)?.missingVolumes?.includes(volume)) return null;
   const name = hostName(state, lost);
-  const host = presentHosts(state).find((one) => one !== lost && hostName(state, one) === name);
-  if (host === undefined || !isOut(state, lost)) return null;
-  return {
+  const fix: Fix = {
     command: `shoal volume use ${shellWord(volume)} ${hostWord(state, host)}`,
     does: `continues with the data of ${name}, which has joined again, if it has its old disk`,
     loses: null,
     request: { route: 'POST /volumes/:volume/use', params: { volume }, body: { host } },
   };
+  const obstacle = liveHosts(state).includes(host)
+    ? whyNotOn(state, volume, host, null)
+    : `${name} is ${hostState(state, host)}`;
+  return obstacle === null ? fix : manualFix(`${obstacle}: once you have changed that, ${fixText(fix)}`);
 }
 
 /** True if this host's files may have writes of their own. If it has joined again, they are listed under its former id. */

@@ -141,7 +141,7 @@ const keptOf = (state: State, volume: string): Kept[] =>
     .sort((a, b) => b.until - a.until);
 
 /** Returns why the volume's tasks could not run on this host, or null. A volume that is lost too may follow by a command of its own. */
-function whyNotOn(
+export function whyNotOn(
   state: State,
   volume: string,
   host: HostId,

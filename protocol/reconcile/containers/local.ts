@@ -117,7 +117,7 @@ export interface LocalState {
   proxyImage?: string | null;
   /** the marks of the access rules that the proxy obeys; absent: not known yet */
   locks?: number[];
-  /** the volumes of stopped services that this host lacks */
+  /** the volumes that this host lacks, of stopped services or from before it joined again */
   missingVolumes: string[];
   /** the watched project paths, each with the time since which it has had its inode */
   paths: Map<string, PathLook & { since: Millis }>;

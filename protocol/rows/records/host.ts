@@ -184,7 +184,7 @@ const parse = object({
   differences: optional(list(pathDifference, MAX_PATH_REPORTS)),
   /** this proxy's counts of the paths that mostly fail at any proxy while a release is on trial (rule C59) */
   pathReports: optional(list(pathReport, MAX_PATH_REPORTS)),
-  /** volumes of stopped services that this host should have, and lacks */
+  /** volumes that this host should have, and lacks: those of stopped services, and those that it had before it joined again */
   missingVolumes: optional(list(text(300), 20)),
   /** the images that hosts may be unable to get (rule N30) */
   images: optional(list(imageReport, MAX_IMAGE_REPORTS)),

@@ -13,7 +13,14 @@ import { expectedShutdown } from '../../membership/verdict/shutdown.ts';
 import { hostName, hostWord, isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import { volumesGivenUpOn } from '../../model/volumes/abandoned.ts';
-import { forgetEffect, heldBackText, hostOfCopy, isOut, rejoinFix } from '../../model/volumes/advice.ts';
+import {
+  forgetEffect,
+  heldBackText,
+  hostOfCopy,
+  isOut,
+  rejoinedAs,
+  rejoinFix,
+} from '../../model/volumes/advice.ts';
 import { homeOf, homesElsewhere } from '../../model/volumes/home.ts';
 import { isOnEachHost, namesOfVolumes } from '../../model/volumes/known.ts';
 import { lostOn } from '../../model/volumes/lost.ts';
@@ -127,8 +134,10 @@ function homeFix(state: State, volume: string, home: HostId): Fix | null {
   };
 }
 
-const uselessText = (state: State, home: HostId): string =>
-  `waiting is useless, since ${hostName(state, home)} is no longer in the mesh`;
+function uselessText(state: State, home: HostId): string {
+  const why = rejoinedAs(state, home) ? 'has joined again without its data' : 'is no longer in the mesh';
+  return `waiting is useless, since ${hostName(state, home)} ${why}`;
+}
 
 /** For a database in an anonymous volume, which has no other copy. */
 export function anonymousAdvice(state: State, volume: string, home: HostId): Advice {
@@ -158,7 +167,7 @@ export function volumeAdvice(state: State, volume: string): Advice {
   const [first = ownBackupFix(state, volume), ...others] = offers;
   const empty = emptyFix(state, volume, home);
   // While the host or another copy may return, no line to paste gives the data up.
-  const isFinal = isOut(state, home) && dated.length === 0;
+  const isFinal = !back && dated.length === 0;
   if (offered.length === 0 && !back?.command)
     others.push(isFinal ? empty : manualFix(`if the data is gone for good, ${fixText(empty)}`));
   if (back) return { fixes: [back, first, ...others], notes };
