@@ -93,7 +93,8 @@ describe.each(SEEDS)('a shared file, with seed %i', (seed) => {
   });
 
   it.each([
-    ['stays', 'broker:bad web:good api:good', 'broker:fixed web:bad api:good'],
+    ['stays', 'broker:bad web:good api:good', 'broker:fixed web:fixed api:good'],
+    ['goes back', 'broker:bad web:good api:good', 'broker:fixed web:bad api:good'],
     ['stays', 'broker:good web:bad api:bad', 'broker:good web:fixed api:fixed'],
     ['goes back', 'broker:bad web:bad api:bad', 'broker:fixed web:fixed api:bad.2'],
     ['goes back', 'broker:good web:bad api:good', ''],

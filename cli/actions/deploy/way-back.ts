@@ -66,7 +66,13 @@ export async function wayBack(
     const covered = [...plan.returns, ...created].map(({ service }) => service);
     const missed = causes.filter((one) => !covered.includes(one.name) && mayGoBack(one));
     const lines = [parts.join(', and '), ...missedLines(name, missed)];
-    const fix = rollbackFix({ type: 'stack', name: stack, ...(name !== stack && { isAmbiguous: true }) });
+    const { firstDeploy } = plan;
+    const fix = rollbackFix({
+      type: 'stack',
+      name: stack,
+      ...(firstDeploy && { firstDeploy }),
+      ...(name !== stack && { isAmbiguous: true }),
+    });
     return { name: missed.some(isResumable) ? undefined : name, lines, fix };
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;

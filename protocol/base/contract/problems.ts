@@ -127,4 +127,6 @@ export interface RollbackOffer {
   to?: number;
   /** a service has the name of the stack, so the command needs `stack:NAME` */
   isAmbiguous?: true;
+  /** for a stack after several failed deploys in a row, which are all taken back: the number of the first */
+  firstDeploy?: number;
 }

@@ -1,12 +1,15 @@
 import type { Fix, RollbackOffer } from '../contract/problems.ts';
 import { shellWord } from '../text/shell-word.ts';
 
-export function rollbackFix({ type, name, to, isAmbiguous }: RollbackOffer): Fix {
+export function rollbackFix({ type, name, to, isAmbiguous, firstDeploy }: RollbackOffer): Fix {
   const target = shellWord(isAmbiguous ? `stack:${name}` : name);
   const command = `shoal rollback ${target}${to === undefined ? '' : ` --to ${to}`}`;
   if (type === 'stack') {
     const request = { route: 'POST /stacks/:stack/rollback', params: { stack: name } } as const;
-    return { command, does: `undoes the last deploy of ${name}`, loses: null, request };
+    const does = firstDeploy
+      ? `undoes deploy ${firstDeploy} of ${name} and the later ones, since none of them has worked`
+      : `undoes the last deploy of ${name}`;
+    return { command, does, loses: null, request };
   }
   return {
     command,

@@ -9,12 +9,19 @@ import { fewOf } from '../../base/text/few-of.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';
 import { usesOf } from '../../model/files/uses.ts';
 import { read } from '../../model/objects/store.ts';
-import { stackDeploys } from '../../model/objects/types/stack-deploys.ts';
+import { type StoredDeploy, stackDeploys } from '../../model/objects/types/stack-deploys.ts';
 import { keepsAnything } from '../../model/services/deferred.ts';
 import { isSameMade, lastWorking, type Version, versionsOf } from '../../model/services/history.ts';
 import { skipFailed } from '../../model/services/last-working.ts';
 import type { Service } from '../../model/services/read.ts';
-import { lastTries } from '../queries/last-tries.ts';
+import {
+  askedNumber,
+  deploysToUndo,
+  firstOfSeveral,
+  type Touched,
+  touchedBy,
+} from '../queries/deploys-to-undo.ts';
+import { runsOnce } from '../queries/runs-once.ts';
 import { isUndone, membersOf } from '../queries/stacks.ts';
 import { updateInfo } from '../queries/update.ts';
 import { hasFailedUpdate } from '../queries/update-outcome.ts';
@@ -31,9 +38,13 @@ export function rollbackOffer(state: State, service: Service): RollbackOffer | n
   const good = runsToEnd(state, service) || next?.spec ? undefined : lastSound(state, service);
   const previous = former.at(-1);
   const isOlder = good && previous && good.number !== skipFailed(state.table, service.id, previous).number;
-  const change = stack === null ? 'none' : changeByLastFile(state, service, stack);
-  if (stack !== null && (change === 'settings' || (change === 'joint' && (back || !isOlder))))
-    return stackOffer(state, stack);
+  if (stack !== null) {
+    const deploys = deploysToUndo(state, stack);
+    const firstDeploy = firstOfSeveral(deploys);
+    const change = changeBy(state, deploys, service, stack);
+    if (change === 'settings' || (change === 'joint' && (back || firstDeploy || !isOlder)))
+      return { ...stackOffer(state, stack), ...(firstDeploy && { firstDeploy }) };
+  }
   if (good)
     return good.number === previous?.number
       ? { type: 'service', name }
@@ -64,11 +75,15 @@ function lastSound(state: State, service: Service): Version | undefined {
 }
 
 /**
- * Tells how the stack's last file has brought about the service's present release. `joint`: together with changes of other
+ * Tells how the stack's last deploys have brought about the service's present release. `joint`: together with changes of other
  * services. `settings`: without a new version. `none`: not at all, or so that the service's own rollback undoes it.
  */
-function changeByLastFile(state: State, service: Service, stack: string): 'joint' | 'settings' | 'none' {
-  const tries = lastTries(state, stack);
+function changeBy(
+  state: State,
+  tries: readonly StoredDeploy[],
+  service: Service,
+  stack: string,
+): 'joint' | 'settings' | 'none' {
   const touched = tries.flatMap(({ services }) => services);
   const own = touched.filter(({ id }) => id === service.id);
   const last = tries.at(-1);
@@ -85,14 +100,19 @@ function changeByLastFile(state: State, service: Service, stack: string): 'joint
     const isOfVersion = hasFailedUpdate(state, service) || crashesOf(state, service)?.isOfRelease;
     return hasSettings && !isOfVersion && (versions.at(-1)?.at ?? 0) <= last.at ? 'settings' : 'none';
   }
-  const present =
-    (versions.at(-1)?.number ?? 0) +
-    Number(service.next?.spec !== undefined) -
-    Number(service.back !== undefined);
-  if (present !== deployed) return 'none';
+  if (askedNumber(state, service) !== deployed) return 'none';
   const members = membersOf(state, stack);
   const isKeeping = members.some(({ deferred }) => deferred && keepsAnything(deferred));
-  return others.length > 0 || isKeeping || splitsFile(service, members) ? 'joint' : 'none';
+  const isBack = service.back !== undefined && !service.next?.spec;
+  const isJoint = others.some((one) => !isBack || !staysAsItIs(state, one, members));
+  return isJoint || isKeeping || splitsFile(service, members) ? 'joint' : 'none';
+}
+
+/** True for a new service, a job, and a service that is back already. A rollback of the stack does nothing for these. */
+function staysAsItIs(state: State, { id, result }: Touched, members: readonly Service[]): boolean {
+  const service = state.services.get(id);
+  if (!service || service.next?.spec) return false;
+  return result === 'created' || service.back !== undefined || runsOnce(state, service, members);
 }
 
 /** True if the version that the service returns to has other content of a shared file, as after an earlier failed deploy. */
@@ -121,7 +141,10 @@ export function releaseFixes(state: State, service: Service, others: Fix[] = [])
 
 /** Returns a clause for the problem of a failed update, if other services of its deploy have kept the new version. */
 export function twoReleasesText(state: State, { id, stack }: Service): string {
-  const touched = (stack !== null && read(state, stackDeploys, stack)?.at(-1)?.services) || [];
+  if (stack === null) return '';
+  const deploys = deploysToUndo(state, stack);
+  const last = read(state, stackDeploys, stack)?.at(-1);
+  const touched = firstOfSeveral(deploys) ? touchedBy(deploys) : (last?.services ?? []);
   if (!touched.some((one) => one.id === id && one.versions)) return '';
   const ahead = touched.filter((one) => {
     const other = state.services.get(one.id);
@@ -130,7 +153,7 @@ export function twoReleasesText(state: State, { id, stack }: Service): string {
     if (hasFailedUpdate(state, other)) return false;
     return one.versions !== undefined && versionsOf(state, one.id).at(-1)?.number === one.versions[1];
   });
-  if (stack === null || ahead.length === 0) return '';
+  if (ahead.length === 0) return '';
   return `; the stack has two releases, since ${fewOf(
     ahead.map((one) => one.service),
     3,

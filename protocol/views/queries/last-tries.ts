@@ -15,9 +15,21 @@ export const onlyEdits = (deploy: StoredDeploy): boolean =>
   !renews(deploy) && deploy.services.flatMap(restOf).some(({ kind }) => !BY_COMMANDS.includes(kind));
 
 /** A deploy that is repeated after a failure touches only the services that have failed, so all tries of the last file count as one. */
-export function lastTries(state: State, stack: string): StoredDeploy[] {
-  const deploys = read(state, stackDeploys, stack) ?? [];
+export const lastTries = (state: State, stack: string): StoredDeploy[] =>
+  triesIn(read(state, stackDeploys, stack) ?? []);
+
+function triesIn(deploys: readonly StoredDeploy[]): StoredDeploy[] {
   const alike = deploys.slice(deploys.findLastIndex(({ sum }) => sum !== deploys.at(-1)?.sum) + 1);
   const editAt = alike.findLastIndex(onlyEdits);
   return editAt > alike.findLastIndex(renews) ? alike.slice(editAt) : alike.filter((one) => !onlyEdits(one));
+}
+
+/** Returns the tries of the last file, after those of the failed files that it was to repair. An earlier rollback ends the series. */
+export function seriesIn(deploys: readonly StoredDeploy[]): StoredDeploy[] {
+  const tries = triesIn(deploys);
+  const [first] = tries;
+  if (!first?.isRepair) return tries;
+  const before = deploys.slice(0, deploys.indexOf(first));
+  const isSettled = before.at(-1)?.undone && !tries.at(-1)?.undone;
+  return isSettled ? tries : [...seriesIn(before), ...tries];
 }

@@ -31,6 +31,8 @@ export function StackRollback({ stack, onClose }: { stack: string; onClose: () =
         <>
           <p>
             Deploy {plan.deploy.number} was made <Age at={plan.deploy.at} />.{' '}
+            {plan.firstDeploy &&
+              `No deploy from number ${plan.firstDeploy} on has worked, so all are undone. `}
             {plan.returns.length === 0 && 'It has nothing left to roll back.'}
           </p>
           <Facts

@@ -18,13 +18,14 @@ import {
 } from '../../../model/services/history.ts';
 import { rollbackTarget } from '../../../model/services/last-working.ts';
 import type { Service } from '../../../model/services/read.ts';
+import { runsOnce } from '../../../views/queries/runs-once.ts';
 import { isUndone } from '../../../views/queries/stacks.ts';
 import { updateInfo } from '../../../views/queries/update.ts';
 import { applyChange } from '../../change/apply.ts';
 import { addNotes } from '../../notes/findings.ts';
 import { unchangedResult } from './downtime.ts';
 import { earlierReleases } from './earlier-release.ts';
-import { isGoingBack, runsOnce } from './stack-rollback.ts';
+import { isGoingBack } from './stack-rollback.ts';
 import { resultOf, staleRefusal, tellRollback } from './update.ts';
 
 /**

@@ -22,7 +22,8 @@ import { isObject } from '../../../model/services/parts.ts';
 import { hostPortsOf, portsOf, readService, type Service } from '../../../model/services/read.ts';
 import { changedSettings, releaseSettings, withSettings } from '../../../model/services/release-settings.ts';
 import { withLabels } from '../../../model/services/write.ts';
-import { lastTries, onlyEdits } from '../../../views/queries/last-tries.ts';
+import { unprovenIn } from '../../../views/queries/deploys-to-undo.ts';
+import { lastTries, onlyEdits, seriesIn } from '../../../views/queries/last-tries.ts';
 import { membersOf, stackConfig } from '../../../views/queries/stacks.ts';
 
 const KEPT = 10;
@@ -39,6 +40,7 @@ export function deployRecorder(state: State, command: Command): (answer: unknown
   const former = new Map(
     membersOf(state, stack).map((held) => [held.id, { held, number: numberOf(state, held.id) }]),
   );
+  const unproven = unprovenIn(state, seriesIn(read(state, stackDeploys, stack) ?? []));
   return (answer) => {
     const services = (answer as DeployResult[]).flatMap((one) => entryOf(state, one, former.get(one.id)));
     // A deploy that only starts the stack must not hide the one before from a rollback.
@@ -46,21 +48,25 @@ export function deployRecorder(state: State, command: Command): (answer: unknown
     const before = former.size > 0 ? (read(state, stackDeploys, stack) ?? []) : [];
     const about = { at: Math.floor(state.wall), by: hostName(state, state.self), caller, plannedAt };
     const sum = sumOf(state, answer as DeployResult[]);
+    const isRepair = services.some(({ id }) => unproven.includes(id)) || undefined;
     const all = [
       ...before,
-      { number: (before.at(-1)?.number ?? 0) + 1, ...about, sum, undone: undefined, services },
+      { number: (before.at(-1)?.number ?? 0) + 1, ...about, sum, isRepair, undone: undefined, services },
     ].slice(-KEPT);
     putDeploys(state, stack, all);
   };
 }
 
-/** Only the last file can be rolled back, so only its tries keep the earlier settings. A full row loses its oldest deploys. */
+/** Only the deploys that can be rolled back keep the earlier settings. A full row loses its oldest deploys. */
 function putDeploys(state: State, stack: string, deploys: readonly StoredDeploy[]): void {
   const brief = deploys.map((one) => ({
     ...one,
     services: one.services.map((entry) => ({ ...entry, earlier: undefined })),
   }));
-  const whole = deploys.map((one, at) => (one.sum === deploys.at(-1)?.sum ? one : brief[at]!));
+  const series = seriesIn(deploys);
+  const whole = deploys.map((one, at) =>
+    one.sum === deploys.at(-1)?.sum || series.includes(one) ? one : brief[at]!,
+  );
   for (const all of [whole, brief])
     for (const at of all.keys()) if (put(state, stackDeploys, stack, all.slice(at)) === null) return;
   remove(state, stackDeploys, stack);
@@ -146,7 +152,7 @@ function lastSum(state: State, stack: string): string | undefined {
   return first && onlyEdits(first) ? `${first.sum}.${first.number}` : first?.sum;
 }
 
-/** Keeps the file of the deploy before as well, if both fit into one row. All tries of one file count as one deploy. */
+/** Keeps the file of the deploy before as well, if both fit into one row. All tries of one file count as one deploy, and a failed file is skipped. */
 function putFile(state: State, stack: string, text: string, deployer: string | undefined) {
   const members = membersOf(state, stack);
   const file = {
@@ -160,15 +166,24 @@ function putFile(state: State, stack: string, text: string, deployer: string | u
     differing: undefined,
   };
   const held = read(state, stackFile, stack);
-  const before = held?.sum === file.sum ? held?.former : held;
+  const isSkipped = held?.sum === file.sum || lastTries(state, stack)[0]?.isRepair;
+  const before = isSkipped ? held?.former : held;
   const former = before ? { ...before, former: undefined, differing: undefined } : undefined;
   const fault = put(state, stackFile, stack, { ...file, former });
   return fault && put(state, stackFile, stack, file);
 }
 
-/** Call this after a rollback of the stack, with the versions that it leaves. */
-export function recordRollback(state: State, stack: string, undone: Record<string, number>): void {
-  const deploys = read(state, stackDeploys, stack) ?? [];
+/** Call this after a rollback of the stack, with the versions that it leaves. `firstDeploy`: it has taken back a series. */
+export function recordRollback(
+  state: State,
+  stack: string,
+  undone: Record<string, number>,
+  firstDeploy = Infinity,
+): void {
+  const stored = read(state, stackDeploys, stack) ?? [];
+  const deploys = stored.map((one) =>
+    one.number >= firstDeploy ? { ...one, undone: one.undone ?? {} } : one,
+  );
   const last = deploys.at(-1);
   restoreFormerFile(state, stack);
   if (last) putDeploys(state, stack, deploys.with(-1, { ...last, undone: { ...last.undone, ...undone } }));

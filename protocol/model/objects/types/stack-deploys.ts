@@ -23,6 +23,8 @@ const deploy = object({
   plannedAt: optional(integer()),
   /** equal for deploys that ask for the same containers */
   sum: text(40),
+  /** true if it has changed a service for which the deploy before had failed; hosts of 0.7 write none */
+  isRepair: optional(flag),
   /** after a rollback of this deploy: the number of the version that it has left, by the id of the service */
   undone: optional(dictionary(integer())),
   services: list(

@@ -1,14 +1,16 @@
 /** The advised rollback brings back the last release that worked (rules C51, C92). */
 
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { fixLines } from '../../../../cli/follow/problem-text.ts';
 import type { DeployPlan } from '../../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
+import type { StackRollback } from '../../../../protocol/base/contract/stacks.ts';
 import { DOMAINS_LABEL, EXPOSED_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { planDeploy } from '../../../../protocol/control/commands/dry-run.ts';
 import { usesOf } from '../../../../protocol/model/files/uses.ts';
 import { statusOf } from '../../../../protocol/views/overview/status.ts';
 import { rollbackOffer } from '../../../../protocol/views/problems/way-back.ts';
+import { stackConfig } from '../../../../protocol/views/queries/stacks.ts';
 import { type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { lookAt } from '../deploy-and-wait.ts';
 import { infoOf } from '../releases.ts';
@@ -18,6 +20,7 @@ import {
   begin,
   behind,
   behindDomain,
+  containersOf,
   deployChecking,
   deployFile,
   MIGRATED,
@@ -74,6 +77,20 @@ it.each([{}, RETURNS])(
   },
 );
 
+it.each([
+  ['a migration', (tag: string) => service(`migrate:${tag === 'bad' ? 'two' : 'one'}`)],
+  ['a service that is back too', (tag: string) => service(`api:${tag}-80`, 8081, RETURNS)],
+  ['a new service', (tag: string) => (tag === 'bad' ? service('cache:good') : [])],
+])('after an automatic rollback, none of the stack is advised for %s', (_, other) => {
+  const file = (tag: string) => [other(tag), service(`web:${tag}-80`, 8080, RETURNS)].flat();
+  const mesh = start(...file('good'));
+  deployFile(mesh, file('bad'));
+  runFor(mesh, 30_000);
+  const { troubles } = statusOf(stateOf(mesh.hosts[0]!));
+  expect(troubles.map(({ kind }) => kind)).toContain('rolled-back');
+  expect(troubles.flatMap(({ rollback }) => rollback ?? [])).toEqual([]);
+});
+
 it('a deploy that only moves a domain to a closed port is undone without the release before it', () => {
   const web = (version: string, route: string) =>
     service(`web:${version}-80`, undefined, { Labels: { [DOMAINS_LABEL]: route } });
@@ -108,10 +125,76 @@ it.each([{}, RETURNS])('after two failed deploys, a shared secret has one value 
   deploy('bad', 'two');
   runFor(mesh, 30_000);
   deploy('bad2', 'two');
-  expect(adviceFor(mesh, 's_web')).toEqual(STACK);
+  expect(adviceFor(mesh, 's_web')).toEqual({ ...STACK, firstDeploy: 2 });
   order(mesh, { command: 'rollbackStack', stack: 's', force: true });
   runFor(mesh, 60_000);
   expect(secretsIn(mesh)).toEqual(before);
+});
+
+describe('after a deploy that has failed for the web alone', () => {
+  const file = (web: string, worker: string, more = {}) => [
+    service(`web:${web}-80`, 8080),
+    service(`worker:${worker}`, undefined, more),
+  ];
+  function deploy(mesh: Mesh, text: string, services: ServiceSpec[]): void {
+    deployFile(mesh, services);
+    order(mesh, { command: 'storeStackFile', stack: 's', text });
+  }
+  function afterFailure(): Mesh {
+    const mesh = overlayMesh();
+    deploy(mesh, 'one', file('one', 'one'));
+    deploy(mesh, 'two', file('bad2', 'two', { Labels: { team: 'red' } }));
+    return mesh;
+  }
+  function rollBack(mesh: Mesh): StackRollback {
+    const done = order<StackRollback>(mesh, { command: 'rollbackStack', stack: 's' });
+    runFor(mesh, 30_000);
+    return done;
+  }
+  const imagesIn = (mesh: Mesh) => [...new Set(containersOf(mesh).map(({ plan }) => plan.image))].sort();
+
+  it('the rollback of further failures returns the first file, and a second one nothing', () => {
+    const mesh = afterFailure();
+    deploy(mesh, 'three', file('bad3', 'three', { Labels: { team: 'blue' } }));
+    deploy(mesh, 'four', file('bad4', 'three', { Labels: { team: 'blue' } }));
+    expect(rollBack(mesh).firstDeploy).toBe(2);
+    expect(imagesIn(mesh)).toEqual(['web:one-80', 'worker:one']);
+    expect(stackConfig(stateOf(mesh.hosts[0]!), 's')).toMatchObject({ text: 'one', changed: [] });
+    expect(rollBack(mesh).returns).toEqual([]);
+  });
+
+  it('the rollback of a repair that has worked takes back only that, also when repeated', () => {
+    const mesh = afterFailure();
+    deploy(mesh, 'three', file('three', 'three'));
+    expect(rollBack(mesh).firstDeploy).toBeUndefined();
+    expect(rollBack(mesh).returns).toEqual([]);
+    expect(imagesIn(mesh)).toEqual(['web:one-80', 'worker:two']);
+  });
+
+  it('the rollback of a later failure stops at that repair', () => {
+    const mesh = afterFailure();
+    deploy(mesh, 'three', file('three', 'three'));
+    deploy(mesh, 'four', file('bad4', 'four'));
+    rollBack(mesh);
+    expect(imagesIn(mesh)).toEqual(['web:three-80', 'worker:three']);
+  });
+
+  it('a failed update by hand does not make that repair a failure', () => {
+    const mesh = afterFailure();
+    deploy(mesh, 'three', file('three', 'three'));
+    order(mesh, { command: 'update', service: 's_web', change: { image: 'web:bad4-80' } });
+    runFor(mesh, 30_000);
+    expect(rollBack(mesh).firstDeploy).toBeUndefined();
+  });
+
+  it('the rollback keeps a change that was made by hand between two failures', () => {
+    const mesh = afterFailure();
+    order(mesh, { command: 'update', service: 's_worker', change: { image: 'worker:own' } });
+    runFor(mesh, 30_000);
+    deploy(mesh, 'three', file('bad3', 'three'));
+    rollBack(mesh);
+    expect(imagesIn(mesh)).toEqual(['web:one-80', 'worker:own']);
+  });
 });
 
 it('the dry run warns once when a shared secret changes', () => {

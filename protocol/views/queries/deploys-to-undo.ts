@@ -1,0 +1,82 @@
+/** Finds the deploys that a rollback of a stack takes back, and what they have changed together (rule C51). */
+
+import type { State } from '../../base/state.ts';
+import { read } from '../../model/objects/store.ts';
+import { type StoredDeploy, stackDeploys } from '../../model/objects/types/stack-deploys.ts';
+import { versionsOf } from '../../model/services/history.ts';
+import type { Service } from '../../model/services/read.ts';
+import { crashesOf } from '../trial/crashes.ts';
+import { lastTries, seriesIn } from './last-tries.ts';
+import { updateOutcome } from './update-outcome.ts';
+
+export type Touched = StoredDeploy['services'][number];
+
+/** Returns the number of the version that was last asked for, also if that still waits or was rolled back automatically. */
+export function askedNumber(state: State, { id, next, back }: Service): number {
+  const present = versionsOf(state, id).at(-1)?.number ?? 0;
+  return present + Number(next?.spec !== undefined) - Number(back !== undefined);
+}
+
+/** True if the service's latest release has failed, is stuck or still waits. One that has written data has no safe way back (rule C76). */
+function isUnproven(state: State, service: Service): boolean {
+  if (service.back || service.next?.spec) return true;
+  const { isUnproven, hasData } = updateOutcome(state, service);
+  return isUnproven ? !hasData : crashesOf(state, service)?.isOfRelease === true;
+}
+
+/** Lists the ids of the services that these deploys have updated without success. */
+export function unprovenIn(state: State, deploys: readonly StoredDeploy[]): string[] {
+  if (deploys.at(-1)?.undone) return [];
+  return touchedBy(deploys).flatMap(({ id, versions }) => {
+    const service = state.services.get(id);
+    return service && versions?.[1] === askedNumber(state, service) && isUnproven(state, service) ? id : [];
+  });
+}
+
+/** Returns the tries of the last file. If that has failed as a repair of failed deploys, these come before it. */
+export function deploysToUndo(state: State, stack: string): StoredDeploy[] {
+  const tries = lastTries(state, stack);
+  const series = seriesIn(read(state, stackDeploys, stack) ?? []);
+  if (series.length === tries.length) return tries;
+  // A second rollback covers the same deploys as the first, and so changes nothing.
+  const hasFailed = series[0]?.undone !== undefined || unprovenIn(state, series).length > 0;
+  return hasFailed ? series : tries;
+}
+
+/** Returns the number of the first of these deploys if they are of several files. */
+export const firstOfSeveral = (deploys: readonly StoredDeploy[]): number | undefined =>
+  deploys.some(({ sum }) => sum !== deploys[0]?.sum) ? deploys[0]?.number : undefined;
+
+/** Returns one entry for each service, which leads from before the first of these deploys to after the last. */
+export function touchedBy(deploys: readonly StoredDeploy[]): Touched[] {
+  const touched = new Map<string, { entry: Touched; sum: string }>();
+  for (const { services, sum } of deploys)
+    for (const one of services) {
+      const before = touched.get(one.id) ?? { entry: one, sum };
+      const entry = before.sum === sum ? withRepeat(before.entry, one) : withRepair(before.entry, one);
+      touched.set(one.id, { entry, sum });
+    }
+  return [...touched.values()].map(({ entry }) => entry);
+}
+
+function earliest(before: Touched, one: Touched): Touched['earlier'] {
+  const settings = { ...one.earlier?.settings, ...before.earlier?.settings };
+  return before.earlier && { ...before.earlier, settings };
+}
+
+function withRepeat(before: Touched, one: Touched): Touched {
+  const { rest, restKinds } = before;
+  const isAnew = one.versions && !one.earlier?.wasBack;
+  const earlier = isAnew ? one.earlier : earliest(before, one);
+  return { ...(one.versions ? one : before), rest, restKinds, earlier };
+}
+
+/** A change by another command between the two deploys is not taken back. */
+function withRepair(before: Touched, one: Touched): Touched {
+  if (before.result !== 'updated') return one;
+  if (!one.versions) return withRepeat(before, one);
+  const [from, to] = one.versions as [number, number];
+  const [first = from, reached = from] = before.versions ?? [];
+  if (from !== reached) return withRepeat(before, one);
+  return { ...before, versions: [first, to], earlier: earliest(before, one) };
+}
