@@ -4,27 +4,24 @@
  */
 import { readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { shortfallOf } from '../../../cli/base/words/end-words.ts';
-import type { Fix, ProblemKind } from '../../../protocol/base/contract/problems.ts';
-import type { DeployResult } from '../../../protocol/base/contract/results.ts';
-import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
+import type { ProblemKind } from '../../../protocol/base/contract/problems.ts';
 import { CURES } from '../../../protocol/base/formats/cures.ts';
-import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
 import { createRandom, hash32 } from '../../../protocol/base/random.ts';
-import { wantedOf } from '../../../protocol/base/wait/standing.ts';
-import { createWait } from '../../../protocol/base/wait/waiting.ts';
 import { boot } from '../../../sim/machine/host.ts';
-import { heal, split, stateOf } from '../../../sim/mesh/mesh.ts';
+import { heal, split } from '../../../sim/mesh/mesh.ts';
 import { pick } from '../../../sim/run/event.ts';
-import { lookAt } from '../mesh/deploy-and-wait.ts';
-import { carryOut, type Order } from './ask.ts';
-import { crm, from, type Mesh, newMesh, service } from './crm.ts';
+import type { Order } from './ask.ts';
+import { crm, from, newMesh, service } from './crm.ts';
+import { ACTIONS, FAILURES, failToDeploy, type Release, specsOf } from './failed-release.ts';
 import { endContainer, folderOf, runningOn } from './fakes/engine.ts';
-import { fakeFileTimes } from './fakes/file-times.ts';
+import { fakeFileTimes, writeDatedFiles } from './fakes/file-times.ts';
+import { enter } from './fakes/life.ts';
 import { fakeMachine } from './fakes/machine.ts';
-import { type Bed, type Machine, play, pullPlug } from './mesh.ts';
+import { type Machine, play, pullPlug } from './mesh.ts';
 import { kindsRun, operatorAt } from './operator.ts';
 import { copiesOf, STEPS, sceneOf, seeds, writesIn } from './pasts.ts';
+import { rejoin, removeHost } from './removal.ts';
 import { wallOf } from './sequences/oracle.ts';
 import { spansIn } from './sequences/reading.ts';
 
@@ -39,15 +36,12 @@ const NEVER_RUN: ProblemKind[] = [
   'disk-full',
   'behind-nat',
   'tasks-missing',
-  'crashing',
   'unhealthy',
   'not-listening',
   'outdated-files',
   'slow-crashes',
   'path-fails',
   'server-error',
-  'set-aside',
-  'lost-writes',
   'began-empty',
   'job-failed',
 ];
@@ -55,16 +49,10 @@ const NEVER_RUN: ProblemKind[] = [
 const runsOn = (machines: readonly Machine[]): string[] =>
   machines.flatMap(({ docker }) => runningOn(docker).map(({ labels }) => labels['run'] ?? '')).sort();
 
-async function removeHost(bed: Bed, at: Machine, { host }: Machine): Promise<void> {
-  const params = { host: host.name };
-  await carryOut(bed, at, { route: 'DELETE /hosts/:host', params, query: { force: 'true' } });
-  await play(bed, 40_000);
-}
-
 describe('after the loss of the host with the data', () => {
-  const FATES = ['returns', 'stays away', 'stays away', 'is removed'] as const;
+  const FATES = ['returns', 'stays away', 'stays away', 'is removed', 'gets a new disk'] as const;
 
-  it.each(seeds(12))('waiting or the first command brings the newest data (seed %i)', async (seed) => {
+  it.each(seeds(15))('waiting or the first command brings the newest data (seed %i)', async (seed) => {
     const scene = await sceneOf(hash32(`fixes ${seed}`));
     const { bed, pick, volumes, rejected, times } = scene;
     const story = [`${volumes} on ${scene.live().length} hosts, standby: ${scene.hasStandby}`];
@@ -103,8 +91,9 @@ describe('after the loss of the host with the data', () => {
       );
       return;
     }
-    if (fate === 'is removed') {
+    if (fate !== 'stays away') {
       await removeHost(bed, others[0]!, lost);
+      if (fate === 'gets a new disk') others.push(await rejoin(bed, others[0]!, lost, false));
       expect(operator.screen()).toContain('waiting is useless');
       expect(operator.screen()).not.toMatch(/^ +fix: +(bring|shoal volume forget)/m);
     }
@@ -190,6 +179,55 @@ describe('after the loss of the host with the data', () => {
     },
   );
 
+  it.each([true, false])(
+    'a host that joins again with its disk loses nothing (needs a label: %s)',
+    async (needsLabel) => {
+      const mesh = await newMesh(2);
+      const [other, home] = [...mesh.bed.machines.values()] as [Machine, Machine];
+      const label = (host: string) =>
+        mesh.order('POST /hosts/:host/labels', { set: { disk: 'ssd' } }, { host });
+      const Placement = {
+        Constraints: [needsLabel ? 'node.labels.disk==ssd' : `node.hostname==${home.host.name}`],
+      };
+      await label(home.host.name);
+      await mesh.deploy('crm', [service('crm_db', 'v1', ['crm_db'], { Placement })]);
+      pullPlug(mesh.bed, home);
+      await removeHost(mesh.bed, other, home);
+      const again = await rejoin(mesh.bed, other, home, true);
+      const operator = operatorAt(mesh.bed, other, []);
+      if (needsLabel) {
+        expect(operator.firstCommand(), operator.told()).toBeUndefined();
+        expect(operator.screen()).toMatch(/^ +fix: .*disk=ssd.*`shoal volume use crm_db h\d`/m);
+        await label(again.host.id);
+      }
+      expect(await operator.pasteUntil(() => runsOn([again]).length === 1)).toContain('has joined again');
+    },
+  );
+
+  it.each([true, false])(
+    'the fixes end once a cut-off host is back with writes of its own (standby: %s)',
+    async (hasStandby) => {
+      const mesh = await newMesh(2);
+      const { bed } = mesh;
+      const labels = hasStandby ? standbyLabels({ crm_db: { copies: 1, everyMs: 5_000 } }) : {};
+      await mesh.deploy('crm', [service('crm_db', 'v1', ['crm_db'], {}, labels)]);
+      const first = mesh.homeOf('crm_db');
+      const second = [...bed.machines.values()].find((one) => one !== first)!;
+      if (!hasStandby)
+        await mesh.order('POST /volumes/:volume/move', { to: second.host.name }, { volume: 'crm_db' });
+      const [lost, other] = hasStandby ? [first, second] : [second, first];
+      split(bed.mesh, [lost.host], [other.host]);
+      await play(bed, 60_000);
+      const operator = operatorAt(bed, other, []);
+      await operator.pasteUntil(() => runsOn([other]).length === 1);
+      writeDatedFiles(bed.mesh.world, folderOf(lost.docker, 'crm_db'), { late: 'row' });
+      heal(bed.mesh);
+      await play(bed, 60_000);
+      await operator.pasteUntil(() => operator.status().troubles.length === 0);
+      expect(runsOn([lost, other])).toEqual(runsOn([other]));
+    },
+  );
+
   it('a drained host is activated again', async () => {
     const mesh = await newMesh(2);
     await mesh.deploy('crm', [service('crm_db', 'v1', ['crm_db'])]);
@@ -266,49 +304,6 @@ describe('when the stack goes on with other data', () => {
 });
 
 describe('after a failed release', () => {
-  const FAILURES = ['crash', 'migration', 'constraint', 'reservation'] as const;
-  const ACTIONS = [undefined, 'pause', 'rollback', 'continue'] as const;
-
-  interface Release {
-    name: string;
-    failure?: (typeof FAILURES)[number];
-    action: (typeof ACTIONS)[number];
-    hasMigration: boolean;
-    /** the release of the worker, which always works */
-    worker: string;
-  }
-
-  function specsOf({ name, failure, action, hasMigration, worker }: Release): ServiceSpec[] {
-    const task = {
-      ...(failure === 'constraint' && { Placement: { Constraints: ['node.labels.disk==none'] } }),
-      ...(failure === 'reservation' && { Resources: { Reservations: { MemoryBytes: 2 ** 50 } } }),
-    };
-    const labels = hasMigration ? { [DEPENDS_ON_LABEL]: 'crm_migrate:service_completed_successfully' } : {};
-    const web = service('crm_web', failure === 'crash' ? 'bad' : name, [], task, labels);
-    if (action) web.UpdateConfig = { FailureAction: action };
-    const migration = service('crm_migrate', failure === 'migration' ? 'bad' : name, [], {
-      RestartPolicy: { Condition: 'none' },
-    });
-    const changed = hasMigration ? [migration, web] : [web];
-    for (const { TaskTemplate } of changed) TaskTemplate.ContainerSpec.Image = `app:${name}`;
-    return [...changed, service('crm_worker', worker, [])];
-  }
-
-  /** Waits as `shoal deploy` does, and returns the fixes of its last lines. */
-  async function failToDeploy({ bed }: Mesh, machine: Machine, release: Release): Promise<Fix[]> {
-    const services = specsOf(release);
-    const results = await carryOut<DeployResult[]>(bed, machine, {
-      route: 'POST /deploy',
-      body: { stack: 'crm', services },
-    });
-    const judge = createWait(wantedOf(services, results), {});
-    for (;;) {
-      await play(bed, 1_000);
-      const { standings, isOver } = judge(bed.mesh.world.now, lookAt(stateOf(machine.host)));
-      if (isOver) return shortfallOf(standings, 'crm').fixes.flat();
-    }
-  }
-
   it.each(seeds(16))('the first command brings the last good release back (seed %i)', async (seed) => {
     const random = createRandom(hash32(`failed releases ${seed}`));
     const mesh = await newMesh(pick(random, [1, 2, 3]), { seed });
@@ -332,12 +327,32 @@ describe('after a failed release', () => {
       if (ofStatus) expect(ofCommand, operator.told()).toBe(ofStatus);
       await play(mesh.bed, pick(random, [5_000, 90_000]));
     }
-    // A rollback takes back one deploy, so the worker may keep the working version of an earlier one.
-    const good = failures.length === 1 ? /^crm_web v1,crm_worker v1$/ : /^crm_web v1,crm_worker v\d$/;
-    const isGood = (): boolean => good.test(runsOn(machines).join());
+    const isGood = (): boolean => runsOn(machines).join() === 'crm_web v1,crm_worker v1';
     await operator.pasteUntil(isGood, pick(random, [true, false]));
     await operator.pasteUntil(() => operator.firstCommand() === undefined);
     expect(isGood(), operator.told()).toBe(true);
+  });
+
+  it.each([1, 2])('so it does after %i releases that crash only once they are deployed', async (count) => {
+    const { bed, deploy, running } = await newMesh(1);
+    const [machine] = [...bed.machines.values()] as [Machine];
+    const release = (name: string) =>
+      deploy('crm', [service('crm_web', name, []), service('crm_worker', name, [])]);
+    await release('v1');
+    for (const name of ['v2', 'v3'].slice(0, count)) {
+      await release(name);
+      for (const _ of [1, 2, 3]) {
+        const web = runningOn(machine.docker).find(({ labels }) => labels['run'] === `crm_web ${name}`)!;
+        endContainer(web);
+        web.seen.exitCode = 1;
+        enter(machine.life, () => machine.docker.report?.(web.seen.name));
+        await play(bed, 15_000);
+      }
+    }
+    const operator = operatorAt(bed, machine, []);
+    await operator.paste();
+    expect(running(), operator.told()).toEqual(['crm_web v1', 'crm_worker v1']);
+    expect(operator.status().troubles).toEqual([]);
   });
 });
 

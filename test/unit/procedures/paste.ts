@@ -54,6 +54,7 @@ export function orderOf(command: string): Order {
     };
   const params = { volume };
   if (second === 'use') return { route: 'POST /volumes/:volume/use', params, body: { host: target } };
+  if (second === 'accept') return { route: 'POST /volumes/:volume/accept', params };
   if (second === 'revert') return { route: 'POST /volumes/:volume/revert', params };
   if (second !== 'restore') throw new Error(`nobody expects ${command}`);
   const choice = { atMs: at === 'latest' ? undefined : Date.parse(at), from: values.from && from };
