@@ -14,18 +14,12 @@ import { keepsAnything } from '../../model/services/deferred.ts';
 import { isSameMade, lastWorking, type Version, versionsOf } from '../../model/services/history.ts';
 import { skipFailed } from '../../model/services/last-working.ts';
 import type { Service } from '../../model/services/read.ts';
-import {
-  askedNumber,
-  deploysToUndo,
-  firstOfSeveral,
-  type Touched,
-  touchedBy,
-} from '../queries/deploys-to-undo.ts';
 import { runsOnce } from '../queries/runs-once.ts';
 import { isUndone, membersOf } from '../queries/stacks.ts';
 import { updateInfo } from '../queries/update.ts';
 import { hasFailedUpdate } from '../queries/update-outcome.ts';
 import { crashesOf } from '../trial/crashes.ts';
+import { askedNumber, deploysToUndo, firstOfSeveral, type Touched, touchedBy } from './deploys-to-undo.ts';
 import { type Fixes, NEW_VERSION } from './finding.ts';
 
 const NEW_MS = 24 * 3_600_000;

@@ -22,7 +22,7 @@ import { isObject } from '../../../model/services/parts.ts';
 import { hostPortsOf, portsOf, readService, type Service } from '../../../model/services/read.ts';
 import { changedSettings, releaseSettings, withSettings } from '../../../model/services/release-settings.ts';
 import { withLabels } from '../../../model/services/write.ts';
-import { unprovenIn } from '../../../views/queries/deploys-to-undo.ts';
+import { failedIn } from '../../../views/problems/deploys-to-undo.ts';
 import { lastTries, onlyEdits, seriesIn } from '../../../views/queries/last-tries.ts';
 import { membersOf, stackConfig } from '../../../views/queries/stacks.ts';
 
@@ -40,7 +40,7 @@ export function deployRecorder(state: State, command: Command): (answer: unknown
   const former = new Map(
     membersOf(state, stack).map((held) => [held.id, { held, number: numberOf(state, held.id) }]),
   );
-  const unproven = unprovenIn(state, seriesIn(read(state, stackDeploys, stack) ?? []));
+  const failed = failedIn(state, seriesIn(read(state, stackDeploys, stack) ?? []));
   return (answer) => {
     const services = (answer as DeployResult[]).flatMap((one) => entryOf(state, one, former.get(one.id)));
     // A deploy that only starts the stack must not hide the one before from a rollback.
@@ -48,7 +48,7 @@ export function deployRecorder(state: State, command: Command): (answer: unknown
     const before = former.size > 0 ? (read(state, stackDeploys, stack) ?? []) : [];
     const about = { at: Math.floor(state.wall), by: hostName(state, state.self), caller, plannedAt };
     const sum = sumOf(state, answer as DeployResult[]);
-    const isRepair = services.some(({ id }) => unproven.includes(id)) || undefined;
+    const isRepair = services.some(({ id }) => failed.includes(id)) || undefined;
     const all = [
       ...before,
       { number: (before.at(-1)?.number ?? 0) + 1, ...about, sum, isRepair, undone: undefined, services },

@@ -1,13 +1,17 @@
 /** Finds the deploys that a rollback of a stack takes back, and what they have changed together (rule C51). */
 
+import { viewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { read } from '../../model/objects/store.ts';
 import { type StoredDeploy, stackDeploys } from '../../model/objects/types/stack-deploys.ts';
 import { versionsOf } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
+import { lastTries, seriesIn } from '../queries/last-tries.ts';
+import { tasksOf } from '../queries/tasks.ts';
+import { updateInfo } from '../queries/update.ts';
+import { updateOutcome } from '../queries/update-outcome.ts';
 import { crashesOf } from '../trial/crashes.ts';
-import { lastTries, seriesIn } from './last-tries.ts';
-import { updateOutcome } from './update-outcome.ts';
+import { isHindered } from './late.ts';
 
 export type Touched = StoredDeploy['services'][number];
 
@@ -17,19 +21,24 @@ export function askedNumber(state: State, { id, next, back }: Service): number {
   return present + Number(next?.spec !== undefined) - Number(back !== undefined);
 }
 
-/** True if the service's latest release has failed, is stuck or still waits. One that has written data has no safe way back (rule C76). */
-function isUnproven(state: State, service: Service): boolean {
-  if (service.back || service.next?.spec) return true;
-  const { isUnproven, hasData } = updateOutcome(state, service);
-  return isUnproven ? !hasData : crashesOf(state, service)?.isOfRelease === true;
+/** True if the service's latest release has failed or is stuck. One that has written data has no safe way back (rule C76). */
+function hasFailed(state: State, service: Service): boolean {
+  if (service.back) return true;
+  if (updateOutcome(state, service).hasData) return false;
+  const { update } = updateInfo(state, service, viewsOf(state, service));
+  if (update === 'paused' || crashesOf(state, service)?.isOfRelease) return true;
+  return (
+    update !== null &&
+    tasksOf(state, service).some((task) => !task.isFormer && isHindered(state, service, task))
+  );
 }
 
 /** Lists the ids of the services that these deploys have updated without success. */
-export function unprovenIn(state: State, deploys: readonly StoredDeploy[]): string[] {
+export function failedIn(state: State, deploys: readonly StoredDeploy[]): string[] {
   if (deploys.at(-1)?.undone) return [];
   return touchedBy(deploys).flatMap(({ id, versions }) => {
     const service = state.services.get(id);
-    return service && versions?.[1] === askedNumber(state, service) && isUnproven(state, service) ? id : [];
+    return service && versions?.[1] === askedNumber(state, service) && hasFailed(state, service) ? id : [];
   });
 }
 
@@ -39,8 +48,8 @@ export function deploysToUndo(state: State, stack: string): StoredDeploy[] {
   const series = seriesIn(read(state, stackDeploys, stack) ?? []);
   if (series.length === tries.length) return tries;
   // A second rollback covers the same deploys as the first, and so changes nothing.
-  const hasFailed = series[0]?.undone !== undefined || unprovenIn(state, series).length > 0;
-  return hasFailed ? series : tries;
+  const isWhole = series[0]?.undone !== undefined || failedIn(state, series).length > 0;
+  return isWhole ? series : tries;
 }
 
 /** Returns the number of the first of these deploys if they are of several files. */
