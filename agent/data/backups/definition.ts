@@ -1,7 +1,6 @@
 /** Collects what a stack's backup holds besides volumes: services, networks, configs, secrets, logins, the rules of its domains, and the names of images. */
 
 import { forNextRun } from '../../../protocol/auction/jobs/job-files.ts';
-import { isOneOff } from '../../../protocol/auction/slots/one-off.ts';
 import type { Backup } from '../../../protocol/base/contract/backup.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { titleOf } from '../../../protocol/base/formats/files.ts';
@@ -16,6 +15,7 @@ import { encryption, OVERLAY } from '../../../protocol/model/objects/types/encry
 import { stackVolumes } from '../../../protocol/model/objects/types/stack-volumes.ts';
 import { backupSecretsOf } from '../../../protocol/model/services/backups.ts';
 import { isBuilt } from '../../../protocol/model/services/options/built.ts';
+import { isOneOff } from '../../../protocol/model/services/parts.ts';
 import { usersOf } from '../../../protocol/model/volumes/of-slot.ts';
 import { domainAccessRulesOf } from '../../../protocol/network/domains/access/names.ts';
 import { specBeforeStop } from '../../../protocol/views/backups/version.ts';

@@ -1,13 +1,12 @@
 /** Finds the tasks that use a volume. */
 
-import { isOneOff } from '../../../protocol/auction/slots/one-off.ts';
 import { isWantedIn } from '../../../protocol/auction/slots/rollout-rows.ts';
 import { desiredSlots, onceHealthyClaim } from '../../../protocol/auction/slots/slots.ts';
 import type { RestoredTask } from '../../../protocol/base/contract/sessions.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { type Slot, slotIndex, slotService } from '../../../protocol/base/slot.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { isGlobal } from '../../../protocol/model/services/read.ts';
+import { isGlobal, isOneOff } from '../../../protocol/model/services/read.ts';
 import { lostVolumesOf } from '../../../protocol/model/volumes/lost.ts';
 import { anonymousUseOf, usersOf, volumesOf } from '../../../protocol/model/volumes/of-slot.ts';
 import { entriesOf } from '../../../protocol/rows/records/table.ts';

@@ -1,6 +1,5 @@
 /** Names the paths at which a deploy gives services anonymous volumes, as far as this host has their images (rule D18). */
 
-import { isOneOff } from '../../../protocol/auction/slots/one-off.ts';
 import type { DeployResult } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { slotService } from '../../../protocol/base/slot.ts';
@@ -9,7 +8,7 @@ import { anonymousNote, filledNote, unmountedDataNote } from '../../../protocol/
 import { addNotes } from '../../../protocol/control/notes/findings.ts';
 import { containerOptions } from '../../../protocol/model/services/options/index.ts';
 import { joinsOf } from '../../../protocol/model/services/options/joins.ts';
-import { isJob } from '../../../protocol/model/services/read.ts';
+import { isJobModeOrOneOff } from '../../../protocol/model/services/read.ts';
 import { allAnonymous, isScratchPath } from '../../../protocol/model/volumes/anonymous.ts';
 import { savesWithoutMount } from '../../../protocol/model/volumes/persistence.ts';
 import { settledWithin } from '../../base/waiting.ts';
@@ -57,4 +56,4 @@ const mayHoldData = (path: string): boolean => !isScratchPath(path) && !path.end
 
 /** Jobs keep no such volumes, and only its host knows which paths a task gets from another container. */
 const mayTell = (spec: ServiceSpec): boolean =>
-  !isJob(spec) && !isOneOff({ spec }) && !joinsOf(spec).some(({ part }) => part === 'volumes');
+  !isJobModeOrOneOff({ spec }) && !joinsOf(spec).some(({ part }) => part === 'volumes');

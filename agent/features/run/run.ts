@@ -2,10 +2,10 @@
 
 import { randomInt } from 'node:crypto';
 import { z } from 'zod';
-import { isOneOff } from '../../../protocol/auction/slots/one-off.ts';
 import type { RunNews, RunResult } from '../../../protocol/base/contract/run.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';
 import { limited } from '../../../protocol/base/formats/rights.ts';
+import { isOneOff } from '../../../protocol/model/services/parts.ts';
 import { secondCopyWarning } from '../../../protocol/views/queries/second-server.ts';
 import { hasFailedUpdate } from '../../../protocol/views/queries/update-outcome.ts';
 import { ApiError } from '../../base/api-error.ts';

@@ -2,13 +2,12 @@
 
 import { withoutDigest } from '../../base/formats/image-name.ts';
 import type { State } from '../../base/state.ts';
-import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
+import { isGlobal, isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
 import type { AntiAffinity, Candidate, Item } from '../filters/filter.ts';
-import { isOneOff } from '../slots/one-off.ts';
 import { replicasOn } from './spread.ts';
 
 const isMember = (service: Service): boolean =>
-  service.stack !== null && !isGlobal(service.spec) && !isJob(service.spec) && !isOneOff(service);
+  service.stack !== null && !isGlobal(service.spec) && !isJobModeOrOneOff(service);
 
 const keysByService = new WeakMap<Service, AntiAffinity>();
 

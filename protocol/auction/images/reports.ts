@@ -10,9 +10,8 @@ import { describeHost } from '../../model/services/constraints/describe.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { imageIn } from '../../model/services/image.ts';
 import { isBuilt } from '../../model/services/options/built.ts';
-import { isAtStop, type Service } from '../../model/services/read.ts';
+import { isAtStop, isOneOff, type Service } from '../../model/services/read.ts';
 import { type ImageReport, MAX_IMAGE_NAME, MAX_IMAGE_REPORTS } from '../../rows/records/host.ts';
-import { isOneOff } from '../slots/one-off.ts';
 
 type Status = ImageReport['status'];
 

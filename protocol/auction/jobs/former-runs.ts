@@ -1,14 +1,13 @@
 /** Finds the runs of a job's former versions. A new version waits for their end, and does not cut them off (rule C58). */
 
-import { RUNS_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { isUnattended } from '../../membership/verdict/endpoints.ts';
-import { isJob, type Service } from '../../model/services/read.ts';
+import { isDeclaredJob } from '../../model/services/parts.ts';
+import { isOneOff, type Service } from '../../model/services/read.ts';
 import { hasWon } from '../../rows/records/claim.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
-import { isOneOff } from '../slots/one-off.ts';
 import { isWantedIn } from '../slots/rollout-rows.ts';
 
 /** Returns true if another service waits for this one to complete, in its present or its next release. */
@@ -22,9 +21,11 @@ export function isAwaitedJob({ order, services }: State, { ownName }: Service): 
 
 /** True for the job modes, and for services with `runs` or whose end another one awaits. Scheduled jobs and `shoal run` are handled elsewhere (rules J1, D13). */
 export const runsToEnd = (state: State, service: Service): boolean =>
-  !service.schedule &&
-  !isOneOff(service) &&
-  (isJob(service.spec) || service.spec.Labels?.[RUNS_LABEL] !== undefined || isAwaitedJob(state, service));
+  !service.schedule && !isOneOff(service) && (isDeclaredJob(service.spec) || isAwaitedJob(state, service));
+
+/** True for a job that a deploy or a schedule runs. A command of `shoal run` is neither. */
+export const isAnyJob = (state: State, service: Service): boolean =>
+  service.schedule !== undefined || runsToEnd(state, service);
 
 /** True if the wanted version comes from `shoal update --force`. */
 export const endsFormerRuns = ({ table }: State, { id, generation }: Service): boolean =>

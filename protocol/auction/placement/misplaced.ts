@@ -3,12 +3,11 @@
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
-import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
+import { isGlobal, isJob, isOneOff, type Service } from '../../model/services/read.ts';
 import { anonymousFor } from '../../model/volumes/anonymous.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
 import { ableHosts, bareCandidate } from '../candidates/candidates.ts';
 import type { ClaimEntry } from '../claims/order.ts';
-import { isOneOff } from '../slots/one-off.ts';
 import { serviceInSlot } from '../slots/rollout-rows.ts';
 import { viewSlot } from '../slots/slots.ts';
 

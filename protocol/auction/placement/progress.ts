@@ -9,9 +9,9 @@ import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { fallbackMs } from '../../gossip/bid-delay.ts';
 import { wasInStep } from '../../gossip/unlinked.ts';
+import { isOneOff } from '../../model/services/parts.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
-import { runsToEnd } from '../jobs/former-runs.ts';
-import { isOneOff } from '../slots/one-off.ts';
+import { isAnyJob } from '../jobs/former-runs.ts';
 import type { SlotView } from '../slots/slots.ts';
 import type { PassedOver } from './nominate.ts';
 import type { OpenSlot, Plan } from './state.ts';
@@ -192,7 +192,7 @@ function expireBid(state: State, plan: Plan, slot: Slot, open: OpenSlot): void {
 function mayExpire(state: State, slot: Slot, bidder: HostId): boolean {
   const service = state.services.get(slotService(slot));
   if (!service) return false;
-  const isSingle = service.schedule || isOneOff(service) || runsToEnd(state, service) || hasVolumes(service);
+  const isSingle = isAnyJob(state, service) || isOneOff(service) || hasVolumes(service);
   const isInStep = wasInStep(state, bidder, state.now - state.config.tunables.slowHostMs);
   return !isSingle || isInStep;
 }

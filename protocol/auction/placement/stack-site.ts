@@ -8,7 +8,7 @@ import { confirmedSiteOf, hasSites } from '../../membership/verdict/sites.ts';
 import { presentHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { leaderOf, servicesWith } from '../../model/services/groups.ts';
-import { isGlobal, type Service } from '../../model/services/read.ts';
+import { isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
 import { databasesOf } from '../../model/volumes/anonymous.ts';
 import { homeOf, homesElsewhere, lastFailover } from '../../model/volumes/home.ts';
 import { hasVolumes, volumesOf } from '../../model/volumes/of-slot.ts';
@@ -16,7 +16,6 @@ import { alikeServices } from '../candidates/anti-affinity.ts';
 import { itemOf } from '../candidates/candidates.ts';
 import { canRun } from '../filters/feasible.ts';
 import type { Item } from '../filters/filter.ts';
-import { isOneOff } from '../slots/one-off.ts';
 import { viewSlot } from '../slots/slots.ts';
 
 export interface StackVolume {

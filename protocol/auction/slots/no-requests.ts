@@ -1,7 +1,10 @@
+import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isOrderedByPorts } from '../../model/services/update-policy.ts';
+import { handsOver } from '../../model/volumes/anonymous.ts';
+import { type Replacement, replacementOf } from '../../model/volumes/replacement.ts';
 import { hasWon } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
@@ -11,3 +14,7 @@ export function takesNoRequests({ table }: State, service: Service, slot: Slot):
   if (!claims.some(({ body }) => body.hasNoPorts) || !isOrderedByPorts(service)) return false;
   return !claims.some(({ body }) => hasWon(body) && body.listening);
 }
+
+/** Says whether the slot's old task stops before the new one starts. With `host`, only anonymous volumes on that host count. */
+export const replacementInSlot = (state: State, service: Service, slot: Slot, host?: HostId): Replacement =>
+  replacementOf(service, handsOver(state, slot, host), takesNoRequests(state, service, slot));

@@ -3,16 +3,12 @@
  * migration. If its container could not even start, each other host tries once (rule D13).
  */
 
-import { ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { isJob, type Service } from '../../model/services/read.ts';
+import { isJob, isOneOff, type Service } from '../../model/services/read.ts';
 import { type ClaimBody, hasWon, isReleased } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-
-export const isOneOff = ({ spec }: Pick<Service, 'spec'>): boolean =>
-  spec.Labels?.[ONE_OFF_LABEL] !== undefined;
 
 /** Returns true if the command has begun on any host. Even if that host is lost, a part of the work may be done. */
 export const hasBegun = (state: State, service: Service, slot: Slot): boolean =>

@@ -2,10 +2,9 @@
 
 import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
-import type { Service } from '../../model/services/read.ts';
+import { isOneOff, type Service } from '../../model/services/read.ts';
 import { type LostWork, lostWorkOf, writeLostWork } from '../../model/volumes/lost-work.ts';
 import { recordReturn } from '../../model/volumes/returns.ts';
-import { isOneOff } from '../slots/one-off.ts';
 import { firstEndOf, isRolledBack, runsOf, worksOn } from './repeat-jobs.ts';
 
 export interface OlderData {

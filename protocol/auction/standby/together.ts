@@ -10,7 +10,7 @@ import { hostName, hostWord, liveHosts, presentHosts } from '../../membership/ve
 import { homeOf } from '../../model/volumes/home.ts';
 import { writtenVolumesOf } from '../../model/volumes/of-slot.ts';
 import { planOf } from '../../model/volumes/standbys.ts';
-import { runsToEnd } from '../jobs/former-runs.ts';
+import { isAnyJob } from '../jobs/former-runs.ts';
 import type { VolumeUser } from '../placement/volume-users.ts';
 import { whyUnfit } from './choose.ts';
 import { askedVolumes, setOf, setsOf, type VolumeSet } from './sets.ts';
@@ -29,7 +29,7 @@ export function imageOf(state: State, set: VolumeSet): string {
   const writers = set.users.filter(
     (user) => user.service.stack === stack && writtenBy(state, user).length > 0,
   );
-  const servers = writers.filter(({ service }) => !service.schedule && !runsToEnd(state, service));
+  const servers = writers.filter(({ service }) => !isAnyJob(state, service));
   const user = servers[0] ?? writers[0] ?? set.users[0];
   return withoutDigest(user?.service.spec.TaskTemplate.ContainerSpec.Image ?? '');
 }

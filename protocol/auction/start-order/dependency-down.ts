@@ -4,8 +4,7 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { pastTime } from '../../membership/verdict/past.ts';
 import { hostState, presentHosts } from '../../membership/verdict/view.ts';
-import { isAtStop, isJob, type Service } from '../../model/services/read.ts';
-import { isOneOff } from '../slots/one-off.ts';
+import { isAtStop, isJob, isOneOff, type Service } from '../../model/services/read.ts';
 import { keepsData } from '../slots/rollout-rows.ts';
 import { desiredSlots, publishedClaim, type SlotView, viewSlot } from '../slots/slots.ts';
 

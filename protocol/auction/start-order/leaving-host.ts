@@ -3,13 +3,13 @@
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import { lookAgainAt, type State } from '../../base/state.ts';
 import { isDrained } from '../../membership/verdict/view.ts';
-import { isGlobal, type Service } from '../../model/services/read.ts';
+import { isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
 import { volumesOf } from '../../model/volumes/of-slot.ts';
 import { planOf } from '../../model/volumes/standbys.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import type { Work } from '../claims/work.ts';
 import { ownClaim } from '../claims/write.ts';
-import { isAtWork, isOneOff } from '../slots/one-off.ts';
+import { isAtWork } from '../slots/one-off.ts';
 
 const LOOK_MS = 250;
 

@@ -2,10 +2,9 @@
 
 import { withoutDigest } from '../../base/formats/image-name.ts';
 import type { State } from '../../base/state.ts';
-import { idOfName, isGlobal, isJob, type Service } from '../../model/services/read.ts';
+import { idOfName, isGlobal, isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
 import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { runsToEnd } from '../jobs/former-runs.ts';
-import { isOneOff } from '../slots/one-off.ts';
 
 /** Two unrelated databases often share an image. */
 const MIN_MEMBERS = 3;
@@ -25,7 +24,7 @@ function traitsOf(service: Service): Traits {
   const { spec, stack, fallback, next } = service;
   const tasks = [spec.TaskTemplate, fallback?.task, next?.spec?.TaskTemplate];
   const images = tasks.flatMap((task) => (task ? withoutDigest(task.ContainerSpec.Image) : []));
-  const canBeMember = stack !== null && !isGlobal(spec) && !isJob(spec) && !isOneOff(service);
+  const canBeMember = stack !== null && !isGlobal(spec) && !isJobModeOrOneOff(service);
   const traits = { images, volumes: canBeMember ? [...new Set(writtenSourcesOf(spec))] : [] };
   traitsByService.set(service, traits);
   return traits;

@@ -11,8 +11,6 @@ import { pastTime } from '../../membership/verdict/past.ts';
 import { allowsDowntime } from '../../model/services/downtime.ts';
 import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
 import { configGroupOf, updatePolicyOf, watchTimesOf } from '../../model/services/update-policy.ts';
-import { handsOver } from '../../model/volumes/anonymous.ts';
-import { replacementOf } from '../../model/volumes/replacement.ts';
 import { hasWon } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { ableHosts, itemOf } from '../candidates/candidates.ts';
@@ -20,7 +18,7 @@ import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import { mustMakeRoom } from '../filters/room.ts';
 import { isOfNoRun } from '../slots/dependencies.ts';
-import { takesNoRequests } from '../slots/no-requests.ts';
+import { replacementInSlot, takesNoRequests } from '../slots/no-requests.ts';
 import {
   allowedSlots,
   isPausedBy,
@@ -61,7 +59,7 @@ export function disruptionBudget(state: State, service: Service, isInPlace = fal
     const counted = disruptions.filter((one) => one.slot !== slot && (countsLost || !one.isHostLost));
     const spent = new Set([...busy, ...counted.map((one) => one.slot)]).size;
     if (spent < updatePolicyOf(service).parallelism) return [];
-    return isInPlace || stopsFirst(state, service, slot) ? counted : [];
+    return isInPlace || stopsFirstOrLacksRoom(state, service, slot) ? counted : [];
   };
   return { serving, disruptions, awaitedBy };
 }
@@ -88,9 +86,9 @@ function waitsForLostHosts(state: State, service: Service, slot: Slot): boolean 
   return !takesNoRequests(state, service, slot);
 }
 
-function stopsFirst(state: State, service: Service, slot: Slot): boolean {
-  const { isStopFirst, makesRoom } = replacementOf(service, handsOver(state, slot));
-  if (isStopFirst || takesNoRequests(state, service, slot)) return true;
+function stopsFirstOrLacksRoom(state: State, service: Service, slot: Slot): boolean {
+  const { isStopFirst, makesRoom } = replacementInSlot(state, service, slot);
+  if (isStopFirst) return true;
   const item = itemOf(service, slot);
   if (!makesRoom || item.memoryBytes + item.nanoCpus === 0) return false;
   return ableHosts(state, service, slot, 'pause').every((host) => mustMakeRoom(host, item));

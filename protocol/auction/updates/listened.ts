@@ -7,11 +7,11 @@ import type { Service } from '../../model/services/read.ts';
 import { isActive } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
-import { runsToEnd } from '../jobs/former-runs.ts';
+import { isAnyJob } from '../jobs/former-runs.ts';
 
 /** Returns undefined if the new task need not listen. */
 export function listenedBefore(state: State, service: Service, slot: Slot): number[] | undefined {
-  if (runsToEnd(state, service) || service.schedule || service.back) return undefined;
+  if (isAnyJob(state, service) || service.back) return undefined;
   const own = entriesOf(state.table, 'claim', slot);
   // A replica that the release adds is held to the ports of the first one.
   const claims = own.length > 0 ? own : entriesOf(state.table, 'claim', service.slots[0] ?? slot);

@@ -3,12 +3,10 @@
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
-import { handsOver } from '../../model/volumes/anonymous.ts';
-import { replacementOf } from '../../model/volumes/replacement.ts';
 import { hasWon, isHealthy } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { takesNoRequests } from '../slots/no-requests.ts';
+import { replacementInSlot, takesNoRequests } from '../slots/no-requests.ts';
 
 export function returnsTo(state: State, service: Service, slot: Slot): Generation | undefined {
   const claims = entriesOf(state.table, 'claim', slot);
@@ -16,7 +14,7 @@ export function returnsTo(state: State, service: Service, slot: Slot): Generatio
     ({ row, body }) => row.group < service.generation && isHealthy(body) && !body.finished,
   );
   if (old) {
-    const { needsData } = replacementOf(service, handsOver(state, slot, state.self));
+    const { needsData } = replacementInSlot(state, service, slot, state.self);
     return !needsData && takesNoRequests(state, service, slot) ? old.row.group : undefined;
   }
   const tries = claims.filter(

@@ -1,9 +1,9 @@
 /** Tells which stack the configs and secrets of a deploy belong to. */
 
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { Deploy } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
+import { isOneOff } from '../../model/services/parts.ts';
 import { specsAfter } from '../../model/volumes/search.ts';
 
 /** The deploy of a one-off command names no stack, since it is no step of a stack's history. Its files still end with it. */

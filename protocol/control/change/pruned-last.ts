@@ -39,6 +39,7 @@ function dependsOn({ spec, fallback }: Service, { ownName }: Service): boolean {
 function canRunBeside(state: State, pruned: Service, steps: readonly Step[]): boolean {
   const tasks = servingClaims(state, pruned);
   if (pruned.schedule || tasks.length === 0) return false;
+  // Another service takes over no anonymous volumes, so these are no reason to stop first.
   const runsAlone =
     replacementOf(pruned).isStopFirst || tasks.some(({ row }) => takesNoRequests(state, pruned, row.id));
   // Any new service may be its successor.

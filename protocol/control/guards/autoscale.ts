@@ -2,7 +2,7 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { MIN_TARGET_CPUS, readAutoscaleLabel } from '../../base/formats/autoscale.ts';
-import { AUTOSCALE_LABEL, RUNS_LABEL } from '../../base/formats/labels.ts';
+import { AUTOSCALE_LABEL } from '../../base/formats/labels.ts';
 import { MAX_REPLICAS } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
 import { coresText } from '../../base/words/autoscale.ts';
@@ -11,7 +11,7 @@ import { cpuLimitOf } from '../../model/services/autoscale.ts';
 import { joinsOf } from '../../model/services/options/joins.ts';
 import { hasAnonymousVolumes } from '../../model/services/options/mounts.ts';
 import { isOnHostNetwork } from '../../model/services/options/network-mode.ts';
-import { awaitsCompletion, isGlobal, isJob, replicasOf } from '../../model/services/parts.ts';
+import { awaitsCompletion, isDeclaredJob, isGlobal, replicasOf } from '../../model/services/parts.ts';
 import { scheduleOf } from '../../model/services/schedule.ts';
 import { decideSharing, sourcesOf, writtenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { needsHostPort } from '../../model/volumes/replacement.ts';
@@ -26,7 +26,7 @@ const isAutoscaled = ({ Labels }: ServiceSpec): boolean => Labels?.[AUTOSCALE_LA
 
 /** Returns why shoal must not add and remove replicas of this service, or null. */
 export function whyFixed(spec: ServiceSpec): string | null {
-  if (isJob(spec) || scheduleOf(spec.TaskTemplate) || spec.Labels?.[RUNS_LABEL] !== undefined)
+  if (isDeclaredJob(spec) || scheduleOf(spec.TaskTemplate))
     return 'a job cannot have autoscale, since its tasks end by themselves: remove autoscale';
   if (isGlobal(spec))
     return 'a global service cannot have autoscale, since it runs once on every host: remove autoscale or mode: global';

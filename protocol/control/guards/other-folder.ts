@@ -4,7 +4,6 @@
  * a database loses its mount.
  */
 
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { cleanPath, isFolder } from '../../base/formats/folder.ts';
 import { repositoryOf } from '../../base/formats/image-name.ts';
@@ -14,7 +13,7 @@ import { hostName } from '../../membership/verdict/view.ts';
 import { serviceNamed } from '../../model/services/find.ts';
 import { imageIn } from '../../model/services/image.ts';
 import { allMountsIn } from '../../model/services/options/mounts.ts';
-import { isGlobal, type Service } from '../../model/services/read.ts';
+import { isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
 import { isDatabasePath } from '../../model/volumes/anonymous.ts';
 import { homeOf, isCreated } from '../../model/volumes/home.ts';
 import { sourcesByTarget, sourcesOf } from '../../model/volumes/of-slot.ts';

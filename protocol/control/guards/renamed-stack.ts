@@ -4,11 +4,10 @@
  * it is, since stacks that share a folder on purpose would block each other after a reboot.
  */
 
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import { hasLiveTasks } from '../../auction/slots/task-hosts.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import { isBuilt } from '../../model/services/options/built.ts';
-import { shortName } from '../../model/services/read.ts';
+import { isOneOff, shortName } from '../../model/services/read.ts';
 import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { allowsOtherWriters } from '../../model/volumes/writers.ts';
 import { faultsOfEach, type Guard, untouchedBy } from './change.ts';

@@ -1,6 +1,5 @@
 /** Keeps a deploy from starting a task on an empty volume unnoticed, while its data may exist under another name or on another host (rule D20). */
 
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { cleanPath, isFolder } from '../../base/formats/folder.ts';
 import { repositoryOf } from '../../base/formats/image-name.ts';
@@ -11,7 +10,7 @@ import { isDrillStack } from '../../base/words/clones.ts';
 import { hostName, sortedNames } from '../../membership/verdict/view.ts';
 import { filePlans } from '../../model/files/uses.ts';
 import { imageIn } from '../../model/services/image.ts';
-import { isGlobal, type Service, shortName } from '../../model/services/read.ts';
+import { isGlobal, isOneOff, type Service, shortName } from '../../model/services/read.ts';
 import { homeOf, isCreated } from '../../model/volumes/home.ts';
 import { sourcesByTarget, sourcesOf, usersOf } from '../../model/volumes/of-slot.ts';
 import { filledHosts, type VolumeFindings } from '../../model/volumes/search.ts';

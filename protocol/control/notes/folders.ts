@@ -1,6 +1,5 @@
 /** Says which folders of bind mounts were replaced, which of them hosts share, and which are no data (rules D6, D25, D26). */
 
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { StaleFolder } from '../../base/engine.ts';
 import { isServerType } from '../../base/formats/folder.ts';
@@ -9,7 +8,7 @@ import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { sortedNames } from '../../membership/verdict/view.ts';
 import { deviceOf } from '../../model/services/options/mounts.ts';
-import { isGlobal, isJob, replicasOf } from '../../model/services/read.ts';
+import { isGlobal, isJob, isOneOff, replicasOf } from '../../model/services/read.ts';
 import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
 import { foldersOf, unlistedDataOf } from '../../model/volumes/folders.ts';
 import { madeOf } from '../../model/volumes/of-slot.ts';

@@ -1,6 +1,5 @@
 /** Lists what a specification uses that is not its stack's own: ports, domains, and the volumes, networks and files of others (rule A8). */
 
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { Grant } from '../../base/contract/users.ts';
@@ -18,7 +17,7 @@ import { stackVolumes } from '../../model/objects/types/stack-volumes.ts';
 import { aliasesOf, networksOf } from '../../model/services/attachments.ts';
 import { keptSpec } from '../../model/services/deferred.ts';
 import { joinsOf } from '../../model/services/options/joins.ts';
-import type { Service } from '../../model/services/read.ts';
+import { isOneOff, type Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
 import { isFresh } from '../../model/volumes/fresh.ts';
 import { isOfSource, nameOfReplica } from '../../model/volumes/of-slot.ts';

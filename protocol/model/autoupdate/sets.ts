@@ -4,12 +4,12 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { readSettings, STAYS_OUT } from '../../base/formats/auto-update.ts';
 import { checkOf } from '../../base/formats/check.ts';
 import { familiarImage, isImageId, withoutDigest } from '../../base/formats/image-name.ts';
-import { ONE_OFF_LABEL, PULL_POLICY_LABEL, UPDATE_LABEL } from '../../base/formats/labels.ts';
+import { PULL_POLICY_LABEL, UPDATE_LABEL } from '../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
 import { isBuilt } from '../services/options/built.ts';
 import { awaitsCompletion } from '../services/parts.ts';
-import { isJob, type Service } from '../services/read.ts';
+import { isJob, isOneOff, type Service } from '../services/read.ts';
 import { writesData } from '../volumes/of-slot.ts';
 
 interface Specified {
@@ -27,8 +27,7 @@ export const imageOf = ({ spec }: Specified): string => spec.TaskTemplate.Contai
 const tagOf = (service: Specified): string => familiarImage(withoutDigest(imageOf(service)));
 const labelOf = ({ spec }: Specified): string | undefined => spec.Labels?.[UPDATE_LABEL];
 const stackOf = ({ spec }: Specified): string | null => spec.Labels?.[STACK_LABEL] ?? null;
-const mayFollow = (service: Specified): boolean =>
-  labelOf(service) !== STAYS_OUT && service.spec.Labels?.[ONE_OFF_LABEL] === undefined;
+const mayFollow = (service: Specified): boolean => labelOf(service) !== STAYS_OUT && !isOneOff(service);
 
 export const asksUpdates = (service: Specified): boolean =>
   labelOf(service) !== undefined && mayFollow(service);
@@ -51,7 +50,10 @@ export function setsAmong<T extends Specified>(services: readonly T[]): UpdateSe
 
 export const updateSets = ({ services }: State): UpdateSet[] => setsAmong([...services.values()]);
 
-/** True for a job, and for a service that another member waits for to complete, such as a migration. */
+/**
+ * True for the job modes, and for a service that another member waits for to complete, such as a migration. It ignores `runs`:
+ * a run that failed under 0.7 would otherwise roll its whole set back after the upgrade.
+ */
 export const runsToEnd = ({ spec }: Specified, members: readonly Specified[]): boolean =>
   isJob(spec) || members.some((other) => awaitsCompletion(other.spec, spec.Name));
 

@@ -2,10 +2,9 @@
 import type { Block } from '../../base/addresses/range.ts';
 import { isServiceBlock } from '../../base/addresses/service-block.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import { latest, type Table } from '../../rows/records/table.ts';
 import { hasOtherNetwork } from './options/network-mode.ts';
-import { isJob } from './parts.ts';
+import { isJobModeOrOneOff } from './parts.ts';
 
 /** The field group with the block of a service. The block is no part of the specification, so a new one replaces no container. */
 export const ADDRESSES_GROUP = 'Addresses';
@@ -18,7 +17,7 @@ export function storedBlock(table: Table, id: string): Block | null {
 
 /** False for jobs and commands of `shoal run`, which end, and for containers outside the overlay network. */
 export const canHaveAddresses = (spec: ServiceSpec): boolean =>
-  !isJob(spec) && spec.Labels?.[ONE_OFF_LABEL] === undefined && !hasOtherNetwork(spec);
+  !isJobModeOrOneOff({ spec }) && !hasOtherNetwork(spec);
 
 export const saysVip = (spec: ServiceSpec): boolean => spec.EndpointSpec?.Mode === 'vip';
 

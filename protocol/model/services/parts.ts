@@ -2,7 +2,7 @@
 
 import type { PortConfig, ServiceMode, ServiceSpec } from '../../base/contract/spec.ts';
 import { readDependsOn } from '../../base/formats/depends-on.ts';
-import { DEPENDS_ON_LABEL } from '../../base/formats/labels.ts';
+import { DEPENDS_ON_LABEL, ONE_OFF_LABEL, RUNS_LABEL } from '../../base/formats/labels.ts';
 import { stampText } from '../../base/time.ts';
 import type { Entry } from '../../rows/records/kind.ts';
 import type { ServiceBody } from '../../rows/records/service.ts';
@@ -30,8 +30,20 @@ type Moded = Pick<ServiceSpec, 'Mode'>;
 
 /** Clients may send null for the modes that a service does not have. */
 export const isGlobal = ({ Mode }: Moded): boolean => (Mode?.Global ?? Mode?.GlobalJob ?? null) !== null;
-/** Tasks of a job run to their end, and start again only after a failure. */
+/** True for the modes `replicated-job` and `global-job`, which every scheduled job has. Services of other modes may be jobs too. */
 export const isJob = ({ Mode }: Moded): boolean => (Mode?.ReplicatedJob ?? Mode?.GlobalJob ?? null) !== null;
+
+/** True if the specification itself says that its tasks run to their end: by its mode, or by `runs`. */
+export const isDeclaredJob = (spec: ServiceSpec): boolean =>
+  isJob(spec) || spec.Labels?.[RUNS_LABEL] !== undefined;
+
+/** True for a command of `shoal run`. */
+export const isOneOff = ({ spec }: { spec: ServiceSpec }): boolean =>
+  spec.Labels?.[ONE_OFF_LABEL] !== undefined;
+
+/** Ignores `runs`, because the answer decides the addresses and anonymous volumes that stored services already have. */
+export const isJobModeOrOneOff = (service: { spec: ServiceSpec }): boolean =>
+  isJob(service.spec) || isOneOff(service);
 
 /** True if this service waits until the named one has completed. */
 export function awaitsCompletion({ Labels }: ServiceSpec, name: string): boolean {

@@ -15,9 +15,8 @@ import { isRemovedHost } from '../../rows/records/merge.ts';
 import { anonymousOfSlot, ownerBody } from '../../rows/records/table.ts';
 import { allMountsIn } from '../services/options/mounts.ts';
 import type { Service } from '../services/read.ts';
-import { configGroupOf } from '../services/update-policy.ts';
 import { filledHome, holdersOf } from './home.ts';
-import { isExclusive } from './replacement.ts';
+import { asksToStartFirst, isExclusive } from './replacement.ts';
 
 export interface Anonymous extends AnonymousUse {
   volume: string;
@@ -50,8 +49,7 @@ export const allAnonymous = (state: State): Anonymous[] =>
   [...state.table.unnamedBySlot.keys()].flatMap((slot) => anonymousOf(state, slot));
 
 /** True if the service asks for new tasks beside the old ones, and nothing else rules that out. */
-export const startsFirst = (service: Service): boolean =>
-  service.spec[configGroupOf(service)]?.Order === 'start-first' && !isExclusive(service);
+export const startsFirst = (service: Service): boolean => asksToStartFirst(service) && !isExclusive(service);
 
 /** Lists the volumes that a new container of this generation takes over. An update that starts first leaves them to the old container. */
 export function anonymousFor(state: State, slot: Slot, generation?: Generation): Anonymous[] {

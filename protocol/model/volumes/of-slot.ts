@@ -3,7 +3,7 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { VolumePlan } from '../../base/engine.ts';
 import { isFolder } from '../../base/formats/folder.ts';
-import { EXTERNAL_LABEL, ONE_OFF_LABEL, SAME_HOST_LABEL, SHARED_LABEL } from '../../base/formats/labels.ts';
+import { EXTERNAL_LABEL, SAME_HOST_LABEL, SHARED_LABEL } from '../../base/formats/labels.ts';
 import { hasTemplate, withSlot } from '../../base/formats/templates.ts';
 import { type Slot, slotIndex, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -22,7 +22,7 @@ import {
   type Mount,
   mounts,
 } from '../services/options/mounts.ts';
-import { isGlobal, replicasOf, type Service } from '../services/read.ts';
+import { isGlobal, isOneOff, replicasOf, type Service } from '../services/read.ts';
 import { followedFoldersOf } from '../services/read-folders.ts';
 import { sharedFoldersOf } from '../services/shared-folders.ts';
 
@@ -186,9 +186,7 @@ export const isShared = (state: State, source: string): boolean =>
  * count, since they use the volume of the first replica.
  */
 function mustShare(specs: readonly ServiceSpec[], source: string): boolean {
-  const users = specs.filter(
-    (spec) => spec.Labels?.[ONE_OFF_LABEL] === undefined && sourcesOf(spec).includes(source),
-  );
+  const users = specs.filter((spec) => !isOneOff({ spec }) && sourcesOf(spec).includes(source));
   return (
     users.length > 1 ||
     users.some(

@@ -7,20 +7,23 @@ import { hostPortsOf, type Service } from '../services/read.ts';
 import { configGroupOf, updatePolicyOf } from '../services/update-policy.ts';
 import { writesVolumes } from './of-slot.ts';
 
-interface Replacement {
+export interface Replacement {
   /** the old container ends before the new one starts, for one of the reasons below or since the service asks for it */
   isStopFirst: boolean;
   /** both containers would write the same volumes, so the old version may start again if the new one fails (rule D8) */
   needsData: boolean;
-  /** the old task ends first on whatever host it runs, since the service asks for that or holds a part of its host */
+  /** the old task ends first on whatever host it runs, since the service asks for that, holds a part of its host or takes no requests */
   awaitsEnd: boolean;
   /** the old task ends first only if no host has room for a second one (rule C58) */
   makesRoom: boolean;
 }
 
-/** `handsOver`: the new container takes over anonymous volumes, which no specification shows (rule D18). */
-export function replacementOf(service: Service, handsOver = false): Replacement {
-  const isAsked = updatePolicyOf(service).isStopFirst || holdsPartOfHost(service);
+/**
+ * No specification shows the two flags, which `replacementInSlot` finds out. `handsOver`: the new container takes over anonymous
+ * volumes (rule D18). `takesNoRequests`: the old one listens on no port (rule C58).
+ */
+export function replacementOf(service: Service, handsOver = false, takesNoRequests = false): Replacement {
+  const isAsked = updatePolicyOf(service).asksToStopFirst || holdsPartOfHost(service) || takesNoRequests;
   const needsData = writesVolumes(service) || handsOver;
   const isStopFirst = isAsked || handsOver || isExclusive(service);
   return {
@@ -31,7 +34,7 @@ export function replacementOf(service: Service, handsOver = false): Replacement 
   };
 }
 
-const asksToStartFirst = (service: Service): boolean =>
+export const asksToStartFirst = (service: Service): boolean =>
   service.spec[configGroupOf(service)]?.Order === 'start-first';
 
 /** True if its tasks use the host's network or a device. Two of them can rarely share that, unless the service says so (rule C58). */

@@ -10,7 +10,7 @@ import { CLAIM_LABEL, ONE_OFF_LABEL, OTHER_WRITERS_LABEL, SERVICE_LABEL } from '
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { isGlobal, type Service } from '../services/read.ts';
+import { isGlobal, isOneOff, type Service } from '../services/read.ts';
 import { groupRow } from '../services/rows.ts';
 import { writtenVolumesOf } from './of-slot.ts';
 import { areStrangers } from './strangers.ts';
@@ -27,8 +27,7 @@ export const allowsOtherWriters = ({ Labels }: ServiceSpec): boolean =>
   Labels?.[OTHER_WRITERS_LABEL] === 'true';
 
 /** True if other writers never keep the service's tasks from starting. A one-off command is checked when it is given. */
-const allowsOthers = (spec: ServiceSpec): boolean =>
-  allowsOtherWriters(spec) || spec.Labels?.[ONE_OFF_LABEL] !== undefined;
+const allowsOthers = (spec: ServiceSpec): boolean => allowsOtherWriters(spec) || isOneOff({ spec });
 
 /**
  * Undefined: the task waits for no other writer. `inherited`: volumes of a container that was stopped for this task. Their other writers ran

@@ -1,18 +1,23 @@
 /** Tells the engine which anonymous volumes a new container takes over (rule D18). */
 import type { Work } from '../../auction/claims/work.ts';
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { AnonymousPlan, AnonymousVolume } from '../../base/engine.ts';
 import { OTHER_WRITERS_LABEL } from '../../base/formats/labels.ts';
 import { claimId, slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { isGlobal, isJob, releaseOf, type Service, shortName } from '../../model/services/read.ts';
+import {
+  isGlobal,
+  isJobModeOrOneOff,
+  releaseOf,
+  type Service,
+  shortName,
+} from '../../model/services/read.ts';
 import { groupRow } from '../../model/services/rows.ts';
 import { anonymousFor, RENEWAL_GROUP } from '../../model/volumes/anonymous.ts';
 import { containersWithAnonymous, isFormer } from './record-anonymous.ts';
 
 export function anonymousPlan(state: State, service: Service, { slot, generation }: Work): AnonymousPlan {
   // Each run of a job would leave a volume behind.
-  const mayKeep = !isJob(service.spec) && !isOneOff(service);
+  const mayKeep = !isJobModeOrOneOff(service);
   const last = containersWithAnonymous(state, slot).find(({ claim }) => claim === claimId(slot, generation));
   const isRenewed = generation === service.generation && renewsAnonymous(state, service);
   const recorded = anonymousFor(state, slot, generation).filter(

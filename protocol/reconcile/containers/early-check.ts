@@ -1,7 +1,7 @@
 /** Decides whether and when the agent tries a container's health check before Docker does (rule C89). */
 
 import type { Work } from '../../auction/claims/work.ts';
-import { runsToEnd } from '../../auction/jobs/former-runs.ts';
+import { isAnyJob } from '../../auction/jobs/former-runs.ts';
 import { ofTask } from '../../auction/slots/task-name.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
@@ -47,7 +47,7 @@ export function planEarlyCheck(state: State, seen: ObservedContainer): EarlyChec
   if ((state.local.failures.get(seen.claim)?.inRow ?? 0) >= MAX_FAILURES) return null;
   const spec = specOfTask(state.table, service, work.generation);
   const policy = restartPolicyOf(spec);
-  if (!mayRestart(policy, null, 0) || service.schedule || runsToEnd(state, service)) return null;
+  if (!mayRestart(policy, null, 0) || isAnyJob(state, service)) return null;
   if (isOlderServing(state, service, work) && mayProxyFollowDocker(state, spec)) return null;
   const last = lastPorts(state, service, work, spec);
   const lasting = last?.filter((port) => port < FIRST_EPHEMERAL_PORT) ?? [];

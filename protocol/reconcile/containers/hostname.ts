@@ -1,6 +1,5 @@
 /** Gives a task that writes a volume the same hostname in all its containers (rule D24). */
 
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { AnonymousVolume, ObservedContainer } from '../../base/engine.ts';
 import { hash32 } from '../../base/random.ts';
 import { type Slot, slotIndex } from '../../base/slot.ts';
@@ -9,7 +8,7 @@ import { hostName } from '../../membership/verdict/view.ts';
 import { containerOptions } from '../../model/services/options/index.ts';
 import { joinsOf } from '../../model/services/options/joins.ts';
 import { isDockerSocket, mountsOf } from '../../model/services/options/mesh-socket.ts';
-import { isGlobal, type Service, shortName } from '../../model/services/read.ts';
+import { isGlobal, isOneOff, type Service, shortName } from '../../model/services/read.ts';
 import { hostnamesOf, writeHostnames } from '../../model/volumes/hostnames.ts';
 import { usersOf, writtenVolumesOf } from '../../model/volumes/of-slot.ts';
 

@@ -1,12 +1,11 @@
 /** Decides which services may have their tasks moved although no operator asked for it (rule C43). */
 
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import { runningClaims, viewSlot } from '../../auction/slots/slots.ts';
 import { disruptionBudget } from '../../auction/updates/disruption-budget.ts';
 import { REBALANCE_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { hasAnonymousVolumes } from '../../model/services/options/mounts.ts';
-import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
+import { isGlobal, isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
 import { anonymousFor } from '../../model/volumes/anonymous.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
 import { replacementOf } from '../../model/volumes/replacement.ts';
@@ -18,7 +17,7 @@ export const isMovable = (state: State, service: Service): boolean => whyUnmovab
 
 export function whyUnmovable(state: State, service: Service): string | null {
   const { spec, slots } = service;
-  if (isGlobal(spec) || isJob(spec) || isOneOff(service)) return 'it is a job or a global service';
+  if (isGlobal(spec) || isJobModeOrOneOff(service)) return 'it is a job or a global service';
   const hasData = hasVolumes(service) || hasAnonymousVolumes(spec.TaskTemplate);
   if (hasData || slots.some((slot) => anonymousFor(state, slot).length > 0)) return 'it has volumes';
   if (slots.some((slot) => state.groups.has(slot)))

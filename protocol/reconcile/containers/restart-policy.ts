@@ -4,9 +4,9 @@
  */
 
 import type { RestartPolicy, ServiceSpec } from '../../base/contract/spec.ts';
-import { FINISHES_LABEL, RUNS_LABEL } from '../../base/formats/labels.ts';
+import { FINISHES_LABEL } from '../../base/formats/labels.ts';
 import { fromNanos, type Millis } from '../../base/time.ts';
-import { isJob } from '../../model/services/read.ts';
+import { isDeclaredJob } from '../../model/services/parts.ts';
 import { scheduleOf } from '../../model/services/schedule.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 
@@ -16,8 +16,7 @@ export function restartPolicyOf(spec: ServiceSpec): RestartPolicy | undefined {
   // A scheduled job tries again at its next tick, unless it asks for restarts after a failure.
   if (scheduleOf(spec.TaskTemplate) && RestartPolicy?.Condition !== 'on-failure')
     return { Condition: 'none' };
-  const mayFinish =
-    isJob(spec) || spec.Labels?.[FINISHES_LABEL] === 'true' || spec.Labels?.[RUNS_LABEL] !== undefined;
+  const mayFinish = isDeclaredJob(spec) || spec.Labels?.[FINISHES_LABEL] === 'true';
   return mayFinish && (RestartPolicy?.Condition ?? 'any') === 'any'
     ? { ...RestartPolicy, Condition: 'on-failure' }
     : RestartPolicy;

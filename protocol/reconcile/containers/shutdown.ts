@@ -4,7 +4,6 @@ import { ableHosts } from '../../auction/candidates/candidates.ts';
 import type { Work } from '../../auction/claims/work.ts';
 import { ownClaim } from '../../auction/claims/write.ts';
 import { release } from '../../auction/placement/auction.ts';
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import { mayStartIn } from '../../auction/slots/rollout-rows.ts';
 import { viewSlot } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
@@ -26,7 +25,7 @@ import {
   watchShutdowns,
 } from '../../membership/verdict/shutdown.ts';
 import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
-import { isGlobal, type Service } from '../../model/services/read.ts';
+import { isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
 import { mayGetVisitors } from '../../network/domains/visitors.ts';
 import type { Shutdown } from '../../rows/records/host.ts';
 import { writeRow } from '../../rows/records/write.ts';

@@ -1,12 +1,11 @@
 /** Finds the volumes of a stack that belong on one host, so that their standbys and backups are of one moment (rules D32, D33). */
 
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import { askedBy, setsOf, type VolumeSet } from '../../auction/standby/sets.ts';
 import { imageOf, owningStack } from '../../auction/standby/together.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { isGlobal } from '../../model/services/read.ts';
+import { isGlobal, isOneOff } from '../../model/services/read.ts';
 import { homeOf } from '../../model/volumes/home.ts';
 import { volumesOf } from '../../model/volumes/of-slot.ts';
 import { whyLeftOut } from './contents.ts';

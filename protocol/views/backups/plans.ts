@@ -1,6 +1,5 @@
 /** Finds the stacks and volumes that have backups on a schedule. */
 
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { BackupSettings, Repository } from '../../base/contract/backups.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { MESH_BACKUP } from '../../base/formats/backups.ts';
@@ -16,7 +15,7 @@ import { secret } from '../../model/objects/types/secret.ts';
 import { stackVolumes } from '../../model/objects/types/stack-volumes.ts';
 import { backupSettingsOf, idOfPlan } from '../../model/services/backups.ts';
 import { cloneOf } from '../../model/services/options/clone.ts';
-import type { Service } from '../../model/services/read.ts';
+import { isOneOff, type Service } from '../../model/services/read.ts';
 
 export interface BackupPlan {
   /** name of the stack or volume */

@@ -1,6 +1,5 @@
 /** Finds the stacks that have settings for drills, and their last results. */
 
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import { type DrillInfo, type DrillSettings, SAVED_SOURCES } from '../../base/contract/clones.ts';
 import { tryOr } from '../../base/failures/try-or.ts';
 import { DRILL_LABEL } from '../../base/formats/labels.ts';
@@ -12,7 +11,7 @@ import { isFuture } from '../../membership/verdict/past.ts';
 import { list as listObjects, read } from '../../model/objects/store.ts';
 import { drillResult } from '../../model/objects/types/drill-result.ts';
 import { jobTime, ticksAround } from '../../model/schedules/ticks.ts';
-import { isAtStop, type Service } from '../../model/services/read.ts';
+import { isAtStop, isOneOff, type Service } from '../../model/services/read.ts';
 
 const names = optional(list(text(4_096), 200));
 

@@ -1,7 +1,6 @@
 /** Plans a clone: its services, the source of each volume, and all refusals that the records allow. */
 
 import { succeededAt } from '../../auction/jobs/once.ts';
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import { worksOn } from '../../auction/standby/repeat-jobs.ts';
 import type { CloneChoice } from '../../base/contract/clones.ts';
 import type { Failure } from '../../base/contract/errors.ts';
@@ -17,7 +16,7 @@ import { findStack, isFailure } from '../../model/services/find.ts';
 import { cloneOf } from '../../model/services/options/clone.ts';
 import { joinsOf } from '../../model/services/options/joins.ts';
 import { mountsOf } from '../../model/services/options/mesh-socket.ts';
-import { isGlobal, replicasOf, type Service, shortName } from '../../model/services/read.ts';
+import { isGlobal, isOneOff, replicasOf, type Service, shortName } from '../../model/services/read.ts';
 import { isOfSource } from '../../model/volumes/of-slot.ts';
 import { guestsOf } from '../../network/overlay/guests.ts';
 import { listVolumes } from '../queries/volumes.ts';

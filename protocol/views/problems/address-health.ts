@@ -1,7 +1,6 @@
 /** Says what visitors get at each domain and published port, from tasks and counted requests (rule E29). */
 
-import { runsToEnd } from '../../auction/jobs/former-runs.ts';
-import { isOneOff } from '../../auction/slots/one-off.ts';
+import { isAnyJob } from '../../auction/jobs/former-runs.ts';
 import { keepsData } from '../../auction/slots/rollout-rows.ts';
 import type { SlotView } from '../../auction/slots/slots.ts';
 import { behindOf, endsOnPurpose, stackMates } from '../../auction/start-order/dependency-down.ts';
@@ -16,7 +15,7 @@ import type { State } from '../../base/state.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';
 import { hostBody, hostState, liveHosts } from '../../membership/verdict/view.ts';
 import { portKey } from '../../model/services/published.ts';
-import type { Service } from '../../model/services/read.ts';
+import { isOneOff, type Service } from '../../model/services/read.ts';
 import { certificateOf } from '../../network/domains/documents.ts';
 import { entranceFault } from '../../network/domains/entrances.ts';
 import { type Domain, domainsOf, type ServiceRoute } from '../../network/domains/routes.ts';
@@ -37,7 +36,7 @@ const failing = (reason: string): Verdict => ({ health: 'failing', reason });
 const atRisk = (reason: string): Verdict => ({ health: 'at-risk', reason });
 
 const runsAlways = (state: State, service: Service): boolean =>
-  !isOneOff(service) && !service.schedule && !runsToEnd(state, service);
+  !isOneOff(service) && !isAnyJob(state, service);
 
 /** Returns null if the service has a healthy task, or needs none. */
 function whyMissing(state: State, service: Service): string | null {

@@ -1,6 +1,5 @@
 /** Lists what is wrong in the mesh now. To add a kind, write its file, and name it here, in `ProblemKind`, `PROBLEM_KINDS` and `CURES`. */
 
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { Fix, Problem } from '../../base/contract/problems.ts';
 import { CURES } from '../../base/formats/cures.ts';
@@ -14,7 +13,7 @@ import { hostName, presentHosts } from '../../membership/verdict/view.ts';
 import { mutesOf } from '../../model/objects/mutes.ts';
 import { list } from '../../model/objects/store.ts';
 import { target } from '../../model/objects/types/target.ts';
-import { isAtStop, type Service } from '../../model/services/read.ts';
+import { isAtStop, isOneOff, type Service } from '../../model/services/read.ts';
 import { allLostWrites } from '../../model/volumes/abandoned.ts';
 import { openFailovers } from '../../model/volumes/failovers.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';

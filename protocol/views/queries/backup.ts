@@ -1,7 +1,6 @@
 /** Lists the desired state as objects that commands can create again: the main part of a backup. */
 
 import { succeededAt } from '../../auction/jobs/once.ts';
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { BackupHost, BackupService, BackupVolume, NetworkInput } from '../../base/contract/api.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -11,6 +10,7 @@ import { updateSets } from '../../model/autoupdate/sets.ts';
 import { list } from '../../model/objects/store.ts';
 import { network } from '../../model/objects/types/network.ts';
 import { COUNT_GROUP } from '../../model/services/autoscale.ts';
+import { isOneOff } from '../../model/services/parts.ts';
 import { serviceRows } from '../../model/services/rows.ts';
 import { allAnonymous } from '../../model/volumes/anonymous.ts';
 import { filledHome } from '../../model/volumes/home.ts';

@@ -1,9 +1,8 @@
 /** Tells how far a stack has come after a failover or an undo. */
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { FailoverProgress } from '../../base/contract/failovers.ts';
 import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { isAtStop, isGlobal, type Service } from '../../model/services/read.ts';
+import { isAtStop, isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
 import { allFailovers, type Taken } from '../../model/volumes/aside.ts';
 import { failoverNameOfService } from '../../model/volumes/failover-name.ts';
 import { oldestData, stackOfFailover } from '../../model/volumes/failovers.ts';

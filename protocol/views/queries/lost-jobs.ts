@@ -1,13 +1,12 @@
 /** Tells what becomes of finished jobs when older data comes back, by a failover, an undo or a restore (rule J10). */
 
 import { claimText, failureText } from '../../auction/claims/texts.ts';
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import { jobsLostBy, type OlderData } from '../../auction/standby/older-data.ts';
 import { isRepeating, runsOf, worksOn } from '../../auction/standby/repeat-jobs.ts';
 import { hasEndedBadly } from '../../auction/start-order/awaited.ts';
 import type { State } from '../../base/state.ts';
 import { type Hlc, hlcWall, type Millis } from '../../base/time.ts';
-import type { Service } from '../../model/services/read.ts';
+import { isOneOff, type Service } from '../../model/services/read.ts';
 import { usersOf } from '../../model/volumes/of-slot.ts';
 import { endOf, mayBeMissing, repeatOf } from '../../model/volumes/repeat.ts';
 

@@ -1,6 +1,5 @@
 /** Tells whether a one-off command would be a second server on the files of a running service (rule D16). */
 
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import { hasLiveTasks } from '../../auction/slots/task-hosts.ts';
 import type { RunSettings } from '../../base/contract/run.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
@@ -12,7 +11,7 @@ import { sameValue } from '../../base/wire/same.ts';
 import { serviceNamed } from '../../model/services/find.ts';
 import { imageIn } from '../../model/services/image.ts';
 import { allMountsIn } from '../../model/services/options/mounts.ts';
-import type { Service } from '../../model/services/read.ts';
+import { isOneOff, type Service } from '../../model/services/read.ts';
 import { isDatabasePath } from '../../model/volumes/anonymous.ts';
 import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { allowsOtherWriters } from '../../model/volumes/writers.ts';

@@ -1,6 +1,5 @@
 /** A stack as the API shows it: its services, its deploys and its compose file. */
 
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { StackConfig, StackDeploy, StackDetail } from '../../base/contract/stacks.ts';
 import type { State } from '../../base/state.ts';
 import { type Hlc, hlcWall, isoText } from '../../base/time.ts';
@@ -9,7 +8,7 @@ import { type StoredDeploy, stackDeploys } from '../../model/objects/types/stack
 import { stackFile } from '../../model/objects/types/stack-file.ts';
 import { keptTexts } from '../../model/services/kept-defaults.ts';
 import { NEXT_GROUP } from '../../model/services/next-release.ts';
-import { GROUPS, type Service, STOPPED_GROUP } from '../../model/services/read.ts';
+import { GROUPS, isOneOff, type Service, STOPPED_GROUP } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
 import { serviceRows } from '../../model/services/rows.ts';
 import { isLabelGroup } from '../../rows/records/label.ts';

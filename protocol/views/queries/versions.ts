@@ -1,6 +1,6 @@
 /** The versions of a service with their differences, and what a return to each would do. */
 
-import { runsToEnd } from '../../auction/jobs/former-runs.ts';
+import { isAnyJob } from '../../auction/jobs/former-runs.ts';
 import { takesNoRequests } from '../../auction/slots/no-requests.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { Difference, ReplacementInfo, VersionInfo } from '../../base/contract/results.ts';
@@ -11,7 +11,6 @@ import type { Made } from '../../model/services/changes.ts';
 import { differencesOf } from '../../model/services/differences.ts';
 import { historyOf, versionsOf, withMade } from '../../model/services/history.ts';
 import { rollbackTarget } from '../../model/services/last-working.ts';
-import { isJob } from '../../model/services/parts.ts';
 import type { Service } from '../../model/services/read.ts';
 import { withSettings } from '../../model/services/release-settings.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
@@ -75,8 +74,8 @@ function replacementInfo(state: State, service: Service, hasAnonymous: boolean):
 function whyStopsFirst(state: State, service: Service, handsOver: boolean): ReplacementInfo['stopsFirst'] {
   const reasons: ReplacementInfo['stopsFirst'] = [];
   if (replacementOf(service, handsOver).needsData) reasons.push('data');
-  if (isJob(service.spec) || runsToEnd(state, service)) reasons.push('job');
-  else if (updatePolicyOf(service).isStopFirst) reasons.push('order');
+  if (isAnyJob(state, service)) reasons.push('job');
+  else if (updatePolicyOf(service).asksToStopFirst) reasons.push('order');
   if (holdsPartOfHost(service)) reasons.push('host');
   if (needsHostPort(service)) reasons.push('port');
   const hasNoRequests = desiredSlots(state, service).some((slot) => takesNoRequests(state, service, slot));

@@ -1,12 +1,11 @@
 /** Says whether the wanted version of a service is good, from the problems that `shoal status` shows (rule C59). */
 
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { Problem } from '../../base/contract/problems.ts';
 import type { Outcome, ServiceInfo, Weight } from '../../base/contract/services.ts';
 import { PROBLEM_KINDS } from '../../base/formats/problem-kinds.ts';
 import type { State } from '../../base/state.ts';
-import type { Service } from '../../model/services/read.ts';
+import { isOneOff, type Service } from '../../model/services/read.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
 import { domainProblems, serviceProblems } from '../problems/index.ts';
 import { alarmsOf } from '../problems/requests-fail.ts';

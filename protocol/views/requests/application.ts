@@ -11,7 +11,7 @@ import {
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { previousVersion } from '../../model/services/history.ts';
-import { isAtStop, releaseOf, type Service } from '../../model/services/read.ts';
+import { isAtStop, isJobModeOrOneOff, releaseOf, type Service } from '../../model/services/read.ts';
 import type { Answers } from '../../network/domains/answers.ts';
 import { withoutIds } from '../../network/domains/paths.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
@@ -21,7 +21,7 @@ import { closedPorts } from '../queries/closed-ports.ts';
 import { ageOf, updateInfo } from '../queries/update.ts';
 import { latestRelease, recentlyFailed, watchesRequests } from '../trial/failing-path.ts';
 import { trialEndOf } from '../trial/period.ts';
-import { isDisturbed, isLasting, isServer, mayBeStarting } from './disturbed.ts';
+import { isDisturbed, isLasting, mayBeStarting } from './disturbed.ts';
 
 export interface Application {
   stack: Service[];
@@ -107,7 +107,7 @@ function applicationOf(state: State, entry: Service): Application {
   const isNeeded = (one: Service): boolean => behind.has(one) || keepsData(state, one);
   const mayMend = (one: Service): boolean => changed.includes(one) || isNeeded(one) || !isLasting(one);
   const isBystander = ({ id }: Service): boolean => failing.some((alarm) => alarm.bystanders?.includes(id));
-  const involved = stack.filter((one) => isServer(one) && !one.schedule && !isBystander(one));
+  const involved = stack.filter((one) => !isJobModeOrOneOff(one) && !one.schedule && !isBystander(one));
   if (isAtStop(entry) || involved.some((one) => isChanging(state, one, isNeeded(one))))
     changedAt.set(entry.id, state.now);
   // A wrong port is a problem of its own. Its fix makes no version, so an alarm would outlast it.
@@ -122,7 +122,7 @@ function applicationOf(state: State, entry: Service): Application {
     isChanging: changedAt.has(entry.id),
     hasBegun: changed.some(
       (one) =>
-        isServer(one) &&
+        !isJobModeOrOneOff(one) &&
         !one.next?.spec &&
         servingOf(state, one).some(({ row }) => row.group === one.generation),
     ),
@@ -139,7 +139,8 @@ function suspectOf(state: State, stack: readonly Service[], behind: Set<Service>
   if (blamed) return blamed;
   const rankOf = (one: Service): string => {
     const isUpdated = previousVersion(state.table, one.id) !== null;
-    const runsOn = isServer(one) && !viewsOf(state, one).some(({ holder }) => holder?.body.finished);
+    const runsOn =
+      !isJobModeOrOneOff(one) && !viewsOf(state, one).some(({ holder }) => holder?.body.finished);
     const signs = [isUpdated, runsOn, !keepsData(state, one), behind.has(one)];
     return `${signs.map(Number).join('')} ${releaseOf(one)}`;
   };

@@ -1,13 +1,12 @@
 /** Tells when failed requests say nothing about a release (rules C29, C59). */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import { publishedClaim } from '../../auction/slots/slots.ts';
 import { endsOnPurpose, isHostJustLost } from '../../auction/start-order/dependency-down.ts';
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { isRollback } from '../../model/services/history.ts';
-import { isJob, type Service } from '../../model/services/read.ts';
+import { isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
 import { ageOf } from '../queries/update.ts';
 
 /** A task without a health check may need this long until it listens. */
@@ -15,8 +14,6 @@ const START_MS = 60_000;
 
 export const mayBeStarting = (state: State, claim: ClaimEntry): boolean =>
   !claim.body.isChecked && ageOf(state, claim) < START_MS;
-
-export const isServer = (service: Service): boolean => !isJob(service.spec) && !isOneOff(service);
 
 /** True while requests may fail for another reason: a host is lost, or a task of the stack is down or goes back. */
 export function isDisturbed(state: State, service: Service, stack: readonly Service[]): boolean {
@@ -33,4 +30,4 @@ export function isDisturbed(state: State, service: Service, stack: readonly Serv
 
 /** A job that is still to run has no task that could be down. */
 export const isLasting = (service: Service): boolean =>
-  isServer(service) && (service.spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') === 'any';
+  !isJobModeOrOneOff(service) && (service.spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') === 'any';

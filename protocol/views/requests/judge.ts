@@ -6,7 +6,7 @@ import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { isRollback } from '../../model/services/history.ts';
-import type { Service } from '../../model/services/read.ts';
+import { isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
 import { type Answers, type AnswerTable, goodIn, WHOLE_DOMAIN } from '../../network/domains/answers.ts';
@@ -16,7 +16,7 @@ import { hasOldRows, writeUpdate } from '../../reconcile/containers/rollout.ts';
 import { updateInfo } from '../queries/update.ts';
 import { latestRelease, watchesRequests } from '../trial/failing-path.ts';
 import { surveyApplications } from './application.ts';
-import { isDisturbed, isServer, mayBeStarting } from './disturbed.ts';
+import { isDisturbed, mayBeStarting } from './disturbed.ts';
 import { countDomains, reviewDomains } from './domain-alarm.ts';
 import { countPaths } from './path-counts.ts';
 import { reviewPaths } from './path-trial.ts';
@@ -64,7 +64,7 @@ function watchUpdates(state: State, counts: AnswerTable): void {
 }
 
 const isJudged = (state: State, service: Service): boolean =>
-  isServer(service) &&
+  !isJobModeOrOneOff(service) &&
   watchesRequests(service) &&
   hasOldRows(state, service) &&
   updatePolicyOf(service).onFailure !== 'continue' &&

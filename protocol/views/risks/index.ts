@@ -1,11 +1,11 @@
 /** Lists the risks of the mesh or of a stack: each kind once, and once more for its dismissed subjects. */
 
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { Risk } from '../../base/contract/status.ts';
 import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { mutesOf } from '../../model/objects/mutes.ts';
 import { cloneOf } from '../../model/services/options/clone.ts';
+import { isOneOff } from '../../model/services/parts.ts';
 import { RISKS } from './kinds.ts';
 
 export function listRisks(state: State, stack?: string): Risk[] {

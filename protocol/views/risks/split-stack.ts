@@ -9,7 +9,6 @@ import {
 } from '../../auction/placement/stack-site.ts';
 import { straysOf, takersAt } from '../../auction/placement/strays.ts';
 import { movingWith, whyNoRoom } from '../../auction/placement/volume-users.ts';
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import { isFolder } from '../../base/formats/folder.ts';
 import { STACK_SITE_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
@@ -17,7 +16,7 @@ import { shellWord } from '../../base/text/shell-word.ts';
 import { hasSites } from '../../membership/verdict/sites.ts';
 import { hostWord, liveHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
-import { isJob, type Service } from '../../model/services/read.ts';
+import { isJob, isOneOff, type Service } from '../../model/services/read.ts';
 import { refuseFolders } from '../../model/volumes/movable.ts';
 
 /** Returns the commands that bring these volumes to a site, as far as they would work now. */

@@ -1,11 +1,10 @@
 /** The ten minutes after a deploy, in which failures are held against the release (rule C59). */
 
-import { isOneOff } from '../../auction/slots/one-off.ts';
 import type { State } from '../../base/state.ts';
 import { type Millis, stampedAt } from '../../base/time.ts';
 import { pastTime } from '../../membership/verdict/past.ts';
 import { changedAt } from '../../model/services/auto-release.ts';
-import { isAtStop, type Service } from '../../model/services/read.ts';
+import { isAtStop, isOneOff, type Service } from '../../model/services/read.ts';
 import type { RolloutBody } from '../../rows/records/rollout.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 

@@ -20,7 +20,7 @@ import { unmetConstraint } from '../../../model/services/constraints/parse.ts';
 import { dataFoldersOf } from '../../../model/services/data-folders.ts';
 import { serviceNamed } from '../../../model/services/find.ts';
 import { allMountsIn, bindsPath } from '../../../model/services/options/mounts.ts';
-import { isGlobal, replicasOf } from '../../../model/services/read.ts';
+import { isGlobal, isOneOff, replicasOf } from '../../../model/services/read.ts';
 import { followedFoldersOf } from '../../../model/services/read-folders.ts';
 import { readPaths } from '../../../model/services/shared-folders.ts';
 import { withLabels } from '../../../model/services/write.ts';
@@ -98,7 +98,7 @@ function returnsToData({ state, command }: Deciding, path: string, spec: Service
 function holdsData({ state, command, specs }: Deciding, path: string): boolean {
   if (homeOf(state, path) !== null || specs.some((spec) => dataFoldersOf(spec).includes(path))) return true;
   // A restore brings back what was, and a one-off command decides nothing for its service.
-  if (command.exact || specs.some(({ Labels }) => Labels?.[ONE_OFF_LABEL] !== undefined)) return false;
+  if (command.exact || specs.some((spec) => isOneOff({ spec }))) return false;
   const isOfProject = command.checkout?.[path] !== undefined;
   const isOfDatabase = specs
     .flatMap(({ TaskTemplate }) => allMountsIn(TaskTemplate))

@@ -1,6 +1,6 @@
 /** Decides which jobs a deploy repeats for their bind mounts (rule C67), and stores which defaults a service follows (rule C68). */
 
-import { isAwaitedJob, runsToEnd } from '../../../auction/jobs/former-runs.ts';
+import { isAnyJob, isAwaitedJob } from '../../../auction/jobs/former-runs.ts';
 import { runningClaims } from '../../../auction/slots/slots.ts';
 import type { KeptDefaults } from '../../../base/contract/backup.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
@@ -13,7 +13,7 @@ import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { formerDefaults, KEPT_GROUP, keptTexts, stillKept } from '../../../model/services/kept-defaults.ts';
 import { saysAlways } from '../../../model/services/parts.ts';
-import { isJob, type Service, shortName } from '../../../model/services/read.ts';
+import { type Service, shortName } from '../../../model/services/read.ts';
 import { withLabels, writeGroup } from '../../../model/services/write.ts';
 import { foldersOf, hasBindMount } from '../../../model/volumes/folders.ts';
 import { holdsPartOfHost, isExclusive } from '../../../model/volumes/replacement.ts';
@@ -44,7 +44,7 @@ function keptOf(state: State, { checkout = {} }: Deploy, held: Service, given: S
     isRepeatable: isAwaitedJob(state, held) && hasBindMount(held.spec),
     action: actionOf(held),
     written: foldersOf(given).flatMap(({ path }) => checkout[path] ?? []),
-    mustStopFirst: isJob(held.spec) || runsToEnd(state, held) || isExclusive(held) || holdsPartOfHost(held),
+    mustStopFirst: isAnyJob(state, held) || isExclusive(held) || holdsPartOfHost(held),
     isListening: runningClaims(state, held).some(({ body }) => body.listening),
   });
   return stillKept(former, given);

@@ -1,6 +1,5 @@
 /** Records the volumes that a stack creates for a deployer or with `--expires`, and renews its expiry (rules A8, A9). */
 
-import { isOneOff } from '../../../auction/slots/one-off.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import { limited } from '../../../base/formats/rights.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
@@ -9,6 +8,7 @@ import type { State } from '../../../base/state.ts';
 import { list, put, read, remove } from '../../../model/objects/store.ts';
 import { MAX_VOLUMES, type StackVolumes, stackVolumes } from '../../../model/objects/types/stack-volumes.ts';
 import { jobTime } from '../../../model/schedules/ticks.ts';
+import { isOneOff } from '../../../model/services/parts.ts';
 import { foundVolumes, isFresh, plainVolumes } from '../../../model/volumes/fresh.ts';
 import { isOfSource } from '../../../model/volumes/of-slot.ts';
 import { specsAfter } from '../../../model/volumes/search.ts';

@@ -1,10 +1,9 @@
 /** Records at a deploy which services a new one succeeds (rule D16). */
 
-import { isOneOff } from '../../../auction/slots/one-off.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
-import type { Service } from '../../../model/services/read.ts';
+import { isOneOff, type Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { sourcesOf } from '../../../model/volumes/of-slot.ts';
 import { SUCCEEDS_GROUP, succeededBy } from '../../../model/volumes/writers.ts';

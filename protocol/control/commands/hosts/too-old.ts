@@ -1,11 +1,11 @@
 /** Refuses changes to services while a member is too old to obey them (rule K6). */
 
-import { isOneOff } from '../../../auction/slots/one-off.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { refuseWhileTooOld } from '../../../membership/verdict/level.ts';
 import { findService, isFailure } from '../../../model/services/find.ts';
+import { isOneOff } from '../../../model/services/parts.ts';
 
 const CHANGES: ReadonlySet<Command['command']> = new Set([
   'deploy',

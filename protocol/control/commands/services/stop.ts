@@ -1,6 +1,5 @@
 /** Stops and starts services. A stop is a label, so backups hold it and a deploy removes it (rule C50). */
 
-import { isOneOff } from '../../../auction/slots/one-off.ts';
 import { isStopped } from '../../../auction/slots/rollout-rows.ts';
 import { dataOf } from '../../../auction/slots/stopped-data.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
@@ -14,7 +13,14 @@ import { fewOf } from '../../../base/text/few-of.ts';
 import { hostState, presentHosts, sortedNames } from '../../../membership/verdict/view.ts';
 import { listing, stopChange } from '../../../model/services/changes.ts';
 import { findServices, isFailure } from '../../../model/services/find.ts';
-import { idOfName, isAtStop, releaseOf, type Service, STOPPED_GROUP } from '../../../model/services/read.ts';
+import {
+  idOfName,
+  isAtStop,
+  isOneOff,
+  releaseOf,
+  type Service,
+  STOPPED_GROUP,
+} from '../../../model/services/read.ts';
 import { withLabels } from '../../../model/services/write.ts';
 import { holdersOf } from '../../../model/volumes/home.ts';
 import { madeOf, usersOf } from '../../../model/volumes/of-slot.ts';

@@ -2,14 +2,13 @@
 
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import type { LivePath } from '../../../base/engine.ts';
-import { ONE_OFF_LABEL } from '../../../base/formats/labels.ts';
 import { slotService } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
 import type { Table } from '../../../rows/records/table.ts';
 import { usesOf } from '../../files/uses.ts';
 import { cloneOf } from '../../services/options/clone.ts';
 import { type Origin, storedOrigins } from '../../services/origins.ts';
-import type { Service } from '../../services/read.ts';
+import { isOneOff, type Service } from '../../services/read.ts';
 import { readVersion } from './versions.ts';
 
 /** 0.5 has stored the origin of a mounted folder in its version. */
@@ -24,8 +23,9 @@ export const originsOf = (table: Table, { id, spec }: Service): Origin[] =>
 
 function mountedOrigins({ table, services }: State, service: Service): Origin[] {
   // A command of `shoal run` sees what its service sees.
-  const isOneOff = service.spec.Labels?.[ONE_OFF_LABEL] !== undefined;
-  const owners = isOneOff ? [...services.values()].filter(({ stack }) => stack === service.stack) : [service];
+  const owners = isOneOff(service)
+    ? [...services.values()].filter(({ stack }) => stack === service.stack)
+    : [service];
   return owners.flatMap((one) => originsOf(table, one)).filter(({ isMounted }) => isMounted);
 }
 

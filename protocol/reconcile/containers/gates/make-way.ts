@@ -9,7 +9,7 @@ import type { Work } from '../../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../../auction/claims/write.ts';
 import { runsToEnd } from '../../../auction/jobs/former-runs.ts';
 import { release } from '../../../auction/placement/auction.ts';
-import { takesNoRequests } from '../../../auction/slots/no-requests.ts';
+import { replacementInSlot } from '../../../auction/slots/no-requests.ts';
 import { publishedClaim } from '../../../auction/slots/slots.ts';
 import type { ObservedContainer } from '../../../base/engine.ts';
 import { claimId, type Slot, slotService, splitClaimId } from '../../../base/slot.ts';
@@ -17,9 +17,7 @@ import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { specOfTask } from '../../../model/services/releases.ts';
-import { handsOver } from '../../../model/volumes/anonymous.ts';
 import { writtenVolumesOf } from '../../../model/volumes/of-slot.ts';
-import { replacementOf } from '../../../model/volumes/replacement.ts';
 import { isHealthy, NO_CONTAINER, RUN } from '../../../rows/records/claim.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
 import { failWork } from '../failed.ts';
@@ -28,7 +26,7 @@ import { type Gate, waitFor } from './gate.ts';
 
 /** Waits while the containers that block the new one are being stopped. */
 export const makeWay: Gate = (state, { service, work, plan }) => {
-  const { needsData: writes, awaitsEnd } = replacementOf(service, handsOver(state, work.slot, state.self));
+  const { needsData: writes, awaitsEnd } = replacementInSlot(state, service, work.slot, state.self);
   if (writes && stopStarting(state, work)) return waitFor('its other container to stop');
   const wanted = new Set(
     plan()
@@ -42,8 +40,7 @@ export const makeWay: Gate = (state, { service, work, plan }) => {
   const usesData = (seen: ObservedContainer): boolean =>
     seen.name !== work.container &&
     ((writes && slotOfContainer(seen) === work.slot) || anonymousIn(seen).some((one) => inherited.has(one)));
-  const runsAlone = runsToEnd(state, service) || takesNoRequests(state, service, work.slot);
-  const endsFirst = awaitsEnd || (!writes && runsAlone);
+  const endsFirst = awaitsEnd || (!writes && runsToEnd(state, service));
   // Both containers of a restart have one claim, so `stop-first.ts` does not see the former one.
   const isFormer = ({ name, claim }: ObservedContainer): boolean =>
     endsFirst && name !== work.container && claim === claimId(work.slot, work.generation);

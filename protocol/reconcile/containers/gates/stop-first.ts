@@ -9,11 +9,9 @@ import { claimStatus } from '../../../auction/claims/status.ts';
 import { updateClaim } from '../../../auction/claims/write.ts';
 import { mustMakeRoom } from '../../../auction/filters/room.ts';
 import { isGivingWay } from '../../../auction/jobs/former-runs.ts';
-import { takesNoRequests } from '../../../auction/slots/no-requests.ts';
+import { replacementInSlot } from '../../../auction/slots/no-requests.ts';
 import type { State } from '../../../base/state.ts';
 import { isUnattended } from '../../../membership/verdict/endpoints.ts';
-import { handsOver } from '../../../model/volumes/anonymous.ts';
-import { replacementOf } from '../../../model/volumes/replacement.ts';
 import { hasWon } from '../../../rows/records/claim.ts';
 import { entriesOf } from '../../../rows/records/table.ts';
 import type { Gate, Start } from './gate.ts';
@@ -21,9 +19,8 @@ import type { Gate, Start } from './gate.ts';
 /** `make-way.ts` handles old containers that write volumes, since a rollback may restart them. */
 export const stopFirst: Gate = (state, start) => {
   const { service, work, claim } = start;
-  const { awaitsEnd, makesRoom, needsData } = replacementOf(service, handsOver(state, work.slot, state.self));
-  const hasNoRequests = !needsData && takesNoRequests(state, service, work.slot);
-  if (!awaitsEnd && !hasNoRequests && !(makesRoom && lacksRoom(state, start))) return 'go';
+  const { awaitsEnd, makesRoom } = replacementInSlot(state, service, work.slot, state.self);
+  if (!awaitsEnd && !(makesRoom && lacksRoom(state, start))) return 'go';
   const awaited = entriesOf(state.table, 'claim', work.slot).filter(
     (entry) => isPredecessor(entry, work) && isStillThere(state, entry),
   );
