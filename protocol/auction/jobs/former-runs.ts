@@ -27,6 +27,12 @@ export const runsToEnd = (state: State, service: Service): boolean =>
 export const isAnyJob = (state: State, service: Service): boolean =>
   service.schedule !== undefined || runsToEnd(state, service);
 
+/** A file may say only `restart: "no"` of a migration, so such a service is treated with the same care as a job. */
+export const isJobOrNeverRestarts = (state: State, service: Service): boolean =>
+  isAnyJob(state, service) ||
+  isOneOff(service) ||
+  service.spec.TaskTemplate.RestartPolicy?.Condition === 'none';
+
 /** True if the wanted version comes from `shoal update --force`. */
 export const endsFormerRuns = ({ table }: State, { id, generation }: Service): boolean =>
   entriesOf(table, 'rollout', id).some(({ body }) => body.generation === generation && body.endsRuns);

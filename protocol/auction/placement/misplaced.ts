@@ -3,11 +3,12 @@
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
-import { isGlobal, isJob, isOneOff, type Service } from '../../model/services/read.ts';
+import { isGlobal, type Service } from '../../model/services/read.ts';
 import { anonymousFor } from '../../model/volumes/anonymous.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
 import { ableHosts, bareCandidate } from '../candidates/candidates.ts';
 import type { ClaimEntry } from '../claims/order.ts';
+import { isJobOrNeverRestarts } from '../jobs/former-runs.ts';
 import { serviceInSlot } from '../slots/rollout-rows.ts';
 import { viewSlot } from '../slots/slots.ts';
 
@@ -44,12 +45,9 @@ export function whyTied(state: State, service: Service, slot: Slot): string | nu
   return whyTiedAlone(state, service, slot) ?? together;
 }
 
-export const endsForGood = ({ spec }: Service): boolean =>
-  isJob(spec) || isOneOff({ spec }) || spec.TaskTemplate.RestartPolicy?.Condition === 'none';
-
 /** Returns why a running task cannot move even with its group, or null. */
 export function whyTiedAlone(state: State, service: Service, slot: Slot): string | null {
-  if (endsForGood(service)) return 'it is a job';
+  if (isJobOrNeverRestarts(state, service)) return 'it is a job';
   return hasVolumes(service) || anonymousFor(state, slot).length > 0 ? 'its data is there' : null;
 }
 

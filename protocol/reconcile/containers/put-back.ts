@@ -7,7 +7,7 @@ import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { reasonText } from '../../auction/claims/texts.ts';
 import type { Work } from '../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
-import { runsToEnd } from '../../auction/jobs/former-runs.ts';
+import { isJobOrNeverRestarts } from '../../auction/jobs/former-runs.ts';
 import { release } from '../../auction/placement/auction.ts';
 import { containerName } from '../../auction/placement/bid.ts';
 import {
@@ -85,7 +85,7 @@ function formerWithoutData(
   const { returnsTo } = entry.body;
   if (returnsTo === undefined || !canRollBackTo(state, service, returnsTo)) return undefined;
   if (!mayPutBack(state, entry, returnsTo)) return undefined;
-  const runsOnce = runsToEnd(state, service) || service.spec.TaskTemplate.RestartPolicy?.Condition === 'none';
+  const runsOnce = isJobOrNeverRestarts(state, service);
   const isTolerated = !isPausedBy(service, 1, desiredSlots(state, service).length);
   const endsOften = entriesOf(state.table, 'claim', entry.row.id).some(
     ({ body }) => body.lastExit?.cleanEnds,

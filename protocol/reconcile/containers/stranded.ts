@@ -9,8 +9,8 @@ import {
 } from '../../auction/candidates/candidates.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { firstRefusal } from '../../auction/filters/index.ts';
-import { runsToEnd } from '../../auction/jobs/former-runs.ts';
-import { endsForGood, whyTiedAlone } from '../../auction/placement/misplaced.ts';
+import { isJobOrNeverRestarts } from '../../auction/jobs/former-runs.ts';
+import { whyTiedAlone } from '../../auction/placement/misplaced.ts';
 import { viewSlot } from '../../auction/slots/slots.ts';
 import { isLeftBehind, isWithLeader } from '../../auction/slots/together.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
@@ -47,7 +47,7 @@ const followersOf = (state: State, leader: Slot) =>
     .slice(1)
     .flatMap((slot) => {
       const service = state.services.get(slotService(slot));
-      return service ? { service, slot, isJob: endsForGood(service) || runsToEnd(state, service) } : [];
+      return service ? { service, slot, isJob: isJobOrNeverRestarts(state, service) } : [];
     });
 
 /** A follower that only pauses after a crash will start again where it is. */

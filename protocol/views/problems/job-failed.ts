@@ -1,8 +1,8 @@
 /** A task has ended with an error, and its restart policy allows no further try. */
 
+import { isJobOrNeverRestarts } from '../../auction/jobs/former-runs.ts';
 import { manualFix } from '../../base/words/fixes.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';
-import { isJob } from '../../model/services/read.ts';
 import { restoreFixes } from '../backups/before-release.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, type Fixes, NEW_VERSION, severityOf, shoal, taskText } from './finding.ts';
@@ -15,7 +15,7 @@ export const jobFailed: Check<ServiceReport> = (state, report) => {
     ({ state, exitCode, isFormer }) => state === 'failed' && exitCode !== null && !isFormer,
   );
   if (!failed) return null;
-  const runsOnce = isJob(service.spec) || service.spec.TaskTemplate.RestartPolicy?.Condition === 'none';
+  const runsOnce = isJobOrNeverRestarts(state, service);
   const offer = releaseFixes(state, service).rollback;
   // Only the rollback of its stack runs no old migration on the present data.
   const rollback = !runsOnce || offer?.type === 'stack' ? offer : undefined;
