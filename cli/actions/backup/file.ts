@@ -8,7 +8,7 @@ import {
   faultOfDocument,
   MAX_RESTORE_BYTES,
 } from '../../../protocol/base/formats/backup-file.ts';
-import { badRequest } from '../../base/failure.ts';
+import { badRequest, messageOf } from '../../base/failure.ts';
 import { readTextFile, STDIN, TextFileError } from '../../base/text/text-file.ts';
 import { placeOf } from '../../compose/read/position.ts';
 
@@ -32,7 +32,7 @@ export const writeBackup = (path: string, backup: Backup): void => {
     renameSync(aside, path);
   } catch (error) {
     rmSync(aside, { force: true });
-    throw badRequest(`cannot write ${path}: ${error instanceof Error ? error.message : String(error)}`);
+    throw badRequest(`cannot write ${path}: ${messageOf(error)}`);
   }
 };
 

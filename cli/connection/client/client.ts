@@ -21,7 +21,7 @@ import {
 import type { ForwardRequest } from '../../../protocol/base/contract/sessions.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { EXEC_PROTOCOL } from '../../../protocol/base/formats/exec-frames.ts';
-import { badRequest, CommandError, ConnectionFault, unreachable } from '../../base/failure.ts';
+import { badRequest, CommandError, ConnectionFault, messageOf, unreachable } from '../../base/failure.ts';
 import type { Io } from '../../base/io.ts';
 import { howToStart, reasonsAt } from './no-agent.ts';
 import { createTurns } from './turns.ts';
@@ -113,7 +113,7 @@ export const connectionFault = (error: unknown, name: string): CommandError => {
     const message = `this user may not use the agent's socket ${name}: run the command with sudo, or join the docker group`;
     return new CommandError({ code: 'NOT_ALLOWED', message });
   }
-  const reason = reasonsAt(name)[codeOf(error)] ?? (error instanceof Error ? error.message : String(error));
+  const reason = reasonsAt(name)[codeOf(error)] ?? messageOf(error);
   return new ConnectionFault({ code: 'UNREACHABLE', message: `no agent answers at ${name}: ${reason}` });
 };
 

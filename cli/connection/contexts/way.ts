@@ -1,6 +1,6 @@
 /** Sends requests to one host of a remembered mesh, and takes the next host when that one cannot be reached. */
 
-import { unreachable } from '../../base/failure.ts';
+import { messageOf, unreachable } from '../../base/failure.ts';
 import { createClient } from '../client/client.ts';
 import type { Way } from '../client/way.ts';
 import { readSshAddress } from '../ssh/address.ts';
@@ -48,7 +48,7 @@ export function byContext(context: Remembered, env: NodeJS.ProcessEnv, tell: (li
         if (faults.length > 0) prefer(env, context, address);
         return;
       } catch (error) {
-        faults.push(error instanceof Error ? error.message : String(error));
+        faults.push(messageOf(error));
         hosts.push(hosts.shift() ?? address);
       }
     }
@@ -82,7 +82,7 @@ export function byContext(context: Remembered, env: NodeJS.ProcessEnv, tell: (li
           way = undefined;
           hosts.push(hosts.shift() ?? '');
         }
-        if (!way) await searchOnce([error instanceof Error ? error.message : String(error)]);
+        if (!way) await searchOnce([messageOf(error)]);
         await way?.ready();
       }
     },

@@ -57,14 +57,14 @@ export const parseTimeout = (text: string): number => {
   return ms;
 };
 
-export const withWaitOptions = (command: Command, forWhat = ''): Command =>
+export const withWaitOptions = (command: Command): Command =>
   command
     .addOption(
-      new Option('--timeout <duration>', `longest time to wait${forWhat}`)
+      new Option('--timeout <duration>', 'longest time to wait')
         .argParser(parseTimeout)
         .default(DEFAULT_TIMEOUT_MS, '60s'),
     )
-    .option('-d, --detach', `do not wait${forWhat}`);
+    .option('-d, --detach', 'do not wait');
 
 const withWaitTimeout = (command: Command): Command =>
   command.option(

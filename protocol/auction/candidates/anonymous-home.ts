@@ -16,7 +16,7 @@ import {
 } from '../../model/volumes/anonymous.ts';
 import { homesElsewhere } from '../../model/volumes/home.ts';
 import { sourcesByTarget } from '../../model/volumes/of-slot.ts';
-import { isRemovedHost } from '../../rows/records/merge.ts';
+import { isLostHost } from '../../model/volumes/standbys.ts';
 import { canRun } from '../filters/feasible.ts';
 
 /** Returns the host that the slot stays on, unless that is `host` itself or the slot may run anywhere. */
@@ -34,7 +34,7 @@ export function anonymousElsewhere(
   if (database) return database.host === host ? undefined : database.host;
   const homes = group
     .flatMap((one) => anonymousFor(state, one).map((volume) => volume.host))
-    .filter((home) => !isLost(state, home) && !isDrained(state, home) && !isShuttingDown(state, home))
+    .filter((home) => !isLostHost(state, home) && !isDrained(state, home) && !isShuttingDown(state, home))
     .filter((home) => canRun(state, home, servicesWith(state, slot), true))
     .filter((home) => homesElsewhere(state, service, slot, home).length === 0);
   return homes.includes(host) ? undefined : homes[0];
@@ -48,7 +48,7 @@ export function awaitedDatabase(state: State, slot: Slot): Anonymous | undefined
   return group
     .flatMap((one) => [...databasesOf(state, one), ...keptInShutdown(state, one)])
     .filter((one) => !isReplacedElsewhere(state, one))
-    .find(({ host }) => isLost(state, host) || canRun(state, host, users, true));
+    .find(({ host }) => isLostHost(state, host) || canRun(state, host, users, true));
 }
 
 /** True if a named volume of another host is now mounted at its path. No host could run a task that waits for both. */
@@ -75,6 +75,3 @@ function keptInShutdown(state: State, slot: Slot): Anonymous[] {
     (one) => isAwaited(one.host) && (hasFiles(one) || one.hasRdb) && !isGivenUp(state, one),
   );
 }
-
-const isLost = (state: State, host: HostId): boolean =>
-  isRemovedHost(state.table, host) || ['failed', 'left'].includes(hostState(state, host));

@@ -2,10 +2,9 @@
 
 import { takesNoRequests } from '../../auction/slots/no-requests.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { readDependsOn } from '../../base/formats/depends-on.ts';
-import { DEPENDS_ON_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { requirementsOf } from '../../model/services/options/index.ts';
+import { declaredDependencies } from '../../model/services/parts.ts';
 import { portKey } from '../../model/services/published.ts';
 import { hostPortsOf, portsOf, reservationsOf, type Service } from '../../model/services/read.ts';
 import { specOfVersion } from '../../model/services/releases.ts';
@@ -31,9 +30,7 @@ export function prunedLast(
 
 function dependsOn({ spec, fallback }: Service, { ownName }: Service): boolean {
   const releases = fallback ? [spec, specOfVersion(spec, fallback)] : [spec];
-  return releases
-    .flatMap(({ Labels }) => readDependsOn(Labels?.[DEPENDS_ON_LABEL] ?? '') ?? [])
-    .some(({ service }) => service === ownName);
+  return releases.flatMap(declaredDependencies).some(({ service }) => service === ownName);
 }
 
 function canRunBeside(state: State, pruned: Service, steps: readonly Step[]): boolean {

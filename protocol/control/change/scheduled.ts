@@ -2,13 +2,10 @@
 
 import type { Dependency } from '../../base/contract/services.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { readDependsOn } from '../../base/formats/depends-on.ts';
-import { DEPENDS_ON_LABEL, SCHEDULE_LABEL, STOPPED_LABEL } from '../../base/formats/labels.ts';
+import { SCHEDULE_LABEL, STOPPED_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
+import { declaredDependencies } from '../../model/services/parts.ts';
 import { isAtStop, type Service } from '../../model/services/read.ts';
-
-export const dependenciesOf = (spec: ServiceSpec): Dependency[] =>
-  readDependsOn(spec.Labels?.[DEPENDS_ON_LABEL] ?? '') ?? [];
 
 const hasSchedule = (spec: ServiceSpec): boolean =>
   spec.TaskTemplate.ContainerSpec.Labels?.[SCHEDULE_LABEL] !== undefined;
@@ -24,7 +21,9 @@ export const staysScheduled = (held: Service, spec: ServiceSpec): boolean =>
 export function requiredJobs(state: State, given: readonly ServiceSpec[]): Dependency[] {
   const present = [...state.services.values()].map(({ spec }) => spec);
   const specs = [...new Map([...present, ...given].map((spec) => [spec.Name, spec])).values()];
-  const edges = specs.flatMap((spec) => dependenciesOf(spec).map((needs) => ({ name: spec.Name, needs })));
+  const edges = specs.flatMap((spec) =>
+    declaredDependencies(spec).map((needs) => ({ name: spec.Name, needs })),
+  );
   const excluded = new Set(specs.filter(hasSchedule).map(({ Name }) => Name));
   for (const reached of excluded)
     for (const { name, needs } of edges) if (needs.service === reached) excluded.add(name);

@@ -9,8 +9,9 @@ import { mayAppear } from '../../auction/filters/feasible.ts';
 import { saysOnce, storedSuccess, successIn } from '../../auction/jobs/once.ts';
 import { type Nomination, nominate } from '../../auction/placement/nominate.ts';
 import { waitFor } from '../../auction/slots/dependencies.ts';
-import { desiredSlots, type SlotView, viewSlot } from '../../auction/slots/slots.ts';
+import type { SlotView } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
+import { viewsOf } from '../../auction/updates/watch.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { DeployPlan, DeployResult, PlannedTask } from '../../base/contract/results.ts';
 import type { Requirement } from '../../base/engine.ts';
@@ -115,7 +116,7 @@ const isFollower = (state: State, id: string): boolean =>
 
 function tasksAfter(before: State, after: State, id: string): PlannedTask[] {
   const service = after.services.get(id);
-  const views = service ? desiredSlots(after, service).map((slot) => viewSlot(after, service, slot)) : [];
+  const views = service ? viewsOf(after, service) : [];
   const open = views.filter(({ holder }) => holder === undefined).map(({ slot }) => slot);
   const nominations = new Map(
     service && open.length > 0

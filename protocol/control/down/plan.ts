@@ -11,7 +11,7 @@ import { limited } from '../../base/formats/rights.ts';
 import { routeKey } from '../../base/formats/route.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { isFailure } from '../../model/services/find.ts';
+import { isFailure, serviceNamed } from '../../model/services/find.ts';
 import type { Service } from '../../model/services/read.ts';
 import { holdersOf } from '../../model/volumes/home.ts';
 import { anonymousUseOf, isOfSource } from '../../model/volumes/of-slot.ts';
@@ -23,7 +23,7 @@ import { copyOf } from '../commands/copy-state.ts';
 import { carryOut } from '../commands/execute.ts';
 import { readOnlyRefusal } from '../commands/state.ts';
 import { isTakenSilently, openedPaths } from '../guards/opened-paths.ts';
-import { firstOf, heldAs } from '../users/asked.ts';
+import { firstOf } from '../users/asked.ts';
 import { refuseReturn } from '../users/changes.ts';
 import { refusal, refuseService } from '../users/host-access.ts';
 
@@ -148,7 +148,7 @@ function ownVolumes(
 }
 
 function refuseShared(state: State, stack: string, { name, services }: VolumeInfo): Failure | null {
-  const stranger = services.find((service) => heldAs(state, service)?.stack !== stack);
+  const stranger = services.find((service) => serviceNamed(state, service)?.stack !== stack);
   if (stranger === undefined) return null;
   return failure(
     'BUSY',

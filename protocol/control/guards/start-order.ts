@@ -6,6 +6,7 @@ import { findCircle, readDependsOn } from '../../base/formats/depends-on.ts';
 import { DEPENDS_ON_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { joinsOf } from '../../model/services/options/joins.ts';
+import { declaredDependencies } from '../../model/services/parts.ts';
 import type { Change, Fault } from './change.ts';
 import { namedFaultsOfEach } from './change.ts';
 
@@ -37,8 +38,4 @@ function faultsOf({ Name, Labels }: ServiceSpec, all: ReadonlyMap<string, Servic
  * processes or volumes this one uses.
  */
 const awaitedBy = (spec: ServiceSpec | undefined): string[] =>
-  spec
-    ? [...(readDependsOn(spec.Labels?.[DEPENDS_ON_LABEL] ?? '') ?? []), ...joinsOf(spec)].map(
-        ({ service }) => service,
-      )
-    : [];
+  spec ? [...declaredDependencies(spec), ...joinsOf(spec)].map(({ service }) => service) : [];

@@ -4,9 +4,8 @@ import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { Grant } from '../../base/contract/users.ts';
 import { accessRuleText, writtenLabel } from '../../base/formats/access.ts';
-import { readDependsOn } from '../../base/formats/depends-on.ts';
 import { baseName, grantText, isOpening } from '../../base/formats/grants.ts';
-import { ACCESS_LABEL, DEPENDS_ON_LABEL, EXTERNAL_LABEL } from '../../base/formats/labels.ts';
+import { ACCESS_LABEL, EXTERNAL_LABEL } from '../../base/formats/labels.ts';
 import { isWildcard } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { usesOf } from '../../model/files/uses.ts';
@@ -17,12 +16,13 @@ import { stackVolumes } from '../../model/objects/types/stack-volumes.ts';
 import { aliasesOf, networksOf } from '../../model/services/attachments.ts';
 import { keptSpec } from '../../model/services/deferred.ts';
 import { joinsOf } from '../../model/services/options/joins.ts';
+import { declaredDependencies } from '../../model/services/parts.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
 import { isFresh } from '../../model/volumes/fresh.ts';
 import { isOfSource, nameOfReplica } from '../../model/volumes/of-slot.ts';
 import type { VolumeFindings } from '../../model/volumes/search.ts';
-import { hasDomainRule } from '../../network/domains/access/names.ts';
+import { covers, hasDomainRule } from '../../network/domains/access/names.ts';
 import { consoleOf } from '../../network/domains/routes.ts';
 import { wildcardOver } from '../../network/domains/zones/records.ts';
 import {
@@ -133,8 +133,7 @@ function ownsService(place: Place, name: string, mayBeBarred = false): boolean {
 }
 
 export const isGranted = ({ domains }: User, name: string): boolean =>
-  !isWildcard(name) &&
-  domains.some((one) => one === name || (isWildcard(one) && name.endsWith(one.slice(1))));
+  !isWildcard(name) && domains.some((one) => covers(one, name));
 
 const isReserved = ({ state, stack }: Place, name: string): boolean =>
   storedGrants(state).some(
@@ -235,7 +234,7 @@ export function sharedThings(place: Place, spec: ServiceSpec): Thing[] {
       ({ part, service }) => `the ${part} of ${service}`,
     ),
     ...unless(
-      readDependsOn(spec.Labels?.[DEPENDS_ON_LABEL] ?? '') ?? [],
+      declaredDependencies(spec),
       ({ service }) => ownsService(place, service, true),
       ({ service }) => `a dependency on ${service}`,
     ),

@@ -81,5 +81,5 @@ export function findHost(state: State, name: string): string | Failure {
 export const isFailure = (value: unknown): value is Failure =>
   typeof value === 'object' && value !== null && 'code' in value && 'message' in value;
 
-export const serviceNamed = (state: State, name: string): Service | undefined =>
+export const serviceNamed = (state: State, name: string | undefined): Service | undefined =>
   [...state.services.values()].find((service) => service.name === name);

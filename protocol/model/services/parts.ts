@@ -1,5 +1,6 @@
 /** Reads single parts of a service's specification and rows. */
 
+import type { Dependency } from '../../base/contract/services.ts';
 import type { PortConfig, ServiceMode, ServiceSpec } from '../../base/contract/spec.ts';
 import { readDependsOn } from '../../base/formats/depends-on.ts';
 import { DEPENDS_ON_LABEL, ONE_OFF_LABEL, RUNS_LABEL } from '../../base/formats/labels.ts';
@@ -45,13 +46,14 @@ export const isOneOff = ({ spec }: { spec: ServiceSpec }): boolean =>
 export const isJobModeOrOneOff = (service: { spec: ServiceSpec }): boolean =>
   isJob(service.spec) || isOneOff(service);
 
+export const declaredDependencies = ({ Labels }: ServiceSpec): Dependency[] =>
+  readDependsOn(Labels?.[DEPENDS_ON_LABEL] ?? '') ?? [];
+
 /** True if this service waits until the named one has completed. */
-export function awaitsCompletion({ Labels }: ServiceSpec, name: string): boolean {
-  const dependencies = readDependsOn(Labels?.[DEPENDS_ON_LABEL] ?? '') ?? [];
-  return dependencies.some(
+export const awaitsCompletion = (spec: ServiceSpec, name: string): boolean =>
+  declaredDependencies(spec).some(
     ({ service, condition }) => service === name && condition === 'service_completed_successfully',
   );
-}
 
 export const modeOf = (spec: Moded) =>
   `${isGlobal(spec) ? 'global' : 'replicated'}${isJob(spec) ? '-job' : ''}` as const;

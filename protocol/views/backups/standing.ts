@@ -8,6 +8,7 @@ import { hostState } from '../../membership/verdict/view.ts';
 import { whyHeld } from '../../model/objects/mesh-backup.ts';
 import { read } from '../../model/objects/store.ts';
 import { backupRequest } from '../../model/objects/types/backup-request.ts';
+import { moment } from '../../model/objects/types/shapes.ts';
 import { jobTime, ticksAround } from '../../model/schedules/ticks.ts';
 import type { Calendar, Schedule } from '../../model/services/schedule.ts';
 import { ERROR_LENGTH, readDuty, type Subject } from '../../rows/records/duty.ts';
@@ -17,13 +18,12 @@ export const MAX_LISTED = 100;
 export const MAX_DELETED = 20;
 export const MAX_GONE = 2_000;
 export const SHORT_ID = 8;
-const time = integer(0, LAST_DATE_MS);
 const id = text(64);
-const listed = object({ id, at: time, dataAt: optional(time), isBeforeRelease: optional(flag) });
+const listed = object({ id, at: moment, dataAt: optional(moment), isBeforeRelease: optional(flag) });
 
 const shape = object({
   /** when the mesh first saw this plan */
-  since: time,
+  since: moment,
   /** the number of failed tries before the latest one; null once a try has succeeded */
   begun: nullable(integer()),
   /** the last request of an operator that a try has taken up, and whether it may create the repository again */
@@ -32,13 +32,13 @@ const shape = object({
   /** the tries are for a release, until one has succeeded */
   isForRelease: optional(flag),
   /** the last backup before a release, with the checksum of the release that it has saved */
-  beforeRelease: optional(object({ at: time, endedAt: time, release: id })),
+  beforeRelease: optional(object({ at: moment, endedAt: moment, release: id })),
   /** if `last` was made before a release: the start of the last other backup, since only those cover ticks (rule G15) */
-  coveredAt: optional(time),
+  coveredAt: optional(moment),
   last: nullable(
     object({
       id,
-      at: time,
+      at: moment,
       tookMs: integer(),
       pauseMs: integer(),
       bytes: integer(),

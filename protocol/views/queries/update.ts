@@ -34,9 +34,9 @@ import type { NextRelease } from '../../model/services/next-release.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isAtStop } from '../../model/services/read.ts';
 import { updatePolicyOf, watchTimesOf } from '../../model/services/update-policy.ts';
+import { hasOldRows } from '../../reconcile/containers/rollout.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
 import { isComplete } from '../../rows/records/rollout.ts';
-import { entriesOfService } from '../../rows/records/table.ts';
 
 type Update = Required<Pick<ServiceInfo, 'update' | 'progress' | 'wentBack' | 'isWatched'>> &
   Pick<ServiceInfo, 'heldBackBy'>;
@@ -134,13 +134,8 @@ function isUnderWay(state: State, service: Service, views: readonly SlotView[]):
   if (views.some((view) => view.older.length > 0 || isUnsure(state, view))) return true;
   // No steward notes the end of an update that keeps containers of an equal version (rule C23).
   const keepsAlike = views.some(({ holder }) => holder && service.alike.includes(holder.row.group));
-  return !keepsAlike && hasFormerTasks(state, service);
+  return !keepsAlike && hasOldRows(state, service);
 }
-
-const hasFormerTasks = (state: State, service: Service): boolean =>
-  entriesOfService(state.table, service.id).some(
-    ({ row }) => row.kind === 'claim' && row.group < service.generation,
-  );
 
 /** True if the update waits until the slot's new task listens (rules C32, C57). */
 function isAwaitedToListen({ holder, older }: SlotView): boolean {

@@ -13,7 +13,7 @@ import { slotIndex } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
 import { fewOf } from '../../../base/text/few-of.ts';
 import { shellWord } from '../../../base/text/shell-word.ts';
-import { hostName, knownHosts } from '../../../membership/verdict/view.ts';
+import { hostName, knownHosts, sortedNames } from '../../../membership/verdict/view.ts';
 import { unmetConstraint } from '../../../model/services/constraints/parse.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { nextReleaseOf } from '../../../model/services/next-release.ts';
@@ -226,11 +226,7 @@ function whereItExists(use: Use): Failure | string | null {
   );
 }
 
-const namesOf = ({ after }: Use, hosts: readonly HostId[]): string =>
-  hosts
-    .map((host) => hostName(after, host))
-    .sort()
-    .join(', ');
+const namesOf = ({ after }: Use, hosts: readonly HostId[]): string => sortedNames(after, hosts).join(', ');
 
 const inPlace = ({ service, file }: Use, where: string): string =>
   `${service.name} would get an empty folder in place of ${file.written} on ${where}`;

@@ -3,12 +3,11 @@
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { readDependsOn } from '../../../base/formats/depends-on.ts';
-import { DEPENDS_ON_LABEL } from '../../../base/formats/labels.ts';
 import { hasTemplate } from '../../../base/formats/templates.ts';
 import type { Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { backupSettingsOf } from '../../../model/services/backups.ts';
+import { declaredDependencies } from '../../../model/services/parts.ts';
 import { isAtStop, isGlobal, type Service } from '../../../model/services/read.ts';
 import { writeSharing } from '../../../model/volumes/home.ts';
 import { heldSharing, ownVolumesOf, sourcesOf } from '../../../model/volumes/of-slot.ts';
@@ -66,7 +65,7 @@ function refuseStoppedDependency(steps: readonly Step[], kept: readonly Service[
   const stopped = kept.filter(isAtStop).map(({ ownName }) => ownName);
   for (const { held, spec } of steps) {
     if (held && !isAtStop(held)) continue;
-    const dependsOn = readDependsOn(spec.Labels?.[DEPENDS_ON_LABEL] ?? '') ?? [];
+    const dependsOn = declaredDependencies(spec);
     const awaited = dependsOn.find(({ service, required }) => required && stopped.includes(service));
     if (awaited)
       return failure(

@@ -3,14 +3,9 @@ import type { Problem } from '../../../base/contract/problems.ts';
 import { PROBLEM_KINDS, subjectId } from '../../../base/formats/problem-kinds.ts';
 import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
-import {
-  hostBody,
-  hostState,
-  knownHosts,
-  liveHosts,
-  presentHosts,
-} from '../../../membership/verdict/view.ts';
+import { hostBody, hostState, knownHosts } from '../../../membership/verdict/view.ts';
 import { isJob } from '../../../model/services/read.ts';
+import { seesMajority } from '../../../model/volumes/fenced.ts';
 import { missingTasks } from '../../../views/problems/late.ts';
 import { serviceReport } from '../../../views/queries/services.ts';
 import type { Incident, Member } from './journal.ts';
@@ -50,9 +45,6 @@ export function isRemoved(state: State, member: About): boolean {
 /** True if only a majority of the hosts may end this problem. Fewer may be cut off together with the failed host, which the others then still miss. */
 export const needsMajority = (state: State, incident: Incident | undefined, member: About): boolean =>
   member.kind === 'host-failed' && !incident?.isOfMinority && !isRemoved(state, member);
-
-export const seesMajority = (state: State): boolean =>
-  liveHosts(state).length * 2 > presentHosts(state).length;
 
 /** True if a problem that is not listed any more may only be hidden: its host is away, or its service is trying again. */
 export function isHidden(state: State, incident: Incident, member: Member): boolean {

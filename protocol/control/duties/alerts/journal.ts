@@ -1,6 +1,5 @@
 /** The memory of alerts: the incidents, and the last messages about them. Each target works through these messages by itself. */
 import type { Problem, ProblemKind } from '../../../base/contract/problems.ts';
-import { LAST_DATE_MS } from '../../../base/time.ts';
 import { encode } from '../../../base/wire/codec.ts';
 import {
   type Check,
@@ -13,13 +12,13 @@ import {
   optional,
   text,
 } from '../../../base/wire/shape.ts';
+import { moment } from '../../../model/objects/types/shapes.ts';
 import type { Remembered } from '../../../rows/records/duty.ts';
 
 export const LINE_LENGTH = 400;
 /** The incidents and the messages each get this much of the row's 64 KB. */
 export const PART_BYTES = 26_000;
 
-const time = integer(0, LAST_DATE_MS);
 /** Later versions may add kinds of problems and types of subjects. */
 const about = {
   key: text(400),
@@ -39,7 +38,7 @@ const incident = object({
   /** the number of its last message */
   number: integer(),
   /** Unix ms; null: it lasts */
-  endedAt: nullable(time),
+  endedAt: nullable(moment),
   isFlapping: flag,
   /** A minority of the hosts has told that hosts are away. */
   isOfMinority: flag,
@@ -61,7 +60,7 @@ const message = object({
   state: oneOf('firing', 'resolved'),
   /** what visitors get; absent before 0.8 */
   outages: optional(list(text(LINE_LENGTH), 100)),
-  at: time,
+  at: moment,
   from: text(LINE_LENGTH),
   troubles: list(
     object({

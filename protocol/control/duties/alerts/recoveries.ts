@@ -3,7 +3,8 @@ import type { State } from '../../../base/state.ts';
 import { neighboursOf } from '../../../membership/verdict/observers.ts';
 import { isHeard } from '../../../membership/verdict/verdict.ts';
 import { liveHosts } from '../../../membership/verdict/view.ts';
-import { needsMajority, seesMajority } from './delays.ts';
+import { seesMajority } from '../../../model/volumes/fenced.ts';
+import { needsMajority } from './delays.ts';
 import type { Incident, Told } from './journal.ts';
 
 /** Time for the journal to reach the neighbours. */
