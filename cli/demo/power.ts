@@ -64,10 +64,10 @@ const agentEnds = (host: Host): Promise<unknown> =>
 /** Kills the process engine's containers of a host and returns their number. */
 const endContained = async (host: Host): Promise<number> => {
   const doomed = containedIn(host.dir);
-  for (const { pid } of doomed) killHard(-pid);
+  for (const pid of doomed) killHard(-pid);
   await until(`the tasks of ${host.name} stop`, END_MS, never, () => {
     const left = containedIn(host.dir);
-    for (const { pid } of left) killHard(-pid);
+    for (const pid of left) killHard(-pid);
     return left.length === 0 ? true : undefined;
   });
   return doomed.length;

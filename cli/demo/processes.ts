@@ -24,17 +24,11 @@ export const killHard = (target: number): void => {
   }
 };
 
-/** A container of the process engine: the leader of its process group, and the mark in the leader's command line. */
-export interface Contained {
-  pid: number;
-  mark: string;
-}
-
 /**
- * Lists the running containers below an agent's data folder, from the process engine's own files
+ * Lists the process groups of the running containers below an agent's data folder, from the process engine's own files
  * (agent/drivers/engine/README.md).
  */
-export const containedIn = (dataDir: string): Contained[] => {
+export const containedIn = (dataDir: string): number[] => {
   const root = join(dataDir, 'containers');
   return foldersOf(root).flatMap((name) => {
     const folder = join(root, name);
@@ -43,7 +37,7 @@ export const containedIn = (dataDir: string): Contained[] => {
     const pid =
       typeof noted === 'number' ? noted : Number(readText(join(folder, 'raw', 'status')).split('\n')[0]);
     const isAlive = typeof instance === 'string' && commandLine(pid).includes(instance);
-    return isAlive ? [{ pid, mark: instance }] : [];
+    return isAlive ? [pid] : [];
   });
 };
 

@@ -130,6 +130,6 @@ export const deploy = (host: Host, name: string, mode: string, script: string): 
 export const endAll = async (): Promise<void> => {
   for (const child of running) await endAgent(child, 'SIGTERM');
   for (const name of readdirSync(temporary))
-    for (const { pid } of containedIn(join(temporary, name, 'data'))) killHard(-pid);
+    for (const pid of containedIn(join(temporary, name, 'data'))) killHard(-pid);
   rmSync(temporary, { recursive: true, force: true });
 };

@@ -188,7 +188,7 @@ function actionsOn(
     async kill(name) {
       const { agent, dir } = hosts.find((host) => host.name === name)!;
       await endAgent(agent, 'SIGKILL');
-      for (const { pid } of containedIn(join(dir, 'data'))) killHard(-pid);
+      for (const pid of containedIn(join(dir, 'data'))) killHard(-pid);
     },
   };
 }

@@ -282,7 +282,7 @@ export function addHost(
     let mesh: Mesh | null = null;
     const members = (processor: Processor) => membersWith(job, processor, mesh, address.user ?? undefined);
     const packages = await openPackages(job, options.package ?? [], members);
-    const host: Addition = { job, context, options, given, changes: [], ...(await reach(job, address)) };
+    const host: Addition = { context, options, given, changes: [], ...(await reach(job, address)) };
     // Only a running agent tells its mesh, and a stopped one may be the only way to that mesh.
     if (host.facts.isInstalled && !host.facts.agent) await revive(host, packages);
     mesh = await meshFor(host);

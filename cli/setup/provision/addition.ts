@@ -1,7 +1,7 @@
 /** What the steps of `shoal host add` share. */
 import type { Context } from '../../connection/context.ts';
 import type { FlagOptions } from './flags.ts';
-import type { Job, JobOptions } from './job.ts';
+import type { JobOptions } from './job.ts';
 import type { Reached } from './members.ts';
 
 export interface AddOptions extends JobOptions, FlagOptions {
@@ -17,7 +17,6 @@ export interface AddOptions extends JobOptions, FlagOptions {
 
 /** The host that is being added. */
 export interface Addition extends Reached {
-  job: Job;
   context: Context;
   options: AddOptions;
   /** flags of the command line for the agent */

@@ -16,10 +16,10 @@ import { isOperator } from '../../model/objects/readers.ts';
 import { failoverCommand } from '../../model/volumes/failover-name.ts';
 import { homeOf, homeSince, isSuperseded } from '../../model/volumes/home.ts';
 import { latestHome } from '../../model/volumes/home-row.ts';
-import { volumesOf } from '../../model/volumes/of-slot.ts';
 import { isLostHost, planOf, standbyRow } from '../../model/volumes/standbys.ts';
 import { isOnGivenUpData, mustInstall } from '../../model/volumes/volume-failover.ts';
 import type { StandbyPlan } from '../../rows/records/standby.ts';
+import { volumesIn } from './final.ts';
 import { askForLeases, hasLease, heirsOf, mayGoOn } from './lease.ts';
 import { setOf } from './sets.ts';
 import { volumesWithRows } from './write.ts';
@@ -75,11 +75,8 @@ export function fencesFor(
   });
 }
 
-function volumesIn(state: State, { claim }: ObservedContainer): string[] {
-  const { slot } = splitClaimId(claim);
-  const service = state.services.get(slotService(slot));
-  return service ? volumesOf(state, service, slot).map(({ name }) => name) : [];
-}
+const volumesOfContainer = (state: State, { claim }: ObservedContainer): string[] =>
+  volumesIn(state, splitClaimId(claim).slot);
 
 /** True if a fenced volume has failed over from this host to another. */
 const isGivenUp = (state: State, volume: string): boolean =>
@@ -97,7 +94,9 @@ export function isFrozen(state: State, container: ObservedContainer): boolean {
   if (state.standbys.leases.frozen.has(container.name)) return true;
   if (!container.isPaused) return false;
   if (hasFailedOver(state, container)) return true;
-  return volumesIn(state, container).some((volume) => ownFence(state, volume) || isGivenUp(state, volume));
+  return volumesOfContainer(state, container).some(
+    (volume) => ownFence(state, volume) || isGivenUp(state, volume),
+  );
 }
 
 /** Returns why the tasks with these volumes must not run, or null. */
@@ -110,7 +109,7 @@ export function whyNoLease(state: State, volumes: readonly string[]): string | n
 }
 
 export const whyFrozen = (state: State, container: ObservedContainer): string =>
-  `is paused: ${whyNoLease(state, volumesIn(state, container)) ?? 'its data has failed over to another host'}`;
+  `is paused: ${whyNoLease(state, volumesOfContainer(state, container)) ?? 'its data has failed over to another host'}`;
 
 /** Warns an operator who chooses the primary of a fenced volume while it could fail over to other hosts. */
 export function choiceWarning(state: State, volume: string, host: HostId): string[] {
@@ -159,7 +158,7 @@ interface Decision {
 
 /** Only a real lease thaws a task, whereas a running task gets the benefit of the doubt after a restart of the agent. */
 function decide(state: State, container: ObservedContainer): Decision {
-  const volumes = volumesIn(state, container);
+  const volumes = volumesOfContainer(state, container);
   const wasFrozen = isFrozen(state, container);
   // A read-only host cannot release its claim, which is how a task without a fence is stopped.
   if (state.commands.readOnly !== null && hasFailedOver(state, container))

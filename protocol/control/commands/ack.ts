@@ -21,7 +21,7 @@ export function awaitStored(state: State, request: RequestId, data: unknown, seq
     .map(({ seq }) => seq);
   const neighbours = isUnchanged ? [] : heardNeighbours(state);
   const waiting = new Map(neighbours.map((host) => [host, new Set(seqs)]));
-  const pending = { request, data, seqs, waiting, of: neighbours.length };
+  const pending = { request, data, waiting, of: neighbours.length };
   if (neighbours.length === 0) {
     const kept: Kept = { others: 0, of: 0, ...(isUnchanged && { unchanged: true }) };
     emit(state, { kind: 'reply', request, result: { ok: true, data, kept } });

@@ -9,9 +9,7 @@ import type { RequestId } from '../../base/input.ts';
 interface PendingAck {
   request: RequestId;
   data: unknown;
-  /** sequence numbers of the rows that each neighbour must have stored */
-  seqs: number[];
-  /** rows that each neighbour has not confirmed yet */
+  /** sequence numbers of the rows that each neighbour has not confirmed yet */
   waiting: Map<HostId, Set<number>>;
   /** number of neighbours asked */
   of: number;

@@ -77,7 +77,6 @@ interface Standing<Memory> {
   /** failed tries since the last good one */
   tries: number;
   error: string | null;
-  failedAt: number | null;
 }
 
 /** Returns null if no host has written a turn. */
@@ -100,6 +99,5 @@ export function readDuty<Memory>(
     host: last.row.origin,
     tries: failure?.tries ?? 0,
     error: failure?.error ?? null,
-    failedAt: failure?.at ?? null,
   };
 }
