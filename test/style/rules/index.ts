@@ -18,6 +18,7 @@ import { phases } from './phases.ts';
 import { plain } from './plain.ts';
 import { readmes } from './readmes.ts';
 import { registries } from './registries.ts';
+import { rulebookSize } from './rulebook-size.ts';
 import { sentences } from './sentences.ts';
 import { size } from './size.ts';
 import { storedKind } from './stored-kind.ts';
@@ -49,6 +50,7 @@ export const RULES: Rule[] = [
   packages,
   readmes,
   citations,
+  rulebookSize,
   registries,
   unusedExports,
 ];
