@@ -67,7 +67,7 @@ export const DEPENDS_ON_LABEL = 'shoal.depends-on';
 /** `pull_policy`: `always`, `missing` or `never` */
 export const PULL_POLICY_LABEL = 'shoal.pull-policy';
 /** `external` volumes of the service, separated by commas: all replicas use the same ones */
-export const EXTERNAL_LABEL = 'shoal.external'; // Not in the mounts: that would replace older containers.
+export const EXTERNAL_LABEL = 'shoal.external'; // A mark in the mounts would replace containers.
 /** the numbers that the mesh has chosen for ports of Docker's clients, separated by commas */
 export const CHOSEN_PORTS_LABEL = 'shoal.chosen-ports';
 /** `attachable`: those of its networks that plain containers may join, separated by commas */
