@@ -170,10 +170,7 @@ export const run = async (given: readonly string[], io: Io): Promise<number> => 
   }
 };
 
-/**
- * Ends the process when its output cannot be written. If the reader has only stopped (`shoal deploy | head`), a command goes on
- * to its verdict, unless its entry names an exit code for that.
- */
+/** Ends the process when its output cannot be written. If the reader has only closed the pipe (`shoal deploy | head`), the command runs to its end, unless its entry has an exit code for that. */
 const endWhenUnheard = (stream: NodeJS.WriteStream): void => {
   stream.on('error', (error) => {
     if ('code' in error && error.code === 'EPIPE')

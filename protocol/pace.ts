@@ -29,7 +29,7 @@ export function reviewWhileUnsettled(state: State): void {
   state.dirty.all = true;
 }
 
-/** Starts the next tick. Called on each tick. */
+/** Sets the timer for the next tick. Called on each tick. */
 export function planTick(state: State): void {
   const { pace, local, membership, config } = state;
   const isQuiet = state.now - pace.newsAt >= QUIET_MS;
@@ -76,7 +76,7 @@ function isOfTasks(input: Input): boolean {
   }
 }
 
-/** Leases are renewed also in a mesh at rest. */
+/** Leases are also renewed in an idle mesh. */
 const isOfLease = (one: Input | Effect): boolean =>
   'message' in one && (one.message.type === 'lease' || one.message.type === 'granted');
 

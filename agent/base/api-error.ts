@@ -1,8 +1,7 @@
-/** The error that a client of the API gets as it is. */
 import type { ErrorCode, Failure, FailureKind } from '../../protocol/base/contract/errors.ts';
 import { failure } from '../../protocol/base/failures/errors.ts';
 
-/** An error that a handler throws. The answer is `{ error }` with the error's HTTP status. */
+/** An error that a handler throws, and that the API's client gets unchanged: as `{ error }`, with the error's HTTP status. */
 export class ApiError extends Error {
   readonly failure: Failure;
 
@@ -12,5 +11,5 @@ export class ApiError extends Error {
   }
 }
 
-/** The contact with another host ended in the middle of a change, so that host may have made it or not. */
+/** Contact with another host was lost in the middle of a change, so it is unknown whether that host has made the change. */
 export class Unsure extends ApiError {}

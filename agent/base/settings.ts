@@ -6,7 +6,7 @@ export interface Settings {
   dataDir: string;
   /** folder that a reboot empties; it holds the boot id */
   runDir: string;
-  /** home of the account by which users come in; null: this agent admits none */
+  /** home folder of the SSH account for user logins; null: this agent admits no users */
   usersDir: string | null;
   name: string;
   labels: Record<string, string>;

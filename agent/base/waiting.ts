@@ -84,7 +84,7 @@ interface Pace {
   ref?: boolean;
 }
 
-/** Looks at once and after each pause. True as soon as `holds` does; false once the time is up or `signal` has aborted. */
+/** Calls `holds` at once and after each pause. Returns true as soon as it is truthy, and false once the time is up or `signal` has aborted. */
 export async function until(
   holds: () => unknown,
   { everyMs, forMs = Infinity, signal, ref }: Pace,

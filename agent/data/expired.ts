@@ -10,7 +10,7 @@ export async function deleteExpired(member: Cloning & Keeping, names: readonly s
   const faults: string[] = [];
   for (const name of names) {
     const volume = member.loop.read((state) => volumeInfo(state, name));
-    // Otherwise the copy would be given up, and stay on that host.
+    // Wait for hosts that are away. Otherwise the copy would be forgotten, and stay on that host's disk.
     const away = volume.copies.find(({ state }) => state !== 'alive' && state !== 'left');
     if (away) return { ok: false, error: `${away.host}, which has ${name}, is ${away.state}` };
     // A standby that outlives its volume is kept as a volume of its own.

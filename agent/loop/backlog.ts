@@ -21,11 +21,7 @@ export function keepForLater(backlog: Backlog, batch: Batch): void {
   }
 }
 
-/**
- * Plans to take back a hung write, which may reach the disk after the core was reloaded from the rows `held`. No other
- * host knows of that write, and its decisions may be hours old by then. If it ended before the reload, `held` has its
- * rows, and they stay.
- */
+/** Queues the writes that undo a hung write, which may reach the disk after the core was reloaded from the rows `held`. No other host knows of that write, and its decisions may be hours old by then. If it ended before the reload, `held` has its rows, and they stay. */
 export function undoLater(backlog: Backlog, hung: Batch, held: readonly Row[]): void {
   const before = new Map(held.map((row) => [rowKey(row), row]));
   for (const key of [...hung.put.map(rowKey), ...hung.remove]) {

@@ -1,4 +1,4 @@
-/** Lets the later wings read the core's state, and give it commands. */
+/** Lets the rest of the agent read the core's state and give it commands. */
 import type { Kept } from '../../protocol/base/effect.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import { ApiError } from '../base/api-error.ts';

@@ -273,7 +273,7 @@ const sayGoodbye = ({ loop }: Member): Promise<void> =>
     loop.command({ command: 'goodbye' }, () => resolve());
   });
 
-/** Tells a repeated join from other refusals of a member. The invite admits nobody here, so it may have expired. */
+/** Throws if the invite is for the mesh that this host is already in, with its own message. The invite is not used, so it may have expired. */
 function refuseSameMesh({ mesh, chain }: Identity, invite: string): void {
   const decoded = decodeInvite(invite, sha256);
   if (!decoded.ok || decoded.invite.mesh !== mesh) return;

@@ -56,7 +56,7 @@ export interface Parts {
   crypto: HostCrypto;
   address: Advertised;
   log: Log;
-  /** input of the loop; dropped until the loop runs, as nothing has asked for it yet */
+  /** the loop's inputs; events are dropped until the loop runs, since nothing has requested them yet */
   inbox: {
     post(event: Event): void;
     read: Loop['read'] | null;

@@ -201,7 +201,7 @@ function fromFile(path: string): Raw {
   }
 }
 
-/** A second agent on a machine has a run folder of its own, and must leave the keys of the installed one alone. */
+/** Chooses the users' home folder. A second agent on a machine has its own run folder, and gets none by default: it must not change the SSH keys of the installed agent. */
 function usersDir(given: string, runDir: string): string | null {
   if (given === '') return runDir === DEFAULTS['run-dir'] ? USERS_DIR : null;
   if (/^\/[\w./-]+$/.test(given)) return given;

@@ -1,4 +1,4 @@
-/** `shoal alerts`: shows what is wrong now, whether or not a target is told, and mutes known problems. */
+/** `shoal alerts`: shows the current problems, whether or not an alert was sent, and mutes known ones. */
 
 import { MAX_PAUSE_MS } from '../../protocol/base/contract/notify.ts';
 import { withShownFixes } from '../../protocol/base/formats/problem-groups.ts';

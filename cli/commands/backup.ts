@@ -1,4 +1,4 @@
-/** `shoal backup [FILE] [--keys]`: writes everything that the answering host holds to one file. */
+/** `shoal backup [FILE] [--keys]`: writes everything that the answering host stores to one file. */
 
 import { resolve } from 'node:path';
 import type { Backup } from '../../protocol/base/contract/api.ts';

@@ -95,7 +95,7 @@ async function run(context: Context, name: string, init: boolean): Promise<void>
   show(context, await backUp(context, name, init), madeText);
 }
 
-/** A failure keeps no other backup from being made. The mesh's backup includes its stacks, and comes last. */
+/** One failure does not stop the other backups. The mesh's backup includes its stacks, and comes last. */
 async function runAll(context: Context, init: boolean): Promise<void> {
   const { data: before } = await context.call('GET /backups', {});
   if (before.length === 0) throw badRequest(NONE);

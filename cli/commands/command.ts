@@ -21,17 +21,17 @@ export interface CommandModule {
 export interface CommandEntry {
   /** heading above this command, in the manual and in `shoal help --all` */
   heading?: string;
-  /** its place in `shoal help`, where `name` shows no summary; absent: only `shoal help --all` lists it */
+  /** its section in `shoal help`; the section `name` shows no summaries. Absent: only `shoal help --all` lists it */
   shown?: 'everyday' | 'kind' | 'name';
-  /** what the command does; `sameAs(...)` if it is another spelling, which no help lists */
+  /** what the command does; `sameAs(...)` for an alias, which no help lists */
   summary: string;
   /** only shoal itself runs the command, so neither the help nor hints name it */
   isHidden?: boolean;
   /** the command changes this machine: -H is refused, and SHOAL_HOST is ignored */
   isHere?: boolean;
-  /** the command changes the host that takes it, so no context may choose that host */
+  /** the command changes the host that receives it, so that host must not be chosen by a context */
   isOfOneHost?: boolean;
-  /** for a command that passes a stream on: its exit code once the reader has stopped. 0 if it only shows, else that of SIGPIPE. */
+  /** exit code of a streaming command whose reader has closed the pipe: 0 if it only displays, else that of SIGPIPE */
   whenUnheard?: 0 | 141;
   /** imports the module only when the command runs, so that shoal starts fast */
   load: () => Promise<CommandModule>;
@@ -46,10 +46,10 @@ export const STACKS = 'SERVICE or STACK; write stack:NAME if a service has the s
 
 const SAME_AS = 'the same as ';
 
-/** Describes a command or flag that is another spelling of `taught`, the one that the help teaches. */
+/** Describes a command or flag as an alias of `taught`, the spelling that the help lists. */
 export const sameAs = (taught: string): string => `${SAME_AS}\`${taught}\``;
 
-/** Returns the spelling that a description made by `sameAs` refers to. Undefined for any other description. */
+/** Returns the command that a description from `sameAs` refers to, or undefined for any other description. */
 export const taughtIn = (description: string): string | undefined =>
   description.startsWith(SAME_AS) ? description.slice(SAME_AS.length).replaceAll('`', '') : undefined;
 
@@ -66,10 +66,7 @@ export function subcommand(
   command.addHelpText('after', exampleText(module.examples));
 }
 
-/**
- * Adds a subcommand that is another spelling of the command `of`, and that the help does not list. `prefix` comes before
- * each name that it is given.
- */
+/** Adds a hidden subcommand that is an alias of the command `of`. `prefix` is put before each name in its arguments. */
 export function spelling(
   parent: Command,
   name: string,

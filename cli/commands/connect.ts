@@ -27,7 +27,7 @@ async function openAgent(path: string, key: string | undefined): Promise<Socket>
   return socket;
 }
 
-/** Looks at the client's first bytes, unless the agent closes the connection before. */
+/** True if the client's first bytes are the HTTP/2 preface. Stops waiting for them if the agent closes the connection. */
 async function speaksHttp2(socket: Socket): Promise<boolean> {
   const looked = new AbortController();
   const waits = [process.stdin, socket].map((side) => once(side, 'readable', { signal: looked.signal }));

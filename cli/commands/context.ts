@@ -33,7 +33,7 @@ const list = (context: Context): void => {
   if (current !== null) tellOverruled(context);
 };
 
-/** A user who has chosen a context must not believe that commands go there while something else decides. */
+/** Notes that a variable or a local agent overrides the chosen context, so that the user knows where commands go. */
 const tellOverruled = ({ io, socket, tell }: Context): void => {
   const variable = ['SHOAL_HOST', 'SHOAL_SOCKET'].find((name) => io.env[name]);
   if (variable) tell(`note: commands ignore contexts while ${variable} is set`);
@@ -102,7 +102,7 @@ const use = (context: Context, name: string): void => {
 const remove = (context: Context, name: string): void => {
   changeContexts(context.io.env, (all) => {
     all.contexts.splice(all.contexts.indexOf(named(all, name)), 1);
-    // No other mesh takes its place, since the next command would change that one unasked.
+    // Do not switch to another context: the next command would change a mesh that the user has not chosen.
     if (all.current === name) all.current = null;
   });
   if (context.json) sayJson(context, { data: { removed: name } });

@@ -30,7 +30,7 @@ const WRONG_CLOCK_MS = 5_000;
 const offsetOf = ({ self, state, clockOffsetMs }: HostInfo): number | null =>
   self ? 0 : state === 'alive' ? clockOffsetMs : null;
 
-/** Compares with the median of all clocks, since the wrong one may be that of the answering host. */
+/** Describes a wrong clock. It compares with the median of all clocks, since the answering host's may be the wrong one. */
 const clockOf = (host: HostInfo, all: readonly HostInfo[]): string => {
   const offsets = all.flatMap((one) => offsetOf(one) ?? []).sort((a, b) => a - b);
   const [lower = 0, upper = 0] = [offsets[(offsets.length - 1) >> 1], offsets[offsets.length >> 1]];

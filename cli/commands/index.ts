@@ -265,7 +265,7 @@ export const COMMANDS = {
   __complete: { summary: '', isHidden: true, load: () => import('./complete.ts') },
 } satisfies Record<string, CommandEntry>;
 
-/** The commands that the help and the manual teach: all except the hidden ones and other spellings. */
+/** The commands that the help and the manual list: all except hidden ones and aliases. */
 export const TAUGHT = Object.entries<CommandEntry>(COMMANDS).filter(
   ([, { isHidden, summary }]) => !isHidden && taughtIn(summary) === undefined,
 );

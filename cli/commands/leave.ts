@@ -26,11 +26,11 @@ interface Options {
   yes?: boolean;
 }
 
-/** Advice must not keep a host from leaving. Its agent may be too old to give any, or have left already. */
+/** Ignores a failed request for advice, which must not keep a host from leaving. The agent may be too old, or have left already. */
 const orNothing = <T>(advice: Promise<T>): Promise<T | null> =>
   advice.catch((error) => (error instanceof CommandError ? null : Promise.reject(error)));
 
-/** Only a person is asked. The last host needs no question, since it refuses to leave. */
+/** Returns the losses to confirm, but only at a terminal. The last host needs no question, since it refuses to leave. */
 async function lossesToConfirm(context: Context): Promise<string[]> {
   const { stdin, stderr } = context.io;
   if (context.json || !stdin?.isTTY || !stderr.isTTY) return [];

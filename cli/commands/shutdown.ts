@@ -6,7 +6,7 @@ import type { CommandModule } from './command.ts';
 
 /** systemd ends the step after 180 s. */
 const MAX_WAIT_MS = 170_000;
-/** A shutdown waits no longer for an agent that hangs. */
+/** How long a shutdown waits for an agent that hangs. */
 const MAX_SILENCE_MS = 30_000;
 const LOOK_MS = 500;
 

@@ -1,4 +1,4 @@
-/** `shoal status [STACK]`: says whether all is well, what is wrong, and what would hurt on a bad day. */
+/** `shoal status [STACK]`: says whether all is well, and lists the current problems and risks. */
 
 import { Option } from 'commander';
 import type { Risk, StatusInfo } from '../../protocol/base/contract/status.ts';

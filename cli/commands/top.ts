@@ -94,7 +94,7 @@ const keyPressed = (context: Context): Promise<void> | undefined =>
       })
     : undefined;
 
-/** Returns the function that leaves only the figures of these stacks, services and hosts in an answer. */
+/** Returns a function that filters an answer down to these stacks, services and hosts. */
 async function chooser(context: Context, names: readonly string[]) {
   if (names.length === 0) return <T>(envelope: T): T => envelope;
   const { data: meant } = await context.call('GET /targets/:names', { params: { names: names.join() } });

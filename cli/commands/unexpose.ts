@@ -1,4 +1,4 @@
-/** `shoal unexpose NAME...`: takes away domains that `shoal expose` has given. */
+/** `shoal unexpose NAME...`: removes domains that `shoal expose` has added. */
 import { show } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
 

@@ -12,7 +12,7 @@ export const examples: CommandModule['examples'] = [
   ['shoal whatif --drain h1 --lose h2,h3', 'simulate losing two hosts while another one is drained'],
 ];
 
-/** The loss of each of a hundred hosts takes long on a busy host. */
+/** Simulating the loss of each of a hundred hosts takes long on a busy host. */
 const DEADLINE_MS = 300_000;
 
 function addHosts(text: string, earlier: string[] = []): string[] {

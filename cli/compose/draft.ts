@@ -105,7 +105,7 @@ export interface VolumeDraft {
   /** options of the driver */
   options?: Map<string, string>;
   labels?: Map<string, string>;
-  /** `at`: where the last of these settings stands */
+  /** `at`: the position of the last of these settings */
   standby?: Partial<StandbySettings> & { at: Position };
 }
 
@@ -290,7 +290,7 @@ export interface ServiceDraft {
   options?: Map<string, unknown> | undefined;
   networks?: Map<string, AttachmentDraft> | undefined;
   volumes?: MountDraft[];
-  /** the written folders that it reads, as the value of their label */
+  /** the folders that it reads and other services write, as the value of their label */
   readsFolders?: string;
   tmpfs?: MountDraft[];
   files?: FileUseDraft[];

@@ -58,19 +58,19 @@ export interface Loaded {
   composeFiles: string[];
   /** the chosen services, in the order of the files */
   services: ServiceSpec[];
-  /** full names of those that have neither a `deploy` section nor a schedule */
+  /** full names of the services that have neither a `deploy` section nor a schedule */
   withoutDeploy: string[];
   /** full names of the services that `only` names */
   named: string[];
   /** full names of the files' other services, with those of inactive profiles */
   alsoInFile: string[];
-  /** volumes of the chosen services that those others mount too */
+  /** volumes that both a chosen service and a service of `alsoInFile` mount */
   sharedVolumes: string[];
   /** content of the configs and secrets that the chosen services use */
   files: FileInput[];
-  /** paths of those that were read from disk, as the compose file has them, by `KIND NAME` */
+  /** paths of the configs and secrets that were read from disk, as the compose file has them, by `KIND NAME` */
   filePaths: Map<string, string>;
-  /** absolute paths of those among them that the files have as read-only bind mounts */
+  /** absolute paths of the entries in `filePaths` that are written as read-only bind mounts */
   projectPaths: Map<string, string>;
   /** images to build first */
   builds: ImageBuild[];
@@ -78,7 +78,7 @@ export interface Loaded {
   /** the folder of the first file */
   folder: string;
   relativeMounts: RelativeMount[];
-  /** Returns the source that a relative bind mount of this path of this machine has on the hosts. */
+  /** Maps the local path of a relative bind mount to its path on the hosts. */
   onHost(path: string): string;
   project: Required<ProjectFacts>;
   /** names of the `external` networks */

@@ -60,6 +60,6 @@ export interface Link {
   isReadOnly: boolean;
   /** only if the console uses a user's key */
   user?: User | undefined;
-  /** hosts whose plug can be pulled, and whether each has power; null except under `npm start` */
+  /** hosts that can be switched off, and whether each is on; null except under `npm start` */
   plugs: Record<string, boolean> | null;
 }

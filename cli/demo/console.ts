@@ -1,4 +1,4 @@
-/** Serves the console for the demo's hosts, with a plug for each. */
+/** Serves the console for the demo's hosts, with a power button for each. */
 
 import { userOf } from '../connection/context.ts';
 import { agentAt } from '../console/server/agents.ts';
@@ -20,7 +20,7 @@ export function serveDemoConsole(run: Run, signal: AbortSignal, onEnd: OnEnd): P
 }
 
 function plugsOf(run: Run, signal: AbortSignal, onEnd: OnEnd): Plugs {
-  /** The switches of one host take turns. Otherwise two tabs could start two agents, or kill the tasks of a new one. */
+  /** Power changes of one host run one at a time. Otherwise two tabs could start two agents, or kill the tasks of a new one. */
   const turns = new Map<string, Promise<unknown>>();
   return {
     list: () => Object.fromEntries(run.hosts.map(({ name, powered }) => [name, powered])),

@@ -12,7 +12,7 @@ export const IMAGE = 'shoal-demo:latest';
 const SERVER = join(import.meta.dirname, 'server.mjs');
 const IMPORT_MS = 300_000;
 
-/** Makes the image unless the engine has one with the same content, and returns which of the two happened. */
+/** Builds the image unless the engine has one with the same content, and returns which of the two happened. */
 export const ensureImage = async (docker: Docker): Promise<'found' | 'made'> => {
   const recipe = recipeOf();
   const held = await callDocker(docker, 'GET', `/images/${IMAGE}/json`);

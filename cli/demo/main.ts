@@ -1,4 +1,4 @@
-/** The demo: starts three agents, deploys, plays the story or stays until Ctrl-C, and removes everything. */
+/** The demo: starts three agents, deploys, runs the scripted steps or waits for Ctrl-C, and removes everything. */
 import { join } from 'node:path';
 import { EXIT, messageOf } from '../base/failure.ts';
 import { span } from '../base/output/output.ts';

@@ -1,7 +1,4 @@
-/**
- * One run of the demo: a folder for all files of its agents, with a note of what the run has started. The folder's name
- * contains the demo's process id, so that the next run finds and removes what a crashed one has left.
- */
+/** One run of the demo: a folder for all files of its agents, with a record of what the run has started. The folder's name contains the demo's process id, so that the next run finds and removes what a crashed one has left. */
 import { mkdtempSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -45,10 +42,10 @@ export const createRun = (engine: string): Run => {
   return { dir, engine, mesh: null, hosts: [] };
 };
 
-/** Saves the note. Call this before starting anything that the note does not name yet. */
+/** Saves the run's record. Call this before starting anything that the saved record does not name yet. */
 export const noteRun = (run: Run): void => writeFileSync(join(run.dir, NOTE), JSON.stringify(run));
 
-/** Finds this user's crashed runs. A folder without a note has started nothing. */
+/** Finds this user's crashed runs. A folder without a record has started nothing. */
 export const staleRuns = (): Run[] =>
   readdirSync(tmpdir())
     .filter((name) => name.startsWith(PREFIX) && !isDemo(Number(name.split('-')[2])))

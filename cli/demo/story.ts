@@ -1,4 +1,4 @@
-/** `npm start -- --once`: plays a story by itself: resolve, fetch, restart, lose a host, heal. */
+/** `npm start -- --once`: runs the scripted steps: resolve, fetch, restart, lose a host, heal. */
 
 import { span } from '../base/output/output.ts';
 import { createClient } from '../connection/client/client.ts';
@@ -37,7 +37,7 @@ export const tellStory = async (run: Run, step: Step, signal: AbortSignal): Prom
   });
   await step('restart', () => keepCount(run, signal));
   await step('lose', async () => {
-    // Prefer the host that made the mesh, to show that it is no master.
+    // Prefer the host that created the mesh, to show that it is not a master.
     lost = run.hosts.find(({ name }) => served.some(({ host }) => host === name));
     if (!lost) throw new Error('no host runs a task');
     lostAt = performance.now();

@@ -20,7 +20,7 @@ export const bandwidthOption = (): Option =>
     parseRate,
   );
 
-/** Follows the lines of an operation, to say at Ctrl-C what stays on the target. */
+/** Follows the lines of an operation, to report at Ctrl-C what stays on the target host. */
 export function watchMoves(context: Context): { onLine(line: object): void; onCancel(): void } {
   let last: Copied['copied'] | undefined;
   return {

@@ -97,7 +97,7 @@ function showLine(line: OperationLine<unknown>, display: WaitDisplay, progress: 
   if ('step' in line) display.print(oneLine(line.step));
 }
 
-/** Ends something that may be gone already. Retries if the agent is unreachable, since Ctrl-C also ends the ssh connection to it. */
+/** Sends a request that ends something which may be gone already. Retries if the agent is unreachable, since Ctrl-C also ends the ssh connection to it. */
 export async function insist(ask: () => Promise<unknown>, tries = CANCEL_TRIES): Promise<void> {
   try {
     await ask();
@@ -125,7 +125,7 @@ async function cancel(context: Context, operation: string): Promise<void> {
   }
 }
 
-/** Explains an agent without the route and, if the operation has an `id` already, a broken connection. */
+/** Rewrites the error for an agent that lacks the route and, once the operation has an `id`, for a broken connection. */
 export function explained(error: CommandError, id: string | null): CommandError {
   if (id === null && isUnknownRoute(error)) return agentTooOld();
   if (id === null || !(error instanceof ConnectionFault)) return error;

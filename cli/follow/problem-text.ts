@@ -29,7 +29,7 @@ export const describeProblem = (problem: Problem, style: Style, above: readonly 
     ...outagesOfProblems([problem]).map((line) => `  ${oneLine(line)}`),
   ].join('\n');
 
-/** A command that a group `above` has shown is only referred to. */
+/** Returns a group's fixes. A command that a group `above` has already shown is replaced by a reference to it. */
 function fixesBelow(above: readonly ProblemGroup[], group: ProblemGroup): Fix[][] {
   const shown = above.flatMap(problemsToFix).flatMap(({ fixes = [] }) => fixes.map(({ command }) => command));
   const once = (fix: Fix): Fix =>
@@ -46,7 +46,7 @@ export function describeGroup(
 ): string {
   const { text, cause, done, mutedUntil } = withoutFixesInDone(group.cause);
   const ofServices = group.effects.filter(({ subject }) => subject.type === 'service');
-  // What happens to data must not get lost among the effects.
+  // List the effects on data first, so that they are not overlooked.
   const ofData = ofServices.filter(({ kind }) => kind === 'waits-for-data');
   const effects = [...new Set([ofData, ofServices, group.effects].flat())];
   const isCut = !isAll && effects.length > MAX_EFFECTS + 1;

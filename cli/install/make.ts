@@ -101,7 +101,7 @@ export async function makePackage(program: string, processor: Processor, work: s
   return file;
 }
 
-/** The same for each package of a release. All keep the libraries' JavaScript, so that each can make a host's package with npm. */
+/** Like `makePackage`, for any target of a release. Every package keeps the libraries' JavaScript, so that it can make a host's package with npm. */
 export async function makeTarget(program: string, target: Target, work: string): Promise<string> {
   const processor = PROCESSORS.find((one) => target === `linux-${one}`);
   if (processor) return makePackage(program, processor, work);

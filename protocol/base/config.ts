@@ -30,7 +30,7 @@ export const DEFAULTS = {
   endpointProbeMs: 1_000,
   endpointMisses: 2,
   endpointOpenAfterMs: 5_000,
-  /** the first change leaves at once, further ones in batches (rule R10) */
+  /** the first change is flooded at once, and later ones in batches at this interval (rule R10) */
   batchMs: 50,
   /** while a host starts many tasks of a service, it writes their claims once in this time (rule C45) */
   gatherMs: 1_000,
@@ -45,7 +45,7 @@ export const DEFAULTS = {
   repairPauseMs: 3_000,
   /** pause between two collections of tombstones */
   collectEveryMs: 60_000,
-  /** up to this number of released claims a host takes no new epoch: writing everything again would cost more */
+  /** a host with no more released claims than this starts no new epoch, since rewriting all its rows would cost more */
   releasesKept: 50,
   /** operators' rows stamped further ahead than this are set aside (rule R13) */
   maxClockSkewMs: 60_000,
@@ -74,7 +74,7 @@ export const DEFAULTS = {
   steadyMs: 10_000,
   /** the first new task of an update is watched this long: a JVM or a Python program with a bad setting ends within it (rule C28) */
   firstTaskMs: 10_000,
-  /** every later one is watched this long, as by Swarm */
+  /** each later task of an update is watched this long, as in Swarm */
   laterTaskMs: 5_000,
   /**
    * after this many failures within the window, a host leaves the service to other hosts for the rest of the
@@ -82,9 +82,9 @@ export const DEFAULTS = {
    */
   quarantineFailures: 5,
   quarantineWindowMs: 300_000,
-  /** failures are held against a release for this long after its deploy: time for a quiet site to get requests (rule C59) */
+  /** failures count against a release for this long after its deploy, so that a quiet site gets some requests (rule C59) */
   trialMs: 600_000,
-  /** the CPU use of a younger container adds no replica, since programs are busy when they start (rule U20) */
+  /** the CPU use of a container younger than this adds no replica, since programs are busy when they start (rule U20) */
   autoscaleWarmUpMs: 300_000,
   /** a replica is removed once the others could have done its work for this long: visitors often come in waves */
   autoscaleCalmMs: 600_000,
@@ -115,12 +115,9 @@ export const DEFAULTS = {
    * started meanwhile (rule C42)
    */
   rebalanceAfterMs: 20_000,
-  /**
-   * such a host gets tasks for this long, and as long again after each move: labels, images or the end of an
-   * update may come late
-   */
+  /** a host that has joined or returned gets tasks for this long, and as long again after each move, since labels, images or the end of an update may come late */
   rebalanceForMs: 600_000,
-  /** a host that has failed is back for this long before replicas return to its site, since power and lines often fail again */
+  /** a failed host must be back for this long before replicas return to its site, since power and lines often fail again */
   siteReturnMs: 300_000,
   /** a task that moves is healthy on its new host for this long before the old container ends; Docker watches updates as long */
   movedTaskMs: 5_000,
@@ -138,10 +135,7 @@ export const DEFAULTS = {
   /** limits of rows whose origin has no certificate here yet, and of rows set aside */
   maxOrphans: 10_000,
   maxOrphanBytes: 16 * 1024 * 1024,
-  /**
-   * Rows taken from one origin: ten times what a host writes at its busiest, when 1,000 claims start at once (about 1
-   * MiB). Rows above that are dropped, and repair offers them again (rule R16).
-   */
+  /** Rate limit for the rows of one origin. It is ten times what a host writes at its busiest, when 1,000 claims start at once (about 1 MiB). Rows above the limit are dropped, and repair offers them again (rule R16). */
   originBytesAtOnce: 8 * 1024 * 1024,
   originBytesPerSecond: 512 * 1024,
   /** limits of all rows kept of one origin: some thousand services, or tens of thousands of claims */

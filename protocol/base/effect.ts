@@ -20,7 +20,7 @@ export interface Meta {
   epoch: number;
   seq: number;
   hlc: Hlc;
-  /** the last owner of each address of containers, as a hash; the address that has rested longest comes first (rule L8) */
+  /** the last owner of each container address, as a hash; the address that has been unused longest comes first (rule L8) */
   addresses?: Readonly<Record<string, number>> | undefined;
   /** by address, the slot whose latest container had it (rule L14) */
   lastSlots?: Readonly<Record<string, string>> | undefined;
@@ -69,7 +69,7 @@ export type Effect =
   | { kind: 'timer'; timer: string; afterMs: Millis; token: number }
   | { kind: 'log'; level: 'debug' | 'info' | 'warn' | 'error'; text: string; data: Record<string, unknown> };
 
-/** How many of the neighbours that were waited for have confirmed. `unchanged`: nothing had to be written. */
+/** Counts the neighbours that have confirmed a command's rows: `others` out of the `of` that it waited for. `unchanged`: nothing had to be written. */
 export interface Kept {
   others: number;
   of: number;

@@ -32,7 +32,7 @@ export type EngineOp =
    * `kill`: it is frozen, and must not run for another moment
    */
   | { op: 'stop'; name: string; claim: ClaimId; graceMs: number; keep?: boolean; kill?: boolean }
-  /** freeze a container or let it go on, whatever else is under way; no answer, and the engine retries until it is done (rule F8) */
+  /** freeze or thaw a container, whatever else is under way; no answer, and the engine retries until it is done (rule F8) */
   | { op: 'fence'; name: string; isFrozen: boolean }
   /** list every container of ours again; answers `inventory` */
   | { op: 'inventory' };
@@ -127,7 +127,7 @@ export interface SoleWriter {
   image: string;
   /** ids of the other services of its compose file */
   partners: string[];
-  /** names of the other services of its stack, by id */
+  /** the names of the other services that its stack has now, by id */
   living: Record<string, string>;
 }
 
@@ -149,7 +149,7 @@ export interface VolumePlan {
   mayCreate: boolean;
   /** labels of a new volume */
   labels?: Record<string, string>;
-  /** how to make the volume; absent: a folder that the engine keeps */
+  /** the driver and options with which the volume is created; absent: a folder that the engine keeps */
   made?: { driver: string; options: Record<string, string> };
 }
 
@@ -169,20 +169,20 @@ export interface FilePlan {
   livePath?: string;
 }
 
-/** A path that a container was to mount in place of a version. */
+/** A path of the host that a container was to mount directly, in place of a version of a config or secret. */
 export interface LivePath {
   version: string;
   path: string;
-  /** what was there at its start; null: it has got the copy; empty: the file system has no lasting inodes */
+  /** the inode at the container's start; null: the container got the stored copy instead; empty: the file system has no lasting inodes */
   inode: string | null;
 }
 
-/** A project path as it is now. */
+/** The present state of a file or folder of a Compose project on this host. */
 export interface PathLook {
   path: string;
   /** null: it is missing */
   inode: string | null;
-  /** the versions that were compared with it, and have other content */
+  /** the versions of configs or secrets that were compared with this path, and have other content */
   differsFrom: string[];
 }
 
@@ -238,7 +238,7 @@ export interface ObservedContainer {
   healthcheck?: Healthcheck;
   /** the shell of its image, which runs a check of the kind `CMD-SHELL`; absent: `/bin/sh -c` */
   shell?: string[];
-  /** it has ended or closed a port right after an early check (rule C89) */
+  /** the container has ended or closed a port right after an early health check (rule C89) */
   isHarmedByCheck?: true;
   /** content of its label `shoal.check` (rule C31) */
   check?: string;

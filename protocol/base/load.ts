@@ -53,11 +53,11 @@ export interface DataDisk {
   /** it has Docker's folder of volumes, so it counts for the host's load too */
   isOfVolumes: boolean;
   bytes: DiskSpace;
-  /** its files, counted as if they were bytes */
+  /** its used and free inodes, in the fields for bytes */
   inodes: DiskSpace;
 }
 
-/** Returns the state of the fullest disk. */
+/** Returns undefined if no disk has a size. */
 export function diskLoad(spaces: readonly DiskSpace[], tunables: Tunables): Disk | undefined {
   const disks = spaces
     .filter(({ usedBytes, freeBytes }) => usedBytes + freeBytes > 0)

@@ -32,7 +32,7 @@ export interface Granted {
   clear: string[];
 }
 
-/** To an origin: these rows of yours are on my disk (rules R9, C6). */
+/** Tells the origin of rows that the sender has them on its disk (rules R9, C6). */
 export interface Stored {
   type: 'stored';
   epoch: number;

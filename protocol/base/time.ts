@@ -41,7 +41,7 @@ export const isOfOneCommand = (a: Stamp, b: Stamp): boolean =>
   a.slice(CLOCK_DIGITS, STAMP_LENGTH) === b.slice(CLOCK_DIGITS, STAMP_LENGTH) &&
   Math.abs(stampedAt(a) - stampedAt(b)) < COUNTER_SPAN;
 
-/** Returns when a stamp was made. Text that is no stamp counts as later than everything, since its time is unknown. */
+/** Returns the clock time in a stamp. Text that is no stamp counts as later than everything, since its time is unknown. */
 export function stampedAt(stamp: string): Hlc {
   const hlc = Number.parseInt(stamp.slice(0, CLOCK_DIGITS), 36);
   return Number.isSafeInteger(hlc) ? hlc : Number.POSITIVE_INFINITY;

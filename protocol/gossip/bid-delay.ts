@@ -21,7 +21,7 @@ export function noteStored(state: State, from: HostId, { seqs, unopposed }: Stor
   let isProgress = false;
   for (const sent of state.gossip.floods) {
     const isConfirmed = !sent.heard.has(from) && seqs.some((seq) => sent.seqs.has(seq));
-    // Neighbours work through floods in order, so the later ones have come nearer too.
+    // Neighbours work through floods in order, so a confirmation is progress for the later floods too.
     isProgress ||= isConfirmed;
     if (isProgress) sent.progressAt = state.now;
     if (!isConfirmed) continue;

@@ -1,14 +1,14 @@
-/** Tells a queue from a loss: while many rows are in transit, digests differ although nothing is lost (rule R22). */
+/** Distinguishes a backlog from lost rows: while many rows are in transit, digests differ although nothing is lost (rule R22). */
 
 import type { HostId } from '../base/identity.ts';
 import type { State } from '../base/state.ts';
 import type { PeerGossip } from './state.ts';
 
-/** Each flooded row counts for this long, so only more than ten rows a second add up. */
+/** Each flooded row adds this much time to the burst counter, which thus grows only above ten rows a second. */
 const ROW_MS = 100;
-/** During a burst two rows a second are enough, or it would end on the slowest hosts first. */
+/** During a burst each row adds more, so that two rows a second sustain it. Otherwise it would end on the slowest hosts first. */
 const BURST_ROW_MS = 500;
-/** A burst lasts while more than this has added up. */
+/** A burst lasts while the counter is more than this far ahead of the clock. */
 const MIN_BURST_MS = 5_000;
 const MAX_BURST_MS = 15_000;
 /** However long a burst lasts, a host starts one repair in this time. */
@@ -16,7 +16,7 @@ const BURST_REPAIR_MS = 15_000;
 
 export const isInBurst = ({ now, gossip }: State): boolean => gossip.burst.countsUntil - now > MIN_BURST_MS;
 
-/** Notes that a flood has brought new rows, or has taken own ones. */
+/** Counts rows that a flood has brought in or sent out towards a burst. */
 export function noteFlooded(state: State, rows: number): void {
   if (rows === 0) return;
   const { now } = state;
@@ -36,7 +36,7 @@ export function waitsForQueue(state: State, host: HostId, peer: PeerGossip): boo
   return (isMoving || isBusy) && !hasTurn(state, peer);
 }
 
-/** The neighbours take turns, since only one of them may have a lost row. */
+/** True if it is this neighbour's turn for a repair. They take turns, since a lost row may be at only one of them. */
 function hasTurn({ now, gossip }: State, peer: PeerGossip): boolean {
   const isOverdue = ({ differsSince }: PeerGossip): boolean =>
     now - Math.max(differsSince ?? now, gossip.burst.repairedAt) >= BURST_REPAIR_MS;

@@ -16,7 +16,7 @@ import type { Row } from '../rows/records/row.ts';
 import { entriesOf, entriesOfOrigin, entryOf, idsOf } from '../rows/records/table.ts';
 import { inParts } from './spread.ts';
 
-/** A dispute is told this long after it was last heard of. The sides dial each other again and again while both run. */
+/** A dispute is reported for this long after it was last heard of. The sides dial each other again and again while both run. */
 const DISPUTE_MS = 150_000;
 /** A removed host is looked for this long, since it may be the other side of a partition. */
 const SOUGHT_MS = 7 * 24 * 3_600_000;
@@ -84,7 +84,7 @@ export const disputes = (state: State): { by: HostId; removed: HostId }[] =>
     .filter(([removed, { at }]) => state.now - at < DISPUTE_MS && !isRevoked(state, removed))
     .map(([removed, { by }]) => ({ by, removed }));
 
-/** Tells each dispute and the way out, one line each. `own` is what the lines call this host. */
+/** Describes each dispute and how to resolve it, one line each. `own` is what the lines call this host. */
 export function disputeTexts(state: State, own = 'this host'): string[] {
   const name = (host: HostId): string => (host === state.self ? own : hostName(state, host));
   const texts = [...Map.groupBy(disputes(state), ({ by }) => by)].map(([by, list]) => {

@@ -126,7 +126,7 @@ export function obeyStoredRevocations(state: State): void {
   obeyRevocations(state);
 }
 
-/** Drops a void row, so that the listed row of the same key can take its place. */
+/** Drops a void row, so that the version which the revocation keeps can take its place. */
 export function makeWayFor(state: State, listed: Row): void {
   const held = state.table.rows.get(rowKey(listed));
   if (held && isUnlistedRow(state, held)) drop(state, held);
@@ -163,7 +163,7 @@ const voidRemovals = (state: State): Entry[] =>
 const hasValidLike = (state: State, { kind, id }: Row): boolean =>
   removalsOf(state, id).some(({ row }) => row.kind === kind && !isVoid(state, row));
 
-/** Writes void removals again as this host's own, so that it takes none back (rule T9). A worker keeps the void rows instead. */
+/** Writes void removals again as this host's own, so that no removal is undone (rule T9). A worker keeps the void rows instead. */
 function adopt(state: State, removals: Entry[]): void {
   if (state.identity.role !== 'operator') return;
   const lone = removals.filter(({ row }) => row.id !== state.self && !hasValidLike(state, row));

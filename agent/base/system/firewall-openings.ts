@@ -1,7 +1,4 @@
-/**
- * Keeps iptables rules that accept packets which other programs' rules would drop. They stand in the chain that
- * drops, since an accept in a table of our own would not help. The chain DOCKER-USER is the administrator's, and decides first (rule E2).
- */
+/** Maintains iptables rules that accept packets which other programs' rules would drop. They go into the chain that drops, since an accept in a table of our own would not help. The chain DOCKER-USER belongs to the administrator, and decides first (rule E2). */
 import { readFileSync } from 'node:fs';
 import { METRICS_PORT } from '../../../protocol/base/contract/names.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
@@ -13,10 +10,7 @@ export interface Opening {
   chain: string;
   /** the match in the words of `iptables -S`, without comment and target */
   match: string;
-  /**
-   * returns how many of the chain's rules of other programs stand before this one, or null to leave it out; undefined: the rule is
-   * inserted first, and later ones may get ahead of it
-   */
+  /** returns how many rules of other programs must come before this one in the chain, or null to leave it out; undefined: the rule is inserted first, and later rules may get ahead of it */
   place?: (rules: readonly string[]) => number | null | undefined;
 }
 
@@ -26,11 +20,7 @@ const USER_CHAIN = 'DOCKER-USER';
 export const MARK = 'shoal';
 const DNS_PORT = 53;
 
-/**
- * Lists the openings for the overlay network with this `range`. Docker drops packets between hosts' containers, and
- * firewalls such as ufw drop packets to the host: DNS questions of containers whose own agent is away, and other
- * hosts' checks of the agent's port and of the network. `links`: devices on which other hosts' containers arrive without the tunnel.
- */
+/** Lists the accept rules for the overlay network with this `range`. Docker drops packets between hosts' containers. Firewalls such as ufw drop packets to the host: DNS queries of containers whose own agent is down, and other hosts' checks of the agent's port and of the network. `links`: devices on which packets of other hosts' containers arrive without the tunnel. */
 export const openingsOf = (
   range: string,
   agentPort: number,
@@ -64,7 +54,7 @@ export const WIREGUARD_OPENING: Opening = {
 /** Lets hosts of other sites reach the agent, also at a listening address outside the mesh's range (rule X8). */
 export const openingForSites = (agentPort: number): Opening => toPort('tcp', agentPort, `-i ${WIREGUARD}`);
 
-/** Lists the openings that let containers anywhere on this host ask it for names. */
+/** Lists the accept rules that let all containers of this host query its DNS server at this address. */
 export const openingsOfNames = (address: string): Opening[] =>
   (['udp', 'tcp'] as const).flatMap((protocol) => [
     toPort(protocol, DNS_PORT, `-d ${address}/32`),
@@ -101,10 +91,7 @@ const forwarded = (match: string): Opening => ({
   },
 });
 
-/**
- * Exempts packets between containers from DOCKER-USER where they share a device with outsiders, whom a rule for that device is meant
- * to stop. The sender's host has filtered them. Clients of published ports are never exempt.
- */
+/** Exempts packets between containers from DOCKER-USER if they arrive on the same device as outside traffic, which an administrator's rule for that device is meant to stop. The sender's host has filtered them. Clients of published ports are never exempt. */
 const routedIn = (match: string): Opening[] =>
   ['! --ctstate DNAT', '--ctdir REPLY'].map((state) => ({
     table: 'filter',
@@ -116,7 +103,7 @@ const routedIn = (match: string): Opening[] =>
 const FILTER = 'filter';
 const TABLES = ['raw', FILTER] as const;
 
-/** The first is one of the other two. A host with both flavours of iptables has all three. */
+/** `iptables` is an alias of one of the other two. A host with both flavours of iptables has all three. */
 const TOOLS = ['iptables', 'iptables-nft', 'iptables-legacy'] as const;
 const LEGACY_TABLES = '/proc/net/ip_tables_names';
 
@@ -130,11 +117,7 @@ export function hasLegacyTables(): boolean {
   }
 }
 
-/**
- * Brings the openings with this mark to `wanted`. Docker's rules may be in the tables of either flavour of iptables,
- * and packets pass both. `isWhole` false: check only the table that Docker uses, since each takes a process and the
- * lock that Docker waits for.
- */
+/** Makes the rules with the comment `mark` equal to `wanted`. Docker's rules may be in the tables of either flavour of iptables, and packets pass both. If `isWhole` is false, only the table that Docker uses is checked, since each table costs a process and takes the lock that Docker waits for. */
 export async function bringOpenings(mark: string, wanted: readonly Opening[], isWhole = true): Promise<void> {
   const isMixed = hasLegacyTables();
   for (const tool of TOOLS) {

@@ -1,4 +1,4 @@
-/** Keeps a note of this run of the agent, by which the next one learns how it has ended. */
+/** Records this run of the agent in a file, from which the next run learns how this one ended. */
 import { readFileSync, rmSync, statSync } from 'node:fs';
 import { utimes } from 'node:fs/promises';
 import { join } from 'node:path';

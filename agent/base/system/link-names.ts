@@ -7,7 +7,7 @@ export const WIREGUARD = 'shoalwg';
 /** Docker's bridge; the second one is used while containers move to other addresses */
 export const BRIDGES = ['shoal0', 'shoal1'] as const;
 export const DEVICES: readonly string[] = [...BRIDGES, TUNNEL, WIREGUARD];
-/** Beginning of the link's name by which the firewall is checked. Docker's own names continue in lower case after `veth`. */
+/** Name prefix of the veth through which the firewall is checked. Docker's own names continue in lower case after `veth`. */
 export const PROBE_LINK = 'vethS';
 
 /** True for our devices and Docker's own bridges, where only containers of this host are and no other host. */
@@ -30,14 +30,14 @@ export const PORTS_TABLE = 'shoal-ports';
 /** table for the addresses of services */
 export const ADDRESSES_TABLE = 'shoal-addresses';
 
-/** Linux gives clients ports from this number on. The fast path tells the server's end of a connection by a lower one. */
+/** Linux gives clients ports from this number on. The fast path recognises the server's end of a connection by a lower port. */
 export const FIRST_CLIENT_PORT = 32_768;
 /** Mark of packets that a client with a lower port sends to the address of a service. */
 export const LOW_PORT_MARK = 0x5b000000;
 
 /** Mark of connections to ports that are open on every host. Its lower 16 bits are the number of the host that has taken the connection, if not this one. */
 export const PORT_MARK = 0x5a000000;
-/** all these marks, as `ip` and `iptables` write them */
+/** all values of `PORT_FWMARK` as value/mask, in the syntax of `ip` and `iptables` */
 export const PORT_MARKS = '0x5a000000/0xffff0000';
 
 export const quoted = (names: readonly string[]): string => names.map((name) => `"${name}"`).join(', ');

@@ -1,4 +1,4 @@
-/** Tells which file system a path lies on. Unlike a look at the path, the tables of mounts never wait for a file server. */
+/** Tells which file system a path is on. Reading the mount tables never waits for a file server, unlike accessing the path. */
 
 import { lstatSync, readFileSync, readlinkSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
@@ -37,13 +37,13 @@ export const mountOf = (path: string, mounts = presentMounts()): Mount =>
   );
 
 const ANSWER_MS = 1_500;
-/** Each question to a server that hangs takes one of Node's four threads, which the agent needs to store rows. */
+/** Most pending checks. Each check of a hung server blocks one of Node's four IO threads, which the agent needs to store rows. */
 const MAX_QUESTIONS = 2;
 const MAX_LINKS = 40;
 /** by mount point; the answer stays false for as long as the server has not answered */
 const questions = new Map<string, Promise<boolean>>();
 
-/** Returns the mount of a file server that the path leads to, also by symbolic links, without a look at that server. */
+/** Returns the network mount that the path leads to, also through symbolic links, without contacting its server. */
 function serverOf(path: string, mounts: Mount[], links = 0): Mount | null {
   const names = path.split('/').filter(Boolean);
   for (let length = 1; length <= names.length && links < MAX_LINKS; length++) {
@@ -57,7 +57,7 @@ function serverOf(path: string, mounts: Mount[], links = 0): Mount | null {
   return null;
 }
 
-/** False if the path lies on a file server that does not answer. Ask this first: a look at such a path would stop the agent. */
+/** False if the path is on a file server that does not answer. Call this first: accessing such a path would block the agent. */
 export async function answers(path: string, mounts = presentMounts()): Promise<boolean> {
   const point = serverOf(path, mounts)?.point;
   if (point === undefined) return true;

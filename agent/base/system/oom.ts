@@ -1,14 +1,14 @@
-/** Tells the kernel whom to kill when memory runs out: the agent as late as Docker, and its children like any process. */
+/** Sets OOM scores: the kernel should kill the agent as late as Docker, but the agent's children like any process. */
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 
-/** that of Docker's unit */
+/** the `OOMScoreAdjust` of Docker's systemd unit */
 const SPARED = -500;
 const scoreOf = (pid: number | 'self'): string => `/proc/${pid}/oom_score_adj`;
 const ownScore = (): number => tryOr(0, () => Number(readFileSync(scoreOf('self'), 'utf8')));
 
-/** For agents that systemd does not start. A score that somebody has set stays, and lowering it needs CAP_SYS_RESOURCE. */
+/** Lowers the agent's OOM score, for agents that systemd does not start. A score that somebody has set stays, and lowering it needs CAP_SYS_RESOURCE. */
 export function spareAgent(): void {
   if (ownScore() === 0) tryOr(undefined, () => writeFileSync(scoreOf('self'), `${SPARED}`));
   // The kernel's log shows this name. `process.title` would also replace the command line, by which installers find agents.
@@ -22,5 +22,5 @@ export function unspared<Child extends ChildProcess>(child: Child): Child {
   return child;
 }
 
-/** The same as a first line for `sh`, which may start its own children before `unspared` has acted. */
+/** A first line for `sh` that resets its OOM score, since it may start its own children before `resetOomScore` has acted. */
 export const UNSPARE = `{ echo 0 >${scoreOf('self')}; } 2>/dev/null`;

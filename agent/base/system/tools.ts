@@ -22,10 +22,10 @@ const PACKAGES = {
 
 export type Tool = keyof typeof PACKAGES;
 
-/** Long enough for a host that is busy after a reboot, since a starting agent goes on without what a tool has failed to set up. */
+/** Long enough for a host that is busy after a reboot. If a tool times out, a starting agent continues without what that tool should have set up. */
 const TIMEOUT_MS = 40_000;
 
-/** The program was ended at its limit, which says nothing about what this host has. */
+/** The program was killed at its timeout. This does not show whether the host supports what was asked. */
 export class TimedOut extends Error {}
 
 /** Returns the program's output. Rejects with one line when it is missing, fails or hangs. */

@@ -12,7 +12,7 @@ import type { Remote } from './remote.ts';
 export interface Channel<T> {
   /** The methods of this host's child. They reject with one line once the channel has ended. */
   child: Remote<T>;
-  /** false: no connection of its own could be made, so the data goes over the call, which is slow */
+  /** false: no separate connection could be made, so the data goes over the call, which is slow */
   isDirect: boolean;
   /** Ends both children and the call at once. Data under way is lost, so the side that receives the last message closes. */
   close(): void;

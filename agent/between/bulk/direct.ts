@@ -1,4 +1,4 @@
-/** Lets the two agents of a call agree on a TCP connection of its own, and on a key for this connection alone (rule B1). */
+/** Lets the two agents of a call agree on a separate TCP connection, and on a key for this connection alone (rule B1). */
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { encode } from '../../../protocol/base/wire/codec.ts';
@@ -15,7 +15,7 @@ export interface Direct {
 }
 
 const KEY_BYTES = 32;
-/** Time between the dialler's word that it is connected, and the arrival of its ticket. */
+/** Longest time between the dialler's report that it is connected and the arrival of its ticket. */
 const ARRIVAL_MS = 2_000;
 
 const offer = object({ ticket: bytes(TICKET_BYTES, TICKET_BYTES), key: bytes(KEY_BYTES, KEY_BYTES) });
@@ -47,10 +47,7 @@ async function dial(
   }
 }
 
-/**
- * The listening host has the last word, since only it knows that the connection has reached the right program. Its child
- * begins the TLS handshake: its agent reads the socket until that child starts, and would swallow earlier bytes.
- */
+/** The listening host decides last, since only it knows that the connection has reached the right program. Its child begins the TLS handshake, because its agent reads the socket until that child starts, and would swallow earlier bytes. */
 async function listen(
   stream: CallStream,
   second: Extract<SecondConnection, { expect: unknown }>,

@@ -1,7 +1,4 @@
-/**
- * Sessions whose payload takes a connection of its own, between two child processes: the carriers. The refusal, errors
- * and the exit code stay on the call. Without such a connection, the payload stays there too.
- */
+/** Sessions whose payload goes over a separate connection between two child processes, the carriers. Refusals, errors and the exit code stay on the call. Without such a connection, the payload goes over the call too. */
 import type { Socket } from 'node:net';
 import { flag, object, optional } from '../../../protocol/base/wire/shape.ts';
 import type { ExecSession } from '../../drivers/engine/engine.ts';

@@ -33,7 +33,7 @@ export function startSum(): Sum {
 /** Ends the output of a backup that has failed. Otherwise a restore could take that output for a plain tar. */
 export const FAILED_TRAILER = Buffer.from('shoal volume: this backup has failed\n');
 
-/** Tells how streamed data ends. */
+/** Splits the trailer off streamed data, and checks how the data ends. */
 export interface Tail {
   /** returns the bytes that are certainly not part of the trailer */
   add(bytes: Uint8Array): Uint8Array;

@@ -12,7 +12,7 @@ import { inTime } from './timeouts.ts';
 /** The answer of a host, or the reason why there is none. */
 export type Asked<T> = { host: HostId; answer: T } | { host: HostId; reason: string };
 
-/** The parts with which a host asks any host, itself too. */
+/** What a host needs to ask any host, including itself. */
 export interface Asking extends Reaching {
   identity: { host: HostId };
 }

@@ -23,7 +23,7 @@ import { accept, begin, type Peer, receive } from './opening.ts';
 const MAX_TARGETS = 500;
 const port = integer(1, 65_535);
 const echo = nullable(object({ address: text(60), port }));
-/** The first answer of a host. Readers limit `faults` in length, so `whole` has the same faults in full. */
+/** The first answer of a host. Callers accept only short texts in `faults`, so `whole` repeats the faults in full. */
 const opened = object({
   faults: list(text(500), 20),
   whole: optional(list(text(4_000), 20)),
@@ -51,7 +51,7 @@ const reached = object({
   ),
 });
 
-/** Callers read the fault `silent` only in this form. */
+/** Sends the fault `silent` as `lost` with `isSilent`, the only form that callers accept. */
 const forWire = (one: Reached) =>
   one.overlay && 'fault' in one.overlay && one.overlay.fault === 'silent'
     ? { ...one, overlay: { fault: 'lost', isSilent: true } }

@@ -1,4 +1,4 @@
-/** Ends the wait for a host whose kernel has fallen silent, seconds before any verdict (rule N24). */
+/** Stops waiting for a host whose kernel no longer acknowledges packets, seconds before any verdict (rule N24). */
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { hasNoLink } from '../../../protocol/gossip/unlinked.ts';
 import { until, within } from '../../base/waiting.ts';

@@ -10,7 +10,7 @@ import { NOTHING, question } from './question.ts';
 
 /** Most containers in one answer, as a message has a size limit. */
 const MAX_CONTAINERS = 1_000;
-/** A list of tasks is most needed while hosts fail, so it hardly waits for them. */
+/** The timeout is short, because the list of tasks is needed most while hosts are failing. */
 const ASK_MS = 500;
 
 const container = object({
@@ -35,7 +35,7 @@ export async function askOldTasks(member: Asking): Promise<ListedTask[]> {
   const hosts = member.loop.read((state) =>
     knownHosts(state).filter((host) => host === state.self || hostState(state, host) === 'alive'),
   );
-  // The call by itself gives slow hosts more time.
+  // Add a fixed timeout, since the call's own timeout grows for slow hosts.
   const asked = hosts.map((host) =>
     within(oldTasksCall.ask(member, [host], ASK_MS, {}), ASK_MS).catch(() => []),
   );

@@ -33,7 +33,7 @@ export function kindOfError(error: unknown): FailureKind | undefined {
 
 const answer = object({
   accepted: optional(flag),
-  /** the payload is to take a connection of its own; a second answer follows */
+  /** the payload will use a separate connection; a second answer follows */
   bulk: optional(flag),
   refused: optional(object({ code: text(40), message: text(2_000), kind: optional(text(40)) })),
 });

@@ -1,4 +1,4 @@
-/** An order: a call that changes something, and whose answer only says whether it did. A host may also give it to itself. */
+/** Defines a call that changes something, and whose answer only says whether it succeeded. A host may also call itself. */
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Check } from '../../../protocol/base/wire/shape.ts';
 import { ApiError } from '../../base/api-error.ts';

@@ -1,4 +1,4 @@
-/** A question: a call with one request and one answer, which a host may also put to itself. */
+/** Defines calls with one request and one answer. A host may also ask itself. */
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { type Check, object } from '../../../protocol/base/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';

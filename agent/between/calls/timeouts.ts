@@ -1,4 +1,4 @@
-/** Gives a slow host more time for its answers: the limits double once one has run out while the host was alive. */
+/** Gives a slow host more time for its answers: its timeouts double after one has expired while the host was alive. */
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { hostState } from '../../../protocol/membership/verdict/view.ts';
 import { noAnswer, within } from '../../base/waiting.ts';

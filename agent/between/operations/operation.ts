@@ -46,7 +46,7 @@ export function failureOf(error: unknown): Failure {
   return failure(error instanceof CallRefused ? error.code : 'INTERNAL', firstLineOf(error));
 }
 
-/** Adds to a failure what has become of the data. */
+/** Appends to an error's message what has happened to the data. */
 export function withOutcome(error: unknown, outcome: string): ApiError {
   const { code, message } = failureOf(error);
   return new (error instanceof Unsure ? Unsure : ApiError)(code, `${message}; ${outcome}`);

@@ -21,7 +21,7 @@ export interface Planned<T, Own = never> {
 /** The clients that follow an operation now. */
 export interface Followers<Own> {
   count(): number;
-  /** Sends a line that is not kept, and resolves once all have taken it. Output of any size so needs no memory here. */
+  /** Sends a line without storing it, and resolves once all followers have taken it. So output of any size needs no memory here. */
   pass(line: Own): Promise<void>;
 }
 

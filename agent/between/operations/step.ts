@@ -15,14 +15,14 @@ export interface Step {
   /** takes the step on this host */
   here(report: Report): Promise<unknown>;
   caller?: Caller;
-  /** words the failure; by default "on HOST: why" */
+  /** builds the error for a failure; by default "on HOST: why" */
   failure?(host: string, error: unknown): unknown;
 }
 
 const named = (host: string, error: unknown): ApiError =>
   new ApiError('NOT_RUNNING', `on ${host}: ${firstLineOf(error)}`);
 
-/** The `failure` of a step whose own errors say enough. */
+/** A `failure` that leaves the error unchanged, for a step whose own errors say enough. */
 export const asItIs = (_host: string, error: unknown): unknown => error;
 
 /**

@@ -4,7 +4,7 @@ import { addressFault, kindOfAddress } from '../../../protocol/base/formats/back
 
 /** a tmpfs of the container */
 const SECRETS = '/run/restic';
-/** the place of a folder repository in the container */
+/** Where a repository that is a local folder is mounted in restic's container. */
 export const FOLDER = '/repository';
 
 export interface Access {
@@ -27,7 +27,7 @@ function split(credentials: string | null): { blocks: string[]; lines: string[] 
 
 const HEADING = /^\[\s*(?:profile\s+)?(.*?)\s*\](?:\s*[#;].*)?$/;
 
-/** Returns the lines that count in the form of `~/.aws/credentials`: those above all profiles, and those of the only or default one. */
+/** Reads the format of `~/.aws/credentials`. Returns the lines above all profiles, and the lines of the only or the default profile. */
 function ofOneProfile(lines: readonly string[]): string[] {
   const profiles = new Set(lines.flatMap((line) => HEADING.exec(line)?.[1] ?? []));
   if (profiles.size > 1 && !profiles.has('default'))
@@ -99,7 +99,7 @@ function forSftp(credentials: string | null): Access {
   };
 }
 
-/** Throws one line, which quotes no secret. */
+/** Throws a one-line error, which quotes no secret, if the address or the credentials are invalid. */
 export function accessTo({ to, password, credentials }: Repository): Access {
   const fault =
     addressFault(to) ?? (password.trim() === '' ? 'the password of the repository is empty' : null);

@@ -1,4 +1,4 @@
-/** Makes one backup for the duty: reads its secrets here, and has the hosts of the data do the steps. */
+/** Makes one backup for the backup duty: reads the secrets on this host, and has the hosts with the data run the steps. */
 
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Outcome } from '../../../protocol/control/duties/duty.ts';
@@ -57,7 +57,7 @@ async function describe(member: BackingUp, { name, kind, settings }: BackupPlan)
   return { stack: null, images: [], mesh, stacks: mesh.stacks };
 }
 
-/** If the standby's host fails, as when it cannot reach the repository, the host of the data makes the backup. */
+/** Saves from the standby if there is one. If the standby host fails, for example to reach the repository, the host of the data saves it. */
 async function save(work: Try, { host, volumes, commands, standby }: Part): Promise<SavedPart> {
   const { member, common, signal } = work;
   if (standby)
@@ -99,7 +99,7 @@ async function backUp(
   const volumes = saved
     .flatMap((part) => part.volumes)
     .map((one) => ({ ...one, hostnames: read((state) => hostnamesOf(state, one.name)) }));
-  // Deleting locks the repository, so the mesh's last snapshot does it for all its stacks.
+  // Deleting locks the repository, so the mesh's own backup deletes the old backups of all its stacks at once.
   const deletes = isScheduled && (plan.kind === 'mesh' || !plan.isOfMesh);
   const keep = deletes ? plan.settings.keep : undefined;
   const supersedes = read((state) => isNewestSuperseded(state, plan));

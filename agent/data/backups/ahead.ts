@@ -5,7 +5,7 @@ const CLOCK_SKEW_MS = 60_000;
 
 export const isAhead = ({ at }: Pick<Snapshot, 'at'>, now: number): boolean => at > now + CLOCK_SKEW_MS;
 
-/** Returns how many places of a `keep` rule such backups can take from one stack or volume. */
+/** Returns the most future-dated backups that one stack or volume has. Each takes up a place in a `keep` rule. */
 export function placesTaken(
   all: readonly Pick<Snapshot, 'at' | 'name' | 'isManifest'>[],
   now: number,

@@ -22,7 +22,7 @@ interface Missing {
   host: HostId;
   /** a host that has found the repository */
   finder: HostId | undefined;
-  /** the words that create it again */
+  /** the command or flag that creates the repository again, for the message */
   init: string;
 }
 

@@ -35,7 +35,7 @@ type Definition = Omit<Backup, 'rows' | 'keys'> & { isEncrypted: boolean; expire
 
 const ASK_MS = 15_000;
 
-/** Throws one line if this host cannot read a file of the stack, since such a backup would not bring the stack back. */
+/** Throws a one-line error if this host cannot read a file of the stack, since the backup could not restore the stack. */
 export async function describeStack(
   member: BackingUp,
   stack: string,
@@ -80,10 +80,7 @@ export function definitionOf(state: State, stack: string): Definition {
   };
 }
 
-/**
- * Returns one version of each file: the newest that a service uses, since a rollback may have returned to an older one.
- * The configs from before a stopped update come first. Its secrets do not, since the data may need a newer one (rule G13).
- */
+/** Returns one version of each file: the newest that a service uses, since a rollback may have returned to an older one. After a stopped update, the configs from before it are preferred. The secrets from before it are not, since the data may need a newer one (rule G13). */
 function filesOf(state: State, specs: ServiceSpec[], formerSpecs: ServiceSpec[]): Version[] {
   const uses = specs.flatMap(usesOf);
   const formerConfigs = formerSpecs.flatMap(usesOf).filter(({ kind }) => kind === 'config');

@@ -53,7 +53,7 @@ export const objectsOf = (state: State, isWithKeys: boolean): BackupObject[] =>
     }),
   );
 
-/** Lists the newest version of each file, but the configs from before a stopped update (rule G13). */
+/** Lists the newest version of each file. After a stopped update, lists the configs from before that update instead (rule G13). */
 const filesOf = (state: State, isWithKeys: boolean, formerUses: Use[]): BackupFile[] =>
   FILE_KINDS.filter((kind) => FILE_TYPES[kind].isInBackups).flatMap((kind) =>
     listFiles(state, kind).map((file) => {

@@ -5,7 +5,7 @@ export const DAY_MS = 86_400_000;
 const WEEK_MS = 7 * DAY_MS;
 const KEPT_FOR_A_WEEK = 10;
 
-/** Returns the ids of the backups before releases that may be deleted. `all`: the oldest first. */
+/** Returns the ids of the pre-release backups that may be deleted. `all` has the oldest first. */
 export function expiredBeforeReleases(all: readonly Snapshot[], now: number): string[] {
   const newestFirst = all.filter(({ isBeforeRelease }) => isBeforeRelease).reverse();
   return [...Map.groupBy(newestFirst, ({ name }) => name).values()]
@@ -13,7 +13,7 @@ export function expiredBeforeReleases(all: readonly Snapshot[], now: number): st
     .map(({ id }) => id);
 }
 
-/** A superseded backup stays as long as the one that has taken its place. `all`: the oldest first; `old`: the ids that `keep` would delete. */
+/** Takes out of `old`, the ids that `keep` would delete, each superseded backup whose replacement stays. `all` has the oldest first. */
 export function withoutDisplaced(all: readonly Snapshot[], old: readonly string[]): Set<string> {
   const left = new Set(old);
   const newestFirst = all.filter(({ isManifest }) => isManifest).reverse();

@@ -19,7 +19,7 @@ export class ResticFailed extends Error {
 
 const TRIES = 3;
 
-/** restic tries to open a repository for 15 minutes. Returns the reason after a few tries, and null before. */
+/** Returns the reason once restic has failed a few times to open the repository, else null. restic itself would retry for 15 minutes. */
 export function isOutOfReach(errors: string): string | null {
   const tries = [...errors.matchAll(/\(<config\/.*returned error, retrying after \S+ (.*)\n/g)];
   return tries.length < TRIES ? null : `the repository cannot be opened: ${oneLine(tries.at(-1)?.[1] ?? '')}`;

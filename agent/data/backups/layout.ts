@@ -9,7 +9,7 @@ import { type ResticHost, type ResticOptions, runRestic } from './restic.ts';
 
 export const MANIFEST_PATH = '/backup/manifest.json';
 export const MANIFEST_TAG = 'manifest';
-/** A manifest has this tag in place of the usual one, since restic cannot leave a tag out of what `keep` counts (rule G15). */
+/** The manifest of a pre-release backup has this tag in place of the usual one, since restic cannot leave a tag out of what `keep` counts (rule G15). */
 export const BEFORE_RELEASE_TAG = 'before-release';
 export const SUPERSEDES_TAG = 'supersedes';
 
@@ -57,9 +57,9 @@ export interface Snapshot extends Run {
   id: string;
   paths: string[];
   isManifest: boolean;
-  /** for a manifest: the moment of its newest data, unless an older version has made it */
+  /** for a manifest: the time of its newest data; absent in backups made by older releases */
   dataAt?: number | undefined;
-  /** for a manifest: a person had gone back from the data of the backup before it */
+  /** for a manifest: this backup supersedes the one before it, whose data an operator has rolled back */
   supersedes?: boolean | undefined;
   isBeforeRelease?: boolean | undefined;
 }

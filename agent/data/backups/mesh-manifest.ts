@@ -1,4 +1,4 @@
-/** The last snapshot of a night in the mesh's repository: all that a new mesh needs besides the backups of its stacks (rule U12). */
+/** The manifest of a mesh backup, which is its last snapshot. It holds all that a new mesh needs besides the backups of the stacks (rule U12). */
 import { z } from 'zod';
 import type { Backup } from '../../../protocol/base/contract/backup.ts';
 import type { MeshBackupSettings, Repository } from '../../../protocol/base/contract/backups.ts';
@@ -51,7 +51,7 @@ function lastingPart(state: State): Backup {
   return { ...all, services, files, volumes, rows: [], keys: null };
 }
 
-/** Returns one line if this host cannot read a secret, since such a backup would not bring the mesh back. */
+/** Returns an error message if this host cannot read a secret, since the backup could not restore the mesh. */
 export function describeMesh(state: State, settings: MeshBackupSettings): z.infer<typeof content> | string {
   const backup = lastingPart(state);
   const unread = [...(backup.files ?? []), ...(backup.objects ?? [])].find((one) => one.content === null);

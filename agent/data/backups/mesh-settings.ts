@@ -41,7 +41,7 @@ export async function removeMeshBackup(member: Core): Promise<void> {
 const otherHolds = ({ loop }: Core, from = ''): Hold[] =>
   loop.read(holdsOf).filter((one) => !isHoldOf(one, from));
 
-/** Nothing is written at these addresses until `resumeBackups` names the first of them (rule U14). */
+/** Stops backups to the addresses of `hold`, until `resumeBackups` names the first of these addresses (rule U14). */
 export const holdBackups = (member: Core, hold: Hold): Promise<unknown> =>
   store(member, backupHold, [...otherHolds(member, hold.addresses[0]), hold]);
 
@@ -50,7 +50,7 @@ export function resumeBackups(member: Core, from: string): Promise<unknown> {
   return others.length > 0 ? store(member, backupHold, others) : remove(member, backupHold);
 }
 
-/** Records that a part of an incomplete restore is now of another backup. */
+/** Records that one part of an incomplete restore now comes from the backup made at `at`. */
 export async function noteMoment(member: Core, part: string, at: number): Promise<void> {
   const holds = member.loop.read(holdsOf);
   const isOld = ([name, held]: Hold['moments'][number]): boolean => name === part && held !== at;
@@ -62,7 +62,7 @@ export async function noteMoment(member: Core, part: string, at: number): Promis
   await store(member, backupHold, holds.map(renew));
 }
 
-/** Call this before a repository is sent to a host (rule U13). */
+/** Throws unless the host may open the repository. Call this before a repository is sent to a host (rule U13). */
 export function expectMayOpen(
   { loop }: { loop: Pick<Loop, 'read'> },
   repository: Repository,

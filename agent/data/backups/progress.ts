@@ -38,7 +38,7 @@ async function askLines(member: Asking, plan: BackupPlan): Promise<string[]> {
   return answersOf(asked).flatMap(({ answer }) => answer);
 }
 
-/** Returns a function that gives the latest lines about these backups. A host that is older or does not answer has none. */
+/** Returns a function that gives the latest progress lines of backups. Hosts that run an older release or do not answer give none. */
 export function watchUploads(member: Asking): (plans: BackupPlan[]) => Promise<string[]> {
   let lines: string[] = [];
   let askedAt = performance.now();

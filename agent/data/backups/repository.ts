@@ -48,7 +48,7 @@ export async function openRepository(
   return { hasRepository: true, at };
 }
 
-/** `cat` locks the repository while it reads. Another restic that is deleting old backups is no fault of the settings. */
+/** Tests write access: `cat` locks the repository while it reads. A lock of another restic that deletes old backups is no error, since the settings are right. */
 async function writeLock(member: BackingUp, repository: Repository, options: StepOptions): Promise<void> {
   try {
     await runRestic(member, repository, ['cat', 'config'], options);
@@ -57,7 +57,7 @@ async function writeLock(member: BackingUp, repository: Repository, options: Ste
   }
 }
 
-/** The mesh's backup looks after those of its stacks too. */
+/** Lists the snapshots of this backup's name. The mesh's backup lists all, since it also deletes those of its stacks. */
 const listFor = (member: BackingUp, { repository, run }: StepOf<'finish'>, options: StepOptions) =>
   listSnapshots(member, repository, run.kind === 'mesh' ? undefined : run.name, options);
 
@@ -177,7 +177,7 @@ async function deleteOld(
       );
       const chosen = groups.flatMap(({ remove }) => remove ?? []).map(({ id }) => id);
       const old = withoutDisplaced(all, [...chosen, ...expiredBeforeReleases(own, run.at)]);
-      // restic only chooses. With a clock that was set back, it would delete the new backup.
+      // restic only chooses, and shoal deletes. After a clock was set back, restic would delete the new backup.
       const isSpared = (at: number): boolean => !keep.last && !keep.hourly && run.at - at < DAY_MS;
       await forget(own.filter(({ id, at }) => old.has(id) && !isSpared(at)).map(({ id }) => id));
     }

@@ -30,7 +30,7 @@ export interface ResticHost {
 export interface ResticOptions {
   /** `source`: a path of this host */
   mounts?: { source: string; target: string; isWritable?: boolean }[];
-  /** small files by their path, which lie in memory */
+  /** small files by their path in the container, where they are kept in a tmpfs */
   files?: Record<string, string>;
   input?: AsyncIterable<Uint8Array>;
   /** takes the output, which is otherwise returned */
@@ -46,10 +46,7 @@ exec 3<&0
 restic "$@" <&3 &
 trap 'kill $!; wait' TERM
 wait $!`;
-/**
- * `restic unlock` takes a lock for stale if it has its own host name and the id of no process. All commands of one owner on one host
- * have the same host name and a low id above 1, and this line uses those ids up.
- */
+/** `restic unlock` treats a lock as stale if the lock has restic's own host name and a pid that no process has. All commands of one owner on one host have the same host name and a low pid above 1. This line uses up those pids first. */
 const SKIP_IDS = 'n=0; while [ $((n += 1)) -le 100 ]; do (:); done\n';
 /** Time for restic to remove its lock. */
 const STOP_SECONDS = 10;
@@ -145,7 +142,7 @@ async function feed(socket: Duplex, line: string, input: ResticOptions['input'])
   socket.end();
 }
 
-/** Returns the output of restic. Throws one line: ResticFailed if restic ends with another code than 0. */
+/** Returns the output of restic. Throws a one-line error, which is a `ResticFailed` if restic's exit code is not 0. */
 export async function runRestic(
   host: ResticHost,
   repository: Repository,

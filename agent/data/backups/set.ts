@@ -35,7 +35,7 @@ const setBody = z.strictObject({
   init: z.boolean().default(false),
 });
 
-/** Whoever sets an old repository on new hosts may expect the data to be back. */
+/** Warns if the newest backup is of another mesh. An operator who sets an old repository on new hosts may expect the data to be back. */
 async function foreignNotes(
   member: BackingUp,
   repository: Repository,
@@ -53,7 +53,7 @@ export function beginBackupSet(member: BackingUp & Core, body: unknown): Planned
   const { repository: given, init, keep, ...asked } = readBody(setBody, body);
   const { read } = member.loop;
   refuseWorker(member);
-  // What is not given stays, or new credentials would bring back the default `keep` and delete backups.
+  // Settings that are not given stay. Otherwise new credentials would bring back the default `keep` and delete backups.
   const held = read(meshBackupOf) ?? { to: given.to, schedule: DEFAULT_SCHEDULE, keep: DEFAULT_KEEP };
   const repository = { ...given, image: given.image ?? held.image };
   const settings: MeshBackupSettings = {

@@ -1,4 +1,4 @@
-/** Saves the standbys that this host keeps for another one, so that the tasks feel nothing of the backup (rule G2). */
+/** Backs up the standbys that this host keeps for another one, so that the backup does not affect the tasks (rule G2). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { type WholeMirror, wholeMirror } from '../mirror/copies.ts';
@@ -9,7 +9,7 @@ import { type SavedPart, saveSources } from './snapshot.ts';
 
 const LOOK_MS = 500;
 
-/** Waits for standbys of one moment after the start of the backup. An older one would lack writes that the backup's time promises. */
+/** Waits until all standbys are from the same moment, after the start of the backup. An older standby would lack writes that the backup's time promises. */
 export async function saveStandbys(
   member: BackingUp,
   request: StepOf<'standbys'>,

@@ -18,11 +18,11 @@ interface Trial {
   repository: Repository;
   hosts: readonly HostId[];
   mayInit: boolean;
-  /** the words that create a lost repository again */
+  /** the command or flag that creates a lost repository again, for the message */
   init: string;
 }
 
-/** Throws one line. The first host creates the repository before the others try, since two that do so at once damage it. */
+/** Throws a one-line error. The first host creates the repository before the others try, since two hosts that create it at once damage it. */
 export async function tryRepository(
   member: BackingUp,
   { name, repository, hosts, mayInit, init }: Trial,

@@ -33,7 +33,7 @@ const failed = (message: string): ApiError => new ApiError('NOT_RUNNING', messag
 const busy = (stack: string, host: string): ApiError =>
   new ApiError('BUSY', `${host} is running or removing a drill of ${stack}: wait for it to finish`);
 
-/** The caller has entered its own drill first, so two drills that begin together cannot both go on. */
+/** Throws if another host runs a drill of the stack. The caller has registered its own drill first, so two drills that begin together cannot both go on. */
 async function expectNoOther(member: Cloning, stack: string): Promise<void> {
   const others = member.loop.read((state) =>
     liveHosts(state).filter((host) => host !== state.self && isOperator(state, host)),
@@ -126,7 +126,7 @@ async function prove(work: Work, stack: string, as: string, choice: DrillChoice)
   return { stack, volumes, notes, recoveredMs, dataAgeMs, checks: passed };
 }
 
-/** Runs `work` with the name of the stack's drills, unless a host runs one now. */
+/** Runs `work` with the stack name that drills of `stack` use. Throws if a host runs such a drill now. */
 async function alone<T>(member: Cloning, stack: string, work: (as: string) => Promise<T>): Promise<T> {
   const { drilled } = member.locks;
   if (drilled.has(stack)) throw busy(stack, 'this host');
@@ -163,7 +163,7 @@ async function store(member: Cloning, name: string, value: object): Promise<void
 
 const isBusy = (error: unknown): boolean => error instanceof ApiError && error.failure.code === 'BUSY';
 
-/** `given` overrides the stack's settings. Such a drill proves something else than the scheduled ones, so it leaves their result (rule Q6). */
+/** `given` overrides the stack's drill settings. A drill with overrides tests something else than the scheduled drills, so it does not replace their stored result (rule Q6). */
 export async function runDrill(work: Work, stack: string, given: DrillChoice): Promise<Drill> {
   const { member, signal } = work;
   const settings = member.loop.read(drillPlans).find(({ name }) => name === stack)?.settings;

@@ -56,7 +56,7 @@ const cloned = ({ member }: Work, { volume, as, from, host }: Copy, takenAt: num
   takenAt: isoText(takenAt),
 });
 
-/** Volumes that one backup holds all come from it, even if a newer one ends meanwhile, unless one of them has gone back (rule G12). */
+/** Restores all volumes that one backup holds from that backup, even if a newer one finishes meanwhile. A volume that was rolled back since is the exception (rule G12). */
 async function fillFromBackups(work: Work, copies: readonly Copy[], made: ClonedVolume[]): Promise<void> {
   const { member, report, signal } = work;
   const found: FoundBackup[] = [];
@@ -70,7 +70,7 @@ async function fillFromBackups(work: Work, copies: readonly Copy[], made: Cloned
       const { unread, ...newest } = await findVolumeBackup(member, volume, {}, signal);
       for (const why of unread) report({ note: `another backup of ${volume} could not be read: ${why}` });
       backup = newest;
-      // A backup that this volume has skipped may be the latest of the next one.
+      // If this volume has skipped a newer backup, do not reuse its choice: the newer backup may be right for the next volume.
       if (newest.notes.length === 0) found.push(backup);
     }
     const saved = backup.manifest.volumes.find(isOwn)!;
@@ -85,7 +85,7 @@ async function fillFromBackups(work: Work, copies: readonly Copy[], made: Cloned
   }
 }
 
-/** Copies the volumes of one host, which are all of one moment. */
+/** Copies the volumes of one host, all at the same moment. */
 async function copyOnHost(
   work: Work,
   from: 'live' | 'standby',

@@ -94,7 +94,7 @@ async function copyLive(member: Cloning, pairs: Pair[], report: Report, signal: 
   }
 }
 
-/** A full disk would also stop the standby that is being proved. */
+/** Throws unless the copy fits. A full disk would also stop the standby that the drill is testing. */
 async function expectRoom(folders: string[]): Promise<void> {
   const { stdout } = await promisify(execFile)('du', ['-skc', ...folders]);
   const needed = 1024 * Number.parseInt(stdout.trim().split('\n').at(-1) ?? '', 10);
@@ -107,7 +107,7 @@ async function expectRoom(folders: string[]): Promise<void> {
     );
 }
 
-/** Holds all standbys first, so that those of one pause stay of one moment. */
+/** Locks all standbys first, so that standbys from the same pause stay consistent with each other. */
 async function copyStandbys(member: Cloning, pairs: Pair[], signal: AbortSignal) {
   const held: WholeMirror[] = [];
   try {
@@ -141,7 +141,7 @@ async function check({ engine }: Cloning, container: string, command: string): P
 async function remove({ engine, loop }: Cloning, volume: string): Promise<object> {
   const userOf = () => loop.read((state) => usersOf(state, volume)[0]);
   await until(() => userOf() === undefined, BRIEFLY);
-  // A deploy may have taken the volume up since the other host decided to delete it.
+  // A deploy may have begun to use the volume since the other host decided to delete it.
   const user = userOf();
   if (user) throw new Error(`${user.name} uses ${volume}`);
   await removeVolumeHere({ engine, loop }, volume);
@@ -165,7 +165,7 @@ export async function takeStep(
   return remove(member, asked.volume);
 }
 
-/** Has a host take a step. Throws one line that names the host. */
+/** Has a host run a step. Throws a one-line error that names the host. */
 export function askStep<Asked extends Step>(
   member: Cloning,
   host: HostId,

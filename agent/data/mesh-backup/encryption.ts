@@ -17,7 +17,7 @@ export const isSetting = ({ type, name }: Change): boolean =>
 export const HELD_BACK =
   "the backup's network encryption could not be restored: fix that error first, or run `shoal network encrypt off` to restore without encryption";
 
-/** Waits until the live hosts have changed over. Throws one line if they cannot, also in a dry run. */
+/** Waits until the live hosts have switched to encryption. Throws a one-line error if they cannot, also in a dry run. */
 export async function restoreEncryption(
   routes: OwnRoutes,
   { objects = [] }: StoredBackup,

@@ -14,7 +14,7 @@ export const objectChange = (
   const { type, name, content, stamp } = objects[at]!;
   const change = { type: 'object' as const, name: `${type} ${name}`, at, differs: [], detail: null };
   const now = held.objects?.find((one) => one.type === type && one.name === name);
-  // A backup from before a break-in has the leaked key.
+  // Users are restored only on request: a backup from before a break-in has the leaked key.
   if (
     type === user.type &&
     !policy.users &&

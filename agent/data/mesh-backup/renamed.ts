@@ -8,13 +8,13 @@ import type { StoredBackup } from './request.ts';
 
 const NAMES_HOST = /^(\s*node\.hostname\s*[=!]=\s*)(\S+)\s*$/;
 
-/** Returns none for a list of a wrong shape, which the deploy refuses later. */
+/** Returns no constraints if the list is malformed. The deploy refuses it later. */
 function constraintsOf(spec: ServiceSpec): string[] {
   const given: unknown = spec.TaskTemplate?.Placement?.Constraints;
   return Array.isArray(given) && given.every((text) => typeof text === 'string') ? given : [];
 }
 
-/** `OLD=` says that no host takes the place of OLD, so its settings are not missed. `all`: the backups that are restored together. */
+/** `OLD=` says that no host takes the place of OLD, so its settings are dropped. `all`: the backups that are restored together. */
 export function withRenamedHosts(
   stored: StoredBackup,
   pairs: readonly string[],
@@ -64,7 +64,7 @@ function readPair(all: readonly StoredBackup[], pair: string, present: readonly 
   return [old, fresh];
 }
 
-/** A public address, a site and a drain describe a machine, which another mesh does not have (rule D38). */
+/** For a backup of another mesh, drops public addresses, sites and drains. They describe machines that this mesh does not have (rule D38). */
 export function forMesh(stored: StoredBackup, mesh: string): StoredBackup {
   if (stored.mesh === mesh) return stored;
   const hosts = stored.hosts.flatMap((host) => {

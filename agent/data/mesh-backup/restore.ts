@@ -25,7 +25,7 @@ export function checkMesh(stored: StoredBackup, held: Backup): void {
   throw new ApiError('BAD_REQUEST', message);
 }
 
-/** Adds to the services that are now as in the backup why they cannot start. */
+/** Adds to each service that now matches the backup the reason why it cannot start, if there is one. */
 async function withWaits(
   routes: OwnRoutes,
   { services }: StoredBackup,

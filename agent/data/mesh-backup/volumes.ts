@@ -76,10 +76,7 @@ export function isBorrowed(
 
 export type SavedVolume = NonNullable<StoredBackup['volumes']>[number] & { isGlobal?: boolean };
 
-/**
- * Lists the volumes whose files were on the hosts. A file server has not been lost with them. The file has no entry for the volumes of
- * a global service, since these have no single host.
- */
+/** Lists the volumes whose files were on the hosts. Volumes on a file server are left out, since they were not lost with the hosts. The backup has no entry for the volumes of a global service, which have no single host, so they are added here. */
 export function savedVolumes({ services, volumes = [] }: StoredBackup): SavedVolume[] {
   const specs = services.map(({ spec }) => spec);
   const remote = specs.flatMap(mountsOf).filter(({ isRemote }) => isRemote);
@@ -125,7 +122,7 @@ export function volumeChange(
     const detail = `a deploy has created it empty on ${now.hostName}: run \`shoal volume restore ${name} < FILE\`, or \`shoal volume use ${name} ${now.hostName}\` to keep its current files`;
     return { ...change, action: 'impossible', detail };
   }
-  // `volume restore` has come first, and could not know that the replicas share this volume.
+  // `volume restore` ran before this restore, and could not know that the replicas share this volume.
   if (!isSameMesh && isWanted && saved.isShared && !now.isShared)
     return { ...change, action: 'update', differs: ['sharing'], host: now.host };
   if (now.host === saved.host) return { ...change, action: 'same' };

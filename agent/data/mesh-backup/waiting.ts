@@ -4,10 +4,10 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { BUILT_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { OwnRoutes } from '../../between/operations/own-routes.ts';
 
-/** Placement filters whose refusal does not pass by itself. */
+/** Placement filters whose refusal lasts until an operator acts. */
 const LASTING = ['data', 'constraint'];
 
-/** Returns the reason by the name of each such service. `liveHosts`: the number of hosts that are alive. */
+/** Returns the reason for each blocked service, by its name. `liveHosts`: the number of hosts that are alive. */
 export async function waitingServices(
   routes: OwnRoutes,
   specs: readonly ServiceSpec[],

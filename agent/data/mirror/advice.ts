@@ -18,7 +18,7 @@ export interface Paused {
   folders: readonly string[];
   /** the room that the volumes take */
   bytes: number;
-  /** the time of the last look at each file */
+  /** how long the last scan of all files took */
   lookMs: number;
   /** `max_pause` applies */
   isStandby: boolean;

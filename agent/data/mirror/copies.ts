@@ -1,4 +1,4 @@
-/** Lists, reads, installs and removes the mirrors that this host holds. All functions throw one line. */
+/** Lists, reads, installs and removes the mirrors on this host. All functions throw one-line errors. */
 import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { syncFolder } from '../../base/state-file.ts';
@@ -39,7 +39,7 @@ export interface Taken {
 export interface ListedMirror {
   volume: string;
   purpose: Purpose;
-  /** of the newest whole copy; null: there is none */
+  /** the time of the newest complete copy; null: there is none */
   takenAtMs: number | null;
   note: string | undefined;
   touchedAtMs: number;
@@ -75,7 +75,7 @@ export async function mirrorBytes(
   return store ? folderBytes(homeOf(store, volume, purpose)) : null;
 }
 
-/** Holds a whole copy for reading; null if there is none. */
+/** Locks the mirror's complete copy for reading. Returns null if there is none. */
 export async function wholeMirror(
   { engine }: Holding,
   volume: string,
@@ -115,7 +115,7 @@ async function seize(store: Store, volume: string, purpose: Purpose): Promise<vo
 
 /** The record goes last, so that a crash leaves no files that nothing lists. */
 async function discard(store: Store, volume: string, purpose: Purpose): Promise<void> {
-  // A copy that has filled the disk must go without a write.
+  // Avoid a needless write to the catalog: an incomplete copy may have filled the disk.
   if (storedOf(store, volume, purpose)?.copies.length)
     await record(store, [volume], purpose, () => ({ copies: [] }));
   await removeFolder(homeOf(store, volume, purpose));
@@ -131,7 +131,7 @@ export async function removeMirror({ engine }: Holding, volume: string, purpose:
   });
 }
 
-/** Hands the folder of the newest whole copy to `use`, and then removes the mirror. If `use` throws, the mirror stays. */
+/** Hands the folder of the newest complete copy to `use`, and then removes the mirror. If `use` throws, the mirror stays. */
 async function consume(
   engine: Engine,
   volume: string,
@@ -159,7 +159,7 @@ async function copyFolder(from: string, to: string): Promise<void> {
 
 const isOtherDisk = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'EXDEV';
 
-/** Moves the newest whole copy to a path that does not exist. */
+/** Moves the newest complete copy to a path that does not exist. */
 export const takeMirror = (
   { engine }: Holding,
   volume: string,
@@ -176,10 +176,7 @@ export const takeMirror = (
     await syncFolder(dirname(into));
   });
 
-/**
- * Makes the newest whole copy a volume, by default the one that it mirrors. Containers with that volume are stopped
- * meanwhile. `keep`: the mirror stays. `aside` is the folder with the volume's former files, if it had any (rule M9).
- */
+/** Turns the newest complete copy into a volume, by default the one that it mirrors. Containers with that volume are stopped meanwhile. `keep`: the mirror stays. `aside` is the folder with the volume's former files, if it had any (rule M9). */
 export async function installMirror(
   context: Installer,
   volume: string,

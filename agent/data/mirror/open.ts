@@ -33,17 +33,14 @@ export interface MirrorOptions {
   onProgress?: ((progress: Progress) => void) | undefined;
   /** closes the mirror */
   signal?: AbortSignal | undefined;
-  /** is stored with each whole copy */
+  /** is stored with each complete copy */
   note?: string | undefined;
   /** the call that the other host serves with `serveMirror` */
   call?: string | undefined;
   pauseLimitMs?: number | undefined;
 }
 
-/**
- * `running` sends while the tasks write, and makes no whole copy. `frozen` does that, and then takes the rest in one
- * short freeze. For `stopped` the caller keeps the writers away, and checks its freeze afterwards (rule M4).
- */
+/** `running` sends while the tasks write, and makes no complete copy. `frozen` does the same, and then takes the rest in one short freeze. For `stopped` the caller keeps the writers stopped, and checks its freeze afterwards (rule M4). */
 export type SyncKind = 'running' | 'frozen' | 'stopped';
 
 export interface Sync {
@@ -68,7 +65,7 @@ const MAX_PAUSE_MS = 2_000;
 /** After a longer running sync, so much may have changed again that another one shortens the pause. */
 const LONG_SYNC_MS = 5_000;
 
-/** Throws one line if a volume is missing, or if the other host has no room. */
+/** Throws a one-line error if a volume is missing, or if the other host has no room. */
 export async function openMirror(context: Mirroring, options: MirrorOptions): Promise<Mirror> {
   const { engine } = context;
   const { volumes, signal, bytesPerSecond, pauseLimitMs: limitMs = MAX_PAUSE_MS } = options;
@@ -109,7 +106,7 @@ export async function openMirror(context: Mirroring, options: MirrorOptions): Pr
       isStandby: options.purpose === 'standby',
     };
     const pause = { volumes, limitMs, advice: (ms: number) => pauseAdvice(paused, ms) };
-    // A busy host may slow one look down, but hardly by this much.
+    // A busy host may slow one scan down, but hardly by this much.
     if (lookMs > 1.5 * limitMs) throw tooLong(pause);
     return whileFrozen(engine, pause, (leftMs) => child.capture(leftMs));
   }

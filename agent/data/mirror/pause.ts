@@ -1,10 +1,10 @@
-/** Makes all writers of some volumes stand still for a moment (rules M3, M5). */
+/** Freezes all writers of some volumes for a moment (rules M3, M5). */
 
 import type { BriefFreeze, Engine, VolumeFreeze } from '../../drivers/engine/engine.ts';
 import { notePause } from '../volumes/last-pause.ts';
 import { type InTurn, inTurns } from './turns.ts';
 
-/** The changes of a sync could not be put aside within the limit of the pause. */
+/** The changes of a sync could not be captured within the limit of the pause. */
 export class PauseTooLong extends Error {}
 
 export interface Pause {

@@ -1,5 +1,3 @@
-/** Gives a new mirror a head start, on file systems with reflinks. */
-
 import { execFile } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { UNSPARE } from '../../base/system/oom.ts';

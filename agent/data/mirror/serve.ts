@@ -46,7 +46,7 @@ export interface Receiving {
 
 export interface Hooks {
   onWhole?: ((whole: { volumes: string[]; takenAtMs: number; note: string | undefined }) => void) | undefined;
-  /** asked before each sync and before its commit; a line refuses the sync */
+  /** called before each sync and before its commit; returns the reason to refuse the sync, or null */
   whyNot?: (() => string | null) | undefined;
 }
 
@@ -152,7 +152,7 @@ export async function receiveMirror(
 async function prepare(store: Store, volume: string, { purpose }: MirrorRequest): Promise<void> {
   const home = homeOf(store, volume, purpose);
   const former = store.sessions.get(home);
-  // A sender that comes again has lost its connection, which this host may not have noticed.
+  // A sender that connects again has lost its earlier connection, which this host may not have noticed.
   if (purpose === 'move' || purpose === 'standby') former?.close();
   if (former && !(await settledWithin(former.ended, ENDING_MS, { ref: false })))
     throw new Error(`another copy of ${volume} has not finished yet: try again`);

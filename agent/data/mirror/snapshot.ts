@@ -26,7 +26,7 @@ export type Snapshotting = Mirroring & { locks: Pick<Locks, 'snapshots'> };
 
 type Options = Omit<MirrorOptions, 'host' | 'purpose'> & { purpose: (typeof SHORT_LIVED)[number] };
 
-/** Rejects with one line, as when the disk has no room for the copies. */
+/** Rejects with a one-line error, for example if the disk has no room for the copies. */
 export async function openSnapshot(context: Snapshotting, options: Options): Promise<Snapshot> {
   const { volumes, purpose } = options;
   const { snapshots } = context.locks;
@@ -57,7 +57,7 @@ export async function openSnapshot(context: Snapshotting, options: Options): Pro
   };
 }
 
-/** Throws if a volume has moved while its snapshot was taken, which then is of the former copy. */
+/** Throws if a volume has moved to another host while its snapshot was taken. The snapshot would have outdated data. */
 export function expectHome({ loop }: Mirroring, volumes: readonly string[]): void {
   const moved = loop.read((state) => volumes.find((name) => homeOf(state, name) !== state.self));
   if (moved !== undefined) throw new Error(`${moved} has moved to another host in the meantime`);

@@ -1,7 +1,4 @@
-/**
- * The mirrors that a host holds. They lie in one volume of the engine, with a catalog that says which copies are whole.
- * The mirror of a bind mount lies beside its folder, since a rename cannot leave a file system.
- */
+/** The mirrors that a host stores. They lie in one volume of the engine, with a catalog that says which copies are complete. The mirror of a bind mount lies beside its folder, since a rename cannot leave a file system. */
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
@@ -31,7 +28,7 @@ export interface Whole {
 export interface Stored {
   volume: string;
   purpose: Purpose;
-  /** The first copy is in the folder, and the others wait in journals. Empty: the folder is no whole copy. */
+  /** The first copy is in the folder, and the others wait in journals. Empty: the folder has no complete copy. */
   copies: Whole[];
   /** the volumes that were taken in the same freeze as the newest copy, with this one */
   together: string[];
@@ -46,9 +43,9 @@ export interface Session {
 
 export interface Store {
   root: string;
-  /** the senders that are connected, by home */
+  /** the senders that are connected, by the mirror's folder */
   sessions: Map<string, Session>;
-  /** the readers, by home; a reader's controller aborts when its copy is taken away */
+  /** the readers, by the mirror's folder; a reader's controller aborts when its copy is taken away */
   readers: Map<string, Set<AbortController>>;
   /** Opening, patching, taking and removing happen one after the other. */
   inTurn: InTurn;
@@ -122,17 +119,14 @@ export const record = (
     );
   });
 
-/** Returns the whole copies once all records that are being written are on the disk. */
+/** Returns the complete copies, once all pending writes of the catalog are on the disk. */
 const syncedCopies = (store: Store, volume: string, purpose: Purpose): Promise<Whole[]> =>
   store.inCatalog(async () => storedOf(store, volume, purpose)?.copies ?? []);
 
 export const isRead = (store: Store, volume: string, purpose: Purpose): boolean =>
   store.readers.has(homeOf(store, volume, purpose));
 
-/**
- * Deletes the indexes and journals of copies that are applied. `isIdle`: no sender is connected, so those of a sync
- * that never became whole go too.
- */
+/** Deletes the indexes and journals of copies that are applied. `isIdle`: no sender is connected, so the files of an unfinished sync are deleted too. */
 export async function sweep(store: Store, volume: string, purpose: Purpose, isIdle: boolean): Promise<void> {
   try {
     const home = homeOf(store, volume, purpose);
@@ -148,7 +142,7 @@ export async function sweep(store: Store, volume: string, purpose: Purpose, isId
   }
 }
 
-/** Applies the journals of a mirror, oldest first. Call this in a turn, and only if the mirror has no reader. */
+/** Applies the journals of a mirror, oldest first. Call this within `store.inTurn`, and only if the mirror has no reader. */
 export async function applyJournals(store: Store, volume: string, purpose: Purpose): Promise<void> {
   const [, ...waiting] = await syncedCopies(store, volume, purpose);
   if (waiting.length === 0) return;
@@ -181,7 +175,7 @@ export async function catchUp(store: Store, volume: string, purpose: Purpose): P
 export const catchUpSoon = (store: Store, volume: string, purpose: Purpose): void =>
   void store.inTurn(() => catchUp(store, volume, purpose)).catch(() => undefined);
 
-/** Node's own functions fail on names that are not UTF-8, and would keep the agent busy. */
+/** Runs a program such as `cp` or `rm`. Node's own file functions fail on names that are not UTF-8, and would keep the agent busy. */
 export const runTool = (program: string, ...args: string[]): Promise<void> =>
   new Promise((resolve, reject) => {
     execFile(program, args, (error, _, said) =>
@@ -189,6 +183,6 @@ export const runTool = (program: string, ...args: string[]): Promise<void> =>
     );
   });
 
-/** An agent without root must first allow itself to empty a folder that is read-only. */
+/** An agent without root must first make read-only folders writable. */
 export const removeFolder = (folder: string): Promise<void> =>
   runTool('sh', '-c', 'rm -rf "$1" 2>/dev/null || { chmod -R u+rwX "$1"; rm -rf "$1"; }', 'sh', folder);

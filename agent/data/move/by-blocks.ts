@@ -31,7 +31,7 @@ export async function catchUp(sync: (isFirst: boolean) => Promise<number>): Prom
   }
 }
 
-/** Throws NoMirror if one of the hosts cannot copy blocks, and one line if the target lacks room or refuses. */
+/** Throws `NoMirror` if one of the hosts cannot copy blocks, and a one-line error if the target lacks room or refuses. */
 export async function byBlocks(moving: Moving): Promise<Way> {
   const { member, host, name, volumes, bytesPerSecond, over } = moving;
   const progress = progressOf(moving);
@@ -90,7 +90,7 @@ export async function byBlocks(moving: Moving): Promise<Way> {
   };
 }
 
-/** Otherwise the tasks would stay down for as long as a disk or the data's connection hangs (rule M10). */
+/** Aborts the move after `ms`. Otherwise the tasks would stay down for as long as a disk or the data connection hangs (rule M10). */
 function abortLater({ name, over }: Moving, ms: number): NodeJS.Timeout {
   const why = `the last sync made no progress for ${Math.round(ms / 1_000)} s, so the tasks are starting again: check the disks and the network of ${name} and of their host`;
   return setTimeout(() => over.abort(new Error(why)), ms);

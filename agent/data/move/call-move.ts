@@ -1,4 +1,4 @@
-/** The call `moveLive`, which asks the host with a volume to move it. Each piece of its output is one piece of news as JSON. */
+/** The call `moveLive`, which asks the host with a volume to move it. Each piece of its output is one report as JSON. */
 import { z } from 'zod';
 import { integer, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { Unsure } from '../../base/api-error.ts';

@@ -1,4 +1,4 @@
-/** The call `partialMoves`: lists the broken moves that a host knows of, or drops one. */
+/** The call `partialMoves`: lists the interrupted moves that a host knows of, or drops one. */
 import type { VolumeInfo } from '../../../protocol/base/contract/volume-info.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { integer, list, object, optional, text } from '../../../protocol/base/wire/shape.ts';
@@ -34,7 +34,7 @@ const ask = (member: Listing, hosts: Iterable<HostId>, drop?: { volume: string; 
 const holdersOf = (volumes: readonly VolumeInfo[]): HostId[] =>
   volumes.flatMap(({ copies }) => copies.map(({ hostId }) => hostId));
 
-/** A target that has answered knows best: it may have got the whole volume since, or from another source. */
+/** A target's own answer overrides what sources say about it: it may have got the whole volume since, or from another source. */
 export function believed(asked: readonly Asked<PartialMove[]>[]): PartialMove[] {
   const answers = answersOf(asked);
   return answers.flatMap(({ host: teller, answer: moves }) =>
@@ -42,7 +42,7 @@ export function believed(asked: readonly Asked<PartialMove[]>[]): PartialMove[] 
   );
 }
 
-/** Adds to each volume the broken moves that the hosts with its copies know of. */
+/** Adds to each volume the interrupted moves that the hosts with its copies know of. */
 export async function withPartialMoves(member: Listing, volumes: VolumeInfo[]): Promise<VolumeInfo[]> {
   const moves = believed(await ask(member, holdersOf(volumes)));
   return volumes.map((volume) => {
@@ -56,7 +56,7 @@ export async function withPartialMoves(member: Listing, volumes: VolumeInfo[]): 
   });
 }
 
-/** Has the target delete what has arrived, and then has these hosts forget the move. Returns the target's reason if it did not. */
+/** Has the target delete what has arrived, and then has `sources` forget the move. Returns the reason if the target did not delete it. */
 export async function dropPartialMove(
   member: Listing,
   drop: { volume: string; host: HostId },

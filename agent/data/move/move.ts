@@ -29,7 +29,7 @@ import type { MoveNews, Mover, Moving, Way } from './way.ts';
 
 export interface MoveRequest {
   volume: string;
-  /** name or id of the new host; default: the target of a broken move, or else the host that suits the volume's tasks best */
+  /** name or id of the new host; default: the target of an interrupted move, or else the host that suits the volume's tasks best */
   to?: string | undefined;
   bytesPerSecond?: number | undefined;
 }
@@ -40,7 +40,7 @@ export interface Asker {
   caller: string | null;
 }
 
-/** A move runs while `news` is read, which ends with it or throws one line. */
+/** A move runs while `news` is read. `news` ends when the move is done, or throws a one-line error. */
 export interface MoveSession {
   news: AsyncIterable<MoveNews>;
   /** gives the move up */
@@ -136,7 +136,7 @@ async function carry(moving: Moving, volume: string, plan: Move, asker: Asker): 
   }
 }
 
-/** Otherwise the target would pull the images while the tasks are down. */
+/** Has the target fetch the images now. Otherwise it would pull them while the tasks are down. */
 async function bringImages({ member, host, name, over, tell }: Moving, volume: string): Promise<void> {
   const pulls = [...servicesOf(member, volume).values()].map(pullOf);
   const brought = Promise.all(
@@ -189,7 +189,7 @@ async function handOver(moving: Moving, way: Way, { volumes, filled }: Move, ask
     for (const folder of filled.filter(isFolder))
       tell({ note: `the old folder ${folder} stays on ${from}, where changes no longer reach the tasks` });
     for (const mark of marks) if (mark.status === 'fulfilled') tryOr(undefined, mark.value);
-    // A start that was asked for before the decision must still meet the freeze, or it would run on the former copy.
+    // Keep the freeze until the starts that began before the handover have ended. Otherwise a container would run on the former copy.
     await until(() => !loop.read(isStartingInVain), { everyMs: LOOK_MS, forMs: STARTING_MS });
   } finally {
     await Promise.all(freezes.map((freeze) => freeze.release()));

@@ -1,7 +1,4 @@
-/**
- * The moves that have begun and not ended well. The target keeps what has arrived for a day, so that the next move
- * sends only the rest. The source lists the move too, so `volume ls` and `volume rm` find it (rule M11).
- */
+/** The moves that have begun and not succeeded. The target keeps what has arrived for a day, so that the next move sends only the rest. The source lists the move too, so `volume ls` and `volume rm` find it (rule M11). */
 import { readFileSync } from 'node:fs';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
@@ -22,7 +19,7 @@ export interface PartialMoves {
   list(): PartialMove[];
   /** Lists a move before its first byte. The returned function ends it; `isDone`: nothing is left to keep. */
   begin(volumes: readonly string[], host: HostId): (isDone: boolean) => void;
-  /** Forgets a move, and deletes its files if this host is the target. Rejects with one line. */
+  /** Forgets a move, and deletes its files if this host is the target. Rejects with a one-line error. */
   drop(volume: string, host: HostId): Promise<void>;
   close(): void;
 }

@@ -1,4 +1,4 @@
-/** The part of `volume rm` that deletes what broken moves have left on their targets. */
+/** The part of `volume rm` that deletes what interrupted moves have left on their targets. */
 import type { VolumeInfo } from '../../../protocol/base/contract/volume-info.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
@@ -11,7 +11,7 @@ async function movesOf(member: Listing, volume: VolumeInfo): Promise<PartialMove
   return found?.partialMoves ?? [];
 }
 
-/** Returns one line if the files stay. */
+/** Returns a note if the files stay. */
 async function drop(member: Listing, { name, copies }: VolumeInfo, move: PartialMove): Promise<string[]> {
   const holders = copies.map(({ hostId }) => hostId);
   const why = await dropPartialMove(member, { volume: name, host: move.hostId }, holders);
@@ -20,10 +20,7 @@ async function drop(member: Listing, { name, copies }: VolumeInfo, move: Partial
     : [`${move.host} keeps the data of an unfinished move of ${name} until ${move.until}: ${why}`];
 }
 
-/**
- * Deletes the broken move to the host that the request names; null if there is none. A broken move advises this
- * command, so a whole copy on the same host is spared.
- */
+/** Deletes the interrupted move to the host that the request names; null if there is none. A complete copy on the same host is spared, since the error of an interrupted move recommends this command. */
 export async function removeNamedPartial(member: Listing, request: RouteRequest, volume: VolumeInfo) {
   const named = request.query.get('host');
   if (named === null) return null;
@@ -40,7 +37,7 @@ export async function removeNamedPartial(member: Listing, request: RouteRequest,
   return { removed: volume.name, hosts: [move.host], notes };
 }
 
-/** Deletes all broken moves of a volume, unless the request names a host. Returns notes on those that stay. */
+/** Deletes all interrupted moves of a volume, unless the request names a host. Returns notes on those that stay. */
 export async function removeAllPartial(
   member: Listing,
   request: RouteRequest,

@@ -12,7 +12,7 @@ import { expectVolume } from '../tar/pack.ts';
 import { expectOnHost, expectPlainFolder } from '../volumes/bind-mounts.ts';
 import type { Mover, Moving } from './way.ts';
 
-/** Throws one line unless this host can hand the volume over (rule M12). */
+/** Throws a one-line error unless this host can hand the volume over (rule M12). */
 export async function prepareSource({ engine, loop }: Mover, volume: string): Promise<void> {
   await expectVolume(engine, volume);
   const folder = await engine.volumeFolder(volume);

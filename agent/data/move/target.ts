@@ -65,9 +65,9 @@ async function install(member: Mover, arrivals: Map<string, Arrival>): Promise<v
 export interface Target {
   /** Resolves when the target has the volumes in place and on its disk. */
   install(): Promise<void>;
-  /** Lets the target give the volumes up without a copy. Never throws. */
+  /** Tells the target to end its reservation without installing anything. Never throws. */
   release(): Promise<void>;
-  /** rejects with one line when the target is lost or cannot install the volumes */
+  /** rejects with a one-line error when the target is lost or cannot install the volumes */
   answered: Promise<void>;
 }
 

@@ -41,7 +41,7 @@ const list = (docker: Connection, label: string[]): Promise<Listed[]> =>
     docker.listContainers({ all: true, filters: JSON.stringify({ label }) }),
   );
 
-/** The image of a task may have both labels too. */
+/** Leaves out shoal's tasks, which may inherit both labels from their image. */
 const listProject = async (docker: Connection, stack: string): Promise<Listed[]> =>
   (await list(docker, ofProject(stack))).filter((one) => !(CLAIM_LABEL in Object(Object(one).Labels)));
 

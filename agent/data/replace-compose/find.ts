@@ -25,7 +25,7 @@ export const hostsWith = (asked: readonly Asked<Presence>[], count: keyof Presen
 export const hostNames = ({ loop }: Finding, hosts: readonly HostId[]): string =>
   loop.read((state) => hosts.map((host) => hostName(state, host)).sort()).join(' and ');
 
-/** If several hosts run a project of this name, this host's is meant. `others` names the rest. Throws one line if there is no choice. */
+/** If several hosts run a project of this name, chooses this host's. `others` names the rest. Throws a one-line error if none runs or the choice is unclear. */
 export async function findProject(
   member: Finding,
   stack: string,

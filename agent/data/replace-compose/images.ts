@@ -16,7 +16,7 @@ import type { Report } from '../../between/operations/operation.ts';
 import { type Image, type Pull, prepareAt } from '../../features/images/prepare.ts';
 import type { Replacing } from './journal.ts';
 
-/** Throws one line if a host cannot get an image, or if no bytes move for `DEFAULT_TIMEOUT_MS` or a longer `timeoutMs`. */
+/** Throws a one-line error if a host cannot get an image, or if no bytes move for `DEFAULT_TIMEOUT_MS` or a longer `timeoutMs`. */
 export async function prepareImages(
   member: Replacing,
   plan: ReplacePlan,

@@ -121,7 +121,7 @@ async function scratchOf(
   connection: Connection,
   containers: ComposeContainer[],
 ): Promise<string[]> {
-  // The probe's container is named after its owner, and must not meet that of the engine.
+  // The probe's container is named after its owner, so this owner must differ from the engine's to avoid a clash.
   const owner = { mesh: () => identity.mesh, host: `${identity.host}-compose` };
   const scratch: string[] = [];
   for (const { imageId, data } of containers)

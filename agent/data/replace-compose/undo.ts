@@ -75,7 +75,7 @@ async function removeStack(member: Replacing, stack: string): Promise<void> {
   if (isThere) await commandAt(member, { command: 'removeStack', stack });
 }
 
-/** Throws while a task of the stack may run. This host has the data, so it must answer; others only while `awaitsAll`. */
+/** Throws while a task of the stack may run. This host has the data, so it must answer. Other hosts must answer only if `awaitsAll` is true. */
 async function expectEnded(member: Replacing, stack: string, awaitsAll: boolean): Promise<void> {
   const { self, live, isStartingOne } = member.loop.read((state) => ({
     self: state.self,

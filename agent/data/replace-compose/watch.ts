@@ -50,7 +50,7 @@ const problems = (standings: readonly Standing[]): string[] => [
     ),
 ];
 
-/** Resolves when all tasks run steadily. Throws one line if a task has failed for good, or the time is up. */
+/** Resolves when all tasks run steadily. Throws a one-line error if a task has failed for good, or the time is up. */
 export async function untilRunning(
   member: Waiting,
   wanted: readonly Wanted[],
@@ -99,7 +99,7 @@ async function watch(
   stop: AbortSignal,
   see: (standings: Standing[]) => void,
 ): Promise<void> {
-  // The project can only come back now, so a health check is not proof enough.
+  // Watch all tasks for a while: the replacement can be undone only now, so one passed health check is not enough.
   const judgeNow = createWait(wanted, { watchesAll: true, domains: [], ...limits });
   const start = performance.now();
   let last: string | undefined;

@@ -111,7 +111,7 @@ export function warnBefore(
   const notes = loop.read((state) =>
     fills.flatMap(({ name, host, saved, isReplacing }) => [
       ...handoverWarnings(state, [name], host),
-      // Whoever replaces the data in use knows that there is newer data.
+      // An operator who replaces the data in use knows that there is newer data.
       ...(isReplacing ? [] : newerDataWarnings(state, name, saved.takenAt)),
     ]),
   );

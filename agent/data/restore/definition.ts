@@ -186,7 +186,7 @@ export async function restoreDefinition(
   };
 }
 
-/** Encryption is a setting of the whole mesh, so the operator must have chosen it either way. */
+/** Refuses a stack from an encrypted mesh until the operator has turned encryption on or off here. Encryption is a setting of the whole mesh. */
 export function refusePlain(member: Core, definition: Definition): void {
   if (!definition.isEncrypted || member.loop.read((state) => read(state, encryption, OVERLAY))) return;
   throw new ApiError(

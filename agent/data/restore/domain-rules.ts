@@ -1,4 +1,4 @@
-/** Keeps the rule of a wildcard in a stack's backup from closing the sites of other stacks (rule E22). Pure. */
+/** Keeps a wildcard's access rule in a stack's backup from locking the domains of other stacks (rule E22). Pure. */
 
 import type { Backup } from '../../../protocol/base/contract/api.ts';
 import { isWildcard } from '../../../protocol/base/formats/route.ts';
@@ -38,7 +38,7 @@ const namesOfOthers = (held: Contents, stack: string): string[] => [
   ...objectsIn(held, publishedConsole).map(({ value }) => value.domain),
 ];
 
-/** Replaces a new wildcard that would cover other sites by the stack's own names. Throws if those cannot stand in for it. */
+/** Replaces a new wildcard rule that would cover other stacks' domains by rules on the stack's own domains. Throws if those cannot stand in for it. */
 export function sparingOtherSites(change: Change, stack: string, stored: Contents, held: Contents): Change[] {
   const domain = protectedDomain(change);
   if (domain === null || change.action !== 'create' || !isWildcard(domain)) return [change];

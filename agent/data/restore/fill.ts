@@ -25,13 +25,13 @@ export interface Fill {
   /** otherwise a volume that has data is refused */
   mayReplace?: boolean;
   isInner?: boolean;
-  /** is the same for volumes whose previous files belong together */
+  /** volumes that are restored together have the same number, so that their previous files are kept as a set */
   batch?: number;
-  /** nobody has named a time, or asked to overwrite data */
+  /** true if the operator has neither named a time nor asked to overwrite data, so newer backups are not superseded */
   rejectsNothing?: boolean;
 }
 
-/** Writes the files, and makes their host the volume's home. Returns the note on the former files. Throws one line; the volume is then as it was, unless that says otherwise. */
+/** Writes the files, and makes their host the volume's home. Returns the note on the former files. Throws a one-line error. The volume is then unchanged, unless the error says otherwise. */
 export async function fillVolume(
   member: Restoring,
   {

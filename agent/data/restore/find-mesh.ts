@@ -24,7 +24,7 @@ interface Subject {
 
 export interface FoundMesh {
   mesh: string;
-  /** all other meshes than this one that have written the repository. Any of them may be the one in use. */
+  /** the other meshes that have written to the repository. Any of them may be the one in use. */
   writers: string[];
   /** null: the repository has only stacks and volumes */
   whole: MeshManifest | null;

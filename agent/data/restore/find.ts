@@ -38,7 +38,7 @@ export const secondOf = (ms: number): string => `${new Date(ms).toISOString().sl
 
 export const floored = (ms: number): number => Math.floor(ms / 1000) * 1000;
 
-/** Throws one line if the dates cannot tell which backup is the newest. `all`: the oldest first. */
+/** Throws a one-line error if the dates cannot tell which backup is the newest. `all` has the oldest first. */
 export function refuseUnknownOrder(all: readonly Pick<Snapshot, 'at'>[], now: number): void {
   const ahead = all.findLast((one) => isAhead(one, now));
   const past = all.findLast((one) => !isAhead(one, now));
@@ -56,10 +56,7 @@ interface Chosen {
   earlier?: { name: string; at: number }[];
 }
 
-/**
- * Reads the newest of these backups whose data is of `atMs` or before, or whose start is that very second (rule G9). Only the manifest
- * has the moment of each volume. `of`: the volumes that count. Without a time, a volume's superseded backups are its last choice (rule G12).
- */
+/** Reads the newest backup whose data is from `atMs` or before, or that started in that very second (rule G9). Only the manifest has the time of each volume. `of`: the only volume that counts. Without `atMs`, superseded backups of a volume are chosen last (rule G12). */
 export async function choose<One extends Snapshot & { repository: Repository }>(
   member: Restoring,
   all: readonly One[],
@@ -76,7 +73,7 @@ export async function choose<One extends Snapshot & { repository: Repository }>(
     const volumes = manifest.volumes.filter(({ name }) => name === (of ?? name));
     if (skipped && of !== undefined && volumes.length === 0) continue;
     if (floored(one.at) !== atMs && floored(dataAtOf({ at: one.at, volumes })) > atMs) continue;
-    // Whoever names the repository of another mesh, or is still taking it over, wants the newest data of that mesh.
+    // An operator who names another mesh's repository, or is still restoring from it, wants the newest data of that mesh.
     const isHeld = member.loop.read((state) => whyHeld(state, one.repository.to)) !== null;
     const isForeign = (from !== undefined || isHeld) && one.mesh !== member.identity.mesh;
     const good = volumes.filter((volume) => isForeign || !isRejected(member, volume));
@@ -184,7 +181,7 @@ function noBackup(subject: string, to: string, all: readonly Snapshot[], own: re
   return new ApiError('NOT_FOUND', `${to} has no backup of ${subject}${others}`);
 }
 
-/** Returns the newest backup of a stack whose data is of `atMs` or before. `foreign`: the newest one before it that another mesh has made. Throws one line. */
+/** Returns the newest backup of a stack whose data is from `atMs` or before. `foreign`: the newest earlier backup that another mesh has made. Throws a one-line error. */
 export async function findStackBackup(
   member: Restoring,
   stack: string,
@@ -229,10 +226,7 @@ function holding(all: readonly Snapshot[], volume: string): Snapshot[] {
   return all.filter((one) => one.isManifest && runs.has(runOf(one)));
 }
 
-/**
- * Returns the newest backup with this volume, its own or its stack's, which may be in different repositories. `unread`: the failures
- * of repositories that may have a newer one. Throws one line.
- */
+/** Returns the newest backup with this volume, its own or its stack's, which may be in different repositories. `unread`: the failures of repositories that may have a newer one. Throws a one-line error. */
 export async function findVolumeBackup(
   member: Restoring,
   volume: string,

@@ -1,4 +1,4 @@
-/** Words the choice between a backup and files that a restore has found, which may be newer or older (rule G7). */
+/** Builds the error that asks the operator to choose between a backup and existing files, which may be newer or older (rule G7). */
 
 import type { BackupChoice } from '../../../protocol/base/contract/recover.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
@@ -22,7 +22,7 @@ export interface FoundFiles {
   hosts: HostId[];
 }
 
-/** Of several hosts, the one with the latest change counts. A host of 0.7 tells no time. */
+/** If several hosts have files, the one with the latest change counts. A host of release 0.7 reports no time. */
 async function choiceText(
   member: Restoring,
   { name, saved, hosts }: FoundFiles,

@@ -154,7 +154,7 @@ async function restore(work: MeshWork, found: FoundMesh, plan: MeshPlan, hold: H
   };
 }
 
-/** A backup of a half-restored mesh would become the newest one. A repository that this mesh has been given stays its own. */
+/** Pauses backups, since a backup of a half-restored mesh would become the newest one. If this mesh already has another repository, it keeps that one. */
 async function pauseBackups(
   { member, from }: MeshWork,
   { whole }: FoundMesh,
@@ -186,7 +186,7 @@ async function finishBackups(work: MeshWork, isComplete: boolean, isRehearsal: b
   return { ...item, result: fault === null ? 'restored' : 'missing', detail: fault };
 }
 
-/** A restore only reads, and on few hosts. The repositories of stacks are tried by their duty. */
+/** Tests that the mesh's repository is writable, since a restore only reads it, and on few hosts. The trial duty tests the repositories of stacks. */
 async function whyUnwritable({ member, from, cancelled }: MeshWork): Promise<string | null> {
   const { read } = member.loop;
   const plan = read(backupPlans).find(({ kind }) => kind === 'mesh');

@@ -41,7 +41,7 @@ function jobsOf(state: State, stack: string): Service[] {
   return members.filter((one) => runsOnce(state, one, members));
 }
 
-/** A global job stays whole, since no host can finish it for another. */
+/** A global job keeps its present specification, since no host can finish it for another. */
 function specToRestore(state: State, { stack, stored }: Definition, saved: ServiceSpec): ServiceSpec {
   const job = jobsOf(state, stack).find(({ name, spec }) => name === saved.Name && isGlobal(spec));
   if (job) return withLabels(job.spec, { [STOPPED_LABEL]: saved.Labels?.[STOPPED_LABEL] });
@@ -50,7 +50,7 @@ function specToRestore(state: State, { stack, stored }: Definition, saved: Servi
   return withPresentProtection(saved, present, after);
 }
 
-/** The question names only this stack, so no other may lose its writes unawares. */
+/** Throws if another stack writes one of the volumes. The confirmation names only this stack, so no other may lose its writes unnoticed. */
 function refuseShared({ member }: Work, { stack, stored, saved }: Definition): void {
   const others = member.loop.read(({ services }) =>
     [...services.values()].filter((one) => one.stack !== stack && !isAtStop(one)),

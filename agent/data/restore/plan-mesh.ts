@@ -18,7 +18,7 @@ import { planSteps, type StackBackup, type Step, type Supply, suppliesOf, type W
 export interface MeshPlan {
   stacks: StackBackup[];
   steps: Step[];
-  /** all of the mesh's own backup, and the part of it that no stack's backup has */
+  /** `whole` is the mesh's own backup, and `rest` is the part of it that no stack's backup has */
   whole: StoredBackup;
   rest: StoredBackup;
   /** the changes for `rest` that come before the volumes, and after them */

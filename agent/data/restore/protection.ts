@@ -28,7 +28,7 @@ interface Services {
 
 const mounts = (spec: ServiceSpec, volume: string): boolean => mountedBy(spec).includes(volume);
 
-/** Lists the services whose settings count for a volume, the best first. */
+/** Lists the services whose settings apply to a volume, in order of precedence. */
 function holdersOf({ saved, held, present, after }: Services, volume: string): ServiceSpec[] {
   const users = present.filter((one) => mounts(one, volume));
   if (users.length === 0) return [saved];
@@ -37,7 +37,7 @@ function holdersOf({ saved, held, present, after }: Services, volume: string): S
   return [held, ...leaving];
 }
 
-/** Collects the entries for the volumes of the saved service. Those that it has now keep their order. */
+/** Collects the entries for the volumes of the saved service. Entries that the service has now keep their order. */
 function ofVolumes<Entry>(
   services: Services,
   entriesOf: (spec: ServiceSpec) => readonly Entry[],

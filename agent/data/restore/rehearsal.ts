@@ -26,7 +26,7 @@ export function forRehearsal(stored: StoredBackup): StoredBackup {
   return { ...stored, services };
 }
 
-/** Returns the moments of all parts after this restore. Throws if it would keep a part that an earlier try has taken from another backup. */
+/** Returns the backup time of each stack and volume after this restore. Throws if the restore would keep one that an earlier try has taken from another backup. */
 export function planMoments(
   { member }: Work,
   { stacks, steps }: MeshPlan,

@@ -16,7 +16,7 @@ import type { Change } from '../mesh-backup/change.ts';
 import { carryOutAll, changesOf, type Definition, itemOf } from './definition.ts';
 import type { Work } from './steps.ts';
 
-/** Logins, the keys of repositories, and files that another stack uses must go on working, so they keep their present content. */
+/** True if the restore takes this item back to the backup's version. Logins, the keys of repositories, and files that another stack uses must go on working, so they keep their present content. */
 function goesBack({ type, name }: Change, stack: string, { services }: Backup): boolean {
   if (type !== 'config' && type !== 'secret') return type === 'service';
   const specs = services.map(({ spec }) => spec);
@@ -25,7 +25,7 @@ function goesBack({ type, name }: Change, stack: string, { services }: Backup): 
   return !others.flatMap(usesOf).some((use) => use.kind === type && use.name === name);
 }
 
-/** Words the changes of a service as a deploy does. A file only counts if its content goes back, whichever version the backup names. */
+/** Describes the changes of a service as a deploy does. A file counts only if its content is restored, whichever version the backup names. */
 function withDetail(change: Change, { stored }: Definition, held: Backup, files: readonly Change[]): Change {
   const present = held.services.find(({ name }) => name === change.name);
   if (!present || change.action === 'impossible') return change;
@@ -63,7 +63,7 @@ export async function replaceRelease(
   return [...results, ...services.map((one) => withDetail(one, definition, held, others))].map(itemOf);
 }
 
-/** Services that a file has restored wait for their data, and must not start on the data of another release. Null: these do not wait. */
+/** Services that were restored from a backup file wait for their data, and must not start on the data of another release. So this restores their release too. Returns null if the stack is not waiting. */
 export async function replaceWaitingRelease(
   { member, routes, dryRun }: Work,
   definition: Definition,

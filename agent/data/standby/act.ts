@@ -17,7 +17,7 @@ export async function act(member: Keeping, action: StandbyAction): Promise<unkno
     sweepSoon(member);
     return reportHeld(member);
   }
-  // Files that cannot be read may have any write, and a needless alert is better than a hidden loss.
+  // If the files cannot be read, assume a write just now: a needless alert is better than a hidden loss.
   if (action.do === 'date')
     return { writtenAt: await lastWriteOf(member.engine, action.volume).catch(() => Date.now()) };
   const result = await change(member, action);

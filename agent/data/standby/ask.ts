@@ -31,7 +31,7 @@ export const standbysCall = question({
   },
 });
 
-/** Adds the sizes of the standbys. A host of 0.5 tells none. */
+/** Adds the sizes of the standbys. A host of release 0.5 reports none. */
 export async function withStandbySizes(
   member: Keeping,
   volumes: VolumeInfo[],
@@ -64,7 +64,7 @@ export async function askStandbys(member: Keeping): Promise<StandbyTimes> {
   );
 }
 
-/** Puts the answers in the place of what the records say. */
+/** Replaces the recorded times of the standby copies with those that their hosts have reported. */
 export function withTimes(volume: VolumeInfo, times: StandbyTimes): VolumeInfo {
   const { name, standby } = volume;
   if (!standby) return volume;

@@ -1,4 +1,4 @@
-/** Carries out a failover by hand. That of a fenced volume goes to its standby host, which alone knows when no lease can run any more (rule D29). */
+/** Carries out a manual failover. For a fenced volume the standby host does it, since only that host knows when all leases have expired (rule D29). */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isForStandbyHost } from '../../../protocol/auction/standby/fail-over.ts';
@@ -53,7 +53,7 @@ async function askStandbyHost(member: Keeping, { volume, host, caller, user }: F
   return isGiven || isTaken();
 }
 
-/** Even a forced failover waits for a fence that can hold. */
+/** Even a forced failover first waits for the primary's lease to expire, if the volume has a fence that can work. */
 export async function failOverByHand(
   member: Keeping,
   wanted: FailOver,

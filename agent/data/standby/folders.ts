@@ -1,4 +1,4 @@
-/** Keeps a standby whose primary now has another folder, as when its task has begun anew on a disk that is not mounted (rule F6). */
+/** Protects a standby whose primary now has another folder, as when its task has started again on a disk that is not mounted (rule F6). */
 import { sourceOf } from '../../../protocol/auction/standby/sets.ts';
 import { object, text } from '../../../protocol/base/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';

@@ -1,4 +1,4 @@
-/** Lists the whole standbys on this host's disk. */
+/** Lists the complete standbys on this host's disk. */
 import type { HeldCopy } from '../../../protocol/base/contract/standby.ts';
 import { listMirrors } from '../mirror/copies.ts';
 import type { Keeping } from './open.ts';

@@ -1,4 +1,4 @@
-/** The note that is stored with a standby: the host, the line and the folders that it was made from (rule F6). */
+/** The note that is stored with a standby: the host and the folders that it was made from, and the `line` number that tells this data from earlier volumes of the same names (rule F6). */
 
 import { type BigIntStats, lstatSync, readFileSync } from 'node:fs';
 import type { HeldCopy } from '../../../protocol/base/contract/standby.ts';
@@ -21,7 +21,7 @@ export interface Origin extends Pick<HeldCopy, 'from' | 'line'> {
 
 const NANOSECOND_DIGITS = 9;
 
-/** Device numbers change between boots. A system that knows no time of birth may report the ctime as that, so such a time is left out. */
+/** Identifies a folder by inode and birth time, since device numbers change between boots. A system without birth times may report the ctime instead, so a birth time that equals the ctime is left out. */
 const idOf = ({ ino, birthtimeNs, ctimeNs }: BigIntStats): string =>
   `${ino}:${birthtimeNs === ctimeNs ? 0 : birthtimeNs}`;
 
@@ -30,7 +30,7 @@ function isSame(a: string, b: string): boolean {
   return inodeA === inodeB && (birthA === birthB || fits(birthA, birthB) || fits(birthB, birthA));
 }
 
-/** True if a birth is unknown, or is the other one in whole seconds, as shoal 0.4 noted it on hosts with Rust's coreutils. */
+/** True if the birth time `rough` is unknown, or is `exact` in whole seconds, as shoal 0.4 noted it on hosts with Rust's coreutils. */
 const fits = (rough = '', exact = ''): boolean =>
   rough === '0' || rough === exact.slice(0, -NANOSECOND_DIGITS);
 
@@ -69,7 +69,7 @@ export function originIn(note: string | undefined): Origin | null {
   return { from, line: Number(line), sources: new Map(sources) };
 }
 
-/** True if a sync of the same host comes from another folder than the standby, and no restore has put it in that one's place. */
+/** True if a sync comes from the same host as the standby but from another folder, and no restore has replaced the standby's folder by that one. */
 export function isOtherFolder(standby: Origin | null, sync: Origin, volume: string): boolean {
   const [before, now] = [standby?.sources.get(volume), sync.sources.get(volume)];
   if (!before || !now || standby?.from !== sync.from) return false;

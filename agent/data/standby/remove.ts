@@ -12,7 +12,7 @@ import type { Keeping } from './open.ts';
 const LOOK_MS = 100;
 const SENT_MS = 5_000;
 
-/** Returns the standbys that a deletion means: all, or the one on `host` unless that host also has an ordinary copy. */
+/** Returns the standbys that `volume rm` deletes: all, or the one on `host` unless that host also has an ordinary copy. */
 export function standbysToRemove({ copies, standby }: VolumeInfo, host: string | null): StandbyCopy[] {
   const isMeant = (copy: { host: string; hostId: string }): boolean =>
     [copy.host, copy.hostId].includes(host ?? copy.host);

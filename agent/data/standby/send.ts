@@ -9,12 +9,12 @@ import { lastPauseOf } from '../volumes/last-pause.ts';
 import type { Keeping, Sending } from './open.ts';
 import { noteOf, sourceAt } from './origin.ts';
 
-/** An open mirror costs a child on both hosts. It stays open if syncs are this frequent, or if the volumes are this large. */
+/** An open mirror costs a child process on both hosts. It stays open only if syncs are at least this frequent, or the volumes reach `OPEN_FROM_BYTES`. */
 const OPEN_UP_TO_MS = 10_000;
 /** On xfs and btrfs an open mirror reads only the changed parts of a changed file. */
 const OPEN_FROM_BYTES = 1024 ** 3;
 const RETRY_MS = 1_000;
-/** A pause that was given up has held the tasks in vain, so each one in a row doubles the wait for the next. */
+/** An aborted pause has stopped the tasks for nothing, so each one in a row doubles the wait for the next. */
 const AFTER_LONG_PAUSE = { firstMs: 8_000, mostMs: 3_600_000 };
 /** The tasks run at least this many times as long as they were paused. */
 const RUN_PER_PAUSE = 4;
@@ -108,7 +108,7 @@ async function keepSending(member: Keeping, sending: Sending): Promise<void> {
   await close();
 }
 
-/** The wait after so many pauses in a row that were given up. */
+/** Returns the wait after `longPauses` pauses in a row were aborted for taking too long. */
 export function restAfter(
   longPauses: number,
   { everyMs, maxPauseMs = 0 }: Pick<Sending, 'everyMs' | 'maxPauseMs'>,

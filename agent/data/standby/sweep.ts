@@ -1,4 +1,4 @@
-/** Deletes first copies that never became whole, once this host is no longer their standby host. The core knows only of whole ones. */
+/** Deletes first copies that were never completed, once this host is no longer their standby host. The core knows only of complete copies. */
 import { planOf } from '../../../protocol/model/volumes/standbys.ts';
 import { listMirrors, removeMirror } from '../mirror/copies.ts';
 import type { Keeping } from './open.ts';

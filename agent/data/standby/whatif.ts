@@ -21,7 +21,7 @@ let last: Promise<unknown> = Promise.resolve();
 
 export type Supposing = Keeping & { images: Pick<Images, 'platforms'> };
 
-/** `isForAlert`: all images count as available while those of a host are not known, since an alert has no note on that. */
+/** `isForAlert`: if a host does not list its images, all images count as available, since an alert cannot carry a note about that gap. */
 export async function askWhatIf(
   member: Supposing,
   questions: readonly Question[],

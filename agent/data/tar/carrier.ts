@@ -1,4 +1,4 @@
-/** The carrier between the files of a volume and another host. It runs `tar`, and makes or checks the checksum. */
+/** The carrier: a child process that streams the files of a volume to or from another host. It runs `tar`, and makes or checks the checksum. */
 import type { Duplex } from 'node:stream';
 import { serveChannel } from '../../between/bulk/child.ts';
 import { linkMethods, receivePayload, sendPayload } from '../../between/bulk/payload.ts';

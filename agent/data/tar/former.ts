@@ -17,10 +17,10 @@ export type Keeper = { engine: Engine; loop: Pick<Loop, 'read' | 'command'>; bat
 
 const MIN_FREE_BYTES = 5 * 1024 ** 3;
 
-/** False for the note on a bind mount, or on the volume of a global service. */
+/** True if a restore's note suggests `shoal volume revert`. Notes on bind mounts and on volumes of global services do not. */
 export const offersRevert = (note: string): boolean => note.includes('`shoal volume revert ');
 
-/** True for the note on a bind mount whose files were kept. */
+/** True if a restore's note says that the former files of this bind mount were kept. */
 export const offersRename = (note: string, folder: string): boolean =>
   note.includes(` files of ${folder} are now `);
 
@@ -41,7 +41,7 @@ function roomWarning(path: string, remedy: string): string {
   return `. Only ${bytes(bavail * bsize)} are free on that disk, so ${remedy} once you have checked the restored data`;
 }
 
-/** Words where the previous files are, if no volume has them. */
+/** Returns the note that says where the previous files are, if they are not in a set-aside volume. */
 export function keptAtNote(volume: string, path: string): string {
   const word = shellWord(path);
   const warning = roomWarning(path, `run \`rm -r ${word}\` there`);

@@ -20,10 +20,7 @@ export async function* packVolume(
   yield* packFiles(await engine.volumeFolder(volume), freeze, over);
 }
 
-/**
- * Yields the files of a folder as a tar with a trailer. Throws one line if a task may have written meanwhile, and as soon as `over`
- * aborts.
- */
+/** Yields the files of a folder as a tar with a trailer. Throws a one-line error if a task may have written meanwhile, and as soon as `over` aborts. */
 export async function* packFiles(
   folder: string,
   freeze: Omit<VolumeFreeze, 'commit'>,

@@ -71,9 +71,9 @@ export interface HeldFiles extends Omit<VolumeFreeze, 'commit'> {
   timeoutMs?: number | undefined;
 }
 
-/** Without a snapshot the tasks pause for the whole backup, so a long pause is still the better one. */
+/** Without a snapshot the tasks pause for the whole backup, so even a pause this long is better. */
 const MAX_PAUSE_MS = 10_000;
-/** Rejects with one line, as when the disk has no room for the copy. */
+/** Rejects with a one-line error, for example if the disk has no room for the copy. */
 export async function takeSnapshot(
   context: Snapshotting,
   volume: string,

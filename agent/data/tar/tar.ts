@@ -10,7 +10,7 @@ const LARGE_READS = '--blocking-factor=256';
 
 export interface Running {
   child: ChildProcessWithoutNullStreams;
-  /** rejects with one line if the program fails */
+  /** rejects with a one-line error if the program fails */
   done: Promise<void>;
 }
 

@@ -75,7 +75,7 @@ export async function writeVolume(
   };
 }
 
-/** Rejects with one line if the volume's folder cannot, or must not, be replaced. */
+/** Rejects with a one-line error if the volume's folder cannot, or must not, be replaced. */
 export async function beginArrival(
   engine: Engine & Arrivals,
   volume: string,
@@ -100,7 +100,7 @@ export async function beginArrival(
 /** Throws unless the target of a move is empty, or has a copy of an earlier move that nobody has used or changed. */
 async function expectReplaceable(volume: string, arrival: Arrival, loop?: Keeper['loop']): Promise<void> {
   if (readdirSync(arrival.real).length === 0) return;
-  // A restore or a choice since the move makes the spare mark untrue (rule D20).
+  // After a restore or a `volume use` since the move, the files must stay although they have the spare mark (rule D20).
   const mustKeep = loop?.read((state) => mustKeepFiles(state, volume));
   if (!mustKeep && (await isUnchangedSpare(volume, arrival))) return;
   if (isFolder(volume))

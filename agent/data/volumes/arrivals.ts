@@ -15,7 +15,7 @@ import { type Engine, VolumeInUse } from '../../drivers/engine/engine.ts';
 import { freshFolder, isSpare, mendFolder, removeFormer } from '../../drivers/engine/replace-folder.ts';
 import { isUnchangedSpare } from './spare.ts';
 
-/** A place for the files that a restore replaces. `name`: the set-aside volume whose folder it is, which has no `path` until it exists */
+/** Where the files go that a restore replaces. `name` is their set-aside volume, if any. `path` is missing until that volume exists. */
 interface Place {
   path?: string;
   name?: string | undefined;
@@ -26,14 +26,14 @@ export interface Arrival {
   folder: string;
   /** the same folder with symbolic links resolved */
   real: string;
-  /** Call this before that place is made, and again before the folder is renamed to it, so that the next agent finds the files. */
+  /** Records where the former files go, so that the next agent finds them. Call this before the place is created, and again before the folder is renamed to it. */
   willKeepAt(place: Place): void;
   /** Cleans up. `isWhole`: the new files are in place, so the mesh is to list this copy. Never throws. */
   end(isWhole: boolean): Promise<void>;
 }
 
 export interface Arrivals {
-  /** Begins a copy into a volume, which is created if it does not exist. Rejects with one line. */
+  /** Begins a copy into a volume, which is created if it does not exist. Rejects with a one-line error. */
   arrive(volume: string): Promise<Arrival>;
 }
 
@@ -85,7 +85,7 @@ function arrivalList(engine: Engine, file: string, note: Note) {
   );
   /** volumes that are being written or cleaned up now */
   const busy = new Set<string>();
-  /** copies under way; each resolves after its cleanup, with true if it is whole */
+  /** copies under way; each resolves after its cleanup, with true if it is complete */
   const ends = new Map<string, Promise<boolean>>();
   let isClosed = false;
 
@@ -116,7 +116,7 @@ function arrivalList(engine: Engine, file: string, note: Note) {
   }
 
   async function arrive(volume: string): Promise<Arrival> {
-    // Never follow a whole copy: its source may be about to give its own files up.
+    // Never start right after a copy that has completed: its source may be about to give its own files up.
     const end = ends.get(volume);
     const isTaken = end && (await Promise.race([end, sleep(CLEANUP_MS, true, { ref: false })]));
     if (isTaken || busy.has(volume) || entries.has(volume))
@@ -160,10 +160,7 @@ function arrivalList(engine: Engine, file: string, note: Note) {
   return { arrive, tidyAll, close, isHidden: (volume: string) => entries.get(volume)?.stage === 'new' };
 }
 
-/**
- * Deletes the staging folders, and a volume that a broken copy has created. Returns true if a whole copy stays that
- * the mesh may not know.
- */
+/** Deletes the staging folders, and a volume that an interrupted copy has created. Returns true if a complete copy stays that the mesh may not know. */
 async function cleanUp(engine: Engine, volume: string, { stage, real, places }: Entry): Promise<boolean> {
   if (real !== undefined) {
     // An agent that dies between the two renames of a restore leaves the volume without a folder.

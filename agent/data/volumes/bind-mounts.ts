@@ -17,7 +17,7 @@ export function expectPlainFolder(volume: string, real: string): void {
     );
 }
 
-/** Otherwise a move would send an empty folder, or put the files where no task finds them. */
+/** Throws if the agent runs in a container that does not see the bind mount. Otherwise a move would send an empty folder, or put the files where no task finds them. */
 export async function expectOnHost({ folders }: Pick<Engine, 'folders'>, volume: string): Promise<void> {
   if (!folders || (await folders.isOnHost(volume))) return;
   throw new Error(

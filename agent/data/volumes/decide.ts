@@ -7,7 +7,7 @@ export const decide = (loop: Pick<Loop, 'command'>, command: Command): Promise<v
     loop.command(command, (result) => (result.ok ? resolve() : reject(new Error(result.failure.message))));
   });
 
-/** Records in the mesh that this host has a whole copy. Rejects while the agent is still starting. */
+/** Records in the mesh that this host has a complete copy. Rejects while the agent is still starting. */
 export async function noteArrival(
   { command }: { command: Loop['command'] | null },
   volume: string,

@@ -15,7 +15,7 @@ async function lastChangeBelow(folder: string): Promise<number> {
   return last;
 }
 
-/** For a set-aside volume, whose top folder has changed by its rename. Returns 0 if the time cannot be told, and the core then goes by its own. */
+/** Ignores the top folder, which the rename of a set-aside volume has changed. Returns 0 if the time is unknown, and the core then uses a time of its own. */
 export const lastWriteIn = (engine: Pick<Engine, 'volumeFolder'>, volume: string): Promise<number> =>
   engine
     .volumeFolder(volume)

@@ -60,7 +60,7 @@ const isSettled = (state: State, volume: string, backupAt: number): boolean =>
   isGivenUpSince(state, volume, backupAt) ||
   usersOf(state, volume).some((service) => isUsedBy(state, service, volume));
 
-/** An empty volume or folder does not count: whoever sets up a new host often creates those. */
+/** An empty volume or folder does not count: operators often create those when they set up a new host. */
 async function haveFiles(member: Core & Looking, hosts: HostId[], volume: string): Promise<boolean> {
   const asked = await askVolumes(member, hosts, LOOK_MS, [volume]);
   return asked.every((one) => 'answer' in one && one.answer.some(({ isEmpty }) => !isEmpty));

@@ -22,10 +22,7 @@ function stampOf(folder: string): string {
 export const markOwnCopy = ({ folder, real }: Folder): void =>
   writeFileSync(spareMark(folder), [real, freshFolder(real)].map(stampOf).join(' '));
 
-/**
- * Dates the mark of a move's source before the last sync, so that each write which the target may lack is newer than the mark.
- * The result sets that mark.
- */
+/** Prepares the spare mark of a move's source before the last sync, so that each write which the target may lack is newer than the mark. Returns the function that sets the mark. */
 export function prepareSpareMark(folder: string): () => void {
   const draft = beside(folder, 'stopped');
   writeFileSync(draft, stampOf(folder));

@@ -30,7 +30,7 @@ export const tasksToRestart = (state: State, volume: string, host: HostId): Rest
       ({ row, body }) => body.finished && service && isWantedIn(state, service, slot, row.group),
     );
     if (!service || isOneOff(service) || hasEnded) return [];
-    // The task goes on waiting for its other lost volumes, and that of a global service for `volume forget`.
+    // The task stays down if it has other lost volumes. The task of a global service waits for `volume forget`.
     if (lostVolumesOf(state, service, slot).some((name) => name !== volume || isGlobal(service.spec)))
       return [];
     const containerId = onceHealthyClaim(state, slot)?.body.containerId ?? null;

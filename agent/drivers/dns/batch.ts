@@ -43,7 +43,7 @@ export interface Batch {
   exchange(descriptor: number, take: Take): void;
 }
 
-/** Undefined: this machine does not support it. */
+/** Returns undefined if this machine does not support batching. */
 export async function createBatch(): Promise<Batch | undefined> {
   if (process.platform !== 'linux' || !['x64', 'arm64'].includes(process.arch)) return undefined;
   try {

@@ -27,7 +27,7 @@ export function questionsIn(words: DnsWords): DnsNumbers['questions'] {
   return { reply, forward, drop };
 }
 
-/** Measures the longest time between two calls of `note` by the main thread. `take` returns it in seconds and begins anew. */
+/** Measures the longest time between two calls of `note` by the main thread. `take` returns that time in seconds and resets it. */
 export function createStaleness(): { note(): void; take(): number } {
   let notedAt = performance.now();
   let longestMs = 0;

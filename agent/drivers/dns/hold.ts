@@ -1,11 +1,11 @@
-/** Holds the questions that a new agent cannot answer yet, for containers that have no other agent to ask (rule N13). */
+/** Delays the queries that a new agent cannot answer yet, for containers that have no other agent to ask (rule N13). */
 import { RCODE } from '../../../protocol/network/dns/wire.ts';
 import type { Respond } from './respond.ts';
 
 export const WAIT_S = 10;
 const MAX_HELD = 1_000;
 
-/** Holds the questions of these clients that would get SERVFAIL, and answers them at `release`, or when the time is over. */
+/** Delays these clients' queries that would get SERVFAIL, and answers them at `release` or after a timeout. */
 export function holdFor(clients: readonly string[], answer: Respond): { respond: Respond; release(): void } {
   const waiting = new Set(clients);
   const held: (() => void)[] = [];

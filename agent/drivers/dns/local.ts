@@ -102,11 +102,7 @@ export function keepNamesOpen({ bound }: Dns, everyMs = OPEN_EVERY_MS): () => Pr
   };
 }
 
-/**
- * Returns a function that tells DNS when the local subnets have changed. DNS rebuilds its answers after each call.
- * The function does nothing if it is given the address of a container in a known subnet: reading the devices is slow while the
- * engine adds some.
- */
+/** Returns a function that tells DNS when the local subnets have changed; DNS then rebuilds its answers. The function does nothing if it is given the address of a container in a known subnet, because listing network devices is slow while the engine adds some. */
 export function subnetFollower(dns: Dns): (started?: string) => void {
   let told = '';
   let known = new BlockList();

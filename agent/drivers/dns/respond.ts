@@ -18,13 +18,13 @@ type Send = (reply: Uint8Array) => boolean;
 /** Answers one packet. The packet is valid until this returns. */
 export type Respond = (packet: Buffer, transport: Transport, client: string, send: Send) => void;
 
-/** The ways to names outside the mesh. */
+/** The forwarders and search domains for names outside the mesh. */
 export interface Outside {
   /** asks any upstream */
   world: Forwarder;
   /** asks the upstreams that may know private names */
   site: Forwarder;
-  /** the same without those on this host, for its own programs: the client may be such an upstream, and would get its question back */
+  /** like `site`, but without upstreams on this host: a local client may be such an upstream, and would get its own query back */
   siteBeyondHost: Forwarder;
   searchDomains(): readonly string[];
 }
@@ -76,7 +76,7 @@ export function createResponder(
   };
 }
 
-/** Undefined: no resolver may be asked for this name. */
+/** Chooses the forwarder for a query. Returns undefined if no resolver may be asked for this name. */
 function forwarderFor(
   { world, site, siteBeyondHost }: Outside,
   client: string,

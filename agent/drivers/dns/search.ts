@@ -1,4 +1,4 @@
-/** Asks for a container's short name as it stands and with its host's search domains, and chooses the reply (rule N10). */
+/** Looks up a container's short name both unchanged and with the host's search domains (rule N10). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Search, tellAlias } from '../../../protocol/network/dns/search.ts';
 import { MAX_TCP_BYTES, RCODE, setRcode } from '../../../protocol/network/dns/wire.ts';
@@ -7,13 +7,10 @@ import { rcodeOf } from './exchange.ts';
 /** After this time a short name counts as unknown. It is long enough to repeat one lost packet. */
 const SEARCH_MS = 2_000;
 
-/** Forwards one question. Without a resolver for it, the reply is the refusal itself. */
+/** Forwards one query. `refusal` is the prepared negative reply, which is returned if there is no resolver to ask. */
 export type Forward = (refusal: Uint8Array, isOfSite: boolean, limit: number) => Promise<Uint8Array>;
 
-/**
- * A resolver that fails never makes the reply SERVFAIL: after that, musl waits for 5 s, and the name is most often a service that
- * is not deployed.
- */
+/** Chooses the reply. A failing resolver never makes it SERVFAIL: musl would then wait for 5 s, and the name is most often a service that is not deployed. */
 export async function searchHost(
   { isSingleLabel, names }: Search,
   refusal: Uint8Array,

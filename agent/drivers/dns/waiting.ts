@@ -1,13 +1,10 @@
-/**
- * Lets the look-ups of containers that have no other agent to ask wait through a restart of this one (rule N13). While no agent listens, the
- * firewall hides that from them, so they ask again. Then the new agent holds their questions until it knows the names.
- */
+/** Makes DNS look-ups wait while this agent restarts, for containers that have no other agent to ask (rule N13). While no agent listens, the firewall drops the "port unreachable" replies, so the containers retry. The new agent then delays their queries until it knows the names. */
 import { TABLE } from '../../base/system/link-names.ts';
 import { run } from '../../base/system/tools.ts';
 import { WAIT_S } from './hold.ts';
 import { LINK_LOCAL } from './link-local.ts';
 
-/** Makes rules for the firewall's table. The time counts from the first question without an answer, and the next agent loads the sets empty. */
+/** Returns the nftables rules for the containers with these addresses. The waiting time counts from the first unanswered query, and the next agent resets it by loading empty sets. */
 export const waitingLookupsOf = (patient: readonly string[]): string =>
   `set patient { type ipv4_addr; ${patient.length > 0 ? `elements = { ${patient.join(', ')} };` : ''} }
   set missed { type ipv4_addr; size 1; flags dynamic; }
@@ -22,6 +19,6 @@ export const waitingLookupsOf = (patient: readonly string[]): string =>
     ip saddr ${LINK_LOCAL} ip daddr @patient tcp flags rst tcp sequence 0 goto no_resolver
   }`;
 
-/** Reads these containers from the rules that the agent before this one has left. */
+/** Reads the addresses of the containers whose look-ups wait, from the rules that the previous agent has left. */
 export const readPatient = async (): Promise<string[]> =>
   (await run('nft', ['list', 'set', 'ip', TABLE, 'patient']).catch(() => '')).match(/\d+(\.\d+){3}/g) ?? [];

@@ -1,4 +1,4 @@
-/** Holds back the start of a one-off command until its caller is there, so that none of its output is lost (rule D13). */
+/** Delays the start of a one-off command until its client has attached, so that no output is lost (rule D13). */
 import type { ContainerPlan } from '../../../protocol/base/engine.ts';
 import { ATTACH_LABEL, ONE_OFF_LABEL, SERVICE_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { until } from '../../base/waiting.ts';

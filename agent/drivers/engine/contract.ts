@@ -74,15 +74,15 @@ export interface VolumeFreeze {
   isLoose?: true;
   /** rejects with one line if a container may have written since the freeze began */
   check(): Promise<void>;
-  /** The last check before the data changes its place. From now on stopped containers stay so, also if the agent dies. */
+  /** The last check before the data is moved. From now on the stopped containers stay stopped, even if the agent dies. */
   commit(): Promise<void>;
   /** unpauses the containers, or lets their tasks start again */
   release(): Promise<void>;
 }
 
-/** All writers of some volumes stand still, for a moment. */
+/** A short freeze of all containers that write some volumes. */
 export interface BriefFreeze {
-  /** when the first writer was told to stand still, Unix ms */
+  /** when the freeze of the first writer began, Unix ms */
   sinceMs: number;
   /** Lets the writers go on. Never throws, and may be called again. */
   thaw(): Promise<void>;
@@ -202,11 +202,11 @@ export interface Engine {
 }
 
 export interface EngineOptions {
-  /** folder for containers of `process:` without a folder */
+  /** folder for the containers of the engine `process:`, if its URL names none */
   processDir?: string;
   /** file that lists the containers that are paused or stopped for a copy, for the watchdog and the next agent */
   pausedFile?: string;
-  /** file that lists the folders which bind mounts have led to */
+  /** file that records which folder each bind mount's path has referred to */
   foldersFile?: string;
   /** the agent's socket; the socket that containers get in place of Docker's lies beside it */
   agentSocket?: string;
@@ -230,7 +230,7 @@ export interface EngineSetup {
   watchArrival?: WatchArrival | undefined;
 }
 
-/** A volume of the container that was to start is written by another container, is being copied, or is not the folder with its data (rules D16, D14, D25). */
+/** A container cannot start yet: one of its volumes is written by another container, is being copied, or is not the folder that has its data (rules D16, D14, D25). */
 export class StartBlocked extends Error {}
 
 /** Another copy has frozen the volume. */

@@ -21,7 +21,7 @@ export const OUTPUT_ALONE: Omit<ExecSession, 'output'> = {
   close: () => undefined,
 };
 
-/** The result of a session that only takes data; `failure`: why that failed in one line, or null; `noteOf`: a line for the user after a success. */
+/** Returns a session that only reports the result of a write. `failure` resolves to a one-line error, or null. `noteOf` returns a line for the user after a success. */
 export const resultOf = (
   failure: Promise<string | null>,
   noteOf?: () => string | undefined,
@@ -34,7 +34,7 @@ export const resultOf = (
   exitCode: async () => ((await failure) === null ? 0 : 1),
 });
 
-/** The session of a piece of work whose payload goes another way. The work begins when the output is read. */
+/** Wraps work as a session without output, for data that travels by another connection. The work begins when the output is read. */
 export const sessionOf = (work: () => Promise<void>): ExecSession => ({
   ...OUTPUT_ALONE,
   output: { [Symbol.asyncIterator]: () => ({ next: async () => ({ done: true, value: await work() }) }) },

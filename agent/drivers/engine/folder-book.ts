@@ -1,4 +1,4 @@
-/** Remembers on disk which file or folder each bind mount has led to, so that no task gets another one unnoticed (rule D25). */
+/** Records on disk which file or folder each bind mount's path referred to, so that no task gets a different one unnoticed (rule D25). */
 import { mkdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs';
 import type { FolderPlan, StaleFolder } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
@@ -9,7 +9,7 @@ import { StartBlocked } from './contract.ts';
 import { emptiness, isMissing } from './folders.ts';
 import { hasSharedFolder } from './shared-folder.ts';
 
-/** What a bind mount led to when its container started. */
+/** The file or folder that a bind mount referred to when its container started. */
 export interface Mounted {
   path: string;
   id: string;
@@ -19,22 +19,22 @@ export interface Mounted {
 }
 
 interface Entry {
-  /** the mount point that the path lay on */
+  /** the mount point of the file system that the path was on */
   point: string;
-  /** of the file or folder that a task has last written */
+  /** id of the file or folder that a task has last written */
   id?: string | undefined;
-  /** of the one that an operator has accepted */
+  /** id of the file or folder that an operator has accepted */
   accepted?: string;
-  /** of the file with `id`, when it was first mounted */
+  /** size and modification time of the file with `id`, when it was first mounted */
   stamp?: string | undefined;
-  /** by the id of a container that has started again, since its label only tells of its first start */
+  /** what each restarted container has mounted, by its id; its label describes only its first start */
   restarts?: [container: string, mounted: Mounted][] | undefined;
 }
 
-/** The most containers that a host's block has addresses for. */
+/** Most restarted containers that an entry records. A host's block has no addresses for more. */
 const MAX_RESTARTS = 256;
 
-/** Changes with each write. */
+/** Returns a text that changes with each write to the file. */
 export const stampOf = ({ size, mtimeMs }: Stats): string => `${size}:${mtimeMs}`;
 
 /** These file systems make up the numbers of inodes at each mount. */
@@ -54,7 +54,7 @@ export class FolderBook {
   private readonly file: string | undefined;
   private readonly entries: Map<string, Entry>;
 
-  /** Without a file the book lasts as long as this process. */
+  /** Without a file, the entries are kept only in memory. */
   constructor(file: string | undefined) {
     this.file = file;
     this.entries = tryOr(new Map(), () => new Map(JSON.parse(readFileSync(file ?? '', 'utf8'))));
@@ -70,7 +70,7 @@ export class FolderBook {
     return point !== before || type === 'autofs';
   }
 
-  /** Throws one line unless a task may start with these folders. A task that no other host can take waits, and the others fail here. */
+  /** Throws one line unless a task may start with these folders. It throws StartBlocked for a task that no other host can take, so that it waits; other tasks fail here. */
   async expectMeant(folders: readonly FolderPlan[], host: string): Promise<void> {
     for (const folder of folders) {
       const why = (await answers(folder.path))
@@ -120,7 +120,7 @@ export class FolderBook {
     }
   }
 
-  /** Returns what a container has had since its last start. */
+  /** Returns the source that a container has had mounted since its last start. */
   mountedBy = (container: string, labelled: Mounted): Mounted =>
     this.entries.get(labelled.path)?.restarts?.find(([id]) => id === container)?.[1] ?? labelled;
 
@@ -136,7 +136,7 @@ export class FolderBook {
     return this.entries.get(path)?.accepted === now ? 'accepted' : 'replaced';
   }
 
-  /** Takes the path as it is now. A folder that is gone is made anew. */
+  /** Accepts the file or folder that is at the path now. A missing folder is created again. */
   accept(path: string): void {
     const { id, restarts } = this.entries.get(path) ?? {};
     if (isMissing(path) && (id === undefined || id.startsWith('file')))

@@ -6,7 +6,7 @@ import type { StoredVolume } from './contract.ts';
 import { missingVolume } from './missing-volume.ts';
 import { mendFolder } from './replace-folder.ts';
 
-/** Also false for a path that this agent may not access: the engine may have more permissions. */
+/** True if the path does not exist. False if this agent may not access it: the engine may have more permissions. */
 export const isMissing = (path: string): boolean =>
   tryOr(false, () => statSync(path, { throwIfNoEntry: false }) === undefined);
 

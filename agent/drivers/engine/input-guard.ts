@@ -1,7 +1,4 @@
-/**
- * Keeps a command from taking broken input for complete input. A socket that closes looks like the end of the input, and
- * it closes when the agent dies. So a shell holds the socket too, and kills the command before it lets go (rule D13).
- */
+/** Keeps a command from mistaking interrupted input for complete input. The socket closes when the agent dies, which looks like the end of the input. So a shell keeps the socket open too, and kills the command before closing it (rule D13). */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';

@@ -53,7 +53,7 @@ const STARTS = { width: 4, releaseAfterMs: 15_000 };
 const STOPS = { width: 16, releaseAfterMs: 1_000 };
 const PULLS = { width: 3, releaseAfterMs: 60_000 };
 
-/** A program fills its anonymous volumes soon after its start. Later the regular inventory shows what they hold. */
+/** Delays after a start at which a container is inspected again, since a program fills its anonymous volumes soon after it starts. Later the regular inventory shows their content. */
 const FILLED_MS = [1_000, 4_000, 15_000];
 
 interface OperationContext {
@@ -63,7 +63,7 @@ interface OperationContext {
   timing: Timing;
   closing: AbortSignal;
   byName: Lanes;
-  /** A fence waits for no start or stop. */
+  /** a separate queue, so that pausing a container never waits for a start or stop */
   fences: Lanes;
   starts: Semaphore;
   stops: Semaphore;
@@ -144,7 +144,7 @@ function expectUp({ driver }: OperationContext): void {
 async function pull(context: OperationContext, op: Extract<EngineOp, { op: 'pull' }>): Promise<void> {
   const { image, policy, platform } = op;
   const { driver, events, pulls, pulling } = context;
-  // The pull under way answers for both.
+  // The event of the pull that is under way answers this request too.
   if (pulling.has(image)) return;
   try {
     expectUp(context);

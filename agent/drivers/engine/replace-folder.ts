@@ -14,10 +14,10 @@ const formerFolder = (folder: string): string => beside(folder, 'old');
 
 const replaced = new Map<string, BigIntStats>();
 
-/** Describes the folder that this process has last replaced at this path. */
+/** Returns the stats of the old folder that this process has last replaced at this path. */
 export const formerOf = (folder: string): BigIntStats | undefined => replaced.get(folder);
 
-/** Replaces the folder by its staging folder. The old files go to `former`, by default only until `removeFormer`. */
+/** Replaces the folder by its staging folder. The old files move to `former`; `removeFormer` deletes the default one. */
 export async function replaceFolder(folder: string, former = formerFolder(folder)): Promise<void> {
   await removeFormer(folder);
   replaced.set(folder, lstatSync(folder, { bigint: true }));
@@ -41,7 +41,7 @@ export async function moveFolder(folder: string, to: string): Promise<void> {
   mendFolder(folder);
 }
 
-/** This file marks a copy of data that lives on another host. A move may replace the copy until somebody uses or changes it. */
+/** Returns the path of the file that marks a folder as a copy of data whose home is another host. A move may replace the copy until somebody uses or changes it. */
 export const spareMark = (folder: string): string => beside(folder, 'spare');
 
 export const isSpare = (folder: string): boolean => existsSync(spareMark(folder));

@@ -1,10 +1,10 @@
-/** Tells a folder that all hosts share from the bare folder under its mount point (rule D26). */
+/** Distinguishes a folder that all hosts share from the local folder under its mount point (rule D26). */
 import { realpathSync } from 'node:fs';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { isServerType } from '../../../protocol/base/formats/folder.ts';
 import { mountOf, plannedMounts } from '../../base/system/mounts.ts';
 
-/** `point`: where other hosts have it mounted; `/`: nowhere. */
+/** True if the shared folder is mounted. `point` is its mount point on other hosts, or `/` if they have none. */
 export function hasSharedFolder(path: string, point: string): boolean {
   const real = tryOr(null, () => realpathSync(path));
   if (real === null) return false;

@@ -25,9 +25,9 @@ export const TIMING = {
   pullStuckMs: 1_800_000,
   /** for resolving a tag at a registry that is answering, or from which a service's release came */
   tagLongMs: 15_000,
-  /** the same for an image that may be in no registry; short, since a deploy waits for the answer */
+  /** for resolving the tag of an image that may be in no registry; short, since a deploy waits for the answer */
   tagMs: 2_000,
-  /** the same for a registry that did not answer the last time */
+  /** for resolving a tag at a registry that did not answer the last time */
   tagAgainMs: 300,
   /**
    * the engine keeps working on a tag lookup after the timeout; the next lookup at that registry waits at most this

@@ -1,7 +1,4 @@
-/**
- * Gives a container a project's path in place of its copy (rule D6). The source of the mount is a link, which Docker follows
- * at each start. So a container that starts again can get either, and a record beside the link tells which it has.
- */
+/** Mounts a project's own path into a container instead of the stored copy (rule D6). The mount's source is a symlink, which Docker follows at each start. So a restarted container can get either the path or the copy, and a record beside the link says which. */
 
 import { readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,7 +16,7 @@ import type { FileContent } from './write.ts';
 
 const RECORD = 'live.json';
 
-/** Makes no link if the path cannot be mounted. Returns null if the plan has no such path. */
+/** Creates the symlink to the project's path, unless that path cannot be mounted. Returns null if the plan has no project path. */
 export function linkLivePath(
   place: string,
   { version, livePath: path }: FilePlan,
@@ -37,7 +34,7 @@ export function linkLivePath(
 export const recordLivePaths = (folder: string, paths: LivePath[]): void =>
   writeFileSync(join(folder, RECORD), JSON.stringify(paths), { mode: 0o600 });
 
-/** Adds the records to the containers of an event. `roots` lists the folders that have one for each container. */
+/** Adds to each container of an event which project paths it has mounted. `roots` lists the folders that have a subfolder for each container. */
 export function withLivePaths(event: EngineEvent, roots: () => string[]): EngineEvent {
   function completed(container: ObservedContainer): ObservedContainer {
     const records = roots().flatMap((root) =>

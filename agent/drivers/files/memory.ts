@@ -1,4 +1,3 @@
-/** Finds a folder on a tmpfs or ramfs of this host, where secrets may be stored in plain text. */
 import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
@@ -9,7 +8,7 @@ const RAMFS = 0x858458f6;
 const isMemory = (folder: string): boolean =>
   tryOr(false, () => [TMPFS, RAMFS].includes(statfsSync(folder).type));
 
-/** Throws one line if no file system of this host is in memory: secrets are never written to a disk. */
+/** Finds a folder on a tmpfs or ramfs for secrets in plain text. Throws one line if there is none: secrets are never written to a disk. */
 export function memoryFolder(runDir: string, host: string): string {
   if (isMemory(runDir)) return join(runDir, 'secrets');
   if (isMemory('/dev/shm')) return join('/dev/shm', `shoal-${host}`);

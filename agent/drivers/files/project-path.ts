@@ -28,11 +28,11 @@ export function listPath(root: string): Listing {
 
 export const identityOf = (stats: Stats): string => withoutDevice(inodeOf(stats));
 
-/** Docker would relabel the user's files for SELinux, and a snap sees only parts of its host. A path that has become a link may lead anywhere. */
+/** True if a project's path may be mounted directly. It may not with SELinux, where Docker would relabel the user's files, nor with a snap, which sees only parts of its host, nor if the path has become a symlink, which may lead anywhere. */
 export const isMountable = (path: string, { hasSelinux, isSnap }: Confinement): boolean =>
   !hasSelinux && !isSnap && tryOr(false, () => realpathSync(path) === path);
 
-/** Such a link leads nowhere in a container, whereas the copy has its target. */
+/** True if a symlink below `root` points outside it. That link would be broken in a container, whereas the copy contains its target. */
 export const hasOutsideLink = (root: string): boolean =>
   [...listPath(root).keys()].some((path) =>
     tryOr(false, () => lstatSync(path).isSymbolicLink() && !isBelow(realpathSync(path), root)),

@@ -18,12 +18,12 @@ interface Core {
   post(event: Event): void;
 }
 
-/** The kernel reports no change that is made on a file server, or further up in the path. */
+/** Interval of polling, since the kernel reports no change that is made on a file server or in a parent folder. */
 const CHECK_MS = 60_000;
 
 interface Watched {
   look: PathLook;
-  /** the versions and the metadata that `look` stands for */
+  /** the versions and the metadata from which `look` was computed */
   mark: string;
   watchers: FSWatcher[];
 }

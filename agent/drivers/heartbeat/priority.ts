@@ -1,4 +1,3 @@
-/** Gives the heartbeat thread priority over all other work on the machine, where the system allows it. */
 import { readlinkSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 

@@ -6,7 +6,7 @@ import type { Connection } from '@libp2p/interface';
 import type { Certificate } from '../../../protocol/rows/trust/certificate.ts';
 import type { Link, LinkTable } from './links.ts';
 
-/** `void`: a stranger whose chain rests on a removed host */
+/** `void`: an unknown host whose certificate chain depends on a removed host */
 export type Standing = 'member' | 'removed' | 'void';
 
 export interface Cutoff {
@@ -21,7 +21,7 @@ const SHORT_LINK_MS = 3_000;
 
 const REMOVED = 'that host was removed from the mesh';
 
-/** Limits a new link of a revoked key. False: the link is closed, and the core must not hear of it. */
+/** Closes a new link of a revoked key, at once or after a short time. Returns false if it is closed at once: the core must then not hear of it. */
 export function checkNewLink({ standing, short }: Cutoff, { chain, connection }: Link): boolean {
   const found = standing(chain);
   const end = (): void => connection.abort(new Error(REMOVED));

@@ -1,7 +1,4 @@
-/**
- * Finds links that carry nothing (rule V28). Only the acknowledgements of the other host's kernel count. They also come
- * while its agent is busy or a long queue drains, and from hosts of any version.
- */
+/** Detects dead links (rule V28). Only the TCP acknowledgements of the other host's kernel count, because they also arrive while its agent is busy or a long queue drains, and from hosts of any version. */
 import { Socket } from 'node:net';
 import type { Link } from './links.ts';
 import { type TcpInfo, tcpInfo } from './tcp-info.ts';
@@ -10,7 +7,7 @@ import { type TcpInfo, tcpInfo } from './tcp-info.ts';
 const KEEPALIVE_MS = 5_000;
 const DEAD_MS = 8_000;
 
-/** The acknowledged bytes of each link that waits, and when that number was first seen. */
+/** For each link that waits for an acknowledgement: its acknowledged bytes, and when that number was first seen. */
 const waits = new WeakMap<Link, { ackedBytes: number; since: number }>();
 
 function socketOf({ connection }: Link): Socket {

@@ -12,7 +12,7 @@ const DIAL_MS = 5_000;
 
 type Connect = (address: ReturnType<typeof toMultiaddr>, signal: AbortSignal) => Promise<Connection>;
 
-/** The returned function gives an address twice the time after each dial that has run out while its port was open. */
+/** Returns a function that dials an address. Its timeout for an address doubles after each dial that timed out although the port was open. */
 export function addressDialler(table: LinkTable, connect: Connect) {
   const late = new Map<string, number>();
   return async (address: string, port: number): Promise<HostId> => {

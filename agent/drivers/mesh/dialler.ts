@@ -11,7 +11,7 @@ import { activeLink, hostBehind, type Link, type LinkTable, waitForLink } from '
 export interface Dialler {
   readonly table: LinkTable;
   readonly ownHost: HostId;
-  /** opens a connection; the greeting (certificate handshake) then starts automatically */
+  /** opens a connection; the certificate handshake then starts automatically */
   readonly connect: (target: LinkTarget, signal: AbortSignal) => Promise<Connection>;
   readonly log: (line: string) => void;
   readonly neighbours: Map<HostId, Neighbour>;
@@ -185,10 +185,7 @@ async function openLink(dialler: Dialler, host: HostId): Promise<Link> {
   }
 }
 
-/**
- * Dials and waits for a link. The peer may reach us first while our dial hangs: the first link counts. A host that lives
- * gets twice the time after each dial that has run out.
- */
+/** Dials and waits for a link. The peer may reach us first while our dial hangs: the first link counts. For a host that is alive, the timeout doubles after each dial that has timed out. */
 async function dialAndWait({ table, connect, late }: Dialler, target: LinkTarget): Promise<Link> {
   const lateDials = table.lives(target.address) ? (late.get(target.host) ?? 0) : 0;
   const signal = AbortSignal.timeout(doubled(FIRST_MS, MAX_MS, lateDials));

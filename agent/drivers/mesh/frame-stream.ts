@@ -24,7 +24,7 @@ export interface CallStream {
   abort(why: string): void;
   /** Aborts when both directions of the stream have ended, for whatever reason. */
   readonly closed: AbortSignal;
-  /** the way to another connection to the same host, for bulk data */
+  /** opens another connection to the same host, for bulk data */
   readonly second?: SecondConnection;
 }
 

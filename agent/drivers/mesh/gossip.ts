@@ -1,8 +1,4 @@
-/**
- * Floods messages to all members over one gossipsub topic, on the links to the ring neighbours. gossipsub learns of a
- * peer only when its link is attached here, and an incoming stream waits until its connection has passed the greeting
- * (rule T1).
- */
+/** Floods messages to all members over one gossipsub topic, on the links to the ring neighbours. gossipsub learns of a peer only when its link is added here, and an incoming stream waits until its connection has passed the handshake (rule T1). */
 import { hash } from 'node:crypto';
 import {
   type GossipSub,
@@ -51,7 +47,7 @@ interface GossipStreams {
   missed: number;
 }
 
-/** `admit` resolves once the connection has passed the greeting. */
+/** `admit` resolves once the connection has passed the handshake. */
 export function createGossip(admit: (connection: Connection) => Promise<Link>): Gossip {
   const gossip: Gossip = {
     service: (components) => {
@@ -69,7 +65,7 @@ export function createGossip(admit: (connection: Connection) => Promise<Link>): 
   return gossip;
 }
 
-/** Replaces libp2p's identify, which gossipsub requires. Here the greeting introduces peers. */
+/** Replaces libp2p's identify service, which gossipsub requires. Here our own handshake introduces peers. */
 export const introduction = (): object => ({ [serviceCapabilities]: ['@libp2p/identify'] });
 
 /**

@@ -4,7 +4,7 @@ import type { ConnectionGater, MultiaddrConnection } from '@libp2p/interface';
 export const FIRST_MS = 3_000;
 export const MAX_MS = 24_000;
 
-/** True if heartbeats show that a member lives at this IP address. */
+/** True if heartbeats show that a member is alive at this IP address. */
 export type Lives = (address: string) => boolean;
 
 /** Returns the time that a new connection has for each of its two handshakes. */

@@ -1,7 +1,4 @@
-/**
- * Tracks which connections belong to members, and which connection is in use for each host. `linkOf` blocks every
- * stream until its connection has passed the greeting (the certificate handshake).
- */
+/** Tracks which connections belong to members, and which connection is in use for each host. `awaitVerifiedLink` blocks every stream until its connection has passed the certificate handshake. */
 
 import type { Connection } from '@libp2p/interface';
 import type { HostId } from '../../../protocol/base/identity.ts';
@@ -31,7 +28,7 @@ export interface LinkEvents {
   down(link: Link): void;
 }
 
-/** A new connection. It belongs to no member until it has passed the greeting. */
+/** A connection with the state of its handshake. It belongs to no member until it has passed the handshake. */
 export interface Guest {
   readonly connection: Connection;
   readonly link: PromiseWithResolvers<Link>;
@@ -40,7 +37,7 @@ export interface Guest {
   host?: HostId;
   chain: Certificate[];
   greeting: boolean;
-  /** streams that wait for the end of the greeting */
+  /** streams that wait for the end of the handshake */
   waiting: number;
 }
 
@@ -54,7 +51,7 @@ export interface LinkTable {
   readonly lives: Lives;
 }
 
-/** Most streams that may wait for the greeting. Each stream may buffer up to one window of data. */
+/** Most streams that may wait for the handshake. Each stream may buffer up to one window of data. */
 const MAX_WAITING = 16;
 /**
  * Two connections made within this time count as simultaneous dials, and the first stays. A later connection
@@ -120,7 +117,7 @@ export function wantsConnection(table: LinkTable, host: HostId): boolean {
   return current?.connection.status !== 'open' || performance.now() - current.since > CROSSING_MS;
 }
 
-/** Ends a greeting that succeeded. */
+/** Records a successful handshake, and puts the connection into use or closes it as spare. */
 export function settleGuest(table: LinkTable, guest: Guest, outcome: Outcome): void {
   clearTimeout(guest.deadline);
   guest.host = outcome.host;

@@ -112,7 +112,7 @@ export interface MeshOptions {
   listen: Address;
   events: MeshEvents;
   admitter?: Welcoming['admitter'];
-  /** asked for each call, and for all connections once a second and when the members change */
+  /** returns a peer's membership; called for each call, and for all connections once a second and when the members change */
   standing?: (chain: Certificate[]) => Standing;
   lives?: Lives;
   /** Unix ms */

@@ -1,11 +1,7 @@
-/**
- * Coalesces the parts of messages into one TCP packet. libp2p writes length, body and tag separately, and each
- * packet wakes the other host.
- */
 import { Socket } from 'node:net';
 import { before } from './before.ts';
 
-/** Corks the socket, so that all writes of one tick are sent with one system call. */
+/** Corks the socket, so that all writes of one tick are sent with one system call. libp2p writes a message's length, body and tag separately, and each packet would wake the other host. */
 export function joinPackets(connection: object): void {
   const socket: unknown = Reflect.get(connection, 'socket');
   if (!(socket instanceof Socket)) throw new Error('libp2p has changed: its connection has no socket');

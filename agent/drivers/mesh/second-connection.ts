@@ -20,7 +20,7 @@ export type Expected = Map<string, (socket: Socket) => void>;
 export const TICKET_BYTES = 16;
 export const SOCKET_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 15_000 };
 
-/** A connection of libp2p begins with another byte. */
+/** The first bytes of a bulk connection. A connection of libp2p begins with a different byte. */
 const MARK = Buffer.from('\0shoal bulk 1\n');
 const HELLO_BYTES = MARK.length + TICKET_BYTES;
 const DIAL_MS = 3_000;
@@ -53,7 +53,7 @@ function dial({ address, port }: ReturnType<typeof remoteEnd>, ticket: Uint8Arra
   });
 }
 
-/** Takes the expected connections out of those that reach the transport's listeners. */
+/** Intercepts the expected bulk connections at the transport's listeners. All other connections go to libp2p. */
 export function sharePort(transport: Transport, expected: Expected): Transport {
   const createListener = transport.createListener.bind(transport);
   transport.createListener = (options) => {

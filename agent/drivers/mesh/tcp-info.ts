@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 export interface TcpInfo {
   /** The other kernel owes an acknowledgement, for data or for a keepalive probe. */
   isWaiting: boolean;
-  /** The kernel has had to send that again. */
+  /** The kernel has had to retransmit the data or the probe. */
   isRepeating: boolean;
   /** The SYN of an outgoing connection counts as one byte. */
   ackedBytes: number;
@@ -13,7 +13,7 @@ export interface TcpInfo {
 }
 
 const [IPPROTO_TCP, TCP_INFO] = [6, 11];
-/** Positions in struct tcp_info. Linux has the window since 5.4. */
+/** Offsets in struct tcp_info. The field `window` exists since Linux 5.4. */
 const AT = { retransmits: 2, probes: 3, unacked: 24, rtt: 68, rttVariance: 72, acked: 120, window: 228 };
 const struct = Buffer.alloc(AT.window + 4);
 const length = new Uint32Array(1);

@@ -1,10 +1,7 @@
-/**
- * Finds which firewall of this host drops packets, and the command that lets them pass. It ignores rules of iptables:
- * `../system/firewall-openings.ts` has opened those, but that opens no chain of another table.
- */
+/** Finds which firewall of this host drops packets, and the command that lets them pass. It ignores the chains of iptables, since `../system/firewall-openings.ts` has added accept rules there. Those rules do not affect other tables. */
 import { isOurs, readChains } from './ruleset.ts';
 
-/** Packets that must pass, in the words of each firewall. */
+/** Packets that must pass, in the syntax of each firewall. */
 export interface Passage {
   hook: 'input' | 'forward';
   /** matches for nftables, one rule each */
@@ -14,7 +11,7 @@ export interface Passage {
 }
 
 const FIREWALLD = 'firewalld';
-/** Matches chains of iptables, which are opened there. */
+/** Matches the chains of iptables, to which the agent adds its own accept rules. */
 const OF_IPTABLES = /^ip6? (?:filter|raw|mangle|nat|security) [A-Z]+$/;
 
 /** Returns the commands that let the packets pass. Empty: no firewall was found that could be the cause. */

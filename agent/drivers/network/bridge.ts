@@ -96,7 +96,7 @@ async function createNetwork(
     },
     Options: {
       [BRIDGE_OPTION]: BRIDGES.find(isFree) ?? BRIDGES[0],
-      // Containers keep their addresses among each other. Our own rule masks packets that leave the mesh.
+      // Packets between containers keep their addresses. Our own rule masquerades packets that leave the mesh.
       'com.docker.network.bridge.enable_ip_masquerade': 'false',
       'com.docker.network.driver.mtu': String(mtu),
     },

@@ -20,7 +20,7 @@ const REACH_MS = 2_000;
 export interface Opened {
   /** one line for each fault, with what to do */
   faults: string[];
-  /** why this host takes no fast path; absent: it does, or its version does not tell */
+  /** why this host does not use the fast path; absent if it does, or if its version does not report this */
   hindrance?: string | undefined;
   /** where other hosts can send large packets during the check; null: this host is not on the overlay network */
   echo: { address: string; port: number } | null;
@@ -33,7 +33,7 @@ export interface Target {
   echo: Opened['echo'];
 }
 
-/** Returns where this host itself knows the other one to be. Null: it does not know it. */
+/** Returns the addresses that this host's rows give for another host, or null if they have none. */
 export function targetOf(state: State, host: HostId, echoPort: number | null): Target | null {
   const at = dialAddressOf(state, host);
   const block = blockOf(state, host);

@@ -1,7 +1,4 @@
-/**
- * The firewall's rules that cut the containers of clones off from all but their own networks and DNS. The rules know these containers by
- * their hardware address, so they hold before a plan lists a container and after it has dropped it (rule Q2).
- */
+/** The firewall rules that let the containers of clones reach only their own networks and DNS. The rules match these containers by MAC address, so they also apply before a plan lists a container and after it has dropped it (rule Q2). */
 import { CLONE_MAC } from '../../../protocol/network/overlay/address.ts';
 import { BRIDGES, quoted } from '../../base/system/link-names.ts';
 import { BLOCK } from './nft-text.ts';

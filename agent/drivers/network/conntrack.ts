@@ -42,7 +42,7 @@ const IP = { source: 1, destination: 2 };
 const PROTOCOL = { number: 1, sourcePort: 2, destinationPort: 3 };
 const FILTER = { originalFlags: 1, protocolNumber: 8 };
 
-/** The IPv4 flows of a protocol. `isUnanswered`: the caller wants only those without a reply, so the kernel may leave the others out. */
+/** Selects the IPv4 flows of a protocol. `isUnanswered`: the caller wants only flows without a reply, so the kernel may leave the others out. */
 export interface Kind {
   protocol: 'tcp' | 'udp';
   isUnanswered?: true;

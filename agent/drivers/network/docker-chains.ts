@@ -29,7 +29,7 @@ async function missingOf(tool: Tool): Promise<string | null> {
   return null;
 }
 
-/** True after `iptables -F`, which keeps the policy that Docker has set. The agent accepts nothing without Docker's rules. */
+/** True if the FORWARD policy drops packets while Docker's rules are gone, as after `iptables -F`. Without Docker's rules, the agent adds no accept rules either. */
 export async function dropsForwarded(): Promise<boolean> {
   const listed = await run('iptables', ['-w', '-S', 'FORWARD']);
   return listed.includes('-P FORWARD DROP') && !LEADS.filter.test(listed);

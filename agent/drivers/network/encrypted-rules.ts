@@ -1,4 +1,4 @@
-/** The firewall's rules for an encrypted network: only the tunnel's packets and calls between sites pass WireGuard, and no packet of a container leaves beside it (rule X3). */
+/** The firewall rules for an encrypted network. Only the tunnel's packets and calls between sites pass through WireGuard, and no packet of a container leaves unencrypted (rule X3). */
 import { isIPv4 } from 'node:net';
 import { addressIn } from '../../../protocol/base/addresses/range.ts';
 import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/overlay/plan.ts';

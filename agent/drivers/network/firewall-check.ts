@@ -1,7 +1,4 @@
-/**
- * Finds what this host's firewall blocks, by asking questions from a container's place: at the start, after changes of
- * the firewall, and now and then. Each fault is one line with the command that fixes it.
- */
+/** Finds what this host's firewall blocks, by sending DNS queries as a container would: at the start, after changes of the firewall, and periodically. Each fault is one line with the command that fixes it. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addressIn, type Block } from '../../../protocol/base/addresses/range.ts';
@@ -83,7 +80,7 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
   let isDue = false;
   let lookedAt = Number.NEGATIVE_INFINITY;
 
-  /** Looks for Docker's chains, which are not gone while Docker starts and makes them, nor if Docker leaves iptables alone. */
+  /** True if Docker's chains are gone. False while a starting Docker still creates them, or if Docker does not use iptables. */
   const areChainsGone = async (): Promise<boolean> => {
     if ((await missingChains()) === null) {
       hadChains = true;
@@ -96,7 +93,7 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
   const lookOnce = async (): Promise<void> => {
     lookedAt = performance.now();
     isUnsure = false;
-    // A part that has run out of time keeps its last result.
+    // A check that has timed out keeps its last result.
     const orFormer = (at: number) => (error: unknown) => {
       isUnsure ||= error instanceof TimedOut;
       return (error instanceof TimedOut && parts[at]) || [];
@@ -179,17 +176,14 @@ async function blockedFaults({ resolver, network, port }: Options): Promise<stri
   if (own.some(isBlocked)) found.push(`${WHAT.questions}; ${await opened(inputOf(resolver, plan, port))}`);
   else if (isCutOff) {
     const line = await lineToOpen(inputOf(resolver, plan, port));
-    // Without a line to open this host's firewall, the fault may be at the other end.
+    // If no command was found that would open this host's firewall, the fault may be at the other end.
     if (line !== '') found.push(`${WHAT.tunnel(plan)}; to allow it: ${line}`);
   }
   if (isOut) found.push(`${WHAT.ways}; ${await opened(forwardOf(bridge))}`);
   return found;
 }
 
-/**
- * Returns the resolvers that have `answered` a container, and those that this host itself has `heard`. A missed answer is
- * asked for again, and for longer the slower this host is. Null: no question could be asked.
- */
+/** Returns the resolvers that have answered a container (`answered`), and those that have answered this host itself (`heard`). An unanswered query is repeated, with a longer timeout on a slow host. Returns null if no query could be sent. */
 async function tryResolvers(bridge: BridgeAddress, resolvers: string[]) {
   const since = performance.now();
   const [first, heard] = await Promise.all([

@@ -113,21 +113,17 @@ table bridge ${TABLE} {
 }
 `;
 
-/**
- * Matches tunnel packets from strangers: a packet's address is the only proof of its sender. Containers' packets get
- * their host's address later, so they are caught before that. Hosts' packets are not tracked, as each would add a
- * connection.
- */
+/** Matches tunnel packets from non-members; the source address is the only proof of a packet's sender. Containers' packets are caught before they are masqueraded to their host's address. Hosts' packets skip connection tracking, as each would add an entry. */
 const ofStrangers = `udp dport ${TUNNEL_PORT} ip saddr != @hosts`;
 
 /** Matches tunnel packets with a member's address on a device that does not lead to that member. Anybody there could have forged them. */
 const byWrongDevice = `udp dport ${TUNNEL_PORT} ip saddr @hosts fib saddr . iif oif missing`;
 
-/** Matches a SYN that is sent again to the own address of a container that has lost its name. That has most likely ended, and its host would not say so (rule L10). */
+/** Matches a retransmitted SYN to the address of a container that DNS no longer lists. That container has most likely ended, and its host would not refuse the connection (rule L10). */
 const repeatedToLeaving =
   'ct state new ct status & (confirmed | dnat) == confirmed meta l4proto tcp ip daddr @nameless';
 
-/** Matches open connections to containers of failed hosts. TCP takes an ICMP error for a passing one, and only a reset ends them (rule L11). */
+/** Matches open connections to containers of failed hosts. TCP treats an ICMP error as temporary, so only a reset ends them (rule L11). */
 const openToFailed = `ip daddr ${BLOCK} != @present ip daddr ${BLOCK} == @blocks oifname != { ${quoted(BRIDGES)} } meta l4proto tcp ct state established`;
 
 /**

@@ -1,7 +1,4 @@
-/**
- * The firewall's rules for frames whose address names no container: multicast, broadcast, and other protocols than IPv4. All networks
- * of a host share one bridge, so these rules choose by the link that a frame leaves on (rule L12).
- */
+/** The firewall rules for frames that are not addressed to one container: multicast, broadcast, and protocols other than IPv4. All networks of a host share one bridge, so these rules decide by the veth through which a frame leaves (rule L12). */
 import { blockText, blockWith } from '../../../protocol/base/addresses/range.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import { BRIDGES, quoted } from '../../base/system/link-names.ts';
@@ -16,12 +13,12 @@ export const BRIDGED_TO_GROUP = `${TO_GROUP} iifname { ${quoted(BRIDGES)} } oifn
 export const fromBlockToGroup = ({ block }: NetworkPlan): string =>
   `${TO_GROUP} ip saddr ${blockText(block)}`;
 
-/** The chain `forward` sees the frames of all bridges of the host, and not every kernel can match the name of a bridge. */
+/** Rules for the remaining frames. They match our veths, since the chain `forward` sees the frames of all bridges of the host, and not every kernel can match the name of a bridge. */
 export const OTHER_FRAMES = `meta protocol arp accept
     iifname @links goto hearing
     oifname @links goto hearing`;
 
-/** Makes the chain `hearing`. A container whose link is not known yet hears nothing, but is heard by its address. */
+/** Returns the chain `hearing`, which passes these frames only within a network. A container whose veth is not known yet receives none, but its own frames pass by their source address. */
 export function hearingOf({ block, residents }: NetworkPlan, addresses: LinkAddresses): string {
   const linkSet = (name: string, isMember: (address: string) => boolean): string => {
     const links = [...addresses].flatMap(([link, address]) => (isMember(address) ? `"${link}"` : []));

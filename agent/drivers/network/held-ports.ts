@@ -1,7 +1,4 @@
-/**
- * Keeps the ports bound that this host opens for tasks anywhere (rule E1). So no rule ever takes connections away from another
- * program, and none can begin to listen there later.
- */
+/** Binds the ports that this host publishes for tasks on any host (rule E1). So our rules never take connections away from another program, and no program can begin to listen there later. */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
@@ -68,7 +65,7 @@ export function openHeldPorts(
 const isTaken = (error: unknown): boolean =>
   error instanceof Error && 'code' in error && error.code === 'EADDRINUSE';
 
-/** Returns how to release the port. The kernel leads connections elsewhere before they get here. */
+/** Binds the port, and returns the function that releases it. The kernel redirects connections before they reach this socket. */
 async function bind({ protocol, port }: Port): Promise<() => void> {
   const at = { port, exclusive: true };
   if (protocol === 'udp') {

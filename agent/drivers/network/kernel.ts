@@ -26,14 +26,11 @@ export interface Kernel {
   isProgrammed(plan: NetworkPlan): boolean;
   /** programs the rules only, when the rest is in place */
   programRules(plan: NetworkPlan): Promise<void>;
-  /** why this host takes no fast path; null: nothing is in its way */
+  /** why this host does not use the fast path; null if nothing prevents it */
   hindrance(): string | null;
   /** what may have changed since the last call */
   touched(): Touched;
-  /**
-   * brings the kernel to the plan; Docker's bridge must exist, since routes name its address as their source. True: it has
-   * programmed everything anew, as after a failure.
-   */
+  /** Brings the kernel in line with the plan. Docker's bridge must exist, since routes name its address as their source. Returns true if everything was programmed again, as after a failure. */
   lookOver(plan: NetworkPlan, touched: Touched): Promise<boolean>;
 }
 
@@ -118,7 +115,7 @@ export function openKernel(
         await rule(plan);
       }
       programmed = key;
-      // Wait until the rules are at rest: Docker's chains forbid the fast path until our openings are in them.
+      // Wait until the rules have stopped changing: Docker's chains forbid the fast path until they contain our accept rules.
       if (!isNew && !touched.rules) explainSpeed();
       return isCleared;
     },

@@ -27,7 +27,7 @@ interface Link {
   otherNamespace: Buffer;
 }
 
-/** `known`: links that need no second question. Rejects with one line. */
+/** Reads the address behind each veth. Veths in `known` are not looked up again. Rejects with one line. */
 export async function readLinkAddresses(known: LinkAddresses): Promise<LinkAddresses> {
   const links = await listLinks();
   const bridges = links.filter(({ name }) => BRIDGES.some((bridge) => bridge === name));

@@ -1,4 +1,4 @@
-/** Reads what the kernel holds of the overlay network, in the words of the commands that make it. */
+/** Reads the kernel's entries for the overlay network, in the syntax of the commands that create them. */
 import { z } from 'zod';
 import { ROUTE_PROTOCOL, TUNNEL } from '../../base/system/link-names.ts';
 import { run } from '../../base/system/tools.ts';

@@ -6,7 +6,7 @@ import { type LinkAddresses, readLinkAddresses } from './link-addresses.ts';
 import { containerLinks } from './wiring.ts';
 
 const GATHER_MS = 1_000;
-/** A container that takes more looks to start is found by the regular check of the devices. */
+/** Most attempts to find a new container's veth. The regular check of the devices finds one that appears later. */
 const MAX_LOOKS = 30;
 
 export interface LinkWatch {
@@ -14,7 +14,7 @@ export interface LinkWatch {
   read(): Promise<void>;
   /** returns the links that are known, and begins to look for those that are missing */
   follow(residents: readonly Resident[]): LinkAddresses;
-  /** true if a look has ended since the last call of `follow` */
+  /** true if a lookup has finished since the last call of `follow` */
   hasLooked(): boolean;
 }
 
@@ -27,13 +27,13 @@ export const checkLinkWatch = (): Promise<string[]> =>
     ],
   );
 
-/** Lists the containers that share a network with another one of this host. The others have nobody to hear. */
+/** Lists the containers that share a network with another container of this host. Only they can receive multicast or broadcast. */
 const withNeighbours = (residents: readonly Resident[]): Resident[] =>
   residents.filter((one) =>
     residents.some((other) => other !== one && other.circles.some((at) => one.circles.includes(at))),
   );
 
-/** `again`: asks for another call of `follow`, after a look. */
+/** `again` is called after each lookup, to request another call of `follow`. */
 export function watchLinks(again: () => void): LinkWatch {
   let known: LinkAddresses = new Map();
   let missing: string[] = [];

@@ -20,7 +20,7 @@ import type { Underlay } from './underlay.ts';
 /** The kernel's folder with one entry for each device. */
 const DEVICES_DIR = '/sys/class/net';
 
-/** Entries that the kernel has or should have, in the words of the commands `replace` and `delete`. */
+/** Entries that the kernel has or should have, as arguments of the commands `replace` and `delete`. */
 export interface Links {
   neighbours: string[];
   forwarding: string[];

@@ -97,11 +97,11 @@ export interface NetworkOptions {
 
 type Bridge = Omit<HostNetwork, 'lost'>;
 
-/** A plan, and what is left of it without the hosts to whose blocks this host has other routes. */
+/** A plan, and variants of it without the hosts to whose blocks this host has other routes. */
 interface Parts {
   whole: NetworkPlan;
   withPorts: NetworkPlan;
-  /** the same without ports */
+  /** `withPorts` without its published ports */
   now: NetworkPlan;
   /** the hosts that were left out */
   routed: NetworkPeer[];

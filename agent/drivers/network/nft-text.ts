@@ -16,17 +16,14 @@ const sized = (elements: readonly string[]): string =>
 export const setOf = (name: string, addresses: readonly string[]): string =>
   `set ${name} { type ipv4_addr; ${sized(addresses)} }`;
 
-/**
- * Makes a set of blocks, to be matched behind `BLOCK`. A set of intervals would be shorter, but it is empty for a moment after the transaction
- * that creates it, and packets in that moment meet the wrong rules.
- */
+/** Returns a set of blocks, to be matched after `BLOCK_MASK`. An interval set would be shorter, but it is empty for a moment after the transaction that creates it, and packets would then meet the wrong rules. */
 export const blockSetOf = (name: string, blocks: readonly Block[]): string =>
   setOf(
     name,
     blocks.map((block) => addressIn(block, 0)),
   );
 
-/** Cuts an address down to its block: `ip daddr ${BLOCK} == @blocks`. */
+/** Masks an address to its block: `ip daddr ${NFT_BLOCK_MASK} == @blocks`. */
 export const BLOCK = '& 255.255.255.0';
 
 /**

@@ -1,4 +1,4 @@
-/** Opens ports on this host for tasks anywhere: binds them, then programs the rules and the ways back. */
+/** Publishes ports on this host for tasks on any host: binds them, then programs the rules and the return routes. */
 import type { Entry } from '../../../protocol/network/overlay/entries.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import { textOf } from '../../base/system/error-text.ts';
@@ -27,7 +27,7 @@ export interface OpenPorts {
   close(): void;
 }
 
-/** Longest wait of a new task at a port that others serve already. A deploy would else replace the rules for each task. */
+/** Longest delay before a new task is added to a port that other tasks already serve. Otherwise a deploy would replace the rules for each task. */
 const GROW_MS = 1_000;
 
 /** `again`: asks for another call of `program`, after one that has put a change off. */
@@ -78,7 +78,7 @@ export function openPorts(docker: Connection, log: Log, again: () => void): Open
   };
   return {
     program: async (plan, isTouched) => {
-      // Without any, the kernel keeps the rules of the agent before this one.
+      // If the plan has no list of ports yet, the kernel keeps the rules of the previous agent.
       if (!plan.entries) return;
       // A lost tunnel is not reported here, since the next check makes a new one.
       if (ways !== '') await loosenFilter().catch(() => undefined);

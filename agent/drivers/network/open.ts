@@ -18,7 +18,7 @@ import { type RuleChanges, watchRuleChanges } from './rule-changes.ts';
 import { readMtu, readRoutedSubnets, type Underlay } from './underlay.ts';
 import { keysOf } from './wireguard-config.ts';
 
-/** Name that one agent of a machine claims for the overlay network: rules and devices of two would be the same. */
+/** Name of the lock that lets only one agent of a machine use the overlay network, since two would use the same rules and devices. */
 const CLAIM = 'shoal-flat-network';
 
 export interface FlatNetwork {
@@ -33,10 +33,10 @@ export interface FlatNetworkOptions {
   sealingSeed: Uint8Array;
   changes: RuleChanges;
   log: Log;
-  /** true: this host has had one, and its remains are removed if there should be none */
+  /** true if this host has had an overlay network; its leftovers are removed if the settings now want none */
   hadOne: boolean;
   report: (up: HostNetwork | null, failure: string | null) => void;
-  /** the name to claim; tests use their own, since a shoal that runs on the machine holds the usual one */
+  /** name of the lock; tests use their own, since an agent that runs on the machine holds the usual one */
   name?: string;
 }
 

@@ -14,7 +14,7 @@ import { sendFullPacket } from './full-packet.ts';
 const WITHIN_SITE = { answerMs: 2_000, reachedMs: 60_000, lostMs: 5_000 };
 /** A line between sites may be full, and it breaks and heals more often. */
 const BETWEEN_SITES = { answerMs: 5_000, reachedMs: 15_000, lostMs: 1_000 };
-/** A new host is still programming its own end. */
+/** Delay of the first check, since a new host is still setting up its end of the tunnel. */
 const FIRST_MS = 1_000;
 const AGAIN_MS = 1_000;
 /** Failures before a host counts as lost: one packet may be lost, or the host may be about to fail. */

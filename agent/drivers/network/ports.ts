@@ -76,7 +76,7 @@ table ip ${PORTS_TABLE} {
 
 export const NO_PORT_RULES = emptied('ip', PORTS_TABLE);
 
-/** True if the ports are the same, and the only difference is more tasks behind those that had some already. */
+/** True if the ports are the same, and the only difference is more tasks behind ports that already had tasks. */
 export function onlyAddsTasks(before: NetworkPlan, now: NetworkPlan): boolean {
   const portsOf = ({ entries = [], backends = [] }: NetworkPlan) => [...entries, ...backends];
   const shapeOf = (plan: NetworkPlan): string =>
@@ -147,7 +147,7 @@ function handOver(
   return `ct mark set ${PORT_MARK} meta l4proto ${protocol} dnat ip addr . port to numgen ${order} mod ${to.length} map { ${tasks} }`;
 }
 
-/** Sets something for connections of outsiders that another host has taken, by that host's hardware address. */
+/** Returns rules that set a zone or mark on outside clients' connections that another host has forwarded here. They identify that host by its MAC address. */
 function fromPeers(
   { peers, range }: NetworkPlan,
   condition: string,
@@ -161,7 +161,7 @@ function fromPeers(
     ${taken} ether saddr { ${peers.map(({ mac }) => mac).join(', ')} } drop`;
 }
 
-/** Sends connections through the tunnel also where plain routes lead to a host: only so it learns who has taken them. */
+/** Sends connections through the tunnel even to hosts with a direct route: only then can the task's host tell which host has forwarded them. */
 function tunnelled({ peers, range }: NetworkPlan): string {
   const direct = peers.filter(({ path }) => path === 'host-gw');
   if (direct.length === 0) return '';
@@ -169,10 +169,7 @@ function tunnelled({ peers, range }: NetworkPlan): string {
   return `ct mark ${PORT_MARK} ct direction original ip saddr ${BLOCK} != @blocks meta mark set ip daddr map { ${marks.join(', ')} };`;
 }
 
-/**
- * Masks clients to which the replies would not come back this way: this host itself, containers beside the task, and the host that
- * runs the task.
- */
+/** Applies source NAT to clients whose replies would otherwise not return through this host: this host itself, containers on the task's bridge, and the host that runs the task. */
 function masks({ block, peers }: NetworkPlan): string[] {
   const snat = `snat to ${addressIn(block, 1)}`;
   return [

@@ -27,7 +27,7 @@ export interface RuleChanges {
   close(): void;
 }
 
-/** Tells who has made a transaction, from its lines of `nft monitor`. `docker` stands for its daily changes only. */
+/** Tells who has made a transaction, from its lines of `nft monitor`. `docker` means only Docker's routine changes for containers. */
 export function authorOf(transaction: string): 'agent' | 'docker' | 'others' {
   const isProgrammed = PROGRAMMED.test(transaction);
   const foreign = transaction

@@ -21,7 +21,7 @@ import type { Wiring } from './wiring.ts';
 
 export const NO_SHORTCUT = emptied('netdev', TABLE);
 
-/** The ends of TCP agree on the size of packets. Other protocols need routing, which splits packets that are too large. */
+/** Only TCP takes the fast path, since its ends agree on the packet size. Other protocols need routing to fragment large packets. */
 const TCP = 'ip protocol tcp';
 /** Each host's end of the tunnel has the first address of its block. */
 const OTHER_END = 'ip daddr & 255.255.255.0';

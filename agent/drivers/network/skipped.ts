@@ -9,7 +9,7 @@ const HOOKS: Readonly<Record<string, readonly string[]>> = {
   bridge: ['prerouting', 'input', 'output', 'postrouting'],
 };
 
-/** Matches what follows the addresses in our own openings. Each version of `nft` prints their comment in another way. */
+/** Matches what follows the addresses in our own accept rules. Each version of `nft` prints their comment differently. */
 const ONLY_ACCEPTS = /^(?:counter|xt match|#|xt_comment|"?comment"?|"shoal"| )*accept(?: comment "shoal")?$/;
 
 /** Matches rules for one device that is neither ours nor a container's, such as `-i eth0`. They see no packet of the fast path. */

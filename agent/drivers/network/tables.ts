@@ -29,7 +29,7 @@ export interface Tables {
   distrust(): void;
   /** true if `program` has put a change off, or may have new links to add */
   isBehind(): boolean;
-  /** why this host takes no fast path; null: nothing is in its way */
+  /** why this host does not use the fast path; null if nothing prevents it */
   hindrance(): string | null;
 }
 
@@ -42,7 +42,7 @@ export async function removeTables(): Promise<void> {
   await load(NO_TRANSLATIONS + NO_RULES);
 }
 
-/** Longest wait of a new task at an address that others serve already. A deploy would else replace the rules for each task. */
+/** Longest delay before a new task is added to an address that other tasks already serve. Otherwise a deploy would replace the rules for each task. */
 const GROW_MS = 1_000;
 
 function withoutGone(wiring: Wiring): Wiring {
@@ -60,10 +60,10 @@ export function openTables(again: () => void): Tables {
   let hasShortcut = false;
   /** why rules of other programs forbid a fast path; null: they do not */
   let veto: string | null = null;
-  /** why the kernel has refused the fast path, until it takes one */
+  /** why the kernel has refused the fast path's rules; null once it accepts them */
   let refusal: string | null = null;
   let loaded = '';
-  /** null: an agent before this one may have left others */
+  /** the loaded translations; null if unknown, since the previous agent may have left its own */
   let translated: { translations: readonly Translation[]; at: number } | null = null;
   let putOff: NodeJS.Timeout | undefined;
 

@@ -26,7 +26,7 @@ const faultOf = (error: unknown): string =>
   `clients on this host are not notified when their server's host fails (${textOf(error)}): ` +
   'the agent needs NET_ADMIN, NET_RAW and the kernel module nf_conntrack_netlink; until then enable TCP keepalive in clients';
 
-/** Tries the means without using them. Returns one line if this host lacks one. */
+/** Checks that this host can list flows and send probes. Returns one line if it cannot. */
 export const checkTcpFlows = (): Promise<string[]> =>
   Promise.all([listFlows(UNANSWERED, () => false), probeClients([])]).then(
     () => [],
@@ -52,7 +52,7 @@ export function servingIn({ translations = [], entries = [], backends = [] }: Ne
   return new Set([...translations.flatMap(containersBehind), ...ofPorts]);
 }
 
-/** Connection tracking leads each repeated SYN to the task that the first one went to. Without its entry, the present rules choose again. */
+/** Deletes unanswered flows to tasks that have left. Connection tracking sends each repeated SYN to the same task as the first; without its entry, the current rules choose again. */
 function followTasks(fail: (error: unknown) => void): (plan: NetworkPlan) => void {
   let before = new Set<string>();
   let gone = new Set<string>();

@@ -10,14 +10,7 @@ const FROM_CONTAINERS = `iifname { ${quoted(BRIDGES)} }`;
 
 export const TO_SERVICES = `ct original ip daddr ${SERVICE_RANGE} ${FROM_CONTAINERS}`;
 
-/**
- * Accepts a connection whose task is on a network of the client, and on a host that has not failed. All others are refused at once, also
- * open ones. Packets of a container that is not known yet, or that meet a map while it is replaced, are dropped and sent again. So are those of `shoal doctor`, which takes
- * a refusal for the answer of a task. The packet gets its first address back before it is refused: where bridged packets pass the
- * firewall, the kernel does not translate the reset.
- *
- * Packets between containers of this host leave by the bridge that they came from, and the kernel would tell them to go straight.
- */
+/** Accepts a connection whose task is on a network of the client, and on a host that has not failed. All other connections are refused at once, even open ones. Packets of a container that is not known yet, or that meet a map while it is replaced, are dropped, so that they are sent again. Probes of `shoal doctor` are dropped too, since it would take a refusal for a task's answer. A refused packet first gets its original destination back: where bridged packets pass the firewall, the kernel does not translate the reset. ICMP redirects are dropped: the kernel would send them because packets between containers of this host leave by the bridge that they came from. */
 export function translatedOf({ block, peers, residents }: NetworkPlan): string {
   const addresses = residents.map(({ address }) => address);
   const loops = addresses.map((address) => `${address} . ${address}`);
@@ -48,10 +41,7 @@ export function translatedOf({ block, peers, residents }: NetworkPlan): string {
 export const strayReplies = ({ block }: NetworkPlan): string =>
   `ct state invalid ip saddr ${BLOCK} == @blocks ip daddr ${blockText(block)} tcp dport >= ${FIRST_CLIENT_PORT} tcp flags & (syn | fin | rst) == 0`;
 
-/**
- * Keeps the ports of tracked clients above those that take the fast path, also when the kernel has to choose another one. A task that is
- * led to itself sees the address of its host, since it would not send replies to itself by the bridge.
- */
+/** Keeps the source ports of tracked clients above the ports that take the fast path, even when the kernel has to choose another port. A task that connects to itself sees its host's address as the client, since replies to its own address would not cross the bridge. */
 export function clientPorts({ block }: NetworkPlan): string {
   const high = `meta l4proto tcp snat to :${FIRST_CLIENT_PORT}-65535`;
   return `ip saddr . ip daddr @loops snat to ${addressIn(block, 1)}
@@ -59,7 +49,7 @@ export function clientPorts({ block }: NetworkPlan): string {
     ip saddr ${blockText(block)} ip daddr ${BLOCK} == @blocks tcp sport >= ${FIRST_CLIENT_PORT} ${high}`;
 }
 
-/** Hands packets between a task and other containers of its host to routing. The bridge would deliver replies without changing them back. */
+/** Routes packets between a task and other containers of its host instead of bridging them. The bridge would deliver replies without undoing the translation. */
 export function routedRepliesOf({ residents }: NetworkPlan, mac: string): string {
   const tasks = residents.flatMap(({ address, isAddressed }) => (isAddressed ? address : []));
   if (tasks.length === 0 || mac === '') return '';

@@ -9,7 +9,7 @@ import { outwardDevice } from '../../base/system/address.ts';
 import { DEVICES, ROUTE_PROTOCOL } from '../../base/system/link-names.ts';
 import { run } from '../../base/system/tools.ts';
 
-/** This host's place among the others. */
+/** This host's address, MTU and routes on the network that carries the overlay. */
 export interface Underlay {
   /** this host's present address, to which others send its tunnel packets */
   address(): string;
@@ -23,7 +23,7 @@ export interface Underlay {
 
 const USUAL_MTU = 1_500;
 
-/** The limits of a lease. */
+/** The range of MTUs that a host's lease may state. */
 export const MTU = { min: 576, max: 65_535 } as const;
 
 /**

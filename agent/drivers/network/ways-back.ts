@@ -1,8 +1,4 @@
-/**
- * Routes by which replies go back to the host that has taken a connection, and leave the mesh there (rule E2). A client knows only
- * that host, so a reply from another one would mean nothing to it.
- * If somebody deletes our `ip rule` entries, these replies have no route until the next full check, for up to five minutes.
- */
+/** Routes that send replies back to the host that has accepted a client's connection, where they leave the mesh (rule E2). The client knows only that host, and would discard a reply from another one. If somebody deletes our `ip rule` entries, these replies have no route until the next full check, for up to five minutes. */
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { z } from 'zod';
@@ -26,10 +22,7 @@ const PRIORITY = 4948;
 const FORMER_PRIORITY = 7948;
 /** systemd-networkd deletes the rules of all other protocols whenever it starts. */
 const KEPT = 'protocol kernel';
-/**
- * Only packets that pass through are meant. The tunnel's own packets carry the mark of what is in them, so they skip our rules, and
- * go on to those of a VPN.
- */
+/** Rules that exempt this host's own packets, so that our rules apply only to forwarded ones. The tunnel's packets inherit the mark of their payload, and must skip our rules to reach those of a VPN. */
 const OWN_PACKETS = [
   `priority ${PRIORITY + 1} nop`,
   `priority ${PRIORITY - 1} fwmark ${PORT_MARKS} iif lo goto ${PRIORITY + 1}`,
@@ -95,20 +88,14 @@ export async function removeWaysBack(): Promise<void> {
   if (lines.length > 0) await run('ip', ['-batch', '-'], `${lines.join('\n')}\n`);
 }
 
-/**
- * Lets clients' addresses come through the tunnel although their replies would leave elsewhere. Some systems undo this
- * whenever they reload the kernel's settings.
- */
+/** Sets `rp_filter` of the tunnel to loose, so that it accepts packets from clients whose route leads elsewhere. Some systems undo this whenever they reload the kernel's settings. */
 export async function loosenFilter(): Promise<void> {
   // Of the settings for one device and for all, the larger one counts: 1 is strict, 2 is not.
   const strict = ['all', TUNNEL].map((device) => readFileSync(settingOf(device, 'rp_filter'), 'utf8'));
   if (Math.max(...strict.map(Number)) === 1) await writeFile(settingOf(TUNNEL, 'rp_filter'), '2');
 }
 
-/**
- * Loosens the filter, and lets the host itself use 127.0.0.1. Packets to that address from outside are dropped
- * by our firewall.
- */
+/** Loosens `rp_filter`, and sets `route_localnet`, so that this host reaches published ports at 127.0.0.1. Our firewall drops packets to that address from outside. */
 export async function admitClients(): Promise<void> {
   await loosenFilter();
   // A container may not change this. Then only 127.0.0.1 does not lead to tasks.
@@ -119,15 +106,12 @@ export async function admitClients(): Promise<void> {
 
 const settingOf = (device: string, name: string): string => `/proc/sys/net/ipv4/conf/${device}/${name}`;
 
-/**
- * Returns a function that lets containers reach themselves by a port of their host or an address of their service. Where bridged packets pass the firewall, the
- * bridge would else drop them, since they leave by the link that they came from.
- */
+/** Returns a function that turns on hairpin mode, so that containers can reach themselves by a published port or their service's address. Where bridged packets pass the firewall, the bridge would otherwise drop them, since they leave by the veth that they came from. */
 export function openReflector(): (
   block: Block,
   leads: readonly { to: readonly string[] }[],
 ) => Promise<void> {
-  /** this host's tasks behind them, and the links that need no change */
+  /** this host's tasks behind ports or service addresses, and the veths that need no change */
   let [served, seen] = [new Set<string>(), new Set<string>()];
   return async (block, leads) => {
     const own = leads.flatMap(({ to }) => to.filter((address) => blockWith(address) === block));

@@ -10,7 +10,7 @@ const KEEPALIVE_S = 25;
 /** Other sites learn a router's new address only from the next packet that comes through it (rule X6). */
 const BEHIND_NAT_KEEPALIVE_S = 2;
 
-/** Both halves in base64. */
+/** The private key (`secret`) and the public key (`key`), in base64. */
 export interface Keys {
   secret: string;
   key: string;

@@ -17,7 +17,7 @@ export const hasDevice = (device = WIREGUARD): boolean => existsSync(`/sys/class
 
 export type Driver = 'kernel' | 'wireguard-go';
 
-/** What can make the device, or in a few words why nothing can. */
+/** The backend that can create the device, or a short reason why there is none. */
 export type Found = { driver: Driver } | { lack: string; isMissing?: true };
 
 const MISSING: Found = { lack: `no WireGuard: ${INSTALL_TEXT}`, isMissing: true };
@@ -52,7 +52,7 @@ export function driverFinder(options: WireGuardOptions): (fresh?: boolean) => Pr
 }
 
 async function tryOut(options: WireGuardOptions): Promise<Found> {
-  // The device of an earlier agent stays what it is.
+  // If an earlier agent has left a device, keep its backend.
   if (hasDevice()) return { driver: existsSync(`${FOLDER}/tun_flags`) ? 'wireguard-go' : 'kernel' };
   // The trial device is there already if an agent has died in this function.
   await removeDevice(TRIAL);

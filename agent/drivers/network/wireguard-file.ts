@@ -25,7 +25,7 @@ async function writeIn(folder: string, name: string, text: string): Promise<stri
   return file;
 }
 
-/** Keeps the sessions of peers that stay. */
+/** Applies the configuration with `wg syncconf`, which keeps the sessions of unchanged peers. */
 export async function configureDevice(
   device: string,
   text: string,

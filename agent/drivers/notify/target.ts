@@ -1,4 +1,4 @@
-/** Makes a target of what an operator has given. No message repeats the address. */
+/** Parses and checks an alert target that an operator has given. No error message repeats the address. */
 import type { Target, TargetKind } from '../../../protocol/base/contract/notify.ts';
 
 const WATCHER_MS = 60_000;
@@ -69,7 +69,7 @@ function mailFault(url: URL, { to = [], from }: Given): string | null {
   return from === undefined || MAIL_ADDRESS.test(from) ? null : '--from: write one address as NAME@DOMAIN';
 }
 
-/** Returns the limits of this target that can hurt. */
+/** Returns warnings about a target: a loopback address, or no encryption. */
 export function notesOn({ url: address }: Target): string[] {
   const url = new URL(address);
   const isLocal = /^(localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname);

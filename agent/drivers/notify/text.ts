@@ -1,4 +1,4 @@
-/** Words a message for people, within the length that its receiver takes. */
+/** Formats an alert for people, within the length that its receiver accepts. */
 
 import type { AlertItem, AlertMessage } from '../../../protocol/base/contract/notify.ts';
 import { isAmongFixes } from '../../../protocol/base/formats/problem-groups.ts';
@@ -9,7 +9,7 @@ const FIELD_CHARACTERS = 400;
 const TITLE_CHARACTERS = 150;
 const MAX_ITEMS = 100;
 
-/** Causes quote the output of containers. As one line, none can pose as a line of shoal's or as a header. */
+/** Flattens a text to one line. Causes quote the output of containers, which must not be able to forge a line of the alert or a header. */
 const line = (text: string, most = FIELD_CHARACTERS): string =>
   shorten(text.replace(/[\p{Cc}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]+/gu, ' ').trim(), most).toWellFormed();
 

@@ -70,7 +70,7 @@ export async function firstVisitFault(visit: FirstVisit | null): Promise<VisitFa
   return faults.filter((fault) => fault !== null).sort((a, b) => a.allowedMs - b.allowedMs)[0] ?? null;
 }
 
-/** Tells a fault that lasts, and null once there is none. A container that is left running may still recover. */
+/** Repeats the first visit. Reports each fault that lasts, and null once there is none. A container that is left running may still recover. */
 export async function visitUntilWell(
   visit: () => FirstVisit | null,
   signal: AbortSignal,

@@ -23,19 +23,19 @@ const MAX_FAILING_PAUSE_MS = 30_000;
 const MAX_REJECTED_PAUSE_MS = 5_000;
 /** A page that waits for its database in vain fails late. No command waits for these later requests. */
 const LATE_ANSWER_MS = 15_000;
-/** The answers in a row that make a loop or a rejection a flaw. */
+/** A redirect loop or a rejection counts as a flaw after this many answers in a row. */
 export const MIN_REJECTIONS = 4;
-/** The same for server errors. A gateway answers 502 while its backend starts, so that gets half a minute. */
+/** The answers in a row after which a server error counts as a flaw. A gateway answers 502 while its backend starts, so 502 gets half a minute. */
 const MIN_ERRORS: Record<number, number> = { 500: 2, 502: 11 };
 
 export interface PageWatch {
-  /** what the claim is to say */
+  /** the result that the container's claim publishes */
   probed: Probed;
   /** the result of the task that this one replaces */
   inherited: Probed | undefined;
   dueAt: Millis;
   isBusy?: boolean;
-  /** the requests since the key has changed: their rounds, and each page's last answer with its number in a row */
+  /** the probes since the plan's key changed: the number of rounds, and each page's last answer with how often it came in a row */
   series?: { key: number; rounds: number; runs: { answer: PageAnswer; count: number }[] };
 }
 
@@ -74,7 +74,7 @@ export async function probeIfDue(
     };
   });
   const found = await Promise.all(asked);
-  // A command waits for the first result, so that must already have a flaw that the next seconds would confirm.
+  // A command waits for the first result, so hold the result back while the next seconds may confirm a flaw.
   if (series.rounds >= 2 * MIN_REJECTIONS || !found.some(({ isInDoubt }) => isInDoubt))
     watch.probed = { release, key, pages: found.map(({ result }) => result) };
   watch.dueAt = now + Math.min(...found.map(({ pauseMs }) => pauseMs));

@@ -31,7 +31,7 @@ const STARTING_EVERY_MS = 500;
 const TRY_LATER = [408, 425, 429];
 export const CONNECT_MS = 1_000;
 
-/** Begins the watch that the container needs, if any. Returns what holds until the watch tells more. */
+/** Starts the watch that the container needs, if any. Returns the finding that applies until the watch reports another. */
 export function watchOf(subject: Subject): Finding {
   const { container } = subject;
   const checked = subject.checked();
@@ -79,7 +79,7 @@ async function keepChecking(
     if (!where || isPaused()) continue;
     const fault = await faultOf(where, port ?? HTTP_PORT, path, timeoutMs);
     failures = fault === null || isStarting() || isPaused() ? 0 : failures + 1;
-    // Another result must repeat, or a check that alternates between two would rewrite its claim each time.
+    // While unhealthy, report a new fault only once it repeats. Otherwise a check that alternates between two faults would rewrite its claim each time.
     const isNews = health !== 'unhealthy' || (fault?.probe === last && last !== told);
     last = fault?.probe;
     if (fault === null && health !== 'healthy') {

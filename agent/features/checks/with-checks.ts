@@ -39,10 +39,10 @@ interface Watched {
   stop: AbortController;
 }
 
-/** A container with two checks is as well as the worse one says. */
+/** Health states from best to worst. A container with two checks has the worse result. */
 const RANKS = ['none', 'healthy', 'starting', 'unhealthy'];
 
-/** From then on, the claim of a container says what its first visit waits for. */
+/** After this time, the claim of a container says what its first visit waits for. */
 const SLOW_VISIT_MS = 3_000;
 
 function withFindings({ seen, found, early, listening, pages }: Watched): ObservedContainer {

@@ -1,4 +1,4 @@
-/** The carrier between the files of a container and another host. It has its own connection to Docker. */
+/** The carrier: a child process that streams the files of a container to or from another host. It has its own connection to Docker. */
 import type { Duplex } from 'node:stream';
 import { serveChannel } from '../../between/bulk/child.ts';
 import { linkMethods, receivePayload, sendPayload } from '../../between/bulk/payload.ts';

@@ -28,7 +28,7 @@ interface Line {
   location?: string | undefined;
 }
 
-/** A server answers so to a method or version that it does not know, which is no failure. */
+/** A server gives these statuses for a method or HTTP version that it does not know, which is no failure. */
 const UNSUPPORTED = [501, 505];
 const OF_GATEWAYS = [502, 503, 504];
 const REJECTIONS = [400, 421];
@@ -46,7 +46,7 @@ function bodyOf({ method, status, size }: Line): string | null {
   return size > 0 ? WITH_BODY : EMPTY;
 }
 
-/** The scheme, a last slash, and whether the address is written in full make no other target. */
+/** Hashes the target of a redirect. The scheme, a trailing slash, and whether the URL is absolute make no difference. */
 function targetOf({ domain, path, location }: Line): string | null {
   const url = location === undefined ? null : URL.parse(location, `http://${domain}${path}`);
   return url && `to ${hash32(url.host + withoutIds(url.pathname).replace(/\/#|\/$/g, ''))}`;

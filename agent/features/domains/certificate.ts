@@ -13,7 +13,7 @@ const blocksIn = (text: string, label: string): string[] =>
       `-----BEGIN ${found}-----\n${body.replace(/\s/g, '').replace(/.{1,64}/g, '$&\n')}-----END ${found}-----\n`,
   );
 
-/** Parses the certificates in a PEM text. Throws one line that begins with `what`. */
+/** Parses the certificates in a PEM text. Throws a one-line error that begins with `what`. */
 export function certificatesIn(text: string, what: string): X509Certificate[] {
   const blocks = blocksIn(text, 'CERTIFICATE');
   const begun = text.split('-----BEGIN CERTIFICATE').length - 1;
@@ -40,10 +40,7 @@ function keyIn(text: string): KeyObject {
 const isKnownKey = ({ asymmetricKeyType: type, asymmetricKeyDetails: details }: KeyObject): boolean =>
   ['rsa', 'ed25519', 'prime256v1', 'secp384r1', 'secp521r1'].includes(details?.namedCurve ?? String(type));
 
-/**
- * Makes the stored document of a certificate. `authority` is the CA, or null for a certificate that an operator
- * supplied. Throws one line if the certificate cannot serve the domain.
- */
+/** Makes the stored document of a certificate. `authority` is the CA, or null for a certificate that an operator supplied. Throws a one-line error if the certificate cannot serve the domain. */
 export function readCertificate(name: string, pair: Pair, authority: string | null): Certificate {
   const all = certificatesIn(pair.chain, 'the chain');
   const key = keyIn(pair.key);

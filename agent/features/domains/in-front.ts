@@ -14,12 +14,12 @@ export interface Findings {
   failsHttps?: boolean;
 }
 
-/** The answers to a request for the mesh's id. A text is the code of an error. */
+/** The answers to a request for the mesh's id. A string is the code of an error. */
 export type Answers = Record<'http' | 'https', Answer | string>;
 
 /** Cloudflare's statuses for a failed TLS handshake with a host, and for a certificate that it does not trust. */
 const TLS_STATUSES = [525, 526];
-/** This host has no route to such an address, as with IPv6 on a host without it. */
+/** The error codes for an address that this host has no route to, as with IPv6 on a host without it. */
 export const NO_ROUTE = ['ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT'];
 
 export const reachesMesh = ({ http, https }: Answers, mesh: string): boolean =>

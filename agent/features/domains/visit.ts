@@ -27,7 +27,7 @@ const NAMES_AT_ONCE = 10;
 
 const admits = (status = 0): boolean => status >= 200 && status < 300;
 
-/** Asks as the proxy does, for a stranger and a path that nobody has opened on purpose. */
+/** Asks the sign-in service as the proxy does, for a visitor without a session and a path that no policy opens on purpose. */
 export async function trySignIn({ ask, endpoints, names, paths }: SignInTarget): Promise<Fault> {
   async function statusAt(endpoint: string, name: string, uri: string): Promise<number | undefined> {
     const [host, port] = endpoint.split(':');
@@ -83,7 +83,7 @@ export function judgeVisit(
   { own, others }: Vantage,
   reached: ReadonlySet<string>,
 ): Fault {
-  // Many routers do not lead their own network back inside, and a host may not know its router's address.
+  // Silence proves nothing at some addresses: many routers lack hairpin NAT, and a host may not know its router's address.
   const isTelling = ({ address }: Tried): boolean => {
     if (reached.has(address) || isIn(CLOUDFLARE, address)) return true;
     if (own.includes(address) || !isOnInternet(address)) return false;

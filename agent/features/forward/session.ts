@@ -19,7 +19,7 @@ const KEEP_ALIVE_MS = 30_000;
 /** All connections read into this buffer. Node's own pieces of 64 KB take half as much processor time again. */
 const buffer = Buffer.allocUnsafeSlow(255 * 1024);
 
-/** Rejects with one line. */
+/** Rejects with a one-line error. */
 export async function connectTo(
   engine: Engine,
   container: string,

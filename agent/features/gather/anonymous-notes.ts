@@ -18,7 +18,7 @@ import type { Core } from '../../loop/core.ts';
 /** A busy engine must not delay the answer. The command names the paths later then. */
 const LOOK_MS = 2_000;
 
-/** Adds the notes to the results of a deploy. A kept path is named once, and a path that begins anew at each update. */
+/** Adds the notes to the results of a deploy. A path whose data is kept is named once. A path that starts empty again is named at each update. */
 export async function withAnonymousNotes<R extends DeployResult>(
   { engine, loop }: Core & { engine: Engine },
   specs: readonly ServiceSpec[],

@@ -86,7 +86,7 @@ async function read(
     : remoteEvents(await reach(member, host, signal), request, peerOf(member, host));
   for await (const event of source) {
     told(event);
-    // A worker checks no user.
+    // Skip a worker's events that name a user, since workers do not authenticate users.
     if (event.user !== null && !member.loop.read((state) => isOperator(state, host))) continue;
     if (query.matches(event) && hlcWall(event.stamp) <= query.untilMs) story.add(event, name);
   }

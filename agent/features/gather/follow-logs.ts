@@ -127,10 +127,10 @@ const isLastEnded = (source: TaskContainer, all: readonly TaskContainer[]): bool
       one.sinceMs > source.sinceMs,
   );
 
-/** A service that wrote its first kept line this soon after its creation has lost none, unless containers were dropped. */
+/** If a service's first kept line is this soon after its creation, no lines are lost, unless containers were dropped. */
 const FIRST_LINE_MS = 60_000;
 
-/** Says from when on there are lines, if the query asks for earlier ones that may be gone. */
+/** Returns a line that says when the available logs begin, if the query asks for earlier lines that may be gone. */
 async function beginning(following: Following): Promise<LogLine[]> {
   const { member, serviceId, query, signal } = following;
   const service = member.loop.read(({ services }) => services.get(serviceId));

@@ -58,7 +58,7 @@ export async function serveHistory(history: History, given: unknown, stream: Cal
   await stream.end();
 }
 
-/** Throws CallRefused, or one line when the stream breaks. */
+/** Throws `CallRefused`, or a one-line error when the stream breaks. */
 export async function remoteHistory(
   stream: CallStream,
   question: { range: Range; names: string[] | null },

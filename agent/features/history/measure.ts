@@ -16,7 +16,7 @@ import { DOMAIN, OWN_HOST, REPLICAS, SEEN_HOST, SERVICE } from './names.ts';
 import { FIGURES, type Figures, TICK_MS } from './point.ts';
 import { figuresOf, perSecond, sumOf } from './rates.ts';
 
-/** Other hosts must not take the room of services. */
+/** Limits the series of observed hosts, which must not take the room of services. */
 const MAX_SEEN = 10;
 const MAX_DOMAINS = 40;
 /** The kernel counts CPU time in steps, so a shorter interval gives no useful rate. */

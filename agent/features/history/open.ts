@@ -16,12 +16,12 @@ import type { Range } from './range.ts';
 
 export interface Kept {
   series: Map<string, (Point | null)[]>;
-  /** why this host does not keep all figures now */
+  /** why this host cannot record all figures now */
   fault: string | null;
 }
 
 export interface History {
-  /** `names` null: this host, and all its services and domains. Rejects with one line if the file cannot be read. */
+  /** With null for `names`, reads this host and all its services and domains. Rejects with a one-line error if the file cannot be read. */
   read(range: Range, names: string[] | null): Promise<Kept>;
   close(): void;
 }

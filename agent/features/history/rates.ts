@@ -1,4 +1,3 @@
-/** Turns counters that only grow into usage per second. */
 import type { Counters } from '../../drivers/engine/counters.ts';
 import { FIGURES, type Figures } from './point.ts';
 
@@ -19,7 +18,7 @@ export function figuresOf(
   return [rate('cpuMs'), now.memoryBytes, rate('receivedBytes'), rate('sentBytes')];
 }
 
-/** Null if a reading is missing, or if the counter has fallen: it began anew at an unknown time. */
+/** Null if a reading is missing, or if the counter has fallen: it was reset at an unknown time. */
 export function perSecond(before: number | null | undefined, now: number | null, ms: number): number | null {
   return before === undefined || before === null || now === null || now < before
     ? null

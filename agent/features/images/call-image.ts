@@ -28,13 +28,13 @@ export async function serveImage(engine: Engine, request: unknown, stream: CallS
   );
 }
 
-/** The parts of a member that take an image in. */
+/** The parts of a member that are needed to load an image. */
 export interface Taker {
   engine: Engine;
   images: Pick<Arrivals, 'watch'>;
 }
 
-/** Loads the image into the engine, or rejects with one line. `count` gets the bytes so far. `id`: the id that the image must have. */
+/** Loads the image into the engine, or rejects with a one-line error. `count` gets the bytes so far. `id`: the id that the image must have. */
 type Load = (taker: Taker, count: (bytes: number) => void, id: string | null) => Promise<void>;
 
 /** Throws CallRefused when the other host does not have the image. */

@@ -12,7 +12,7 @@ const DATA_FILE = /^(blobs\/sha256\/[0-9a-f]{64}|[0-9a-f]{64}\/layer\.tar)$/;
 /** Limits the JSON files of an archive together, since they are kept in memory. */
 const MAX_JSON_BYTES = 16 * 1024 * 1024;
 
-/** Both methods return the bytes for the engine, or throw one line. */
+/** Both methods return the bytes for the engine, or throw a one-line error. */
 export interface ArchiveCheck {
   add(bytes: Uint8Array): Uint8Array[];
   end(): Uint8Array[];

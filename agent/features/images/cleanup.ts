@@ -25,7 +25,7 @@ import type { Ledger } from './ledger.ts';
 
 /** Pause before the engine is asked again about an image that had to stay, for example for an ended container. */
 const RETRY_MS = 5 * 60_000;
-/** Pause after an image of a history has gone, so that the disk is measured again before the next one goes. */
+/** Pause after an image of an older version was removed, so that the disk is measured again before the next removal. */
 const MEASURE_MS = 10_000;
 
 export interface HostImages {
@@ -166,7 +166,7 @@ async function sweep(parts: Parts, isAsked: boolean): Promise<HostImages> {
   const stored = new Map((await store.list()).map((image) => [image.id, image]));
   const done: HostImages = { images: [], faults: [] };
   review(parts);
-  // Images that nothing needs go first, then those of histories, the oldest first.
+  // Images that nothing needs go first, then those of older versions, the oldest first.
   const isNeeded = (id: string): number => Number((parts.needs.get(id)?.length ?? 0) > 0);
   for (const id of ids.toSorted((a, b) => isNeeded(a) - isNeeded(b))) {
     if (isNeeded(id) && done.images.length > 0) {

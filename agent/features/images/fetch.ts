@@ -25,7 +25,7 @@ export function imageSources(state: State, image: string) {
     }));
 }
 
-/** Asks the live hosts in turn, and loads the image from the first host that has it. Rejects with one line. */
+/** Asks the live hosts in turn, and loads the image from the first host that has it. Rejects with a one-line error. */
 export async function fetchImage(caller: Reaching & Taker, image: string, count: Count): Promise<void> {
   const hosts = caller.loop.read((state) => imageSources(state, image));
   const reasons: string[] = [];

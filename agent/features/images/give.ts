@@ -22,7 +22,7 @@ export async function* imageArchive(
       else for await (const again of await save()) piece.add(again);
 }
 
-/** Streams that archive with a trailer, for `takeImage`. Rejects with one line if this host does not have the image. */
+/** Streams the result of `imageArchive` with a trailer, for `loadImageArchive`. Rejects with a one-line error if this host does not have the image. */
 export async function giveImage(
   engine: Engine,
   image: string,

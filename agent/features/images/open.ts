@@ -1,4 +1,4 @@
-/** Starts the care of this host's images: the notes of those that shoal brought, their names and their removal. */
+/** Starts managing this host's images: records those that shoal has brought, restores their tags, and removes unused ones. */
 
 import { familiarImage, isImageId } from '../../../protocol/base/formats/image-name.ts';
 import { uploadOf } from '../../../protocol/base/formats/upload-name.ts';
@@ -84,7 +84,7 @@ async function measureDisks(read: Loop['read'], dataDir: string) {
   return { disks, tunables: read(({ config }) => config.tunables) };
 }
 
-/** The containerd image store gives an image another id than the machine that built it, so the notes are asked too. */
+/** Tags a built image again by its id. The containerd image store gives an image another id than the machine that built it, so the ids in the ledger are tried too. */
 export async function nameById(
   store: Pick<ImageStore, 'find' | 'tag'>,
   { notes }: Pick<Ledger, 'notes'>,

@@ -29,7 +29,7 @@ export interface HostPlatforms {
   emulated: string[];
 }
 
-/** Rejects with one line if the engine does not answer. */
+/** Rejects with a one-line error if the engine does not answer. */
 export async function hostPlatforms(
   connection: Connection,
   images: readonly string[],

@@ -44,7 +44,7 @@ export type Preparing = Asking &
     closing: AbortSignal;
   };
 
-/** Makes an image present on this host, and reports its bytes in words and their `moves`. An engine other than Docker has no images. */
+/** Makes an image present on this host. Reports the progress as a text and a counter that rises whenever bytes move. An engine other than Docker has no images. */
 export const prepareImage =
   (member: Preparing, body: unknown): Operation<Partial<Image>> =>
   async (report) => {

@@ -7,7 +7,7 @@ import type { Engine } from '../../drivers/engine/engine.ts';
 import type { Images } from './open.ts';
 import type { Transfers } from './transfers.ts';
 
-/** `fetch` loads an image into the engine, or rejects with one line. */
+/** `fetch` loads an image into the engine, or rejects with a one-line error. */
 export function withMesh(
   engine: Engine,
   images: Images & Transfers,

@@ -33,7 +33,7 @@ export const fileBody = z.strictObject({
 
 const bytesOf = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'base64'));
 
-/** Throws one line if the folder has a wrong path. */
+/** Throws a one-line error if the folder has a wrong path. */
 export function contentOf({ kind, name, content: text = '', folder }: FileInput): Content {
   if (!folder) return { kind, name, bytes: bytesOf(text), isFolder: false };
   try {

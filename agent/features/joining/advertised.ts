@@ -1,7 +1,4 @@
-/**
- * The address in this host's record. Without `--advertise` it is the one from which this host reaches the other hosts.
- * An address beside the default route is kept in the data folder, since a VPN may come up after the agent (rule V22).
- */
+/** The address in this host's record. Without `--advertise` it is the one from which this host reaches the other hosts. An address on another device than the default route's is stored in the data folder, since a VPN may come up after the agent (rule V22). */
 
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -30,7 +27,7 @@ const DEVICES_EVERY_S = 5;
 
 const keptShape = z.object({
   address: z.ipv4().optional(),
-  /** the device of `address`, whose next address takes its place; absent behind NAT */
+  /** the device that has `address`; if the device gets a new address, that one is used. Absent behind NAT. */
   device: z.string().optional(),
   /** the address of a NAT router that forwards to this host */
   publicAddress: z.ipv4().optional(),

@@ -46,7 +46,7 @@ export const callBackCall = question({
   },
 });
 
-/** Returns the source of the caller's link, and where this host dials it anyway. A private address means nothing across the internet. */
+/** Returns the source address of the caller's link, and the address at which this host dials the caller anyway. A private address means nothing across the internet. */
 function addressesToTry(state: State, host: HostId): string[] {
   const dialled = dialAddressOf(state, host)?.address;
   if (dialled === undefined) return [];
@@ -96,7 +96,7 @@ function situationOf(state: State): string | null {
 const isAddressWithdrawn = (state: State): boolean =>
   state.facts.noCallBack === true && operatorLabels(state, state.self)[PUBLIC_ADDRESS_LABEL] === null;
 
-/** Keeps this host's record true, until the returned function is called. */
+/** Keeps `noCallBack` in this host's record up to date, until the returned function is called. */
 export function followCallBacks(member: CalledBack): () => void {
   const { loop, address } = member;
   let seen = '';

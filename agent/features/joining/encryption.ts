@@ -34,7 +34,7 @@ async function lackOf({ network, firewall }: Encrypting): Promise<string | null>
   return lack === null ? firewall.chainsFault() : `this host has ${lack}`;
 }
 
-/** Returns one line if the mesh is encrypted and this host's containers would be cut off. */
+/** Returns a message if the mesh is encrypted and this host's containers would be cut off. */
 export async function cutOffText(member: Encrypting): Promise<string | null> {
   const lack = member.loop.read(isEncrypted) ? await lackOf(member) : null;
   return (
@@ -56,7 +56,7 @@ export async function beginEncrypted(member: Encrypting, isAsked: boolean): Prom
   await turnOn(member);
 }
 
-/** Turns encryption on before a joining host with a site starts its network (rule T13). Throws one line if that is not possible. */
+/** Turns encryption on before a joining host with a site starts its network (rule T13). Throws a one-line error if that is not possible. */
 export async function encryptForSite(member: Encrypting): Promise<void> {
   const { loop } = member;
   if (loop.read((state) => siteOf(state, state.self) === '' || isEncrypted(state))) return;

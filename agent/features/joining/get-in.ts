@@ -19,7 +19,7 @@ import { JOIN_MS } from './timeouts.ts';
 
 /** Timeout for members to confirm that this host has left. */
 const WITHDRAW_MS = 5_000;
-/** Time for that record to reach the neighbours before the links close. */
+/** Time for the record that this host has left to reach the neighbours, before the links close. */
 const FAREWELL_MS = 500;
 /** Time for the certificates of hosts that join through other members at the same moment to arrive. */
 const RIVALS_MS = 1_000;
@@ -29,7 +29,7 @@ const LOOK_MS = 20;
 const CALL_BACK_TRIES = 3;
 const CALL_BACK_PAUSE_MS = 300;
 
-/** Returns lines on members that were not reached. Throws one line if this host cannot work in the mesh. */
+/** Returns notes on members that were not reached. Throws a one-line error if this host cannot work in the mesh. */
 export async function getIn(
   member: Joining & Encrypting & CalledBack & { identity: Identity },
   addresses: string[],
@@ -67,7 +67,7 @@ function checkRevoked({ loop }: Core): void {
     throw new InviteRefused('the invite was revoked: ask for a new one (shoal invite)');
 }
 
-/** Throws one line if the mesh cannot have a host at this site (rules T13, T14). */
+/** Throws a one-line error if the mesh cannot have a host at this site (rules T13, T14). */
 function checkSite({ loop }: Core, force: boolean, findings: string[] = []): void {
   const hasSite = loop.read((state) => siteOf(state, state.self)) !== '';
   if (force && !hasSite) return;

@@ -26,7 +26,7 @@ function checkWriters(path: string): void {
     throw new Error('any user of this host could have put it there: if it is yours, run `chown root` on it');
 }
 
-/** Throws one line, which never quotes the file. The invite may have expired. */
+/** Throws a one-line error, which never quotes the file. The invite may have expired. */
 export function readInviteFile(path: string): FileInvite {
   const stats = statSync(path, { throwIfNoEntry: false });
   if (!stats) throw new Error('there is no such file: save the output of `shoal invite` there');

@@ -34,7 +34,7 @@ export interface Inviting {
   closing: AbortSignal;
 }
 
-/** Dials a host until it has begun to join, since it cannot dial a mesh that is wholly behind NAT. Its `join` reports a failure. */
+/** Dials an invited host until it has begun to join, since that host cannot dial a mesh that is wholly behind NAT. Its `shoal join` reports a failure. */
 export function dialInvited({ mesh, closing }: Inviting, { address, port }: Address): void {
   const pace = { everyMs: DIAL_EVERY_MS, forMs: JOIN_MS, signal: closing, ref: false };
   retry(() => mesh.dial(address, port), pace).catch(() => undefined);

@@ -67,7 +67,7 @@ const knowsMember = ({ loop }: Joining, doors: Door[]): boolean =>
     ),
   );
 
-/** Throws one line with the fault of each address. One connection is not enough: that member may die before it has sent its list. */
+/** Throws a one-line error with the fault of each address. One connection is not enough: that member may die before it has sent its list. */
 export async function meetMembers(
   member: Joining,
   addresses: string[],

@@ -6,7 +6,7 @@ export const JOIN_MS = 180_000;
 export const FAULT_MS = 10_000;
 /** Timeout of a TCP connect, which leaves room for one lost packet. A kernel answers however busy its agent is. */
 export const CONNECT_MS = 2_000;
-/** Tries that must fail too, since the time may have passed while this host itself was busy. */
+/** The timeout also needs this many failed tries, since the time may have passed while this host itself was busy. */
 const TRIES = 3;
 /** A handshake that fails after this time has timed out. A refusal, or another program on the port, fails faster. */
 const SLOW_MS = 2_500;

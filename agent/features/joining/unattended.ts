@@ -51,12 +51,12 @@ export class UnattendedJoin {
     return everySeconds(1, look);
   }
 
-  /** Lets a command take its turn after an attempt to reach a mesh that does not answer. */
+  /** Waits for the running attempt to end, so that a command gets its turn while the mesh does not answer. */
   async betweenAttempts(): Promise<void> {
     if (this.#running) await settledWithin(this.#running, 2 * FAULT_MS);
   }
 
-  /** Call this before a membership ends. The file may have got another invite since this host joined. */
+  /** Marks the invites as used, so that this host does not join again. Call this before a membership ends. The file may have got another invite since this host joined. */
   stayOut(identity: Identity | undefined): void {
     const inFile = tryOr(undefined, () => readInviteFile(this.#file).id);
     for (const id of new Set([identity && inviteIdOf(identity), inFile])) if (id) this.#markUsed(id, USED);

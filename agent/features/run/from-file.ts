@@ -63,7 +63,7 @@ export function deployFromFile(
   // No deploy has checked this service, so the guards need the labels that they go by.
   const oneOff = withLabels(oneOffSpec(spec, settings, mark), {
     [STACK_LABEL]: stack,
-    // The names of the copies do not tell whose secrets they are. Like any label that declares no reach, this one counts as root.
+    // The names of the copies do not tell whose secrets they are, so an admin's run is marked. The guards treat this label as root access, like any label that declares no reach.
     [ADMIN_RUN_LABEL]: isByAdmin ? 'true' : undefined,
     [EXTERNAL_LABEL]: spec.Labels?.[EXTERNAL_LABEL],
     [ENCRYPTED_LABEL]: spec.Labels?.[ENCRYPTED_LABEL],

@@ -30,7 +30,7 @@ const ANSWER_MS = 2_000;
 const USERS_LEVEL = 9;
 const CONFIRM_MS = 5_000;
 
-/** Asks until each host that answers `has` a change. A host that admits nobody is named in `notes`. */
+/** Asks until `has` is true for the stamps of each host that answers. A host that admits nobody is named in `notes`. */
 export async function askAccounts(member: Admitting, has: (stamps: Stamps) => boolean = () => true) {
   const { read } = member.loop;
   const nameOf = (host: string): string => read((state) => hostName(state, host));

@@ -3,7 +3,7 @@ import { matchesGlob, resolve } from 'node:path';
 import { run } from '../../base/system/tools.ts';
 import { settledWithin } from '../../base/waiting.ts';
 
-/** The caller has 2 s for all, so a slow sshd's answer serves the next call. */
+/** The caller has only 2 s in total. If sshd takes longer than this, its answer is used for the next call. */
 const ANSWER_MS = 500;
 
 /** Returns what keeps the account out, and how to fix it. `settings` is the output of `sshd -T`, and `groups` the text of /etc/group. */

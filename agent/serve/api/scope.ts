@@ -28,7 +28,7 @@ interface Use {
   event?: Happening | undefined;
 }
 
-/** Each finds what the route's handler will find, since nothing runs in between. */
+/** Finds the services that a request of each scope uses. The route's handler finds the same ones, since nothing runs in between. */
 const USES: Partial<Record<Scope, (state: State, request: Scoped) => Use>> = {
   file(state, { params: { stack = '' }, caller }) {
     const services = orFail(findStack(state, stack));
@@ -36,7 +36,7 @@ const USES: Partial<Record<Scope, (state: State, request: Scoped) => Use>> = {
       services.every((one) => one.name !== name),
     );
     const user = limited(caller.user);
-    // That service may have been root.
+    // The removed service may have had root access, and a limited user must not read its settings.
     if (user && gone)
       orFail(
         refusal(

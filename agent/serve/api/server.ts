@@ -61,20 +61,14 @@ const isKind = <Kind extends RouteKind>(
 /** `gate`: only on the socket for users */
 type Context = ServerContext & { host: Host<ApiParts>; gate?: Gate };
 
-/**
- * True for a path of shoal's own API. All other paths, and all requests from containers, go to the Docker API. That one is for admins alone
- * among users, since a request that passes to an engine is root.
- */
+/** True for a path of shoal's own API. All other paths, and all requests from containers, go to the Docker API. Only users who are admins may use the Docker API, since a request that passes to an engine has root access. */
 function isOwn({ isMounted, caller }: Context, { method = 'GET', url = '' }: IncomingMessage): boolean {
   const isOfShoal = !isMounted && url.startsWith('/shoal/');
   if (!isOfShoal && limited(caller.user)) throw needsRight(caller, 'admin', method, url.replace(/\?.*/s, ''));
   return isOfShoal;
 }
 
-/**
- * Opens the API socket and, if Docker runs on this machine, the sockets for containers. Rejects with one line on
- * failure.
- */
+/** Opens the API socket and, if Docker runs on this machine, the sockets for containers. Rejects with a one-line error on failure. */
 export async function startApi(
   { socket, engine, usersDir }: Settings,
   host: Host<ApiParts & DockerParts>,
@@ -171,7 +165,7 @@ const AT_WORK = { everyMs: 2_000, times: 15 };
 
 /** Lets a client tell a slow agent from one that hangs. */
 function sayAtWork(response: ServerResponse): void {
-  // The request may have waited behind a long turn, and no timer runs while its answer is computed.
+  // Send the first sign at once: the request may have waited for a busy event loop, and no timer runs while its answer is computed.
   response.writeProcessing();
   let left = AT_WORK.times;
   const timer = setInterval(() => {

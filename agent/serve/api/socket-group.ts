@@ -1,4 +1,4 @@
-/** Opens the agent's socket to the group that may use Docker's socket. Its members are as mighty as root already. */
+/** Opens the agent's socket to the group that may use Docker's socket. Its members already have root access. */
 import { chmodSync, chownSync, statSync } from 'node:fs';
 import type { Server } from 'node:http';
 import type { Log } from '../../base/system/log.ts';

@@ -68,7 +68,7 @@ export function openGate(host: Host, newCounter: () => ServerContext['countStrea
       counters.set(user.name, countStream);
       return { caller: { name: user.name, right: user.role, user }, countStream };
     },
-    // Logs and shells make no further request.
+    // Closes connections whose user has changed or is gone, since log streams and shells make no further request that could be refused.
     close: everySeconds(1, () => {
       for (const [socket, { key, user }] of connections)
         if (user && !sameValue(user, userWith(key))) socket.destroy();

@@ -50,10 +50,7 @@ export interface DockerRoute {
   handler: DockerHandler;
 }
 
-/**
- * The method does not decide: `archive`, `export`, `attach/ws`, `top` and `/configs` are GET too, and show files, input or
- * variables. If the answer has `Env`, the handler must return the body, so that the values can be left out.
- */
+/** Marks a route for callers who may only read. GET alone does not qualify: `archive`, `export`, `attach/ws`, `top` and `/configs` show files, input or variables. If the answer has `Env`, the handler must return the body, so that the values can be left out. */
 export const forReaders = (handler: DockerHandler): DockerRoute => ({ needs: 'read', handler });
 export const forAdmins = (handler: DockerHandler): DockerRoute => ({ needs: 'admin', handler });
 

@@ -1,4 +1,4 @@
-/** Finds the route of a request. The first route that matches wins. */
+/** Returns the function that finds the route of a request. The first route that matches wins. */
 import { unescape as decode } from 'node:querystring';
 import type { DockerRoute, DockerRoutes } from './handler.ts';
 

@@ -10,7 +10,7 @@ import type { HttpParts } from './metrics.ts';
 import { startHttp } from './server.ts';
 
 const LOOK_EVERY_S = 2;
-/** Looks between two tries of a port that is taken. Each try writes a line into the log. */
+/** A port that is taken is tried again after this many checks. Each try writes a line into the log. */
 const RETRY_EVERY = 15;
 
 /** Returns the function that ends it. */

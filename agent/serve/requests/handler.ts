@@ -23,7 +23,7 @@ export type Handlers<Parts = unknown> = {
   [R in Route]: (request: Request<Parts>) => Promise<Answer<Routes[R]['out']>>;
 };
 
-/** Returns the member behind a request, or throws one line that says how to become a member. */
+/** Returns the member behind a request, or throws a one-line error that says how to become a member. */
 export function memberOf<Parts>(request: { host: Host<Parts> }): Core & Parts {
   const { member, notice } = request.host;
   if (member) return member;
@@ -56,7 +56,7 @@ export const read = <T>(request: Pick<Request, 'host'>, query: (state: State) =>
 export const command = <T>(request: Pick<Request, 'host' | 'caller'>, wanted: Command): Promise<Answer<T>> =>
   commandAt(memberOf(request), { ...wanted, caller: request.caller.name, user: request.caller.user });
 
-/** Returns a command, unless it names what its user may not have. Call this before anything is done for the command (rule A7). */
+/** Returns the command, or throws if it names something that its user may not use. Call this before anything is done for the command (rule A7). */
 export function allowed<Wanted extends Command>(
   request: Pick<Request, 'host' | 'caller'>,
   wanted: Wanted,

@@ -46,7 +46,7 @@ export const readBackup = (path: string): Backup => {
   return (file as BackupDocument).backup;
 };
 
-/** Reads a backup for the agent: without the raw rows and the private keys, which no restore needs. */
+/** Reads a backup for the agent: without the raw rows and the private keys, which no restore needs. The rows are only for diagnosis, because they are signed for their mesh and no other mesh can use them. */
 export const readForRestore = (path: string): BackupDocument => {
   const document = documentOf({ ...readBackup(path), rows: [], keys: null }, sha256);
   if (Buffer.byteLength(JSON.stringify(document)) < MAX_RESTORE_BYTES) return document;

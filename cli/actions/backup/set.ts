@@ -1,4 +1,4 @@
-/** `shoal backups set` and `unset`: give the whole mesh a repository, or end its backups. */
+/** `shoal backups set` and `unset`: set one backup repository for the whole mesh, or turn its backups off. */
 import { type Command, InvalidArgumentError } from 'commander';
 import {
   KEEP_RULES,

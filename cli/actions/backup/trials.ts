@@ -8,7 +8,7 @@ import type { Context } from '../../connection/context.ts';
 const LOOK_MS = 250;
 const MAX_WAIT_MS = 240_000;
 
-/** Returns false if the settings are not known to work though they were tried. */
+/** Prints the result of the test. Returns false if the settings were tested and are not known to work. */
 function tellOutcome(context: Context, { name, to, trial, isHeld, error }: BackupInfo): boolean {
   if (trial?.state === 'ok') return true;
   if (trial?.state === 'waiting') {
@@ -24,16 +24,13 @@ function tellOutcome(context: Context, { name, to, trial, isHeld, error }: Backu
   return false;
 }
 
-/**
- * Call this before the change, and its result afterwards, which returns the exit code. Unchanged settings never fail a command, so an
- * outage of the store blocks no release. `stack`: only its backups count.
- */
+/** Call this before the change, and the returned function after it to get the exit code. Unchanged settings never fail a command, so an outage of the backup storage blocks no release. With `stack`, only that stack's backups count. */
 export async function watchTrials(context: Context, stack?: string): Promise<() => Promise<number>> {
   async function list(): Promise<BackupInfo[]> {
     const { data } = await context.call('GET /backups', {});
     return data.filter((one) => one.trial && (stack === undefined || one.stack === stack));
   }
-  // The change itself reports an agent that does not answer.
+  // Ignore an agent that does not answer: the request for the change will report that.
   const before = await list().catch((error) =>
     error instanceof CommandError ? null : Promise.reject(error),
   );

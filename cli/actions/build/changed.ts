@@ -26,14 +26,14 @@ async function hasLostImage(context: Context, { id, tasks }: ServiceDetail): Pro
   return (await withGoneImages(context, data)).some(({ current, isImageGone }) => current && isImageGone);
 }
 
-/** True if the service runs this very build, or pulls its image from the same repository. */
+/** True if the service runs exactly this build, or pulls its image from the same repository. */
 function uses(service: ServiceDetail, { image }: ImageBuild, held: Found): boolean {
   const id = builtIdOf(service);
   if (id !== undefined) return id === held.id;
   return repositoryOf(service.spec.TaskTemplate.ContainerSpec.Image) === repositoryOf(image);
 }
 
-/** Says why this machine's image is deployed whatever the sources are. */
+/** Returns the reason, if any, to deploy this machine's image without a build even if the sources have changed. */
 function whyUnbuilt(wanted: ImageBuild, held: Found, deployed: ServiceDetail[]): string | undefined {
   const missing = missingSource(wanted);
   if (missing) return `${missing} does not exist`;
@@ -51,12 +51,12 @@ export function followsSources(wanted: ImageBuild, deployed: ServiceDetail[]): b
   return deployed.some((service) => builtIdOf(service) && service.spec.Labels?.[SOURCES_LABEL]);
 }
 
-/** If it is empty, the image is only built if it is missing. */
+/** With no field set, the image is built only if it is missing. */
 export interface Verdict {
-  /** the service that runs a build of these very sources, which stays */
+  /** a service that already runs a build of the same sources; that build is kept */
   kept?: ServiceDetail;
   mustBuild?: boolean;
-  /** why the image is not built, although it may be of other sources */
+  /** why the image is not built, although its sources may have changed */
   why?: string;
 }
 

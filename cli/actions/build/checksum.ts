@@ -17,7 +17,7 @@ const MAX_BYTES_AT_ONCE = 1024 ** 2;
 /** Leaves out the permissions in which the usual umasks differ. */
 const MODE_MASK = ~0o022;
 
-/** The library follows Docker 19. Since then, more characters are literal, and `**.log` matches by its suffix. */
+/** Adapts a pattern for the library, which follows Docker 19. Since then, more characters are literal, and `**.log` matches by its suffix. */
 const asToday = (line: string): string =>
   line.replace(/^([\s!]*\.?\/?)\*\*(?=[^/*?[\\]+$)/, '$1**/*').replace(/(?<!\\)[+()|{}]/g, '\\$&');
 
@@ -65,7 +65,7 @@ async function describe({ env }: Io, path: string): Promise<unknown> {
   return [stats.mode & MODE_MASK, stats.isFile() && (await fileSum(path, stats.size).catch(skipForbidden))];
 }
 
-/** A base image or a Git commit counts by its name. Behind any other URL, the code may have changed. */
+/** The name identifies the content of a base image or a Git commit. The code behind any other URL may have changed. */
 const COUNTS_BY_NAME = /^docker-image:|#[0-9a-f]{40}(:|$)/;
 
 async function contextSum(io: Io, context: string, ignoreFile?: string): Promise<string> {
@@ -97,7 +97,7 @@ export function missingSource(wanted: ImageBuild): string | undefined {
 async function sumOf(io: Io, wanted: ImageBuild): Promise<string> {
   const dockerfile = dockerfileOf(wanted);
   const ownRules = `${dockerfile}.dockerignore`;
-  // The classic builder does not read that file.
+  // The classic builder does not read a Dockerfile's own `.dockerignore`.
   const hasOwnRules =
     dockerfile && existsSync(ownRules) && (io.env['DOCKER_BUILDKIT'] === '1' || (await hasBuildx(io)));
   const parts = [

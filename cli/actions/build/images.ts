@@ -76,14 +76,14 @@ async function mayHostsPull(
   return !answer?.data.isPullDenied;
 }
 
-/** A digest that a service runs needs no question, so a registry that is down replaces no container. */
+/** True if a service already runs this digest. The registry is then not asked, so its outage replaces no container. */
 function runsDigest(deployed: ServiceDetail[], held: Found): boolean {
   const digests = held.pushedAs.map(digestOf);
   const images = deployed.map(({ spec }) => spec.TaskTemplate.ContainerSpec.Image);
   return images.some((image) => digests.includes(digestOf(image)));
 }
 
-/** An image that is here for another platform counts as missing. */
+/** True if the local image fits the wanted platform. An image for another platform counts as missing. */
 const suits = async (context: Context, wanted: ImageBuild, users: ServiceSpec[], held: Found) => {
   if (held.platform === '') return true;
   const asked = askedPlatform(context, wanted);
@@ -91,11 +91,11 @@ const suits = async (context: Context, wanted: ImageBuild, users: ServiceSpec[],
 };
 
 interface Provided {
-  /** the image on this machine; without one, a build that is deployed stays */
+  /** the image on this machine; if there is none, the deployed build is kept */
   found?: Found | null;
   kept?: ServiceDetail;
   isPulled?: boolean;
-  /** of the sources, if the image is built from them, or would be without a dry run */
+  /** checksum of the sources, if the image is built from them, or would be without a dry run */
   checksum?: string;
 }
 
@@ -142,7 +142,7 @@ const provide = async (
   return { checksum, found: isDry ? null : await build(context, wanted, users) };
 };
 
-/** An image from an earlier build is marked as unknown, since a service without the label counts as one of 0.5. */
+/** Returns the checksum for the service's label. An image from an earlier build gets `UNKNOWN_CHECKSUM`, since a service without the label is taken for one that 0.5 has deployed. */
 function checksumFor(
   id: string,
   { isPulled, checksum }: Provided,
@@ -162,7 +162,7 @@ const isPushedByDeployer = async (context: Context, stack: string, image: string
 /** Automatic updates refuse an image that is named by its digest. */
 const followsTag = ({ Labels }: ServiceSpec): boolean => (Labels?.[UPDATE_LABEL] ?? 'false') !== 'false';
 
-/** The registry has only confirmed the build's digest. There, the tag may name another image. */
+/** Pins the image to the build's digest. The registry has confirmed only that digest, and its tag may name another image. */
 function pinned(spec: ServiceSpec, { pushedAs: [name = ''] }: Found): ServiceSpec {
   const { TaskTemplate } = spec;
   const Image = `${familiarImage(TaskTemplate.ContainerSpec.Image)}@${digestOf(name)}`;
@@ -192,7 +192,7 @@ const withImage = (
     };
   });
 
-/** Marks the services of these builds, for a check before their images exist. */
+/** Labels the services of these builds as built, so that they can be checked before their images exist. */
 export const asIfBuilt = (services: ServiceSpec[], builds: readonly ImageBuild[]): ServiceSpec[] =>
   builds.reduce((all, { image }) => withImage(all, image, image, 'none'), services);
 

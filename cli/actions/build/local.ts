@@ -25,7 +25,7 @@ export interface Found {
   isBuilt: boolean;
   /** shoal has built it under this name */
   isOwn: boolean;
-  /** the user has put it under a name that the file gives, or has given shoal arguments that the file lacks */
+  /** the user has loaded or tagged it under a name from the file, or has given shoal build arguments that the file lacks */
   isSupplied: boolean;
   createdAt: number;
   /** its names with a digest, if it may have been pushed to the registry that the file names */
@@ -121,10 +121,10 @@ function buildKitInputs({ image, contexts, ssh, secrets }: ImageBuild) {
 /** What a build shares with the builds of its `service:` contexts. */
 interface Run {
   context: Context;
-  /** that of the hosts, if this machine has another one */
+  /** the hosts' platform, if it differs from this machine's */
   platform: string | undefined;
   isBuildx: boolean;
-  /** the random tags that were given, which are removed in the end */
+  /** the temporary random tags, which are removed at the end */
   tags: string[];
 }
 
@@ -170,7 +170,7 @@ async function buildTagged(run: Run, wanted: ImageBuild, nameFlags: string[]): P
   return tag;
 }
 
-/** Returns the image that this very build has made. */
+/** Builds the image and returns exactly the result of this build. */
 async function buildFor(context: Context, wanted: ImageBuild, platform: string | undefined): Promise<Found> {
   const { image } = wanted;
   if (platform) context.tell(`building ${image} for ${platform}, the platform of its hosts`);
@@ -187,7 +187,7 @@ async function buildFor(context: Context, wanted: ImageBuild, platform: string |
   }
 }
 
-/** The builds of each command that further images can share. */
+/** Each command's finished builds, which other images with the same sources can reuse. */
 const sharedBuilds = new WeakMap<Context, Map<string, Found>>();
 
 /** Builds an image, or only tags it if this command has made the same build under another name. */
@@ -197,7 +197,7 @@ export async function build(context: Context, wanted: ImageBuild, users: Service
   if (names.length === 1) return buildFor(context, wanted, platform);
   const made = sharedBuilds.get(context) ?? new Map<string, Found>();
   sharedBuilds.set(context, made);
-  // After an edit during the first build, its image would be stored with the checksum of newer sources.
+  // The key includes the sources. Otherwise, after an edit during the first build, that image would be stored with the checksum of newer sources.
   const sources = await checksumOf(context.io, { ...wanted, image: '' });
   const key = JSON.stringify([names, platform, sources]);
   const same = made.get(key);

@@ -7,7 +7,7 @@ import type { ImageBuild } from '../../compose/resolve/builds.ts';
 import type { Context } from '../../connection/context.ts';
 import { runDocker } from './docker.ts';
 
-/** `platform`: that of the image which `services` name. A refusal rules out nothing, since the deploy reports it. */
+/** `platform` is the platform of the image that `services` name. If the agent refuses the request, no platform is ruled out, since the deploy will report the refusal. */
 export const askFit = (context: Context, services: ServiceSpec[], platform?: string): Promise<ImageFit> =>
   context.call('POST /images/fit', { body: { services, ...(platform && { platform }) } }).then(
     ({ data }) => data,

@@ -1,4 +1,4 @@
-/** Keeps data out of an image. A restore renames `uploads` to `uploads-aside-DATE-TIME`, which `.dockerignore` no longer matches. */
+/** Refuses a build that would copy set-aside data into the image. A restore renames `uploads` to `uploads-aside-DATE-TIME`, which `.dockerignore` no longer matches. */
 import { existsSync, globSync } from 'node:fs';
 import { join, matchesGlob } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';

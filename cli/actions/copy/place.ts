@@ -1,4 +1,4 @@
-/** Finds the place of a copy by the rules of `cp` and `docker cp`, the same for both directions. */
+/** Decides where a copy goes, by the rules of `cp` and `docker cp`. Both directions use the same rules. */
 import { posix } from 'node:path';
 import { badRequest } from '../../base/failure.ts';
 

@@ -74,7 +74,7 @@ const untilRestarted = (
       tasks = (answer?.data ?? tasks).filter((task) => before.some((one) => isSame(task, one)));
       const up = before.flatMap((one) => tasks.find((task) => runsAnew(task, one)) ?? []);
       const late = tasks.filter((task) => !up.some((one) => isSame(task, one)));
-      // Each restart doubles the time that a task gets, so only the first one counts.
+      // Each restart doubles a task's start timeout, so use only the first value seen.
       startMs ||= Math.max(0, ...late.map(({ startLimitMs = 0 }) => startLimitMs));
       const limitMs = timeoutMs ?? DEFAULT_TIMEOUT_MS + startMs;
       progress.show(silence ? [`waiting for the agent: ${silence}`] : late.map(taskLine));

@@ -57,7 +57,7 @@ export const restoreVolume = async (
 
 export type MoveOptions = Partial<WaitOptions> & { to: string; bwlimit?: number };
 
-/** Ctrl-C gives the move up. Once the data has moved, it only ends the wait. */
+/** Ctrl-C cancels the move. Once the data has moved, Ctrl-C only ends the wait. */
 export const moveVolume = async (
   context: Context,
   volume: string,

@@ -12,7 +12,7 @@ export const listAnonymous = (context: Context): Promise<Anonymous[] | null> =>
     () => null,
   );
 
-/** Names the paths that are new, unless the agent has done so, and the volumes that tasks have left behind. */
+/** Returns notes on new anonymous volumes that the agent has not mentioned, and on volumes that tasks have left behind. */
 export async function anonymousNotes(
   context: Context,
   before: readonly Anonymous[] | null,

@@ -38,7 +38,7 @@ function uncheckedOf({ services, builds, externalNetworks }: Loaded): string[] {
   return [...unchecked, ...externalNetworks.map((name) => `external network ${name}`)];
 }
 
-/** This is no mistake, since the image may exist already. */
+/** A missing Dockerfile is only a note, since the image may exist already. */
 function missingDockerfiles({ builds }: Loaded, { build }: DeployOptions): string[] {
   return builds.flatMap((wanted) => {
     const missing = build !== false && missingSource(wanted);

@@ -30,7 +30,7 @@ const isObject = (value: unknown): value is Record<string, unknown> =>
 const setting = (parent: object, key: string): unknown =>
   Object.entries(parent).findLast(([name]) => name.toLowerCase() === key.toLowerCase())?.[1] ?? undefined;
 
-/** Returns the value of `proxies`. A broken file that may have proxies is refused, since the deploy would take them from all containers. */
+/** Returns the value of `proxies`. A broken file that may have proxies is refused, since the deploy would otherwise remove the proxy variables from all containers. */
 const readProxies = (file: string, notes: string[]): unknown => {
   let text: string;
   try {

@@ -20,7 +20,7 @@ interface PlanOptions {
   filePaths?: ReadonlyMap<string, string>;
 }
 
-/** A deployer's plans are usually printed by a CI job. */
+/** Allows `--show-values` only for admins, since a deployer's plans usually end up in the log of a CI job. */
 export async function checkMayShowValues(context: Context): Promise<void> {
   const { data } = await context.call('GET /ping', {});
   if (limited(data.user))
@@ -51,7 +51,7 @@ function differenceLines(differences: readonly Difference[], showValues = false)
   return isUnbuilt ? ['  image: a new build, unless it turns out identical', ...lines] : lines;
 }
 
-/** A restart after a dependency, or an update that resumes, shows in no difference. */
+/** Adds the cause for a restart after a dependency or a resumed update, since neither shows as a difference. */
 function effectLines({ effect, changeList = [] }: DeployPlan): string[] {
   if (!effect) return [];
   const cause = changeList.find(({ kind }) => kind === 'restart' || kind === 'resumed');

@@ -49,7 +49,7 @@ export async function findEditedFiles(
   });
 }
 
-/** Returns the paths of a service's outdated copies whose place in the container `isMeant` accepts. `loaded` has only that service. */
+/** Returns a service's copied files that are outdated, and whose path in the container `isMeant` accepts. `loaded` has only that service. */
 export async function outdatedAt(
   context: Context,
   loaded: Loaded,

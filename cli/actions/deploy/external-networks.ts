@@ -11,7 +11,7 @@ import type { Deploy } from './request.ts';
 const isOn = (name: string) => (spec: ServiceSpec) =>
   Object.values(Object(spec['Networks'])).some((one) => Object(one).Target === name);
 
-/** Returns a note for each. Throws CommandError if another network has a near name. */
+/** Returns a note for each missing network. Throws CommandError if another network has a similar name. */
 export async function checkExternalNetworks({ context, loaded }: Deploy): Promise<Told[]> {
   const used = loaded.externalNetworks.filter((name) => loaded.services.some(isOn(name)));
   if (used.length === 0) return [];

@@ -31,7 +31,7 @@ export function tellFileNotes(context: Context, notes: readonly FileNote[], isVe
   }
 }
 
-/** These are most likely mistakes, or guesses that the file should settle, so every deploy repeats them. */
+/** These notes point to likely mistakes, or to guesses that the file should make explicit, so every deploy repeats them. */
 const REPEATED: FileNote['kind'][] = ['unset-variable', 'unknown-setting', 'dumps'];
 
 /** Lists the keys whose notes the stack's stored file has too. Both files are compared in the stored form, which has absolute paths. */

@@ -1,4 +1,4 @@
-/** Tells that a new stack has backups from another mesh: whoever deploys after the loss of all hosts may expect the data to be back. */
+/** Notes that a new stack has backups from another mesh. A user who deploys after losing all hosts may expect the data to be back. */
 import type { DeployResult } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
@@ -7,7 +7,7 @@ import type { Context } from '../../connection/context.ts';
 
 const DEADLINE_MS = 25_000;
 
-/** A repository that cannot be read gives no note, since the first backup tells of that. */
+/** An unreadable repository gives no note, since the first backup reports that. */
 export async function foreignBackupNotes(
   context: Context,
   stack: string,

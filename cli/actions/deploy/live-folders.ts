@@ -18,7 +18,7 @@ import { orNone } from '../../follow/wait/look.ts';
 import { copiesOf, readOnlyBindsOf } from './copied-paths.ts';
 import { reading } from './load-files.ts';
 
-/** Returns those of the paths that the agent's host has too. */
+/** Returns the project paths that also exist on the agent's host. */
 export async function pathsOnHost(
   context: Context,
   projectPaths: Loaded['projectPaths'],

@@ -11,7 +11,7 @@ import type { Deploy } from './request.ts';
 
 const statOf = (path: string): Stats | undefined => tryOr(undefined, () => statSync(path));
 
-/** An empty file counts too, since a host would create a folder in its place. */
+/** Returns the bind mount's source if it is a file or a non-empty folder. An empty file counts, since a host would create a folder in its place. */
 export const withContent = ({ localPath, ...source }: BindSource): LocalFile[] => {
   const path = localPath ?? source.path;
   const found = statOf(path);

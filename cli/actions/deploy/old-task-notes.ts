@@ -1,4 +1,4 @@
-/** Says after a deploy what becomes of the old tasks. The deploy does not wait for them, so a kill may be named only by the next one. */
+/** Says after a deploy what becomes of the old tasks. The deploy does not wait for them, so only the next deploy may report a kill. */
 import type { ListedTask } from '../../../protocol/base/contract/old-tasks.ts';
 import type { Wanted } from '../../../protocol/base/contract/results.ts';
 import { fewOf } from '../../../protocol/base/text/few-of.ts';
@@ -19,13 +19,13 @@ function fateOf({ result, spec }: Wanted, tasks: readonly ListedTask[]): string 
   const killed = old.findLast(({ isKilled, version }) => isKilled && version >= latest - RECENT_VERSIONS);
   if (killed && Number(StopGracePeriod ?? 0) / 1e6 <= killed.graceMs)
     return `an old task was killed, since ${killedCause(killed.graceMs)}: make it exit at its stop signal, or raise that period`;
-  // At the first update nothing shows yet whether the default is enough.
+  // At a service's first update, it is not yet known whether the default grace period is enough.
   const isUntried = StopGracePeriod === undefined && latest === 2;
   const stopping = old.find(({ isKilled, forMs }) => !isKilled && (isUntried || forMs >= SLOW_MS));
   return stopping ? `an old task is still stopping, and ${stoppingText(stopping.graceMs)}` : null;
 }
 
-/** Services with the same fate share one note. */
+/** Services whose old tasks ended in the same way share one note. */
 export function notesOnOld(wanted: readonly Wanted[], tasks: readonly ListedTask[]): string[] {
   const byFate = Map.groupBy(wanted, (one) => fateOf(one, tasks));
   return [...byFate].flatMap(([fate, services]) =>
@@ -33,7 +33,7 @@ export function notesOnOld(wanted: readonly Wanted[], tasks: readonly ListedTask
   );
 }
 
-/** The deploy is made, so nothing here may fail it. */
+/** The deploy is already applied, so errors are ignored here. */
 export async function oldTaskNotes(context: Context, wanted: readonly Wanted[]): Promise<string[]> {
   const renewed = wanted.filter(({ result }) => result.result === 'updated' && makesVersion(result.changed));
   if (renewed.length === 0) return [];

@@ -43,7 +43,7 @@ export interface DeployOptions extends ReleaseOptions, BackupOptions {
   buildsChanged?: boolean;
   /** false: `--no-build` */
   build?: boolean;
-  /** the services differ from their files, so these are not stored */
+  /** the services differ from the compose files, so the files are not stored */
   isEdited?: boolean;
   /** also waits until the containers that were replaced or removed have ended */
   awaitsOld?: boolean;
@@ -67,7 +67,7 @@ export interface Deploy {
   plannedAt?: number | undefined;
 }
 
-/** A label says this, since a restart policy in the task template would replace the containers. */
+/** Marks the services that are finished once they exit with 0. It uses a label, since a new restart policy in the task template would replace the containers. */
 function finishingServices({ services, withoutDeploy }: Loaded): Loaded['services'] {
   return services.map((spec) => {
     if (spec.TaskTemplate.RestartPolicy || !withoutDeploy.includes(spec.Name)) return spec;

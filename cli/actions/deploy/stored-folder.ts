@@ -56,7 +56,7 @@ const twoMeanings = (written: string, stored: string, own: string): Error =>
     `${written} could mean the stack's data in ${stored}, or other data in ${own}: write one of these paths`,
   );
 
-/** Undefined: the paths of this machine count, and the agent refuses those that would leave data behind. */
+/** Returns the stack's folder on the hosts. If that is undefined, this machine's paths are used, and the agent refuses any that would leave data behind. */
 async function findHostFolder(context: Context, { folder }: Loaded, mounts: Compared[]) {
   const pathIn = (other: string, { path }: Compared): string => resolve(other, relative(folder, path));
   const guess = ({ path, stored = '/' }: Compared): string => resolve(stored, relative(path, folder));

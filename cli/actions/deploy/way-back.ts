@@ -1,4 +1,4 @@
-/** Names the way back after a deploy has failed. */
+/** Advises how to roll back after a deploy has failed. */
 
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { StackDeploy } from '../../../protocol/base/contract/stacks.ts';
@@ -43,7 +43,7 @@ export async function wayBack(
   causes: readonly Standing[],
 ): Promise<WayBack | null> {
   if (results.every(({ result }) => result !== 'updated')) return null;
-  // A rollback takes back the last deploy, which is then somebody else's.
+  // A rollback undoes the last deploy. If another deploy has replaced ours, it would undo that one.
   if (causes.some(({ isReplaced }) => isReplaced)) return null;
   try {
     const { data: plan } = await context.call('GET /stacks/:stack/rollback', { params: { stack } });

@@ -19,7 +19,7 @@ const KINDS: readonly Kind[] = [
   { form: /^gitlab-ci-token@| (ghs_|glcbt-)/, life: 'with its CI job' },
 ];
 
-/** Reads the end of a JSON Web Token. */
+/** Reads the expiry time of a JSON Web Token. */
 function endOf(password: string): Pick<Kind, 'life' | 'helper'> | undefined {
   try {
     const { exp } = JSON.parse(Buffer.from(password.split('.')[1] ?? '', 'base64url').toString());

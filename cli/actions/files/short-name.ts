@@ -46,7 +46,7 @@ export const meantName = async (context: Context, kind: Kind, name: string): Pro
   return meant.name;
 };
 
-/** Says that the content of a stack's file is not the one of its compose file any more. */
+/** Notes that the stored content now differs from the stack's compose file, so the next deploy overwrites it. */
 export const tellIfDeclared = (context: Context, { name, stack, declaredBy }: StoredFile): void => {
   if (stack !== null || declaredBy === undefined) return;
   context.tell(

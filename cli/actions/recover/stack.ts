@@ -17,7 +17,7 @@ export interface StackOptions extends ChoiceOptions, ReleaseOptions {
   dryRun?: boolean;
 }
 
-/** Says so if the stack keeps its present data. Returns true if the command has thereby failed. */
+/** Reports that the stack keeps its current data, if it does. Returns true if that counts as a failure. */
 function tellKept(
   context: Context,
   stack: string,
@@ -29,7 +29,7 @@ function tellKept(
   const keepsData =
     items.some(({ type }) => type === 'volume') && restoredNames(items, 'volume').length === 0;
   if (!isIdle && !keepsData) return false;
-  // Whoever names a time expects the data of that time.
+  // A user who gives a time expects the data of that time.
   const hasFailed = isIdle || at !== undefined;
   const was = dryRun ? 'would be' : 'was';
   const what = isIdle

@@ -4,7 +4,7 @@ import { CommandError } from '../../base/failure.ts';
 import { isImageGone } from '../../base/words/images.ts';
 import type { Context } from '../../connection/context.ts';
 
-/** The history is shown without news of images if a host is slow. */
+/** If a host takes longer, the history is shown without marking missing images. */
 const IMAGES_MS = 3_000;
 
 /** `isImageGone`: the image was built, and no host has it any more */

@@ -27,7 +27,7 @@ const text = (removal: Removal): string => {
   ].join('\n');
 };
 
-/** The agent answers once the services that depend on others have ended, each within its grace period. */
+/** Long, since the agent answers only once dependent services have ended, each within its grace period. */
 export const ENDING_MS = 3_600_000;
 
 export const removeStack = async (context: Context, stack: string): Promise<void> => {

@@ -19,7 +19,7 @@ export const checkoutHere = (context: Context): Checkout => ({
   command: (words, stack) => `shoal compose -p ${stack} ${words}`,
 });
 
-/** Sending the files instead would let a stale checkout change production. */
+/** Reports edited files, or refuses the restart. Sending them instead would let a stale checkout change production. */
 export async function checkEdited(
   context: Context,
   checkout: Checkout,

@@ -65,7 +65,7 @@ async function choose(context: Context, target: Target, { restartsDependants }: 
 
 async function startStopped(context: Context, names: string[]): Promise<number> {
   if (names.length === 0) return EXIT.done;
-  // With --json, the restart prints the one document.
+  // With --json, keep the start silent: the restart prints the only JSON document.
   return startAll(context.json ? { ...context, say: () => {} } : context, names, {});
 }
 

@@ -50,12 +50,12 @@ export async function startForwarding(
     context.tell(`warning: ${oneLine(message)}`);
   };
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
-    // A signal of its own, since Node warns of many listeners on one.
+    // Give each client its own signal, since Node warns about many listeners on one.
     addAbortSignal(AbortSignal.any([stop]), client);
     carry(context, request, client).catch((error) => {
       if (client.destroyed) return;
       warn(messageOf(error));
-      // After an orderly close, the client could take a part of the data for the whole.
+      // Reset the connection. After an orderly close, the client could mistake partial data for all of it.
       if (client.writable) client.resetAndDestroy();
       else client.destroy();
     });

@@ -25,7 +25,7 @@ function isRedirected(stdin: Source | undefined): boolean {
   return stats !== null && (stats.isFIFO() || (stats.isFile() && stats.size > 0));
 }
 
-/** Refuses a terminal for input that is none, and prints a note if redirected input would be ignored. */
+/** Refuses `-it` if the input is not a terminal, and prints a note if redirected input would be ignored. */
 export function readMode(context: Context, { interactive = false, tty = false }: InputOptions): ExecMode {
   const { stdin } = context.io;
   if (tty && interactive && !stdin?.isTTY)

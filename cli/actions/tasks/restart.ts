@@ -40,7 +40,7 @@ async function beginNext(
       return task;
     } catch (error) {
       if (!isOfKind(error, 'held-back') || performance.now() >= end) throw error;
-      // The member of its cluster that it waits for may be later in the queue.
+      // The restart may be waiting for an unhealthy member of the same cluster that is later in the queue.
       const broken = queue.slice(1).find(({ state, image }) => state === 'unhealthy' && image === task.image);
       if (broken) return beginNext(context, [broken], options);
       if (error.message !== told) context.tell(error.message);

@@ -54,7 +54,7 @@ async function pipe(context: Context, service: string, seen: Seen): Promise<void
       // Only `attach` throws a ConnectionFault, so no input has been read yet.
       const isAgentAway = error instanceof ConnectionFault && !seen.isOver && !leaving.signal.aborted;
       if (!isEarly && !isAgentAway) {
-        // The command's end is known by the time that this is shown.
+        // Drop "it may still be running": the command has ended by the time that this message is shown.
         faults.push(String(Object(error).message).replace('; it may still be running', ''));
         return;
       }
@@ -93,7 +93,7 @@ async function print(
   }
 }
 
-/** Asks for the end of a command whose connection broke, since its container runs on while the agent restarts. */
+/** Reconnects to get the command's exit code, since its container keeps running while the agent restarts. */
 async function resume(context: Context, service: string, seen: Seen, broken: CommandError): Promise<number> {
   if (!seen.piped) seen.faults.push(broken.message);
   for (;;) {
@@ -117,7 +117,7 @@ async function resume(context: Context, service: string, seen: Seen, broken: Com
 
 /** Cancels the operation, and returns once the service is gone. */
 async function cancel(context: Context, seen: Seen): Promise<void> {
-  // Leave first: Ctrl-C also ends the program that writes the input, which would then look complete.
+  // Detach first: Ctrl-C also ends the program that writes the input, which would then look complete.
   seen.leaving.abort();
   const operation = await seen.operation.promise;
   if (operation === null || seen.isOver) return;

@@ -1,15 +1,15 @@
-/** Keeps text that users or containers wrote from steering a terminal: its cursor, screen, title or clipboard. */
+/** Keeps text that users or containers wrote from controlling a terminal's cursor, screen, title or clipboard. */
 import { StringDecoder } from 'node:string_decoder';
 import { stripVTControlCharacters } from 'node:util';
 
 /** Control characters except tab and newline, and the characters that reverse the direction of text. */
 const STEERING = /[^\P{Cc}\t\n]|[\u202a-\u202e\u2066-\u2069]/gu;
-/** The colour codes of `Style` in `output.ts`, or one steering character. */
+/** Matches a colour code of `Style` in `output.ts`, or one control character. */
 const COLOUR_OR_STEERING = new RegExp(`(\x1b\\[(?:1|2|22|3[1-69])m)|${STEERING.source}`, 'gu');
 
 const written = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
-/** Writes steering characters as `\u001b`. JSON keeps its meaning. */
+/** Escapes control characters, as in `\u001b`. JSON text keeps its meaning. */
 export const escaped = (text: string): string => text.replace(STEERING, written);
 
 /** Like `escaped`, but keeps shoal's own colours. */

@@ -3,7 +3,7 @@ import type { NetworkInfo } from '../../../protocol/base/contract/api.ts';
 import type { Style } from './output.ts';
 import { table } from './table.ts';
 
-/** The pairs of eight hosts. Beyond that only those that are not encrypted are listed. */
+/** Eight hosts have 28 pairs. With more, only the unencrypted pairs are listed. */
 const MAX_LISTED = 28;
 
 const WORDS = { encrypted: 'encrypted', changing: 'switching over', down: 'down', 'cut-off': 'cut off' };

@@ -59,7 +59,7 @@ const STILL_MS = 5_000;
 
 export const clockLine = (ms: number): string => `still working (${Math.floor(ms / 1_000)} s)`;
 
-/** From `show` until `clear`, lines that stand still get a clock below them, so that the command does not seem to hang. */
+/** Between `show` and `clear`, lines that stop changing get a timer below them, so that the command does not seem to hang. */
 export const createProgress = (io: Io): Progress => {
   const screen = createScreen(io);
   let shown: readonly string[] = [];

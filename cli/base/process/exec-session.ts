@@ -77,13 +77,13 @@ const sendInput = async (
     if (!connection.destroyed) connection.write(execFrame(EXEC_FRAME.endInput));
   } catch (error) {
     if (connection.destroyed) return;
-    // A command would take the part that was sent for the whole input.
+    // Do not signal the end of input unless the other side checks it: a command would take partial input for all of it.
     if (checksInput) connection.write(execFrame(EXEC_FRAME.endInput));
     else connection.destroy(badRequest(`the input could not be read: ${messageOf(error)}`));
   }
 };
 
-/** A command steers the terminal only if it was given one. */
+/** A command's output may control the terminal only if the command was given a TTY. */
 const writerTo = (sink: Sink, tty: boolean) => {
   const filter = sink.isTTY && !tty ? harmlessChunks() : undefined;
   return (bytes: Uint8Array) => writeTo(sink, filter?.(bytes) ?? bytes);

@@ -22,8 +22,8 @@ function tellAndEnd(): void {
   process.stderr.write(`${MAY_HAVE_ACTED}\n`, () => process.kill(process.pid, 'SIGINT'));
 }
 
-/** From now on, a Ctrl-C for which nothing else listens says that the agent was asked for a change. */
+/** From now on, a Ctrl-C that nothing else handles warns that the agent may already have made the change. */
 export function warnOnInterrupt(): void {
-  // It comes first, since a listener of `once` is no longer counted after its turn.
+  // Prepend the listener, since a `once` listener that has already run is no longer counted.
   process.off('SIGINT', tellAndEnd).prependListener('SIGINT', tellAndEnd);
 }

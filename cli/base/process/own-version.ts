@@ -16,7 +16,7 @@ export const OWN: Versioned = { version, build };
 /** The address that `npm run release` was given, or empty without one. Undefined: this build is no release. */
 export const OWN_RELEASES = releases;
 
-/** Returns `0.3.0 (1a2b3c4d)`. The releases 0.1 and 0.2 both print 0.1.0, so the release stands first for them. */
+/** Returns `0.3.0 (1a2b3c4d)`. Releases 0.1 and 0.2 both report version 0.1.0, so their `build` is shown first. */
 export function versionText({ version, build }: Versioned): string {
   if (build === undefined) return version || 'unknown';
   return version === '0.1.0' ? `${build} (prints ${version})` : `${version} (${build})`;

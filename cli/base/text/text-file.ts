@@ -78,7 +78,7 @@ const SAVE = 'save it as UTF-8';
 export const lostLetters = (text: string): string | undefined =>
   text.includes('\uFFFD') ? 'characters were lost here and replaced by \uFFFD; write them again' : undefined;
 
-/** Recognises UTF-16 by its mark, or by the zero byte beside the first character, which is ASCII in every file we read. */
+/** Recognises UTF-16 by its byte order mark, or by the zero byte beside the first character, which is ASCII in every file we read. */
 const markedEncoding = ([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' => {
   if ((first === 0xff && second === 0xfe) || (first && second === 0)) return 'utf-16le';
   return (first === 0xfe && second === 0xff) || (first === 0 && second) ? 'utf-16be' : 'utf-8';

@@ -1,6 +1,6 @@
 /** Sends a release, and takes the backup that the agent wants before it (rule G14). The console does it the same way. */
 
-/** Another release may be accepted first, and then this one needs a backup of that. */
+/** Another release may be accepted in between, and then this one needs a new backup. */
 const MAX_BACKUPS = 5;
 
 export async function sendAfterBackup<T>(send: () => Promise<T>, backUp: () => Promise<unknown>): Promise<T> {

@@ -1,4 +1,4 @@
-/** Says what a command that ends well has not proven: a stopped service, a port that a host cannot open, a global service without any task, and a job that has not ended. */
+/** Notes what a successful command has not verified: a stopped service, a port that a host cannot open, a global service without any task, and a job that has not ended. */
 
 import type { Wanted } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';

@@ -20,7 +20,7 @@ export function doneText(standings: readonly Standing[]): string {
   return jobs === standings.length ? scheduled : `${tasks}; ${scheduled}`;
 }
 
-/** The restore of a stack has a result even if a part of it has failed. Null: nothing has. */
+/** Describes the parts of a stack that a restore could not bring back, or returns null. A restore has a result even if parts fail. */
 export function restoreFailure({ items = [] }: { items?: readonly StackItem[] }): string | null {
   const missing = items.filter(({ result }) => result === 'missing');
   return (
@@ -35,7 +35,7 @@ interface Shortfall {
   problems: string[];
   why: string;
   advice: string;
-  /** a list for each service, first for those that wait for their data */
+  /** the fixes of each service, beginning with the services that wait for their data */
   fixes: Fix[][];
 }
 
@@ -43,11 +43,11 @@ interface Shortfall {
 export function causesOf(standings: readonly Standing[]): Standing[] {
   const late = standings.filter((standing) => !standing.isDone);
   const lost = late.filter(({ isLost }) => isLost);
-  // Services that were merely on their way say nothing about the cause.
+  // Prefer services that have failed: those that were still starting are not the cause.
   return lost.length > 0 ? lost : late;
 }
 
-/** Returns the problems that have made a wait fail. Services may share those of a domain. */
+/** Returns the problems that have made a wait fail, each once: services may share a domain's problem. */
 export function problemsOf(standings: readonly Standing[]): Problem[] {
   const all = causesOf(standings).flatMap(({ problems }) => problems);
   return [...new Map(all.map((one) => [one.key, one])).values()];
@@ -59,7 +59,7 @@ function warningLine(problem: Problem): string {
   return [problemLine(problem), ...advice, `see \`${command}\``].filter(Boolean).join('; ');
 }
 
-/** Returns the differences from the previous version, and the problems that the command does not answer for. */
+/** Returns the differences from the previous version, and the problems that do not fail the command. */
 export function warningsOf(standings: readonly Standing[]): string[] {
   const counted = standings.flatMap(({ problems }) => problems.map(({ key }) => key));
   const outcomes = standings.flatMap(({ outcome, isReplaced }) => (outcome && !isReplaced ? outcome : []));
@@ -70,7 +70,7 @@ export function warningsOf(standings: readonly Standing[]): string[] {
   return [...new Set(lines)];
 }
 
-/** True if its update has paused, and can be resumed or rolled back. */
+/** True if the service's update has paused, and can be resumed or rolled back. */
 export const isResumable = ({ update, progress }: Standing): boolean =>
   update === 'paused' && progress !== null;
 

@@ -3,7 +3,7 @@ import type { TaskInfo } from '../../../protocol/base/contract/services.ts';
 
 export const isRestartable = ({ state }: TaskInfo): boolean => state === 'running' || state === 'unhealthy';
 
-/** Sorts the replicas of a service, since the healthy ones would wait for the others. */
+/** Sorts unhealthy replicas first, since the restart of a healthy one would wait for them. */
 export const unhealthyFirst = (a: TaskInfo, b: TaskInfo): number =>
   Number(a.state === 'running') - Number(b.state === 'running');
 

@@ -1,7 +1,7 @@
 /** Describes the restarts and memory kills of a running task, in the words that the command line and the console share. */
 import type { TaskInfo } from '../../../protocol/base/contract/services.ts';
 
-/** `ago` turns an ISO time into words such as `40 s`. Returns an empty list for a task without a past. */
+/** `ago` turns an ISO time into words such as `40 s`. The list is empty if there were no restarts or kills. */
 export function pastOf(
   { state, restarts, lastExit, outOfMemoryAt }: TaskInfo,
   ago: (time: string) => string,

@@ -1,4 +1,4 @@
-/** Adds `inspect` to a kind of thing whose list has all its details. */
+/** Adds an `inspect` subcommand for objects whose list already contains all their details. */
 import type { Command } from 'commander';
 import type { Envelope } from '../../../protocol/base/contract/api.ts';
 import { hint } from '../../../protocol/base/text/nearest.ts';

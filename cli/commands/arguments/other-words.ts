@@ -1,7 +1,7 @@
-/** Words that users of other tools guess. */
+/** Command names that users of other tools are likely to try. */
 import type { Command } from 'commander';
 
-/** Guesses that only read, and have one clear meaning. They run as these words. */
+/** Read-only commands with one clear meaning. Each runs as the shoal command beside it. */
 export const GUESSES: Readonly<Record<string, string>> = {
   configs: 'config ls',
   containers: 'ps',
@@ -24,7 +24,7 @@ export const GUESSES: Readonly<Record<string, string>> = {
   volumes: 'volume ls',
 };
 
-/** Guesses that would change something, or have several meanings. An error names the command. */
+/** Commands that would change something, or have several meanings. They fail with a hint at the shoal command. */
 export const OTHER_WORDS: Readonly<Record<string, string>> = {
   apply: 'shoal deploy',
   build: 'shoal compose build',
@@ -68,7 +68,7 @@ export const subcommandNamed = ({ commands }: Command, word: string): Command | 
 /** The global flags that take a value. */
 export const WITH_VALUE = ['--socket', '-H'];
 
-/** Replaces a guessed command. `volumes ls` has its `ls` already. */
+/** Replaces an alias by its command. `volumes ls` becomes `volume ls`, without a second `ls`. */
 export function withGuess(args: readonly string[]): readonly string[] {
   const at = args.findIndex(
     (word, index) => !word.startsWith('-') && word !== 'help' && !WITH_VALUE.includes(args[index - 1] ?? ''),

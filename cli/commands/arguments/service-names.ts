@@ -24,7 +24,7 @@ const READS: Rule = { changes: [false], stacks: 'last' };
 const CHANGES: Rule = { changes: [true], stacks: 'last' };
 const CHANGES_SERVICE: Rule = { changes: [true] };
 
-/** By the words of the command. `shoal service logs` and its like follow the rule of their last word. */
+/** The rule of each command, by its name. Subcommands such as `shoal service logs` use the rule of their last word. */
 const RULES: Readonly<Record<string, Rule>> = {
   ps: READS,
   logs: READS,
@@ -92,7 +92,7 @@ function meaningOf(all: readonly ServiceInfo[], name: string, short: string, { s
   return service ? { what: `the service ${service.name}`, stack: service.stack } : null;
 }
 
-/** Asks a person at a terminal before a change. Everybody else gets a note, so that scripts keep working. */
+/** Asks for confirmation before a change at a terminal. Otherwise prints a note, so that scripts keep working. */
 async function confirmOrTell(context: Context, surprise: string, mayAsk: boolean): Promise<void> {
   const { io } = context;
   if (!mayAsk || context.json || !io.stderr.isTTY || !io.stdin?.isTTY)
@@ -117,7 +117,7 @@ async function settleVolumePaths({ processedArgs }: Command, open: () => Context
   processedArgs[0] = Array.isArray(processedArgs[0]) ? paths : paths[0];
 }
 
-/** Gives ambiguous short names in the command's arguments the stack of this folder, and reports those that lead elsewhere. */
+/** Prefixes ambiguous short names in the command's arguments with this folder's stack, and reports names that refer to another stack. */
 export async function settleNames(command: Command, open: () => Context): Promise<void> {
   if (command.parent?.name() === 'volume') return settleVolumePaths(command, open);
   const rule = ruleOf(command);

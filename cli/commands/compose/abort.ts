@@ -51,7 +51,7 @@ export function readAbort(stack: string, names: string[], options: AbortOptions)
   return { names, codeFrom, needsFailure, timeoutMs: options.waitTimeout };
 }
 
-/** An exit is the result here, so it must lead neither to a restart nor to a run of the previous version. */
+/** Turns off restarts and automatic rollbacks, since the container's exit is the result of this command. */
 export const runningOnce = (spec: ServiceSpec): ServiceSpec => ({
   ...spec,
   TaskTemplate: { ...spec.TaskTemplate, RestartPolicy: { Condition: 'none' } },
@@ -74,7 +74,7 @@ async function wantedNow(context: Context, specs: ServiceSpec[]): Promise<Wanted
   });
 }
 
-/** Until all services have started, the limits of a deploy apply. After that, they may run for any time. Null: `codeFrom` has not ended yet. */
+/** Waits for an exit and returns its code, or null if `codeFrom` has not ended yet. A deploy's timeouts apply only until all services have started. */
 async function untilExit(
   context: Context,
   specs: ServiceSpec[],

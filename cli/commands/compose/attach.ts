@@ -42,7 +42,7 @@ export async function followUntilEnd(
   { timestamps, logPrefix, color }: AttachOptions,
   verdict?: (signal: AbortSignal) => Promise<number>,
 ): Promise<number> {
-  // The deploy has had its verdict, so the command ends with its reader, as in `up | grep -m1 ready`.
+  // The deploy has already succeeded, so exit with 0 when the reader closes the pipe, as in `up | grep -m1 ready`.
   if (!verdict) context.io.stdout.on?.('error', () => endNow(EXIT.done));
   const style = color === false ? createStyle(context.io.stdout, { NO_COLOR: '1' }) : context.style;
   const shown = { since, timestamps, prefix: logPrefix };

@@ -35,7 +35,7 @@ export async function findIdle(context: Context, project: Project, name: string)
   return { missing: await project.load({ only, withoutDependencies: true }), stopped };
 }
 
-/** Waits until they run, and returns the exit code. */
+/** Starts the dependencies, waits until they run, and returns the exit code. */
 export async function startIdle(
   given: Context,
   { missing, stopped }: Idle,
@@ -43,7 +43,7 @@ export async function startIdle(
 ): Promise<number> {
   // Standard output belongs to the command, whose output may go into a file.
   const context = { ...given, json: false, say: given.tell, style: given.tellStyle };
-  // Wait for neither group before both are on their way, since each may depend on the other.
+  // Start both the stopped and the missing services before waiting for either, since they may depend on each other.
   const started = stopped.length > 0 ? await context.call('POST /start', { body: { names: stopped } }) : null;
   const { mountsFolders, letsFinish } = defaultsOf('compose', 'deploy');
   const code = missing

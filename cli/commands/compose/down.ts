@@ -36,7 +36,7 @@ async function requestOf(project: Project, named: string[], options: Options): P
   return { services, inFile, removeOrphans, deleteVolumes, volumes };
 }
 
-/** Lists what no `up` brings back, each as the rest of a sentence that begins with "this". */
+/** Lists the losses that no `up` can undo, each as the rest of a sentence that begins with "this". */
 function lossesOf({ domains, unprotected, deleted }: DownPlan): string[] {
   const volumes = deleted.map(({ name, hosts }) => `${name} (on ${hosts.join(', ')})`);
   const losses: [string[], (names: string) => string][] = [

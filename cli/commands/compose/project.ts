@@ -91,7 +91,7 @@ function chooseStack({ stack, files, env }: LoadOptions, outline: () => Outline)
     return { stack: outline().stack, isByName: false };
   } catch (error) {
     const name = env['COMPOSE_PROJECT_NAME'];
-    // A file with a mistake is reported, since the whole stack may be more than the user means.
+    // Report a mistake in the file. Falling back to the whole stack could affect more services than the user means.
     const isMissing = error instanceof CommandError && error.code === 'NOT_FOUND';
     if (name && isMissing) return { stack: name, isByName: true };
     throw error;

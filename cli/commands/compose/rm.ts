@@ -1,4 +1,4 @@
-/** `shoal compose rm [SERVICE...]`: removes the containers of stopped and finished services, so that the next `up` begins anew. */
+/** `shoal compose rm [SERVICE...]`: removes the containers of stopped and finished services, so that the next `up` creates new ones. */
 
 import type { ServiceInfo, TaskInfo } from '../../../protocol/base/contract/api.ts';
 import { stopAll } from '../../actions/services/stop.ts';
@@ -45,7 +45,7 @@ async function removeNamed(
     context.tell('nothing was removed');
     return EXIT.failed;
   }
-  // The removal prints the one result.
+  // Keep the stop silent: only the removal prints a result.
   const code = await stopAll({ ...context, say: () => {} }, names, {});
   if (code !== EXIT.done) return code;
   const answer = await context.call('POST /stop', { body: { names, remove: true } });

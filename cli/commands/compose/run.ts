@@ -82,7 +82,7 @@ async function runOnce(
   const request: RunRequest = { ...settings, service: spec.Name, fromFile };
   if (!options.deps) return showRun(context, request);
   if (idle) {
-    // A command that shares the network or the volumes of a dependency can only be judged once that exists.
+    // A command that shares a dependency's network or volumes can be checked only once that dependency exists.
     const canJudge = spec.TaskTemplate.ContainerSpec.Labels?.[JOINS_LABEL] === undefined;
     if (canJudge) await showRun(context, { ...request, dryRun: true });
     const code = await startIdle(context, idle, {

@@ -15,7 +15,7 @@ interface Options {
   waitTimeout?: number;
 }
 
-/** A stopped service wants no tasks either, so only its specification tells. */
+/** Reads the replica count from the specification, since every stopped service has 0 desired tasks. */
 async function hasReplicas(context: Context, services: ServiceInfo[]): Promise<boolean> {
   for (const service of services) {
     const { Mode } = (await detailOf(context, service)).spec;

@@ -139,7 +139,7 @@ export const up: Subcommand = {
       .option('--exit-code-from <service>', 'abort in that way, and end with the exit code of this service')
       .addOption(keepOrphansOption())
       .option('--remove-orphans', 'remove services that the compose files no longer have')
-      // Messages of the agent advise the flag of `shoal deploy`.
+      // The agent's messages advise `--prune`, the flag of `shoal deploy`, so accept it here too.
       .addOption(new Option('--prune').implies({ removeOrphans: true }).hideHelp())
       .option(
         '--scale <service=number>',

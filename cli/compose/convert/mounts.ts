@@ -97,7 +97,7 @@ export const selinuxLabel = ({ volumes = [] }: ServiceDraft): [string, string][]
   return relabels.size > 0 ? [[SELINUX_LABEL, JSON.stringify(sorted(relabels))]] : [];
 };
 
-/** The label that lists the written folders which the service reads, if there are any. */
+/** The label that lists the folders which the service reads and other services write, if there are any. */
 export const readsLabel = ({ readsFolders = '[]' }: ServiceDraft): [string, string][] =>
   readsFolders === '[]' ? [] : [[READS_FOLDERS_LABEL, readsFolders]];
 

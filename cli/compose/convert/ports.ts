@@ -13,7 +13,7 @@ const byPublished = (a: PortConfig, b: PortConfig): number =>
   a.TargetPort - b.TargetPort ||
   byText(a.Protocol ?? '', b.Protocol ?? '');
 
-/** Place of the label in Docker's TaskTemplate. */
+/** Path of the label in Docker's TaskTemplate. */
 export const PORT_ADDRESSES = `ContainerSpec.Labels.${PORT_ADDRESSES_LABEL}`;
 
 /** Lists a port only once, even if it is published at several addresses. */

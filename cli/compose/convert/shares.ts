@@ -1,4 +1,4 @@
-/** Docker's specification has no keys for these options, so they are labels. `protocol/model/services/options/` applies them. */
+/** Turns shared namespaces and `volumes_from` into labels, since Docker's specification has no keys for them. `protocol/model/services/options/` applies them. */
 
 import { JOINS_LABEL, LABEL_PREFIX } from '../../../protocol/base/formats/labels.ts';
 import type { ServiceDraft, ShareDraft } from '../draft.ts';

@@ -1,4 +1,3 @@
-/** Reads `image` and `pull_policy` of a service. */
 import { imageFault } from '../../../protocol/base/formats/image-name.ts';
 import type { ServiceDraft } from '../draft.ts';
 import { readText, reject } from '../read/values.ts';

@@ -118,14 +118,11 @@ const placeOf = (name: string, value: Value, { key, places }: Scope): string | u
 
 const isExtension = (name: string): boolean => name.startsWith('x-');
 
-/** Two edits would also catch the keys of others, such as `x-shell`. */
+/** True for a name one edit away from `x-shoal`. Two edits would also match other tools' keys, such as `x-shell`. */
 const isMisspeltOwn = (name: string): boolean =>
   isExtension(name) && name !== 'x-shoal' && distance(name.toLowerCase(), 'x-shoal') <= 1;
 
-/**
- * Reads all keys of a map into `draft`, with the table of their level. Unknown and refused keys become problems, and keys without
- * effect become notes. Nothing (`deploy:` alone) counts as an empty map.
- */
+/** Reads all keys of a map into `draft`, with the table of their level. Unknown and refused keys become problems, and keys without effect become notes. An empty value (`deploy:` alone) counts as an empty map. */
 export const readKeys = <Draft>(keys: Keys<Draft>, value: Value, draft: Draft, scope: Scope): void => {
   if (!isMap(value, scope, 'a map')) return;
   for (const [name, entry] of value.entries) {

@@ -22,7 +22,7 @@ import { field, honoured, type Key, type Keys, needless, noEffect, readKeys, ref
 const NOTHING_TO_READ = 'an anonymous volume starts empty: name it, or remove read_only and subpath';
 const RELABELS = ['z', 'Z'] as const;
 
-/** Words that say the default, matter only on other systems, or are no options of Docker's mounts. */
+/** Mount flags that give no option: they are defaults, matter only on other systems, or have no field in Docker's mounts. */
 const FREE = new Set(['ro', 'rw', 'z', 'Z', 'cached', 'delegated', 'consistent']);
 const isPropagation = (word: string): boolean => PROPAGATIONS.some((known) => known === word);
 

@@ -1,4 +1,3 @@
-/** Reads `container_name` and `hostname` of a service. */
 import type { ServiceDraft } from '../draft.ts';
 import { refuseTemplate } from '../read/template.ts';
 import type { Value } from '../read/tree.ts';

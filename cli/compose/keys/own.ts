@@ -172,7 +172,7 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
 /** Extensions may contain anything, so an unknown setting is no mistake. */
 const UNKNOWN = `no effect here: the settings of a service are ${Object.keys(SERVICE_SETTINGS).join(', ')}`;
 
-/** A job whose schedule is ignored would run at once, and again after each end. */
+/** True for a likely typo of `schedule`. If that were ignored, the job would run at once, and again after each exit. */
 const isMeantAsSchedule = (name: string): boolean =>
   name === 'cron' || nearest(name, ['schedule']) !== undefined;
 const NO_SCHEDULE = 'unknown key; did you mean schedule?';

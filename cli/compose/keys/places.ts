@@ -1,7 +1,3 @@
-/**
- * The level where each key of a service belongs, for messages about keys on a wrong level. It is derived from the tables of the
- * levels.
- */
 import { DEPLOY_KEYS, LIMIT_KEYS, PLACEMENT_KEYS, RESOURCE_KEYS } from './deploy.ts';
 import { HEALTHCHECK_KEYS } from './healthcheck.ts';
 import { SERVICE_KEYS } from './service.ts';
@@ -16,7 +12,7 @@ const LEVELS: [path: string, keys: object][] = [
   ['healthcheck.', HEALTHCHECK_KEYS],
 ];
 
-/** Place of each key below the service: `replicas` -> `deploy.replicas`. */
+/** The path of each key below a service, for messages about keys on a wrong level: `replicas` -> `deploy.replicas`. */
 export const PLACES: ReadonlyMap<string, string> = new Map(
   LEVELS.toReversed().flatMap(([path, keys]) =>
     Object.keys(keys).map((name): [string, string] => [name, `${path}${name}`]),

@@ -155,7 +155,7 @@ const readShort = (value: Value, scope: Scope): PortDraft[] | undefined => {
 export const portId = ({ Protocol, PublishedPort, TargetPort }: PortDraft): string =>
   `${PublishedPort ?? `to ${TargetPort}`}/${Protocol}`;
 
-/** Enters a port's address into those that its number has `taken`. False: one of them is the same, or includes it, or is a part of it. */
+/** Adds a port's address to those already `taken` for its number. Returns false if it overlaps one of them. */
 function takeAddress(taken: Set<string>, { address, isIpv4 }: PortDraft): boolean {
   const own = address ?? (isIpv4 ? ANY_IPV4 : 'all');
   const whole = own.includes(':') ? ANY_IPV6 : ANY_IPV4;

@@ -1,4 +1,3 @@
-/** Reads `schedule`, `timezone` and `timeout` of `x-shoal`. `resolve/schedules.ts` checks them against the other keys. */
 import { parseMillis } from '../../base/text/duration.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
@@ -18,7 +17,7 @@ const reader =
     if (text !== undefined) draft[name] = { text, at: value.at };
   };
 
-/** An empty schedule is a mistake. Otherwise a variable that is not set would turn the job into a service that runs all the time. */
+/** `resolve/schedules.ts` checks these three against the other keys. An empty schedule is a mistake, since an unset variable would otherwise turn the job into a service that runs all the time. */
 export const readSchedule = reader('schedule', 'a cron expression in quotes, such as "30 2 * * *"', someText);
 export const readTimezone = reader('timezone', 'a time zone, such as Europe/Berlin', someText);
 export const readTimeout = reader('timeout', 'a duration of 1s or more, such as 30m or 2h', wholeSeconds);

@@ -1,4 +1,4 @@
-/** Writes one compose file that needs no other file, no variable and no build. What the drafts have resolved replaces what was written. */
+/** Writes one compose file that needs no other file, no variable and no build. Resolved values from the drafts replace the written ones. */
 
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { BUILT_ID_LABEL, READS_FOLDERS_LABEL } from '../../../protocol/base/formats/labels.ts';
@@ -20,7 +20,7 @@ const textsOf = (pairs: ReadonlyMap<string, string | null> | undefined): Value |
     ? mapOf([...pairs].map(([key, text]) => [key, text === null ? plainOf('null') : textOf(text)]))
     : undefined;
 
-/** Extensions hold anchors, which are written out. */
+/** Drops all `x-` keys but `x-shoal`. They hold YAML anchors, which are already expanded. */
 const withoutExtensions = (value: Value | undefined): Value =>
   mapOf([...pairsOf(value)].filter(([key]) => key === 'x-shoal' || !key.startsWith('x-')));
 
@@ -44,7 +44,7 @@ function useOf({ source, target, uid, gid, mode }: FileUseDraft): Value {
   return use.entries.size === 1 ? textOf(source) : use;
 }
 
-/** States which written folders the service reads, since the paths of the printed file alone do not tell. */
+/** Adds the label with the folders that the service reads and others write, since the printed file's paths alone do not show them. */
 function deployOf(written: Value | undefined, { deploy, readsFolders }: ServiceDraft): Value | undefined {
   if (readsFolders === undefined) return written;
   const labels = new Map(deploy?.labels).set(READS_FOLDERS_LABEL, readsFolders);
@@ -84,7 +84,7 @@ function serviceOf(
   });
 }
 
-/** Declares each config or secret that is used as one that the mesh has. */
+/** Declares each config or secret that is used as external, under the name that it has in the mesh. */
 function filesOf(stack: string, project: ProjectDraft, kind: Kind): Value | undefined {
   const uses = [
     ...[...project.services.values()].flatMap(({ files = [] }) => files),

@@ -127,7 +127,7 @@ export function composeJson(files: Files): string {
   const tree = mergeLayers(files.layers);
   const below = (key: string) => pairsOf(pairsOf(tree).get(key));
   const services = mapped(files.chosen, (_, name) => longService(below('services').get(name), name, files));
-  /** Compose prints only those that a service uses, each with its full name. */
+  /** Lists the definitions of one kind. Compose prints only those that a service uses, each with its full name. */
   const declared = (kind: (typeof KINDS)[number]) => {
     const used = Object.values(services).flatMap(({ [kind]: uses = [] }) =>
       Array.isArray(uses) ? uses.map(({ source }) => source) : Object.keys(uses),

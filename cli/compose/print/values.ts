@@ -1,4 +1,4 @@
-/** Makes, fills and writes the values of a merged file. A text of such a value is as a file has it, with `$$` for `$`. */
+/** Builds, interpolates and prints the YAML values of a merged file. Their strings are escaped as in a compose file, with `$$` for `$`. */
 import { Document, Pair, Scalar, YAMLMap, YAMLSeq } from 'yaml';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { interpolate, type Lookup } from '../read/interpolate.ts';
@@ -30,17 +30,17 @@ export const pairsOf = (value: Value | undefined): Map<string, Value> =>
 export const changed = (value: Value | undefined, news: Record<string, Value | undefined>): MapValue =>
   mapOf(new Map([...pairsOf(value), ...Object.entries(news)]));
 
-/** Fills in the variables. Each value keeps its position, by which the drafts know it. */
+/** Fills in the variables. Each value keeps its position, since the drafts find it by that. */
 export function filled(value: Value, lookup: Lookup): Value {
   if (value.kind === 'list') return { ...value, items: value.items.map((item) => filled(item, lookup)) };
   if (value.kind === 'map')
     return { ...mapOf([...pairsOf(value)].map(([key, one]) => [key, filled(one, lookup)])), at: value.at };
-  // Nothing reads a text with a mistake, or the deploy would have failed.
+  // Keep a text that cannot be interpolated. It is unused, or the deploy would have failed.
   const text = escaped(tryOr(value.text, () => interpolate(value.text, lookup).text));
   return { ...value, text, quoted: value.quoted || text !== value.text };
 }
 
-/** No reader takes such a text for a number, a time, a flag or nothing. */
+/** Matches strings that no YAML parser reads as a number, a time, a boolean or null. */
 const NEEDS_NO_QUOTES = /^(?!(?:true|false|null|yes|no|on|off|[yn])$)[a-z/][\w./:@=-]*$/i;
 
 function nodeOf(value: Value): Scalar | YAMLMap | YAMLSeq {

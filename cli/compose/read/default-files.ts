@@ -1,4 +1,4 @@
-/** The compose files that a folder has by their names. Commands ask this before they load the parser. */
+/** Finds a folder's compose files by their default names. Commands check this before they load the parser. */
 import { existsSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { UsageError } from '../../base/failure.ts';

@@ -1,4 +1,4 @@
-/** Parses YAML in linear time. The parser's own search for anchors and double keys takes quadratic time, so it is done here. */
+/** Parses YAML in linear time. The parser's own search for anchors and duplicate keys takes quadratic time, so it is done here. */
 
 import {
   type Alias,

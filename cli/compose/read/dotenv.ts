@@ -3,7 +3,7 @@ import { noteUnset, problem, type Report } from '../report.ts';
 import { type Filled, InterpolationError, interpolate, type Lookup } from './interpolate.ts';
 import type { Position } from './position.ts';
 
-/** Called for a name alone that has no value in the caller's environment. */
+/** Called for a name without `=` that has no value in the caller's environment. */
 export type OnUnset = (name: string, at: Position) => void;
 
 interface Reader {

@@ -1,4 +1,4 @@
-/** Limits of compose files. Below them, the time to read a project grows in step with its size. */
+/** Limits of compose files. Within them, the time to read a project is linear in its size. */
 import { ComposeError, createReport, type Report } from '../report.ts';
 import type { Position } from './position.ts';
 

@@ -173,7 +173,7 @@ export const parseTree = (file: string, text: string, report: Report): Value | u
   const lines = new LineCounter();
   const placeOf = (offset: number): Position => positionAt({ file, lines }, offset);
   const { contents, sources, errors } = parseYaml(text, lines, placeOf);
-  // After a syntax error the parser only guesses the structure, so no other error counts. Double keys are all reported.
+  // After a syntax error the parser only guesses the structure, so no other error counts. Duplicate keys are all reported.
   const syntaxError = errors.find(({ code }) => code !== 'DUPLICATE_KEY');
   for (const error of syntaxError ? [syntaxError] : errors)
     problem(report, placeOf(error.pos[0]), '', yamlFault(error, text));

@@ -240,7 +240,7 @@ export const readLabels = (value: Value, scope: Scope): Map<string, string> | un
   return pairs && new Map([...pairs].map(([name, text]) => [name, text ?? '']));
 };
 
-/** True for a map. Nothing (`deploy:` alone) is none, but no mistake either. */
+/** True for a map. An empty value (`deploy:` alone) gives false, and any other value also reports a mistake. */
 export const isMap = (value: Value, scope: Scope, what: string): value is Extract<Value, { kind: 'map' }> => {
   if (value.kind !== 'map' && !isNull(value)) expected(value, scope, what);
   return value.kind === 'map';

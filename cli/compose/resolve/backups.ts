@@ -43,7 +43,7 @@ function commandsOf(
   return given;
 }
 
-/** Returns the settings that all services of a backup share, and notes its secrets in `uses`. */
+/** Returns the settings that all services of a backup share, and adds its secrets to `uses`. */
 function sharedOf(
   stack: string,
   project: ProjectDraft,

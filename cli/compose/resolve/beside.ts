@@ -22,7 +22,7 @@ const MAX_BYTES = 1000 * 1024;
 const NOT_COPIED =
   'looks like dumps, so it is mounted from the host and not copied; write its absolute path to confirm that, or list it under `configs:` to send a copy';
 
-/** Returns the files that stay behind only because they change between deploys, so that the deploy can look for them on the hosts. */
+/** Turns small read-only bind mounts into configs and secrets. Returns the files that are not copied only because they change between deploys, so that the deploy can look for them on the hosts. */
 export const takeFilesAlong = (
   project: ProjectDraft,
   writers: readonly Writer[],

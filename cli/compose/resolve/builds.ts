@@ -7,7 +7,7 @@ import { inCreate } from '../keys/key.ts';
 import { problem, type Report } from '../report.ts';
 import { absolutePath } from './folders.ts';
 
-/** It has neither a file nor a value if its variable is not set, which only a build minds. */
+/** A secret whose variable is not set has neither a file nor a value. That is an error only when the image is built. */
 interface BuildSecret {
   id: string;
   file?: string;
@@ -112,7 +112,7 @@ function recipeOf(draft: ServiceDraft): string {
   });
 }
 
-/** Services that are not chosen count too, since these names go into a label, and so into the image's id. */
+/** Lists the images that have the same `build`. Services that are not chosen count too, since these names go into a label, and so into the image's id. */
 function namesOf(draft: ServiceDraft, { project, stack }: BuildSetting): string[] {
   const recipe = recipeOf(draft);
   const all = [...project.services, ...(project.unchosenDrafts ?? [])];

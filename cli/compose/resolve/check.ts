@@ -1,4 +1,4 @@
-/** Checks what one key of a service alone cannot tell: contradictions, missing networks and volumes, long names. */
+/** Checks what no single key of a service shows: contradictions, missing networks and volumes, long names. */
 import { MAX_REPLICAS } from '../../../protocol/base/formats/spec.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import { note, problem, type Report } from '../report.ts';

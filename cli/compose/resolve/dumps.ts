@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { DUMP_FILE, DUMP_FOLDER } from '../../../protocol/base/formats/word-lists.ts';
 import type { MountDraft } from '../draft.ts';
 
-/** A database reads these only to fill a new volume, on whichever host that is. */
+/** A database reads the files here only to fill a new volume, on whichever host that is. */
 const FIRST_DATA = '/docker-entrypoint-initdb.d';
 
 /** A dump in git belongs to a release, like the data of a preview. */

@@ -85,7 +85,7 @@ export function readGivenEnvFiles(paths: readonly string[], lookup: Lookup, cwd:
   return [...variables].map(([name, value]) => `${name}=${value}`);
 }
 
-/** A line without `=` may be a part of a private key, so only a usual name is repeated. */
+/** A line without `=` may be a part of a private key, so the note quotes it only if it looks like a variable's name. */
 function unsetText(name: string, { line }: Position): string {
   const which = /^[A-Z][A-Z\d_]{0,39}$/.test(name) ? name : `in line ${line}`;
   return `the variable ${which} is not set, so it is left out: set it, or remove the line`;

@@ -83,7 +83,7 @@ const contentOf = (
   return undefined;
 };
 
-/** An image would show a secret to everybody who can pull it. */
+/** Advice for a file that is too large. It differs for secrets, since anyone who can pull an image could read one in it. */
 const SMALLER = {
   config: 'put it into the image or a volume',
   secret: 'move the parts that are not secret into a config or the image',

@@ -14,7 +14,7 @@ interface Use {
   hasReplicas: boolean;
 }
 
-/** The source of a bind mount that does not travel with its service. */
+/** The source of a bind mount that is not copied to the hosts with its service. */
 export type BindSource = Pick<LocalFile, 'path' | 'written' | 'isOfProject'> & {
   /** the path on this machine, which may differ from `path` on the hosts */
   localPath?: string;

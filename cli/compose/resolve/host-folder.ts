@@ -19,7 +19,7 @@ export interface RelativeMount {
   volume: VolumeDraft | undefined;
 }
 
-/** Includes the services of profiles that are not chosen, and the mounts that will travel as copies. */
+/** Includes the services of profiles that are not chosen, and the mounts that will be copied to the hosts. */
 export function findRelativeMounts(project: ProjectDraft, stack: string): RelativeMount[] {
   return [...project.services, ...(project.unchosenDrafts ?? [])].flatMap(([name, draft]) => {
     const { image = builtImage(stack, name), build, volumes = [] } = draft;

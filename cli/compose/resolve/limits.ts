@@ -1,4 +1,3 @@
-/** Finds values that a service gives twice: by a key of its own, such as `mem_limit`, and below `deploy`. */
 import type { ServiceDraft } from '../draft.ts';
 
 const LIMITS = [
@@ -13,7 +12,7 @@ const LIMITS = [
   },
 ] as const;
 
-/** Names the keys of the service whose values contradict the values below `deploy`. Docker Compose refuses them too. */
+/** Names the service's own keys, such as `mem_limit`, whose values contradict those below `deploy`. Docker Compose refuses them too. */
 export const contradictions = ({ options, deploy, scale }: ServiceDraft): string[] => [
   ...(scale && deploy?.replicas && scale.count !== deploy.replicas.count ? ['scale'] : []),
   ...LIMITS.filter(({ group, amount, place }) => {

@@ -1,4 +1,4 @@
-/** Checks the ports of each service after all files are merged, and settles those that name IPv4 or IPv6 alone. */
+/** Checks the ports of each service after all files are merged, and resolves those that are for IPv4 or IPv6 only. */
 import { MAX_PORTS } from '../../../protocol/base/formats/ports.ts';
 import type { PortDraft, ProjectDraft } from '../draft.ts';
 import { ANY_IPV4, ANY_IPV6, portId } from '../keys/ports.ts';

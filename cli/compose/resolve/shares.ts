@@ -30,7 +30,7 @@ const shareFault = (
     : undefined;
 };
 
-/** Finds services that need each other's containers in a circle. Each leads to the next one. */
+/** Finds a cycle of services that need each other's containers. Maps each service to the next one in the cycle. */
 const circleIn = ({ services }: ProjectDraft): Map<string, string | undefined> => {
   const circle = findCircle([...services.keys()], (name) => {
     const draft = services.get(name);

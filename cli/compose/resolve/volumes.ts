@@ -1,4 +1,4 @@
-/** Resolves what the file says about how its volumes are made: drivers, their options and labels. */
+/** Resolves the drivers, driver options and labels of the file's volumes. */
 import { resolve } from 'node:path';
 import { isOnServer } from '../../../protocol/base/formats/folder.ts';
 import { standbyFault } from '../../../protocol/base/formats/standby.ts';

@@ -1,4 +1,4 @@
-/** Finds the services that write what a read-only bind mount shows, so that its service runs on their host (rule D6). */
+/** Finds the services that write to the source of a read-only bind mount, so that the reading service runs on their host (rule D6). */
 import { realpathSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
@@ -68,7 +68,7 @@ export function writersOf(path: string, writers: readonly Writer[]): Writer[] {
 const isReader = ({ type, source, readOnly, isShared }: MountDraft): boolean =>
   type === 'bind' && readOnly && !isShared && !isSystemPath(source);
 
-/** Gives each service the written folders that it reads. The sources of bind mounts must be absolute. */
+/** Records for each service the folders that it reads and a service writes. The sources of bind mounts must be absolute. */
 export function followWriters(
   project: ProjectDraft,
   writers: readonly Writer[],
@@ -81,7 +81,7 @@ export function followWriters(
     const mounts = (draft.volumes ?? []).filter(isReader);
     if (mounts.length === 0) continue;
     const folders = mounts.flatMap((mount) => follow(name, draft, mount, writers, report));
-    // The stored file has neither the project's folder nor other profiles, so it states the label.
+    // A stored file sets the label explicitly, since it has neither the project's folder nor the other profiles.
     const labels = new Map(draft.deploy?.labels);
     const stated = labels.get(READS_FOLDERS_LABEL);
     if (labels.delete(READS_FOLDERS_LABEL)) draft.deploy = { ...draft.deploy, labels };

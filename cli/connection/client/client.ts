@@ -361,7 +361,7 @@ export const createClient = (agent: string | Way, onChange?: () => void, onBusy?
     );
     const done = onBusy?.();
     try {
-      // The timeout begins anew whenever a slow agent says that it is still at work.
+      // Restart the timeout whenever a slow agent reports that it is still working.
       const response = await open(way, route, input, endOf(deadline, input), () =>
         deadline.extend(deadline.ms),
       );

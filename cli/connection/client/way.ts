@@ -1,4 +1,4 @@
-/** A transport for requests to an agent: its socket on this machine, or ssh to another machine (`ssh/way.ts`). */
+/** A transport for requests to an agent: its socket on this machine, or ssh to another machine (`ssh/transport.ts`). */
 
 import type { RequestOptions } from 'node:https';
 import { CALLER_HEADER, type Caller, RIGHT_HEADER } from '../../../protocol/base/contract/rights.ts';

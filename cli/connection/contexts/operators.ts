@@ -16,7 +16,7 @@ export function likelyLogin(remote: string, host: HostInfo): string {
   return `ssh://${user === null ? '' : `${user}@`}${labelled ?? host.address}`;
 }
 
-/** Changes with the members, which every answer lists, and once a day, since their roles and labels may change too. */
+/** Returns a text that changes with the mesh's members, which every answer lists, and once a day, since roles and labels may change too. */
 export function membersStamp({ hosts }: Freshness): string {
   const ids = hosts.map(({ id }) => id).sort();
   return `${new Date().toISOString().slice(0, 10)} ${ids.join(' ')}`;

@@ -11,9 +11,9 @@ export interface Remembered {
   mesh: string;
   /** `ssh://...`, the host that answered last comes first */
   hosts: string[];
-  /** likely logins of the mesh's other operator hosts, by their names. They are only advised, and never tried. */
+  /** likely logins of the mesh's other operator hosts, by name; they are only suggested to the user, and never tried */
   operators?: Record<string, string>;
-  /** the result of `membersStamp` when they were last asked for */
+  /** the result of `membersStamp` when `operators` was last fetched */
   stamp?: string;
 }
 

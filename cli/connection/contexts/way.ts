@@ -8,13 +8,13 @@ import { bySsh, MAX_SSH_CALLS } from '../ssh/way.ts';
 import { learnOperators, membersStamp, otherOperators } from './operators.ts';
 import { changeContexts, type Remembered } from './store.ts';
 
-/** Other hosts are at hand, so a silent one gets less time than with -H. */
+/** Shorter than with -H, since the context has other hosts to try. */
 export const CONNECT_SECONDS = 5;
 
 export function byContext(context: Remembered, env: NodeJS.ProcessEnv, tell: (line: string) => void): Way {
   const hosts = [...context.hosts];
   let way: Way | undefined;
-  /** Requests that come together share one search. */
+  /** Concurrent requests share one search for a host. */
   let search: Promise<void> | undefined;
   let isClosed = false;
   let isMultiplexed = false;
@@ -97,7 +97,7 @@ export function byContext(context: Remembered, env: NodeJS.ProcessEnv, tell: (li
   };
 }
 
-/** Lets later commands begin with the host that has answered. They work without that too. */
+/** Moves the host that has answered to the front, for later commands. A failure to save that is ignored. */
 function prefer(env: NodeJS.ProcessEnv, { name }: Remembered, address: string): void {
   try {
     changeContexts(env, ({ contexts }) => {

@@ -29,7 +29,7 @@ export interface Channel {
   abandonLogin?(): void;
 }
 
-/** Each run of a command has its own object of variables, which also choose its ssh and its keys. */
+/** The logins of each run of a command, keyed by its environment object, which also chooses its ssh program and keys. */
 const commands = new WeakMap<NodeJS.ProcessEnv, Map<string, Host>>();
 
 function hostOf(address: SshAddress, env: NodeJS.ProcessEnv): Host {
@@ -86,7 +86,7 @@ export async function openChannel<T>(
   }
 }
 
-/** No login is kept for the next command, which may come with another key. */
+/** Closes all logins of a command. None is kept for the next command, which may use another key. */
 export async function endLogins(env: NodeJS.ProcessEnv): Promise<void> {
   const logins = [...(commands.get(env)?.values() ?? [])].flatMap((host) => host.logins);
   commands.delete(env);

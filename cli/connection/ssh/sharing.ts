@@ -27,12 +27,12 @@ export function usersSharing(address: SshAddress, env: NodeJS.ProcessEnv): Shari
   return socket && (persists || existsSync(socket)) ? { socket, flags: [] } : null;
 }
 
-/** Makes the user's ssh log in anew the next time. Sessions on the shared connection go on. */
+/** Makes the user's ssh log in again the next time. Open sessions on the shared connection continue. */
 export function stopUsersSharing(address: SshAddress, env: NodeJS.ProcessEnv): void {
   spawnSync('ssh', ['-O', 'stop', ...argumentsOf(address, 'true')], { env, stdio: 'ignore', timeout: 5_000 });
 }
 
-/** Waits for the end of its input, which also comes when shoal is killed. */
+/** A script that closes the shared connection when its input ends, which also happens when shoal is killed. */
 const GUARD = 'read -r line; ssh -S "$0/ssh" -O exit "$@"; PATH=$PATH:/bin; rm -rf "$0"';
 
 export function ownSharing(address: SshAddress, env: NodeJS.ProcessEnv): Sharing {

@@ -14,7 +14,7 @@ type Connected = (error: Error | null, connection?: Duplex) => void;
 export const bySsh = (address: SshAddress, env: NodeJS.ProcessEnv, connectSeconds = CONNECT_SECONDS): Way => {
   // Ends every ssh, even one that is still connecting.
   const over = new AbortController();
-  // Each connection listens, and a wait keeps one open for the output of each job.
+  // Allow any number of listeners: each connection adds one, and a wait keeps a connection open for each job's output.
   setMaxListeners(0, over.signal);
   const runSsh = (): Promise<SshConnection> => connectBySsh(address, env, over.signal, connectSeconds);
   let shared: Promise<() => Promise<Duplex>> | undefined;

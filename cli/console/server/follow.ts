@@ -35,10 +35,7 @@ interface Candidate {
   notBefore: number;
 }
 
-/**
- * Runs until `stop`. A silent agent is kept while others are tried, and the first that speaks is used: so a short stall
- * costs nothing when there is no other host.
- */
+/** Runs until `stop`. A silent agent stays connected while others are tried, and the first to answer is used. So a short stall costs nothing when there is no other host. */
 export function follow(agents: readonly Agent[], mesh: string, follower: Follower, stop: AbortSignal): void {
   const all = agents.map((agent): Candidate => ({ agent, attempt: null, failures: 0, notBefore: 0 }));
   let heardAt = performance.now();

@@ -37,7 +37,7 @@ export const headersFor = (socket: string, scriptHash: string): Record<string, s
     "base-uri 'none'",
     "form-action 'none'",
     "frame-ancestors 'none'",
-    // The browser then refuses every text as HTML, also from a library.
+    // With these two rules the browser refuses to parse any string as HTML, even from a library.
     "require-trusted-types-for 'script'",
     "trusted-types 'none'",
   ].join('; '),

@@ -10,7 +10,7 @@ import { fileWithoutPasswords, withoutPasswords } from './passwords.ts';
 import { type Channel, relayShell } from './shell.ts';
 import type { Settings, Uplink } from './uplink.ts';
 
-/** Measuring volumes takes minutes. A silent host ends its requests long before, by the change to another. */
+/** Long, since measuring volumes takes minutes. Requests to a silent host end much sooner, when the console switches to another. */
 const DEADLINE_MS = 300_000;
 
 type ToAgent = Exclude<Request, { type: 'power' }>;

@@ -7,7 +7,7 @@ import type { Agent } from './agents.ts';
 import { type Follower, follow, type Serving } from './follow.ts';
 import { withoutPasswords } from './passwords.ts';
 
-/** The power of the hosts of `npm start`. */
+/** Switches the hosts of `npm start` off and on. */
 export interface Plugs {
   list(): Record<string, boolean>;
   set(host: string, isOn: boolean): Promise<void>;

@@ -9,7 +9,7 @@ import { oneLine } from '../../base/output/output.ts';
 import type { Context } from '../../connection/context.ts';
 import { lookUntil } from '../wait/look.ts';
 
-/** Returns the exit code. A host that is not alive is named, and not waited for. */
+/** Returns the exit code. A host that is not alive is reported, and not waited for. */
 export async function untilProtected(
   context: Context,
   isOwn: (accessRule: AccessRuleInfo) => boolean,

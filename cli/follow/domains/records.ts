@@ -1,4 +1,4 @@
-/** What `shoal deploy` and `shoal host drain` tell of public DNS. Without a zone they tell nothing. */
+/** The notes and waits of `shoal deploy` and `shoal host drain` for public DNS. Without a DNS zone there are none. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
@@ -14,7 +14,7 @@ import { lookUntil } from '../wait/look.ts';
 
 const zonesOf = async (context: Context): Promise<ZoneInfo[]> => (await context.call('GET /zones', {})).data;
 
-/** Returns notes on the domains that shoal cannot point at the mesh. The deploy is made, so nothing here may fail it. */
+/** Returns notes on the domains that shoal cannot point at the mesh. The deploy is already applied, so errors are ignored. */
 export async function recordNotes(context: Context, services: readonly ServiceSpec[]): Promise<string[]> {
   const labels = services.flatMap(({ Labels, TaskTemplate }) => [Labels, TaskTemplate.ContainerSpec.Labels]);
   const routes = readRoutes(labels.map((one) => one?.[DOMAINS_LABEL] ?? '').join());
@@ -34,7 +34,7 @@ export async function recordNotes(context: Context, services: readonly ServiceSp
 
 /** Waits until DNS and resolvers no longer name a drained host. Returns false, and says why, if DNS still does. */
 export async function untilOutOfDns(context: Context, host: string): Promise<boolean> {
-  // An address that a host in service shares, as that of a router, stays.
+  // An address that another host shares, such as a router's, stays in DNS, so do not wait for it.
   const timesOf = (zones: ZoneInfo[]): (number | null)[] =>
     zones.flatMap(({ hosts }) => {
       const own = hosts.find(({ name }) => name === host);

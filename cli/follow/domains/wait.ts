@@ -16,10 +16,10 @@ import { domainTable } from './table.ts';
 
 const LOOK_MS = 500;
 const CERTIFICATE_MS = 120_000;
-/** The look that first finds a domain served may have tried its HTTPS just before that. */
+/** Extra time for HTTPS: the poll that first finds a domain served may have tested HTTPS just before that. */
 const HTTPS_GRACE_MS = 10_000;
 
-/** The state of its proxies and its certificate. The outcome of a service says whether its tasks answer. */
+/** The state of a domain's proxies and certificate. The outcome of a service says whether its tasks answer. */
 const proxyState = ({ state, isServed }: DomainInfo): DomainInfo['state'] => (isServed ? 'ready' : state);
 
 /** True if the domain still has the certificate with this serial number. */
@@ -76,7 +76,7 @@ async function watchWithHttps(
 interface Answered {
   answer: Envelope<unknown>;
   text: string;
-  /** serial number of a certificate that must go */
+  /** serial number of the certificate that is to be replaced */
   replaces?: string | null;
   /** the service that got the names: the command fails if its outcome is bad, or if HTTPS fails in front of the hosts */
   service?: string;

@@ -1,4 +1,4 @@
-/** Waits for a drained host when no operation does: the agent that was asked has restarted. */
+/** Waits for a drained host by polling, after a restart of the agent has ended its drain operation. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostInfo } from '../../../protocol/base/contract/api.ts';
 import type { Drain, Left } from '../../../protocol/base/contract/moves.ts';

@@ -16,7 +16,7 @@ import type { WaitOptions } from './settle.ts';
 
 export type DrainOptions = WaitOptions & { withData?: boolean; bwlimit?: number; yes?: boolean };
 
-/** Asks before tasks lose files, but only a person: a script's drain goes on. */
+/** Asks for confirmation before tasks lose files, but only at a terminal: a script's drain goes on. */
 async function isWanted(context: Context, host: string, withData: boolean): Promise<boolean> {
   const { stdin, stderr } = context.io;
   if (context.json || !stdin?.isTTY || !stderr.isTTY) return true;
@@ -27,7 +27,7 @@ async function isWanted(context: Context, host: string, withData: boolean): Prom
   return ask(context, 'leaves files behind', `Drain ${name} anyway?`);
 }
 
-/** Ctrl-C gives up the moves of data. Once the host is drained, it only ends the wait. */
+/** Ctrl-C cancels the data moves. Once the host is drained, Ctrl-C only ends the wait. */
 export async function drain(
   context: Context,
   host: string,

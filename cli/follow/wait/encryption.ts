@@ -9,7 +9,7 @@ import { lookUntil } from './look.ts';
 
 const LOOK_MS = 250;
 
-/** Waiting does not help pairs with a failed host. */
+/** True while hosts are still switching. Pairs with a failed host do not count, since waiting does not help them. */
 const isMoving = ({ pairs, hosts }: EncryptionInfo): boolean =>
   pairs.some(({ isAway }) => !isAway) || hosts.some(({ traffic }) => traffic === 'cut-off');
 

@@ -1,9 +1,9 @@
-/** Asks the agent again and again. An agent that is slow or restarts does not end a wait. */
+/** Polls the agent. An agent that is slow or restarts does not end a wait. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandError } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 
-/** added to a wait's own pause after a question without an answer */
+/** added to the poll interval after a request without an answer */
 const SILENT_PAUSE_MS = 750;
 
 type Heard<T> = { answer: T; silence?: undefined } | { answer: null; silence: string };

@@ -38,7 +38,7 @@ export interface SettleOptions extends ReleaseOptions {
   scope?: Scope;
   /** hides the progress lines of a wait that goes well */
   isQuiet?: boolean;
-  /** runs after the wait and before its last words; returns why the command fails all the same, or nothing */
+  /** runs after the wait and before the final output; returns the reasons, if any, why the command still fails */
   finish?: (isDone: boolean, standings: Standing[]) => Promise<string[]>;
 }
 
@@ -105,7 +105,7 @@ async function wait(context: Context, wanted: Wanted[], limits: WaitLimits & Sco
   return { standings, isDone: standings.every(({ isDone }) => isDone), waitedMs: performance.now() - start };
 }
 
-/** A deploy that has merely run out of time has no problem yet, but can be taken back all the same. */
+/** Falls back to the stack's rollback: a deploy that has only timed out has no problem yet, but can still be rolled back. */
 function fixesAfter(standings: readonly Standing[], back?: WayBack | null): Fix[][] {
   const { fixes } = shortfallOf(standings, back?.name);
   return fixes.flat().length === 0 && back ? [[back.fix]] : fixes;

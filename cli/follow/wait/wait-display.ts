@@ -13,7 +13,7 @@ export interface WaitDisplay {
   print(line: string): void;
 }
 
-/** Plain lines begin after this time, in which watches do not count. Failures are printed at once. */
+/** Plain lines begin after this much waiting, not counting time spent monitoring new tasks. Failures are printed at once. */
 const QUIET_MS = 5_000;
 /** Shortest time between two plain lines of a row that differ only in their detail. */
 const DETAIL_MS = 5_000;
@@ -24,7 +24,7 @@ const COUNTERS = /\d+ failures|starts again in [\d.]+/g;
 
 const textOf = ({ message, detail }: WaitRow): string => [message, detail].filter((text) => text).join(', ');
 
-/** Returns a function that tells whether a line was printed since the first failure. A crashing task goes through the same lines at each restart. */
+/** Returns a function that tells whether a line was already printed since the first failure. A crashing task repeats the same lines at each restart. */
 function createRepeatCheck(): (row: WaitRow) => boolean {
   const said = new Set<string>();
   return (row) => {
@@ -36,7 +36,7 @@ function createRepeatCheck(): (row: WaitRow) => boolean {
   };
 }
 
-/** Returns a function that takes the rows of each moment, and returns the lines that are due. */
+/** Returns a function that takes the current rows, and returns the lines that are due. */
 export function plainLines(): (now: number, rows: readonly WaitRow[]) => string[] {
   const printed = new Map<string, { steady: string; detail: string | null; at: number }>();
   const isRepeat = createRepeatCheck();
@@ -58,7 +58,7 @@ export function plainLines(): (now: number, rows: readonly WaitRow[]) => string[
   return (now, rows) => {
     if (last?.isWaiting) waitedMs += now - last.at;
     last = { at: now, isWaiting: rows.some(({ kind }) => kind === 'wait' || kind === 'failure') };
-    // A slot can have two tasks on one host, whose lines would take turns for ever.
+    // Keep one row for each slot and host. A slot can have two tasks on one host, whose lines would alternate for ever.
     const newest = new Map(rows.map((row) => [`${row.name} ${row.host}`, row]));
     return [...newest.values()].filter((row) => isDue(now, row) && !isRepeat(row)).map(lineOf);
   };
@@ -76,7 +76,7 @@ const tableLines = (rows: readonly WaitRow[]): string[] => {
   return table(['name', 'host', 'state', 'message'], cells, createStyle({}, {})).split('\n');
 };
 
-/** Returns a function that takes the rows of each moment, and now and then returns a line about one that is not done. */
+/** Returns a function that takes the current rows, and now and then returns a line about a row that is not done. */
 export function reminders(): (now: number, rows: readonly WaitRow[]) => string[] {
   let dueAt: number | undefined;
   return (now, rows) => {
@@ -89,7 +89,7 @@ export function reminders(): (now: number, rows: readonly WaitRow[]) => string[]
   };
 }
 
-/** Returns a function that takes the progress of each moment, and now and then returns its lines for a log. */
+/** Returns a function that takes the current progress lines, and now and then returns them for a log. */
 export function progressReminders(
   begunAt: number,
 ): (now: number, lines: readonly string[]) => readonly string[] {

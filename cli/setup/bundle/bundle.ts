@@ -113,7 +113,7 @@ const movedPaths = (folder: string): Plugin => ({
 
 const LATE_REQUIRE = 'createRequire(import.meta.url)(';
 
-/** Bundles the libraries that code loads without waiting. Their code runs at the first use. */
+/** Bundles the libraries that code loads with a lazy `require`. Their code runs at the first use. */
 const lateRequires: Plugin = {
   name: 'late-requires',
   transform: {
@@ -127,7 +127,7 @@ const PAGE_BUILDER = /\/cli\/setup\/bundle\/page\.ts$/;
 
 const leaveOut: Plugin = {
   name: 'leave-out',
-  // Otherwise such an import would pass each test of the sources, and fail only for users.
+  // Fail if our own code imports a library in `LEFT_OUT`. Otherwise it would pass all tests of the sources, and fail only for users.
   resolveId: {
     filter: { id: LEFT_OUT.map((name) => new RegExp(`^${name.replace(/\/$/, '')}(/|$)`)) },
     handler: (library, importer) => {

@@ -1,4 +1,4 @@
-/** `shoal host add`: brings a machine from SSH and sudo to a member of the mesh. Each step is left out if it is done already. */
+/** `shoal host add`: turns a machine with SSH and sudo into a member of the mesh. Steps that are already done are skipped. */
 
 import type { HostInfo, Ping } from '../../../protocol/base/contract/api.ts';
 import { SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
@@ -78,7 +78,7 @@ function checkName({ shell, facts, given }: Addition, mesh: Mesh | null): void {
   );
 }
 
-/** An agent that the installer has not started joins in the version that it has. */
+/** Checks that the new host's version fits the mesh. An agent that the installer has not started keeps its own version. */
 function checkRelease({ shell, facts }: Addition, mesh: Mesh, packages: Packages): void {
   const { version } = facts.agent && !facts.isInstalled ? facts.agent : packages;
   checkMix(mesh.hosts, [{ name: shell.name, version, processor: facts.processor }]);
@@ -283,7 +283,7 @@ export function addHost(
     const members = (processor: Processor) => membersWith(job, processor, mesh, address.user ?? undefined);
     const packages = await openPackages(job, options.package ?? [], members);
     const host: Addition = { context, options, given, changes: [], ...(await reach(job, address)) };
-    // Only a running agent tells its mesh, and a stopped one may be the only way to that mesh.
+    // Start a stopped agent first: only a running one reports its mesh, and it may be the only way to reach that mesh.
     if (host.facts.isInstalled && !host.facts.agent) await revive(host, packages);
     mesh = await meshFor(host);
     if (!mesh && options.role === 'worker' && !host.facts.agent?.mesh)
@@ -296,7 +296,7 @@ export function addHost(
     host.needsXfs = room !== null && (await planVolumes(host, room)) !== 'none';
     host.encrypts = await whyEncrypt(host, mesh);
     await supply(host);
-    // Only a host with `ip` tells its addresses.
+    // Decide again: the host's addresses are known only once `ip` is installed.
     if (host.changes.includes('packages') && host.encrypts === undefined) {
       host.encrypts = await whyEncrypt(host, mesh);
       await supply(host);
@@ -316,7 +316,7 @@ export function addHost(
     const hasJoined = host.changes.includes('joined');
     if (mesh && options.role === 'worker' && (await confirmWorker(context, agent, told, hasJoined)))
       host.changes.push('confirmed');
-    // A worker takes no changes, so later commands must not go there.
+    // A worker accepts no changes, so later commands must not go there.
     const isWay = options.role !== 'worker' && (await admitUser(host));
     return report(host, agent, mesh, isWay ? remember(context, agent.mesh, urlOf(address)) : null);
   });

@@ -4,7 +4,7 @@ import { CONFIRMED_PREFIX } from '../../../protocol/base/formats/labels.ts';
 import type { Context } from '../../connection/context.ts';
 import { flagValue, labelsIn } from './flags.ts';
 
-/** `given`: the agent's flags of the command line. Returns true if something was confirmed anew. */
+/** `given` has the agent's flags from the command line. Returns true if something new was confirmed. */
 export async function confirmWorker(
   context: Context,
   agent: Pick<Ping, 'id' | 'host'>,

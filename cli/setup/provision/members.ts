@@ -1,4 +1,4 @@
-/** Finds the mesh that a command means, and the way by ssh to each of its hosts. */
+/** Finds the mesh that a command means, and connects by ssh to each of its hosts. */
 
 import { existsSync } from 'node:fs';
 import type { HostInfo } from '../../../protocol/base/contract/api.ts';

@@ -22,7 +22,7 @@ function isTooOldFor(version: string, newer: string): boolean {
   return oldest !== null && isOlder(version, oldest);
 }
 
-/** Throws CommandError if the mesh would have such a mix after any of the installations, which happen in this order. */
+/** Throws CommandError if the mesh would have incompatible versions after any of the installations, which happen in this order. */
 export function checkMix(hosts: readonly Host[], installations: readonly Installation[]): void {
   let others = hosts;
   for (const installation of installations) {
@@ -30,7 +30,7 @@ export function checkMix(hosts: readonly Host[], installations: readonly Install
     others = others.filter((host) => host.id !== id);
     const newer = others.find((host) => isTooOldFor(version, host.version));
     if (newer) throw badRequest(oldPackageText(newer, installation));
-    // A mesh that has the mix already gets out of it by upgrades, one host after the other.
+    // Allow this if the mesh already has incompatible versions, since upgrading host by host is how that ends.
     const older = others.filter((host) => isTooOldFor(host.version, version));
     const isMixed = (old: Host) => hosts.some((host) => isTooOldFor(old.version, host.version));
     if (!older.every(isMixed)) throw badRequest(oldHostsText(hosts, installation));

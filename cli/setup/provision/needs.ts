@@ -173,7 +173,7 @@ export function lackOf(
 const LOCKED = /^E: (?:Could not get lock|Unable to lock|Unable to acquire)/m;
 const LOCKED_MS = 10 * 60_000;
 
-/** Runs the command of a `Lack`, and repeats it while another apt holds a lock. */
+/** Runs the command that installs missing packages, and repeats it while another apt holds a lock. */
 async function runFix(shell: Shell, fix: string): Promise<Ran> {
   shell.doing('installing packages');
   for (const end = performance.now() + LOCKED_MS; ; await sleep(3_000)) {

@@ -8,7 +8,7 @@ import { reasonOf } from './shell.ts';
 
 /** The overlay network of a new host takes some seconds, and so do the other hosts' routes to it. */
 const PATHS_MS = 30_000;
-/** One check may take that long on a slow host, so the number of checks counts too. */
+/** A single check may take all of `PATHS_MS` on a slow host, so there is a minimum number of checks too. */
 const MIN_CHECKS = 6;
 
 /** Lists the faults of the host and of its paths to and from each live host. A path that was not tried is a fault. */

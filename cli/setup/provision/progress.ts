@@ -1,4 +1,4 @@
-/** Keeps a long step from being silent: says every few seconds what the command is doing. */
+/** Prints every few seconds what the command is doing, so that a long step is not silent. */
 import { oneLine } from '../../base/output/output.ts';
 
 const EVERY_MS = 8_000;

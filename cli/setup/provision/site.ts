@@ -22,7 +22,7 @@ export const hasSites = (hosts: readonly HostInfo[]): boolean =>
 export const agentPort = ({ flags }: Facts): number =>
   Number(/:(\d+)$/.exec(flagValue('--listen', flags) ?? '')?.[1] ?? DEFAULT_PORT);
 
-/** Unlike a label, this waits for agents to find a WireGuard that was just installed. */
+/** Turns encryption on explicitly. Unlike setting a site label, this waits for agents to find a WireGuard that was just installed. */
 async function turnEncryptionOn(context: Context): Promise<void> {
   if ((await context.call('GET /networks/encryption', {})).data.isOn) return;
   context.tell(`turning encryption on, since ${SITES_ENCRYPT}`);
@@ -81,7 +81,7 @@ export async function moveToSite(
   return true;
 }
 
-/** Tells a cloud's NAT from a home router that forwards only ssh. The first host has no member to call it back, so this machine does. */
+/** True if the agent's port is reachable at this address, as behind a cloud's NAT but not behind a home router that forwards only ssh. The first host has no member to call it back, so this machine does. */
 export function isForwarded(address: string, facts: Facts): Promise<boolean> {
   const socket = connect({ host: address, port: agentPort(facts), timeout: CONNECT_MS });
   const { promise, resolve } = Promise.withResolvers<boolean>();

@@ -35,7 +35,7 @@ const STEADY_MS = 5_000;
 const isSame = (one: Versioned, other: Versioned): boolean =>
   one.build !== undefined && versionText(one) === versionText(other);
 
-/** The host that answers this command comes last, since it judges the others. */
+/** The host that answers this command comes last, since its agent reports whether the others have come back. */
 const inOrder = (members: readonly Member[]): Step[] =>
   members
     .map((member) => ({ ...member, found: null }))
@@ -60,7 +60,7 @@ async function packageFor(
   return isSame(runs, found) ? null : found;
 }
 
-/** Returns the process of the new agent if it and the mesh see each other, or throws why they do not. */
+/** Returns the new agent's process ids if it and the mesh see each other, or throws the reason why they do not. */
 async function examine(
   context: Context,
   { host, shell }: Step,

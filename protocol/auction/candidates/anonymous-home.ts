@@ -19,7 +19,7 @@ import { sourcesByTarget } from '../../model/volumes/of-slot.ts';
 import { isLostHost } from '../../model/volumes/standbys.ts';
 import { canRun } from '../filters/feasible.ts';
 
-/** Returns the host that the slot stays on, unless that is `host` itself or the slot may run anywhere. */
+/** Returns the host whose anonymous volumes keep the slot there. Undefined if that is `host` itself, or the slot may run anywhere. */
 export function anonymousElsewhere(
   state: State,
   service: Service,
@@ -28,7 +28,7 @@ export function anonymousElsewhere(
 ): HostId | undefined {
   if (state.table.unnamedBySlot.size === 0 || isGlobal(service.spec)) return undefined;
   const group = slotsWith(state, slot);
-  // A task that lives with others follows its leader, so the leader stays for all of them.
+  // Co-located tasks follow their leader, so only the leader is pinned, by the volumes of the whole group.
   if (group[0] !== slot) return undefined;
   const database = awaitedDatabase(state, slot);
   if (database) return database.host === host ? undefined : database.host;
@@ -51,7 +51,7 @@ export function awaitedDatabase(state: State, slot: Slot): Anonymous | undefined
     .find(({ host }) => isLostHost(state, host) || canRun(state, host, users, true));
 }
 
-/** True if a named volume of another host is now mounted at its path. No host could run a task that waits for both. */
+/** True if a named volume on another host is now mounted at the anonymous volume's path. No host could run a task that needs both. */
 function isReplacedElsewhere(state: State, { slot, path, host }: Anonymous): boolean {
   const service = state.services.get(slotService(slot));
   if (!service || !sourcesByTarget(service.spec).has(path)) return false;

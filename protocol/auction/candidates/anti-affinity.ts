@@ -54,7 +54,7 @@ export function antiAffinityAmong(service: Service, hosts: readonly Candidate[])
   return keys && { ...keys, fewestRelated: Math.min(...hosts.map((host) => relatedTasks(host, keys))) };
 }
 
-/** Weighs the tasks with the same image and another command, beyond those that every host has: 0 to 0.6. */
+/** Returns a penalty of 0 to 0.6 for the host's tasks with the same image and another command, beyond the number that every host has. */
 export function relatedOn(candidate: Candidate, { antiAffinity: keys }: Item): number {
   const related = keys ? relatedTasks(candidate, keys) - (keys.fewestRelated ?? 0) : 0;
   return (0.6 * related) / (1 + related);

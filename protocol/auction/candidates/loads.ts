@@ -33,18 +33,18 @@ export function usageOf(state: State, host: HostId): Usage {
   const heard = heardLoadOf(state, host);
   const { strain } = conditionOf(state, host);
   const cpuMille = heard?.load.cpuMille ?? UNKNOWN_MILLE;
-  // Without a measured figure, the host's record knows best.
+  // If heartbeats give no memory figure, go by the strain in the host's record.
   const isFullByRecord = strain.includes('memory') && !heard?.load.memoryMille;
   const memoryMille = isFullByRecord ? 1000 : (heard?.load.memoryMille ?? UNKNOWN_MILLE);
   const { memoryBytes = 0, nanoCpus = 0, load: recorded = IDLE } = hostBody(state, host) ?? {};
   const headroomBytes = availableOf(memoryBytes, memoryMille) - spareOf(memoryBytes);
-  // The record follows only lasting changes, so a busy host has no room in a quiet moment either.
+  // The recorded load changes only slowly. Using it too keeps a busy host from looking free in a quiet moment.
   const busyMille = Math.max(heard?.load.cpuMille ?? 0, recorded.cpuMille);
   const idleNanoCpus = (nanoCpus * (1000 - busyMille)) / 1000;
   return { heard, strain, cpuMille, memoryMille, headroomBytes, idleNanoCpus };
 }
 
-/** Returns the idle CPU that a new replica should find. Counts that a person has chosen need none (rule U21). */
+/** Returns the idle CPU that a host needs for a replica added by autoscaling. A replica count set by hand needs none (rule U21). */
 export const idleCpuFor = ({ autoscale, slots }: Service): number =>
   autoscale && slots.length > autoscale.min ? autoscale.cpus * 1e9 : 0;
 

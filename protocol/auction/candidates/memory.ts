@@ -8,7 +8,7 @@ import type { Entry } from '../../rows/records/kind.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
 import type { Candidate, Item } from '../filters/filter.ts';
 
-/** Returns the figure of the claim's present container. That of an earlier one only tells what the service needs. */
+/** Returns the measured memory use of the claim's present container. Undefined if the figure is from an earlier container. */
 export const measuredUseOf = ({ usedBytes, usedBy, containerId }: ClaimBody): number | undefined =>
   usedBy !== undefined && containerId !== null && usedBy === hash32(containerId) ? usedBytes : undefined;
 
@@ -16,13 +16,10 @@ export const measuredUseOf = ({ usedBytes, usedBy, containerId }: ClaimBody): nu
 export const isInLoad = (body: ClaimBody): boolean =>
   measuredUseOf(body) !== undefined || (!body.keepsSpread && body.containerId !== null);
 
-/** The table makes a new list whenever a row of the service changes. */
+/** A cache, keyed by the service's list of entries. The table creates a new list whenever a row of the service changes. */
 const largestUses = new WeakMap<readonly Entry[], { ofAll: number; withoutCache: number }>();
 
-/**
- * Returns the largest figure among the service's claims, of any version and host, or else the task's reservation.
- * The figures of 0.6 count only until one task is measured again.
- */
+/** Returns the largest measured memory use among the service's claims, of any version and host, or else the task's reservation. Figures from release 0.6, which include the page cache, count only until one task is measured again. */
 export function needOf(state: State, { slot, memoryBytes }: Pick<Item, 'slot' | 'memoryBytes'>): number {
   const entries = entriesOfService(state.table, slotService(slot));
   let largest = largestUses.get(entries);

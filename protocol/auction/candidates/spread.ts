@@ -6,7 +6,7 @@ import type { Candidate, Item } from '../filters/filter.ts';
 export const replicasOn = ({ replicas }: Candidate, service: string): number =>
   replicas.get(service)?.size ?? 0;
 
-/** Leaves out the slot that is being placed, since its present container is to be replaced. */
+/** Counts the service's replicas on the host, except the slot being placed, whose present container is to be replaced. */
 export const othersOn = (host: Candidate, { service, slot }: Item): number =>
   replicasOn(host, service) - (host.replicas.get(service)?.has(slot) ? 1 : 0);
 

@@ -17,7 +17,7 @@ import type { ClaimEntry } from './order.ts';
 interface ClaimStatus {
   /** true if the claim holds its slot or competes for it */
   counts: boolean;
-  /** true if names may lead to its container once that is healthy */
+  /** true if DNS may answer with its container once that is healthy */
   serves: boolean;
   /** when others may take the slot if nothing changes: -Infinity for lost claims, Infinity while all is well */
   opensAt: Millis;
@@ -68,7 +68,7 @@ const hasEnded = ({ local }: State, { body }: ClaimEntry): boolean =>
 
 const answers = (state: State, entry: ClaimEntry): boolean => deadSince(state, entry) === null;
 
-/** True if names lead to the container only because it still answers at its own address, while its slot is open (rule V21). */
+/** True if DNS lists the container only because it still answers at its own address, although its slot is open (rule V21). */
 export function isLastResort(state: State, entry: ClaimEntry): boolean {
   const { serves, opensAt } = claimStatus(state, entry);
   return serves && state.now >= opensAt;
@@ -93,7 +93,7 @@ function endpointOpensAt(state: State, entry: ClaimEntry): Millis {
   const { agentDownAfterMs, endpointOpenAfterMs } = state.config.tunables;
   const since = deadSince(state, entry);
   if (since !== null) return since + endpointOpenAfterMs;
-  // Only a healthy task is kept for its port. Without its agent nobody would learn that another one has become healthy.
+  // An answering port keeps only a healthy task's slot. Without the agent, nobody would learn that a starting task has become healthy.
   if (tcpPort(body) !== undefined && isHealthy(body)) return Number.POSITIVE_INFINITY;
   // Nothing serves without a container, and no agent is there to start one.
   const afterMs = body.container === null ? endpointOpenAfterMs : agentDownAfterMs;

@@ -1,4 +1,4 @@
-/** Reads from a claim that its container fails its health check, and runs on (rule C53). */
+/** Reads from a claim whether its container is still running although it fails its health check (rule C53). */
 
 import type { ReasonOf } from '../../base/reasons/reason.ts';
 import { type ClaimBody, isStarting } from '../../rows/records/claim.ts';

@@ -12,7 +12,7 @@ import { entryOf } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
 import type { ClaimEntry } from './order.ts';
 
-/** A claim without the lines that earlier releases have stored. */
+/** A claim's body without the text fields that earlier releases stored. */
 export type Claim = Omit<ClaimBody, keyof Lines>;
 
 /** Hosts up to 0.7 refuse a claim without `note`. */
@@ -23,7 +23,7 @@ export const ownClaim = (
   { slot, generation }: { slot: Slot; generation: Generation },
 ): ClaimEntry | undefined => entryOf(state.table, 'claim', slot, generation, state.self);
 
-/** These may become known later. That is no change of the task, so `since` stays. */
+/** Fields that may become known later. Setting them does not change the task, so the claim's `since` stays. */
 const FACTS: (keyof Claim)[] = [
   'imageId',
   'digests',

@@ -24,7 +24,7 @@ export function hostFactsOf(state: State, host: HostId): HostFacts {
   return { ...describeHost(state, host), lacks: lacks.concat(state.foundLacks?.get(host) ?? []), nanoCpus };
 }
 
-/** Leaves out the paths that come with the data of `group`. */
+/** Returns what a service needs of a host, without the required paths that come with the data of `group`. */
 export const needsOf = (service: Service, group: readonly Service[] = []): Needs => ({
   constraints: service.constraints,
   requirements: service.requirements.filter((one) => !group.some((user) => mayAppear(one, dataOf(user)))),

@@ -44,7 +44,7 @@ export interface Candidate extends Described {
   slots: Set<Slot>;
   /** tasks that run or are about to start */
   tasks: number;
-  /** those of them that its load does not show yet */
+  /** how many of these tasks the measured load does not show yet */
   unmeasured: number;
   /** by service, the slots that count here for the spread: each one counts only at the host of its newest claim */
   replicas: Map<string, Set<Slot>>;
@@ -103,7 +103,7 @@ export interface Item {
   antiAffinity?: (AntiAffinity & { fewestRelated?: number }) | undefined;
   /** tasks that must run on the same host as this task */
   followers?: readonly Item[];
-  /** those of them that the host must suit in every respect; absent: the task does not wait for such a host (rule C71) */
+  /** the followers that the host must suit in every respect; absent: the task does not wait for such a host (rule C71) */
   required?: readonly Item[];
   /** the host on which the followers run now */
   near?: HostId | null;
@@ -119,7 +119,7 @@ export interface Item {
   requirements: readonly Requirement[];
   /** an older container of the slot on the same host ends first, so its reservations are free by then */
   endsFormer: boolean;
-  /** it does so only if there is no room for both */
+  /** the older container ends first only if the host has no capacity for both */
   makesRoom?: boolean;
   /** most tasks of the service on one host; 0: any number */
   maxReplicas: number;

@@ -58,7 +58,7 @@ export function reportImage(state: State, image: string, status?: Status): void 
   publishHost(state);
 }
 
-/** A pull that works writes nothing, unless the image was in doubt. */
+/** Reports the result of a pull. A successful pull writes a row only if the image already has a report. */
 export function reportPull(state: State, image: string, hasFailed: boolean): void {
   const { now, local } = state;
   if (!hasFailed) {
@@ -73,7 +73,7 @@ export function reportPull(state: State, image: string, hasFailed: boolean): voi
   reportImage(state, image, 'failed');
 }
 
-/** Only a pull that works ends a failure. */
+/** Reports whether the engine has the image. A reported failure stays, since only a successful pull ends it. */
 export function reportLook(state: State, image: string, isHere: boolean): void {
   if (imageStatus(state, state.self, image) !== 'failed')
     reportImage(state, image, isHere ? 'present' : 'absent');

@@ -20,10 +20,7 @@ import { isDesired, isSpecified, type SlotView, viewSlot } from '../slots/slots.
 import { formerRunOf } from './former-runs.ts';
 import { saysOnce, storedSuccess, successIn } from './once.ts';
 
-/**
- * Returns the best record of a finished job on this slot. Records of older versions do not count, since a changed service
- * runs its jobs anew.
- */
+/** Returns the best record of a finished job on this slot. Records of older versions do not count, since a changed job runs again. */
 const finishedOf = (state: State, service: Service, slot: Slot): ClaimEntry | undefined =>
   wantedClaims(state, service, slot)
     .filter(({ body }) => body.finished)
@@ -68,7 +65,7 @@ export function keepFinished(state: State, service: Service, view: SlotView): bo
   return true;
 }
 
-/** True if this host is to write the slot's record now: it is the heir, or has waited for the heir in vain. */
+/** True if this host is to write the slot's record now: it is the successor, or the successor has not done so in time. */
 function takesTurn(state: State, slot: Slot, heir: HostId | undefined): boolean {
   const until = (state.openSlots.get(slot)?.since ?? state.now) + fallbackMs(state);
   if (heir === state.self || state.now >= until) return true;

@@ -1,4 +1,4 @@
-/** A config or secret that a command sets runs no job again. The job gets it with its next version (rule D11). */
+/** Setting a config or secret by command does not run a job again. The job gets the new content with its next version (rule D11). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { checkOf } from '../../base/formats/check.ts';
@@ -12,14 +12,14 @@ import { wantedClaims } from '../slots/rollout-rows.ts';
 import { specifiedSlots } from '../slots/slots.ts';
 import { runsToEnd } from './former-runs.ts';
 
-/** A migration may be a plain service with `restart: "no"`. A server with that policy may have crashed, but it has a port or a check. */
+/** True if the task has ended the way a job does. A migration may be a plain service with `restart: "no"`. A crashed server with that policy differs by having a port or a health check. */
 export function isEndOfJob(spec: ServiceSpec, { finished, exitCode }: ClaimBody): boolean {
   const mayServe =
     portsOf(spec).length > 0 || (spec.TaskTemplate.ContainerSpec.Healthcheck ?? checkOf(spec)) !== undefined;
   return finished && (exitCode === 0 || !mayServe);
 }
 
-/** True for a job that has ended or is in its first try. One that waits or keeps failing may need the new content. */
+/** True for a job that keeps its configs and secrets, since it has ended or is in its first try. A job that waits or keeps failing may need the new content. */
 export function keepsFiles(state: State, service: Service): boolean {
   if (service.schedule) return false;
   const slots = specifiedSlots(state, service).map((slot) => wantedClaims(state, service, slot));
@@ -41,7 +41,7 @@ function servedVersion(state: State, { kind, name }: Use, peers: readonly Servic
   return versionsOf(state.table, kind, name).find(({ id }) => used.has(id));
 }
 
-/** Adds the versions that commands have set in the meantime, unless the servers among `peers` were rolled back from them. */
+/** Updates `spec` to the configs and secrets that commands have set since, unless the long-running services among `peers` were rolled back from those versions. */
 export function withSetFiles(state: State, spec: ServiceSpec, peers: readonly Service[]): ServiceSpec {
   return withVersions(spec, (use) => {
     const { kind, name, id } = use;
@@ -50,10 +50,7 @@ export function withSetFiles(state: State, spec: ServiceSpec, peers: readonly Se
   });
 }
 
-/**
- * Returns `wanted` with the files that the next run of `held` needs. For a server, those are the ones that it has.
- * Without `wanted`, the run follows a restore. It shares the files of the servers, which a rollback may have taken back without the job.
- */
+/** Returns `wanted` with the config and secret versions that the next run of the stored service `held` needs. The spec of a long-running service is unchanged. Without `wanted`, the run follows a restore. It then uses the versions of the stack's long-running services, which may have been rolled back without the job. */
 export function forNextRun(state: State, held: Service, wanted?: ServiceSpec): ServiceSpec {
   const spec = wanted ?? held.spec;
   if (usesOf(spec).length === 0 || !mayHaveOldFiles(state, held)) return spec;

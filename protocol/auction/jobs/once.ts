@@ -13,9 +13,9 @@ import { entriesOf } from '../../rows/records/table.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { specifiedSlots } from '../slots/slots.ts';
 
-/** The generation that `update --force` has replaced. A group of the past makes neither a release nor an event. */
+/** The field group that stores the generation which `update --force` has replaced. Writing a `Former.` group causes neither a release nor an event. */
 const FORCED_GROUP = 'Former.forced';
-/** The end of a success, in Unix ms, that no claim may show: the job was restored, cloned or scaled since. */
+/** The field group that stores when the job succeeded, in Unix ms. It is for jobs restored, cloned or scaled since, whose claims may not show the success. */
 const SUCCEEDED_GROUP = 'Former.succeeded';
 
 export const saysOnce = ({ Labels }: ServiceSpec): boolean => Labels?.[RUNS_LABEL] === 'once';
@@ -37,7 +37,7 @@ export function storedSuccess({ table }: State, job: Service, spec = job.spec) {
   return entry && typeof endedAt === 'number' ? { endedAt, host: entry.row.origin } : undefined;
 }
 
-/** Returns the end of the job's success, unless it would run in a new version with this specification. */
+/** Returns when a `runs: once` job succeeded. Undefined if a new version with `spec` would run again. */
 export function succeededAt(state: State, job: Service, spec = job.spec): number | undefined {
   if (!saysOnce(spec)) return undefined;
   const slots = specifiedSlots(state, job);

@@ -32,7 +32,7 @@ export function allowedHosts(state: State, volume: string): HostId[] {
   });
 }
 
-/** Lists those that can run all tasks that go with the volume. If none can, the data is still restored, and the tasks wait. */
+/** Lists the allowed hosts that can run all tasks that go with the volume. If none can, lists all allowed hosts: the data is still restored, and the tasks wait. */
 export function hostsFor(
   state: State,
   volume: string,

@@ -32,7 +32,7 @@ type Presence = 'here' | 'lost' | 'closed';
 interface Newcomer {
   /** the host gets tasks from this time on, for `rebalanceForMs` */
   from: Millis;
-  /** true: it is back from a failure and has accepted no task since, so the next one counts as a share of the day */
+  /** true if the host is back from a failure and has accepted no task since; its next task counts towards `SHARES_A_DAY` */
   isToCount: boolean;
 }
 
@@ -46,7 +46,7 @@ export interface Arrivals {
    */
   stamps: Map<HostId, Hlc | undefined>;
   newcomers: Map<HostId, Newcomer>;
-  /** when each host last got its share after a failure, the latest time first */
+  /** the times at which each host was given tasks after a failure, latest first */
   shares: Map<HostId, Millis[]>;
   pauses: MovePauses;
 }

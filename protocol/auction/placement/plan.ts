@@ -76,7 +76,7 @@ function planSlot(state: State, draft: Draft, service: Service, slot: Slot): voi
   bidIfPlanned(state, service, slot);
 }
 
-/** Nobody bids against a bid. */
+/** Gives the slot to the host that has already bid for it, since no host bids against an existing bid. */
 function leaveToBidder(state: State, draft: Draft, service: Service, slot: Slot, bidder: HostId): void {
   const { plan, candidates } = draft;
   const candidate = candidates.find(({ host }) => host === bidder);
@@ -87,7 +87,7 @@ function leaveToBidder(state: State, draft: Draft, service: Service, slot: Slot,
   if (open) open.planned = { plan, service };
 }
 
-/** A host that has not heard all others expects to win too often. Without this wait, the first one to start would take every slot. */
+/** True while this host should wait to hear from all others. Otherwise the first host to start would expect to win every slot, and take them all. */
 function awaitsUnheardHosts(state: State, service: Service, since: number): boolean {
   if (isEverybodyHeard(state)) return false;
   const until = since + fallbackMs(state) + state.config.tunables.resumeAloneMs;

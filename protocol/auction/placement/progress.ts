@@ -45,7 +45,7 @@ export function awaitPlan(state: State, plan: Plan): void {
   plan.backlog = planned.length + state.auction.queue.size;
   const awaited = planned.filter((open) => open.planned?.plan === plan && !open.bid);
   if (!awaited.every(({ silent, expected }) => expected && silent?.hosts.includes(expected))) return;
-  // All of these winners have timed out before, and keep their slots only for want of an equal host.
+  // All of these winners have timed out before. They keep their slots only because no other host has the same rank.
   const deadlines = awaited.map((open) => overdueAt(state, open)).filter((at) => at > state.now);
   plan.reviewAt = Math.min(state.now + REVIEW_MS, ...deadlines);
 }
@@ -93,7 +93,7 @@ export function auctionDueAt(state: State): Millis {
   return plans.reduce((at, plan) => Math.min(at, dueAt(state, plan, waitMs)), Number.POSITIVE_INFINITY);
 }
 
-/** Unless a plan is in doubt, it allows for its size, and waits as long again as its bids have taken. */
+/** Returns when the plan times out. Unless the plan is in doubt, the wait grows with its size and with the time that its bids have taken so far. */
 function dueAt({ config }: State, plan: Plan, waitMs: Millis): Millis {
   if (plan.reviewAt !== undefined) return plan.reviewAt;
   if (plan.isInDoubt) return plan.bidAt + waitMs;
@@ -102,7 +102,7 @@ function dueAt({ config }: State, plan: Plan, waitMs: Millis): Millis {
   return Math.max(plan.bidAt + takenMs, plan.madeAt + readingMs) + waitMs;
 }
 
-/** A winner that has all rows and is not busy will not bid any more. Called once a second. */
+/** Marks a plan as in doubt if its missing winners have all rows and are idle, since they will no longer bid. Called once a second. */
 export function noteIdleWinners(state: State): void {
   const { auction, membership, self } = state;
   for (const plan of auction.plans) {
@@ -150,7 +150,7 @@ function timeOut(state: State, plan: Plan): void {
   plan.reviewAt = state.now + REVIEW_MS;
 }
 
-/** A winner has bid only for other slots, so the plans of the hosts differ. One plan for all slots without a bid is the same everywhere again. */
+/** Plans all slots without a bid again, which gives every host the same plan. Used when plans differ: a winner has bid only for other slots. */
 function planAfresh(state: State): void {
   for (const slot of [...state.openSlots.keys()].sort()) {
     const open = state.openSlots.get(slot)!;
@@ -206,7 +206,7 @@ function passOver(plan: Plan, open: OpenSlot, host: HostId): void {
 const isNew = ({ now, membership, config }: State, host: HostId): boolean =>
   now - (membership.peers.get(host)?.lastStartAt ?? 0) < config.tunables.resumeAloneMs;
 
-/** Returns the time from which a host of a worse rank may replace a silent one. Until then, that one may just be slow. */
+/** Returns the time from which a host of a worse rank may replace a silent one. Until then, that one may just be slow. Otherwise a busy host would get none of three replicas, and another host two. */
 const overdueAt = ({ now, config }: State, { silent }: OpenSlot): Millis =>
   (silent?.since ?? now) + config.tunables.slowHostMs;
 

@@ -1,4 +1,4 @@
-/** The one order of the hosts that can take a task (rule C64). To add an entry, list it in `ORDER`. */
+/** The ranking of the hosts that can take a task (rule C64). To add a criterion, list it in `RANK_CRITERIA`. */
 
 import { hashAfter } from '../../base/random.ts';
 import { alikeOn } from '../candidates/anti-affinity.ts';
@@ -71,9 +71,9 @@ const paths: Entry = {
   measures: ({ pathsOn }) => (pathsOn ? [({ host }) => Number(host !== pathsOn)] : []),
 };
 
-/** The first entry in which two hosts differ decides. If they differ in none, their scores do. */
+/** The first criterion in which two hosts differ decides. If they differ in none, their scores do. */
 export const ORDER: readonly Entry[] = [container, memory, cpu, zones, replicas, ports, alike, well, paths];
-/** The entries that make a service even. Only they move running tasks at any time (rule C65). */
+/** The criteria that spread a service evenly. Only these may move running tasks at any time (rule C65). */
 export const SPREAD: readonly Entry[] = [zones, replicas];
 
 /** The first digit of a bid tells the rank, and the others the score. Hosts refuse a bid above 1,000,000. */
@@ -88,7 +88,7 @@ export interface Measure {
 export const measuresOf = (item: Item, hosts: readonly Candidate[], entries = ORDER): Measure[] =>
   entries.flatMap(({ name, measures }) => measures(item, hosts).map((of) => ({ entry: name, of })));
 
-/** Returns the first entry in which the hosts differ, with a lead that is positive if `a` is better. */
+/** Returns the first criterion in which the hosts differ, with a lead that is positive if `a` is better. */
 export function differenceOf(
   measures: readonly Measure[],
   a: Candidate,

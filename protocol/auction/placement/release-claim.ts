@@ -74,7 +74,7 @@ export function reasonToRelease(
 
 const SURPLUS_REVIEW_MS = 500;
 
-/** The answer depends on other slots and services, whose changes do not cause a look at this slot. */
+/** True if this surplus replica stays for now. Sets a timer, since the answer depends on other slots and services, whose changes do not trigger this slot. */
 function isKeptSurplus(state: State, service: Service, own: ClaimEntry): boolean {
   if (!keptSurplus(state, service).includes(own)) return false;
   lookAgainAt(state, service.id, state.now + SURPLUS_REVIEW_MS);
@@ -120,7 +120,7 @@ function replacedByNew(state: State, service: Service, view: SlotView, own: Clai
   return { kind: 'replaced', by: next.row.origin };
 }
 
-/** This wait is for ports that rule C57 does not demand. It is short, since such a port may be unused. */
+/** How long an old container waits for its successor to listen on ports that rule C57 does not demand. It is short, since such a port may be unused. */
 export const LISTEN_MS = 45_000;
 
 /** True for a while if this container takes connections, and its successor does not yet (rule C32). */

@@ -42,7 +42,7 @@ export function onLooked(
     }
     if (known.get(requirement) === isHere) continue;
     known.set(requirement, isHere);
-    // Services that waited for this answer may count as idle.
+    // Evaluate all services again, since those that waited for this answer may be marked as idle.
     state.atRest.clear();
     state.dirty.all = true;
   }

@@ -21,7 +21,7 @@ const ABOVE_MEAN = 1.1;
 const CROWDED = 0.6;
 const FULLEST = 0.97;
 const STEPS = 8;
-/** The load assumed for each new task that a host has more than the emptiest. So no difference in load attracts a whole deploy. */
+/** The load assumed for each new task that a host has beyond the emptiest host's. It keeps one lightly loaded host from attracting a whole deploy. */
 const NEW_TASK_LOAD = 1 / 16;
 /** Lowers the score of a host that must first stop the older container of this slot, since both need the same port. */
 const STOP_FIRST_FACTOR = 0.4;

@@ -1,14 +1,9 @@
-/** Finds the winner of a slot without filtering and sorting all hosts. */
-
 import type { Candidate, Item } from '../filters/filter.ts';
 import { firstRefusal } from '../filters/index.ts';
 import { mustMakeRoom } from '../filters/room.ts';
 import { byCounts, byScore, byTasks, contendersOf, type Measure, scoreAmong } from './rank.ts';
 
-/**
- * Returns the winner, and the emptiest host of its rank, on which the scores depend. Null: the caller must check all
- * hosts, since none is plainly fit, or the task prefers certain ones.
- */
+/** Finds the winner of a slot without filtering and sorting all hosts. Returns it with the emptiest host of its rank, on which the scores depend. Null: the caller must check all hosts, since none passes every check, or the task prefers certain ones. */
 export function shortlist(hosts: Candidate[], item: Item, measures: readonly Measure[]): Candidate[] | null {
   if (item.site || item.keptOn) return null;
   const contenders = contendersOf(hosts, measures);
@@ -20,7 +15,7 @@ export function shortlist(hosts: Candidate[], item: Item, measures: readonly Mea
   return [...new Set([best.candidate, emptiest.candidate])];
 }
 
-/** Asks the filters only about hosts that would take the lead. */
+/** Returns the best suitable contender. Runs the filters only on hosts that would take the lead. */
 function firstFit<T extends { candidate: Candidate }>(
   contenders: readonly T[],
   item: Item,

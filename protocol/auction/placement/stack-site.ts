@@ -27,7 +27,7 @@ export interface StackVolume {
 export const hostsAt = (state: State, site: string): HostId[] =>
   presentHosts(state).filter((host) => confirmedSiteOf(state, host) === site);
 
-/** Sites with an operator host come first, and among them the hosts without a site, under the empty name. */
+/** Lists all sites, those with an operator host first. In each part, the empty name of hosts without a site comes first. */
 export function siteNames(state: State): string[] {
   const hosts = presentHosts(state);
   const operators = hosts.filter((host) => isOperator(state, host));
@@ -71,7 +71,7 @@ function stackOf(state: State, service: Service): Service[] {
   return all.filter((one) => !isEverywhere(state, one) && !isOneOff(one));
 }
 
-/** Lists the volumes that draw a service to their site. A service that cannot run at the named site draws no other away from it. */
+/** Lists the stack's volumes that decide the site of a service. Leaves out those of services that cannot run at the configured site. */
 export function stackVolumesOf(state: State, service: Service): StackVolume[] {
   const named = namedSite(state, service);
   const present = presentHosts(state);
@@ -87,7 +87,7 @@ export function stackVolumesOf(state: State, service: Service): StackVolume[] {
   });
 }
 
-/** Null: any site will do. */
+/** Returns the site at which the service's tasks belong, or null if any site will do. */
 export function preferredSite(state: State, service: Service): string | null {
   if (!hasSites(state) || isEverywhere(state, service)) return null;
   const volumes = stackVolumesOf(state, service);
@@ -96,7 +96,7 @@ export function preferredSite(state: State, service: Service): string | null {
     (a, b) => lastFailover(state, b.volume) - lastFailover(state, a.volume) || (a.volume < b.volume ? -1 : 1),
   );
   if (!latest) return named ?? siteForNewData(state, stackOf(state, service));
-  // A failover leaves the volumes without a standby behind, and those matter less.
+  // The last failover decides. It leaves behind only volumes without a standby, and those matter less.
   const hasFailedOver = lastFailover(state, latest.volume) > 0;
   return hasFailedOver || volumes.every(({ site }) => site === latest.site) ? latest.site : named;
 }
@@ -125,7 +125,7 @@ export function isBoundTo(state: State, service: Service, slot: Slot, site: stri
 /** Returns the site for the auction of one slot. `name`: the preferred site of its service. */
 export function siteOfSlot(state: State, service: Service, slot: Slot, name: string): Item['site'] {
   if (isBoundTo(state, service, slot, name)) return { name, isBinding: true };
-  // Only a host itself knows that it pauses after a failure, so the others must not wait for it for ever.
+  // Drop the preference once the slot is overdue. The site's hosts may be backing off after a failure, which only they know.
   const openMs = state.now - (state.openSlots.get(slot)?.since ?? state.now);
   const isOverdue = openMs > state.config.tunables.slowHostMs;
   const isReturning = viewSlot(state, service, slot).leaving.some(({ body }) => body.placed === 'leaves');

@@ -75,7 +75,7 @@ function findObstacle(
   const neighbour = surplus.find(({ row }) => views.some(({ holder }) => holder?.row.origin === row.origin));
   if (neighbour && holdsPartOfHost(service)) return neighbour;
   const open = views.filter((view) => view.open).map(({ slot }) => slot);
-  // The room may be needed by a service that they wait for, directly or through others.
+  // The capacity may be needed by a service that the unready replicas wait for, directly or through others.
   if (unready.some((slot) => awaitedInSlot(state, service, slot))) open.push(...state.openSlots.keys());
   if (open.length === 0) return undefined;
   const hosts = candidatesOf(state);

@@ -15,7 +15,7 @@ import { whyInfeasible } from '../filters/index.ts';
 import { meetsRequirements } from './requirements.ts';
 import { movingWith, usersWith, whyNoRoom } from './volume-users.ts';
 
-/** A group that has data on this host stays. For a follower's sake, the host gives up only if another host can take the whole group. */
+/** Gives up the homes of volumes whose task group cannot run here, unless the group has data here. If only a follower cannot run here, another host must be able to take the whole group. */
 export function declineUnsuitedHomes(state: State, service: Service, slot: Slot): void {
   const item = groupRequest(state, service, slot);
   if (isGlobal(service.spec) || meetsRequirements(state, item) === null) return;
@@ -26,7 +26,7 @@ export function declineUnsuitedHomes(state: State, service: Service, slot: Slot)
   const homed = volumes.find((name) => homeOf(state, name) === state.self);
   if (homed === undefined || volumes.some((name) => hasData(state, name))) return;
   const host = hostFactsOf(state, state.self);
-  // Other followers hold their leader only to their constraints and cores (rule C71).
+  // For followers that are not required, only their constraints and CPU limits count (rule C71).
   const needsOf = (one: Item): Item =>
     one === item || item.required?.includes(one) ? one : { ...one, requirements: [] };
   if (whyInfeasible(host, group.map(needsOf)) === null) return;

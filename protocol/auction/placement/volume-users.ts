@@ -40,7 +40,7 @@ export function usersWith(state: State, volume: string): VolumeUser[] {
   return [...found.values()];
 }
 
-/** Also returns the tasks that read one of the folders, with all that is tied to them, since readers follow the writer (rule D6). */
+/** Like `tasksTiedToVolume`, plus the tasks that read one of the folders and all tasks tied to those, since readers follow the writer (rule D6). */
 export function movingWith(state: State, volume: string): VolumeUser[] {
   const found = new Map<Slot, VolumeUser>();
   const names = new Set([volume]);
@@ -77,7 +77,7 @@ export function whyNoRoom(
   const [found] = candidatesOf(state, ({ row }) => isMoved(row.id)).filter((one) => one.host === host);
   const candidate: Candidate = {
     ...(found ?? bareCandidate(state, host)),
-    // The named volumes all move, and an anonymous volume does not hold its task against them (rule D19).
+    // All named volumes move, and an anonymous volume does not keep a task from following them (rule D19).
     dataElsewhere: () => null,
     leaderElsewhere: () => null,
   };

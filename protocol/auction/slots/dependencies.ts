@@ -61,12 +61,12 @@ function awaitedByNew(state: State, service: Service): ReasonOf<'waits-for'> | n
  * removed since.
  */
 export function awaitedByKnown(state: State, service: Service): ReasonOf<'waits-for'> | null {
-  // The dependencies are on their way to a release that these tasks do not belong to (rule C27).
+  // Do not wait: the dependencies are being updated to a release that these tasks do not belong to (rule C27).
   if (service.next?.spec) return null;
   const unmet = service.dependsOn.find((one) => {
     const status = state.order.statuses.get(one.service);
     if (!status || status[one.condition] || (!one.required && status.hasFailed)) return false;
-    // A job that runs again, or fails in a later release, keeps no version waiting that has run before.
+    // A version that has run before does not wait for a job that runs again, or that fails in a later release.
     return (
       one.condition !== 'service_completed_successfully' || !hasRun(state, service, service.generation, true)
     );

@@ -1,4 +1,4 @@
-/** Holds back a job that a failover repeats, until its data and its dependencies are there (rule J10). */
+/** Delays a job that must run again after a failover, until its data and its dependencies are ready (rule J10). */
 
 import type { Dependency } from '../../base/contract/services.ts';
 import type { Slot } from '../../base/slot.ts';
@@ -38,7 +38,7 @@ export function neededBy(state: State, job: Service): Needed[] {
 export const slotsThatWrite = (state: State, service: Service, volume: string): Slot[] =>
   service.slots.filter((slot) => writtenVolumesOf(state, service, slot).includes(volume));
 
-/** Returns the order that this slot has yet to carry out. */
+/** Returns the order to run the job again after a failover, if this slot has not carried it out yet. */
 export function dueRepeat(state: State, job: Service, slot: Slot): Repeat | undefined {
   const repeat = repeatOf(state, job);
   return repeat && !wantedClaims(state, job, slot).some(({ body }) => body.finished) ? repeat : undefined;

@@ -27,7 +27,7 @@ export interface SlotView {
   slot: Slot;
   /** claims of the wanted version that count, best first */
   current: ClaimEntry[];
-  /** the best one of them that has started */
+  /** the best claim of `current` that has started */
   holder: ClaimEntry | undefined;
   /** claims of older versions that run: they serve until they are replaced */
   older: ClaimEntry[];
@@ -56,7 +56,7 @@ export function desiredSlots(state: State, service: Service): readonly Slot[] {
   return service.schedule ? dueTasks(state, service, slots).map(({ slot }) => slot) : slots;
 }
 
-/** Like `desiredSlots`, but a stopped service has those of its next start. */
+/** Like `desiredSlots`, but for a stopped service returns the slots of its next start. */
 export const lastingSlots = (state: State, service: Service): readonly Slot[] =>
   (service.schedule ? desiredSlots : specifiedSlots)(state, service);
 
@@ -161,7 +161,7 @@ export const unheardHolders = (state: State, slot: Slot, generation: Generation)
     (entry) => entry.row.group === generation && hasWon(entry.body) && isAwaited(state, entry),
   );
 
-/** Returns the claim that names lead to: the best healthy one of the slot, of whatever version. */
+/** Returns the claim that DNS answers with: the best healthy one of the slot, of whatever version. */
 export function publishedClaim(state: State, slot: Slot): ClaimEntry | undefined {
   let best: ClaimEntry | undefined;
   for (const entry of entriesOf(state.table, 'claim', slot))
@@ -185,7 +185,7 @@ export function onceHealthyClaim(state: State, slot: Slot): ClaimEntry | undefin
   return publishedClaim(state, slot) ?? (other && hasTurnedUnhealthy(other.body) ? other : undefined);
 }
 
-/** Returns the claim of the slot that names lead to although it counts no more (rule V21). */
+/** Returns the slot's claim that DNS still answers with, although it no longer holds the slot (rule V21). */
 export function lastResortIn(state: State, slot: Slot): ClaimEntry | undefined {
   const claim = publishedClaim(state, slot);
   return claim && isLastResort(state, claim) ? claim : undefined;

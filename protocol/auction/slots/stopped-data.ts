@@ -1,4 +1,4 @@
-/** The volumes of stopped services. No container keeps Docker from pruning them, and no start would miss them (rule C50). */
+/** Lists the volumes of stopped services. No container protects them from `docker volume prune`, and a start would not notice the loss (rule C50). */
 
 import type { State } from '../../base/state.ts';
 import { isAtStop, type Service } from '../../model/services/read.ts';

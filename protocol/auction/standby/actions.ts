@@ -56,7 +56,7 @@ export function dateAbandonedCopies(state: State): void {
   if (due) beginAction(state, { do: 'date', volume: due.volume });
 }
 
-/** Names the data by the time up to which it was in use. An action that comes again after a crash gets the same name. */
+/** Names data that is set aside by the time until which it was in use. An action repeated after a crash gets the same name. */
 function nameForFormerData(state: State, volume: string): string {
   const { takeover: stamp, at } = formerData(state, volume);
   const isSame = (other: Aside | undefined): boolean =>
@@ -123,7 +123,7 @@ function formerData(state: State, of: string, writtenAt = 0): Aside {
   if (taken?.finalMark !== undefined) {
     const syncedAt = taken.until ?? 0;
     const isUntouched = ownMark(state, of) === taken.finalMark && writtenAt <= syncedAt;
-    // Only a later second than was told opens the failover (rule D43).
+    // The failover becomes a problem only if the time is in a later second than the reported one, so add a second (rule D43).
     at = isUntouched ? syncedAt : Math.max(at, syncedAt + 1_000);
   }
   return { of, kind: 'owner', at, takeover: taken?.stamp ?? lastFailover(state, of) };
@@ -159,7 +159,7 @@ export function onActionEnded(state: State, { token, outcome }: Extract<Event, {
       error: outcome.error,
     });
   standbys.failures.set(volume, { error: outcome.error, at: state.now });
-  // The action may have rested on an old list of the copies.
+  // The action may have been based on an outdated list of the copies, so have the agent list them again.
   standbys.sends = null;
 }
 

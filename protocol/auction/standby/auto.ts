@@ -18,9 +18,9 @@ import { setsOf } from './sets.ts';
 import type { Refusal } from './state.ts';
 import { setsInSamePause } from './together.ts';
 
-/** After a longer gap between two looks, this host's verdicts may be old. */
+/** After a longer gap between two reviews, this host's verdicts may be out of date. */
 const STANDSTILL_MS = 5_000;
-/** Each standby host leaves this time to the one with the next younger copy. */
+/** Standby hosts take turns by this interval. The host with the newest copy goes first. */
 const TURN_MS = 5_000;
 
 /** Checks and executes a command like an operator's. */
@@ -29,7 +29,7 @@ export type CarryOut = (state: State, command: Extract<Command, { command: 'take
 const isMajority = (state: State, hosts: readonly HostId[]): boolean =>
   2 * hosts.length > presentHosts(state).length;
 
-/** Call this at each look. */
+/** Tracks since when this host has reached a majority without a break. Call this at each review. */
 export function watchMajority(state: State): void {
   const { majority } = state.standbys;
   const isBroken = state.now - majority.lookedAt > STANDSTILL_MS;
@@ -49,7 +49,7 @@ export function failOverIfDue(state: State, carryOut: CarryOut): void {
     // The failover of one set may have taken others along.
     const volume = volumes.find((one) => orphans.includes(one) && isOrphan(one));
     if (volume === undefined || !settings?.isAuto) continue;
-    // The other sets of the same pause go along, so the conditions must hold for each of them.
+    // Sets that are synced together fail over together, so the conditions must hold for each of them.
     const along = setsInSamePause(state, volume).flatMap(
       (set) => set.volumes.find((one) => orphans.includes(one)) ?? [],
     );

@@ -68,7 +68,7 @@ export function failOver(
   return { notes: fate === null ? notes : [...notes, fate] };
 }
 
-/** The other volumes of the same pause go along if their primary is lost, and this host has them and room for their tasks (rule F9). */
+/** Returns the set that fails over. Sets synced with it are included if their primary is lost, and this host has their standbys and capacity for their tasks (rule F9). */
 function takenWith(state: State, volume: string, host: HostId): VolumeSet {
   const [own, ...others] = setsInSamePause(state, volume);
   if (liveHosts(state).includes(homeOf(state, volume) ?? '')) return own;
@@ -78,7 +78,7 @@ function takenWith(state: State, volume: string, host: HostId): VolumeSet {
   }, own);
 }
 
-/** Returns the moments between which writes are given up. The row of a current standby has only a limit for its age. */
+/** Returns the time span whose writes the failover loses. The row of a current standby gives only an upper limit for its age. */
 function spanOf(state: State, volume: string, host: HostId): Span {
   const {
     isCurrent = true,
@@ -126,7 +126,7 @@ export function failOverAndTell(
     recordFailover(state, {
       ...one,
       to: hostName(state, host),
-      // Whoever goes back has chosen that loss. A primary that is away may still add to it.
+      // An operator who undoes a failover has accepted that loss. A primary that is away may still add to it.
       isLossAccepted: one.isUndo || one.finalMark !== undefined,
       isDataAccepted: one.isUndo && liveHosts(state).includes(one.fromId),
     });

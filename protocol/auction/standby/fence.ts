@@ -29,10 +29,7 @@ const REFREEZE_MS = 5_000;
 
 const ownFence = (state: State, volume: string) => standbyRow(state, volume, state.self)?.plan?.fence;
 
-/**
- * Returns the hosts that have or will get a standby, and could find a majority without this host.
- * A host with too old a version grants no leases. While the mesh has one, there are no heirs and nothing freezes (rule K6).
- */
+/** Returns the hosts that have or will get a standby, and could find a majority without this host. A host with too old a version grants no leases. While the mesh has one, there are no successors and nothing freezes (rule K6). */
 function possibleHeirs(state: State, volume: string): HostId[] {
   const hosts = presentHosts(state);
   if (hosts.length < 3 || hasTooOldHost(state)) return [];
@@ -56,11 +53,7 @@ function nextHeirs(state: State, volume: string, isChosen: boolean): HostId[] {
   return isChosen ? [] : heirsOf(state, volume);
 }
 
-/**
- * Returns the fences for the plans of volumes that are copied together. A fence changes only under a lease, so that
- * the change itself never freezes or thaws a task. The exception is an operator who chooses this host: the fences
- * then have no heirs until there is a lease again.
- */
+/** Returns the fences for the plans of volumes that are copied together. A fence changes only under a lease, so that the change itself never freezes or thaws a task. The exception is an operator who chooses this host: the fences then have no successors until there is a lease again. */
 export function fencesFor(
   state: State,
   volumes: readonly string[],
@@ -89,7 +82,7 @@ function hasFailedOver(state: State, { claim }: ObservedContainer): boolean {
   return service !== undefined && isOnGivenUpData(state, service, slot);
 }
 
-/** A new agent does not remember what the last one froze, so a paused container counts too if it had a reason to freeze. */
+/** True if shoal has frozen the container. A restarted agent does not remember that, so a paused container with a reason to be frozen counts too. */
 export function isFrozen(state: State, container: ObservedContainer): boolean {
   if (state.standbys.leases.frozen.has(container.name)) return true;
   if (!container.isPaused) return false;
@@ -122,7 +115,7 @@ export function choiceWarning(state: State, volume: string, host: HostId): strin
   ];
 }
 
-/** True if this host is an heir of a lost primary, or is the new one and waits for its first lease. */
+/** True if this host is a successor of a lost primary, or is the new primary and waits for its first lease. */
 function wantsFirstLease(state: State, volume: string): boolean {
   const isHeir = planOf(state, volume)?.fence?.heirs.includes(state.self);
   const primary = homeOf(state, volume) ?? state.self;
@@ -214,7 +207,7 @@ function writeEvent(state: State, { volumes, wasFrozen, mayRun }: Decision): voi
   if (!wasFrozen && !mayRun) happened(state, { kind: 'volume.frozen', detail });
 }
 
-/** Asks for leases, and freezes and thaws containers. Returns the containers that it has changed. Call this at each look. */
+/** Asks for leases, and freezes and thaws containers. Returns the containers that it has changed. Call this at each review. */
 export function keepFences(state: State): ObservedContainer[] {
   if (!state.table.kinds.get('standby')?.size) return [];
   requestLeases(state);
@@ -254,7 +247,7 @@ export function freezeWhileWaiting(waiting: State, now: Millis, wall: Millis): E
   return state.out.effects;
 }
 
-/** Makes the next look freeze or thaw these containers again, because their orders were dropped or may be overtaken. */
+/** Makes the next review freeze or thaw these containers again, because their engine operations were dropped or may arrive out of order. */
 export function repeatFences({ standbys }: State, effects: readonly Effect[]): void {
   for (const effect of effects) {
     if (effect.kind === 'engine' && effect.op.op === 'fence')

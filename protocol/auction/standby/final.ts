@@ -1,4 +1,4 @@
-/** The primary's mark that no task has used a volume since some moment. A standby with that mark has every write (rules D40, D41). */
+/** Final marks: the primary records that no task has used a volume since some moment. A standby with that mark has every write (rules D40, D41). */
 
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';

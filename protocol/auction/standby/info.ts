@@ -21,7 +21,7 @@ import { volumesWithRows } from './write.ts';
 
 type Copy = StandbyInfo['copies'][number];
 
-/** A new plan has three intervals for its first copies, but only this time if something is known to keep them away. */
+/** A new plan's first copies are late after three intervals, or after this time if an obstacle is known. */
 const HINDERED_MS = 60_000;
 
 /** Lists the volumes that are to have standbys, or still have one. */

@@ -1,4 +1,4 @@
-/** Asks for, grants and counts the quorum leases of `failover: fenced` (rule F8). */
+/** Asks for, grants and counts the leases of `failover: fenced`, which a majority of the hosts grants (rule F8). */
 import type { HostId } from '../../base/identity.ts';
 import type { Granted, Message } from '../../base/message.ts';
 import { emit, type State } from '../../base/state.ts';
@@ -10,12 +10,12 @@ import { isRemovedHost } from '../../rows/records/merge.ts';
 
 /** Counted from the primary's request. A restart of another agent fits into this time. */
 const LEASE_MS = 15_000;
-/** Counted from the grant. The margin is for the primary's next look, its engine, and clocks that run at different speeds. */
+/** How long a granting host honours a lease, from the grant. The margin covers the primary's next review, its engine, and clock drift. */
 export const GRANT_MS = LEASE_MS + 5_000;
 const RENEW_MS = 3_000;
-/** The heirs are asked first. All hosts are asked once the lease is this old. */
+/** The successors are asked first. All hosts are asked once the lease is this old. */
 const ASK_ALL_MS = 5_000;
-/** A little less than the time between two looks. */
+/** The least time between two lease requests: a little less than that between two reviews. */
 const ASK_PAUSE_MS = 900;
 const NEVER = Number.NEGATIVE_INFINITY;
 
@@ -47,7 +47,7 @@ const ageOfLease = (state: State, volume: string, heirs: readonly HostId[]): Mil
 export const hasLease = (state: State, volume: string, heirs = heirsOf(state, volume)): boolean =>
   heirs.length === 0 || ageOfLease(state, volume, heirs) < LEASE_MS;
 
-/** True while running tasks may go on. A new agent takes it that all hosts had just answered the last one, except those that have failed. */
+/** True while running tasks may continue. A restarted agent assumes that all hosts, except failed ones, renewed the lease at its start. */
 export function mayGoOn(state: State, volume: string): boolean {
   const { owned, since } = state.standbys.leases;
   const assumed: Answers = (host) =>

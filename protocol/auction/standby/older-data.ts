@@ -13,7 +13,7 @@ export interface OlderData {
   since: Millis;
   /** when it came back, by the clock of the volume's host; absent: now */
   at?: Millis | undefined;
-  /** it only replaces data that was lost, so no backup is superseded */
+  /** true if it only replaces lost data, so that no backup is superseded */
   rejectsNothing?: boolean;
 }
 

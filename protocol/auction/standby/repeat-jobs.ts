@@ -80,7 +80,7 @@ function mustRepeat(state: State, job: Service, taken: readonly Taken[]): boolea
   const lossy = taken.filter(({ finalMark }) => finalMark === undefined);
   if (lossy.length === 0) return isRepeating(state, job);
   const oldest = Math.min(...lossy.map(({ since }) => since));
-  // A person has chosen the data after this run, so none of its writes were left in memory.
+  // An operator has restored data from after this run, so all of the run's writes had reached the disk.
   const isSettled = (run: ClaimBody): boolean =>
     lossy.every(({ volume, since }) => endOf(run) < Math.min(since, lastReturnAt(state, volume)));
   // A run that is under way may have done a part of its work on the data that is given up.
@@ -89,7 +89,7 @@ function mustRepeat(state: State, job: Service, taken: readonly Taken[]): boolea
   return isRepeating(state, job) || runsOf(state, job).some(isLost);
 }
 
-/** A rollback leaves a finished job in its version, while the services that await it go back. */
+/** True if services that await the job have rolled back. A rollback leaves a finished job itself in its version. */
 export function isRolledBack(state: State, job: Service): boolean {
   // The job of a release that was deployed again is at a former version as well.
   if (isRollback(state.table, job)) return false;

@@ -22,9 +22,9 @@ import { allAskedVolumes, lineOf, setsOf, sourceOf } from './sets.ts';
 import { allCopiedWith } from './together.ts';
 import { volumesWithRows, writeOwn } from './write.ts';
 
-/** Volumes whose joint pause was too long try it again after this time. */
+/** Volumes whose joint pause was too long are synced separately for this time, and then together again. */
 const APART_MS = 3_600_000;
-/** A pause holds up no task once all have ended. */
+/** The pause allowed for a final sync. It can be long, since all tasks have ended. */
 const FINAL_PAUSE_MS = 30_000;
 
 export function planSends(state: State): StandbySend[] {
@@ -98,7 +98,7 @@ function writePlan(
     happened(state, { kind: 'volume.standby', host, detail: volume });
 }
 
-/** Notes the end of a sync. The next look writes a row only if the error has changed. */
+/** Notes the end of a sync. The next review writes a row only if the error has changed. */
 export function noteSent(
   state: State,
   { volumes, error, warning, isTooLong }: Extract<Command, { command: 'standbySent' }>,

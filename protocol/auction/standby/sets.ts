@@ -42,7 +42,7 @@ export function askedBy(spec: ServiceSpec): typeof NONE {
   return asked;
 }
 
-/** Joins settings so that each of them gets at least the safety that it asks for. The pause is one for all, so the longest that is allowed counts. */
+/** Merges two settings so that each gets at least the safety that it asks for. All volumes share one pause, so the longest allowed pause counts. */
 const joined = (a: StandbySettings, b: StandbySettings): StandbySettings => {
   const ofAuto = failoverOf(a) === failoverOf(b) ? [a, b] : [a.isFenced || !b.isAuto ? a : b];
   const maxPauseMs = Math.max(a.maxPauseMs ?? 0, b.maxPauseMs ?? 0);
@@ -104,7 +104,7 @@ export function sourceOf(state: State, volume: string): { host: HostId; since: M
   return copy ? { host, since: copy.body.since } : null;
 }
 
-/** Returns the number that tells these volumes from earlier ones with their names on the same host (rule F6). */
+/** Returns the lineage: a number that distinguishes these volumes from earlier ones with the same names on the same host (rule F6). */
 export const lineOf = (state: State, volumes: readonly string[]): number =>
   Math.max(0, ...volumes.map((volume) => sourceOf(state, volume)?.since ?? 0));
 
@@ -118,5 +118,5 @@ export const isWellOn = (state: State, slot: Slot, host: HostId): boolean =>
       claimStatus(state, entry).counts,
   );
 
-/** A copy is late after three intervals. The least time leaves room for a sync, and for a restart of an agent. */
+/** A standby is late after three intervals. The minimum leaves time for a sync and for a restart of an agent. */
 export const lateMs = (everyMs: Millis): Millis => Math.max(15_000, 3 * everyMs);

@@ -13,7 +13,7 @@ import { keepImages } from './images.ts';
 import { isWellOn, lateMs, lineOf, setOf, sourceOf } from './sets.ts';
 import { writeOwn } from './write.ts';
 
-/** A loss that differs by less is the same one, measured again. */
+/** Two measurements of the lost time that differ by less count as equal. */
 const SAME_LOSS_MS = 2_000;
 
 const isPlanned = (state: State, volume: string, host = state.self): boolean =>
@@ -22,7 +22,7 @@ const isPlanned = (state: State, volume: string, host = state.self): boolean =>
 /** True if the data in use has all that this standby has: it is the same copy, or was moved from it (rule F6). */
 function isCovered(state: State, { volume, from, line, newFolder }: HeldCopy): boolean {
   const source = sourceOf(state, volume);
-  // An empty folder may give way to the right one again, when its disk is mounted. The agent refuses its syncs.
+  // An empty folder may only mean that its disk is not mounted yet, so the standby stays. The agent refuses syncs from it.
   if (source?.host === from) return source.since <= line && newFolder !== 'filled';
   if (newFolder) return false;
   const left = copiesOf(state, volume).find(({ row }) => row.group === from);
@@ -146,14 +146,14 @@ export function reportStandby(state: State, volume: string): void {
   const { held } = state.standbys;
   const own = standbyRow(state, volume, state.self);
   const before = own?.held ?? null;
-  // The row stands in until the agent has listed its copies, so that it does not stay current for ever.
+  // Until the agent has listed its copies, use the row's own data. Otherwise the row could stay current for ever.
   const copy = held ? held.get(volume) : before && { volume, ...before };
   const accepts = isOpen(state, volume) ? (sourceOf(state, volume)?.since ?? null) : null;
   const fault = accepts !== null || copy ? keepImages(state, volume) : undefined;
   writeOwn(state, volume, { accepts, held: copy ? { ...describe(state, copy, before), fault } : null });
 }
 
-/** Takes the agent's list of all whole standbys on this host. */
+/** Records the agent's list of all complete standbys on this host. */
 export function noteHeld(state: State, copies: readonly HeldCopy[]): void {
   const time = (ms: number): number => Math.min(LAST_DATE_MS, Math.max(0, Math.floor(ms)));
   const isLost = [...(state.standbys.held?.keys() ?? [])].some(

@@ -5,9 +5,9 @@ import type { HostId } from '../../base/identity.ts';
 import type { Millis } from '../../base/time.ts';
 
 export interface StandbysState {
-  /** whole standbys on this host's disk, by volume; null: the agent has not listed them yet */
+  /** complete standbys on this host's disk, by volume; null: the agent has not listed them yet */
   held: Map<string, HeldCopy> | null;
-  /** the sends that the agent follows; null: it must be told again */
+  /** the syncs that the agent was told to run; null: it must be told again */
   sends: StandbySend[] | null;
   /** the actions that the agent is doing, by their tokens */
   actions: Map<number, StandbyAction>;
@@ -32,7 +32,7 @@ export interface StandbysState {
 export interface Leases {
   /** the start of this agent */
   since: Millis | null;
-  /** the last request that each host has answered, by volume; `clear` counts only answers without a lease of another host */
+  /** by volume, the time of the last request that each host has granted; `clear` has only answers that no other host holds a lease */
   owned: Map<string, Map<HostId, Millis>>;
   clear: Map<string, Map<HostId, Millis>>;
   /** the last lease that this host has granted on each volume, and the last one to another host before that */
@@ -40,7 +40,7 @@ export interface Leases {
   askedAt: Millis;
   /** the containers that are frozen, by name, with the time of the last order */
   frozen: Map<string, Millis>;
-  /** until when tasks have run on each volume that they have had to leave, in Unix ms */
+  /** by volume, until when tasks ran on it before they were frozen or it failed over, in Unix ms */
   ranUntil: Map<string, Millis>;
 }
 

@@ -153,7 +153,7 @@ function explainSeparation(
 const withNextSettings = (state: State, set: VolumeSet): VolumeSet =>
   setOf(state, firstVolume(set), ({ spec, next }) => next?.spec ?? spec);
 
-/** Warns of the volumes of a stack that would fail over to different points in time. `advised`: the moves that `shoal status` names. */
+/** Warns of the volumes of a stack that would fail over to different points in time. `advised`: the moves that `shoal status` recommends. */
 export function momentNotes(
   state: State,
   stack: string | null,

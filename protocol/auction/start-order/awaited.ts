@@ -23,7 +23,7 @@ export function unmetOf(state: State, next: NextRelease, skipped?: ReadonlySet<s
   for (const awaited of next.awaits) {
     if (skipped?.has(awaited.service)) continue;
     const other = state.services.get(idOfName(state.table, awaited.service) ?? '');
-    // A removed service keeps nobody waiting (rule C25).
+    // No service waits for a removed one (rule C25).
     const outcome = other ? outcomeOf(state, other, awaited, next) : 'met';
     if (outcome === 'met' || (!awaited.required && outcome !== 'open')) continue;
     return { ...awaited, hasFailed: outcome === 'failed' };

@@ -22,10 +22,7 @@ import { wantedClaims } from '../slots/rollout-rows.ts';
 import { desiredSlots, publishedClaim, specifiedSlots, viewSlot } from '../slots/slots.ts';
 import { isProvenHealthy, watchUnchecked } from './unchecked.ts';
 
-/**
- * Stores a service that was read anew, and records its dependencies. Otherwise it would wait for them for
- * ever.
- */
+/** Stores a newly read service, and records its dependencies. Without that record it would wait for them for ever. */
 export function learnService(state: State, service: Service): void {
   const before = state.services.get(service.id);
   state.services.set(service.id, service);

@@ -18,7 +18,7 @@ export interface Running {
   slot: Slot;
   /** absent: the task is given up, and its container is about to end */
   work: Work | undefined;
-  /** it is stopped only for a final sync, since it would not go on where it was */
+  /** a job is stopped only for a final sync, since it would not resume where it was */
   isJob: boolean;
 }
 

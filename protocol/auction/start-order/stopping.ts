@@ -24,7 +24,7 @@ const hostsAtWork = ({ table }: State, { id }: Service): HostId[] =>
     row.kind === 'claim' && hasContainer(body as ClaimBody) ? row.origin : [],
   );
 
-/** A host that does not answer holds nothing up. */
+/** True while a stopped service still has containers on live hosts. Hosts that do not answer are not waited for. */
 export const isStopping = (state: State, service: Service): boolean =>
   isAtStop(service) && hostsAtWork(state, service).some((host) => hostState(state, host) === 'alive');
 
@@ -55,7 +55,7 @@ function stoppedDependants({ order, services }: State, service: Service): Servic
   return [...found].slice(1);
 }
 
-/** The record of a finished job stays, so that a start does not run it again. */
+/** Returns the reason to release a stopped service's claim, once its dependants have ended. A finished job keeps its record, so that a start does not run it again. */
 export function reasonToStop(state: State, service: Service, { body }: ClaimEntry): Reason | null {
   if (body.finished) return null;
   const dependants = body.container === null ? [] : stoppedDependants(state, service);

@@ -6,11 +6,11 @@ import { idOfName, isGlobal, isJobModeOrOneOff, type Service } from '../../model
 import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { runsToEnd } from '../jobs/former-runs.ts';
 
-/** Two unrelated databases often share an image. */
+/** The fewest services that count as a cluster. Two are not enough, since unrelated databases often share an image. */
 const MIN_MEMBERS = 3;
 
 interface Traits {
-  /** also those before and after an update, since the members get a new image one by one */
+  /** includes the images before and after an update, since the members get a new image one by one */
   images: string[];
   /** the volumes that it writes; none for a service that cannot be a member */
   volumes: string[];

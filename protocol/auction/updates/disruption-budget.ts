@@ -46,7 +46,7 @@ interface Budget {
   awaitedBy(slot: Slot, busy?: ReadonlySet<Slot>): Disruption[];
 }
 
-/** Jobs serve nothing. */
+/** Jobs have no disruption budget, since they serve no requests. */
 export const hasBudget = (service: Service): boolean => !isJob(service.spec) && !service.schedule;
 
 /** `isInPlace`: the task restarts in its container, so it stops first whatever the service's update order. */
@@ -117,7 +117,7 @@ function disruptionsAround(state: State, service: Service): Disruption[] {
   });
 }
 
-/** How another member stands to the service that asks. */
+/** How another cluster member relates to the service whose budget is computed. */
 interface Relation {
   isSameChange: boolean;
   isDependency: boolean;
@@ -137,11 +137,11 @@ function hasTurn(state: State, member: Service, { row, body }: ClaimEntry, relat
   return state.wall < pastTime(state, body.since) + firstMs;
 }
 
-/** A task in a crash loop serves for moments, and the others must not stop in one of them. */
+/** A task in a crash loop serves for moments at a time. It counts as down, so that no other task stops in such a moment. */
 const hasJustCrashed = (state: State, { body }: ClaimEntry): boolean =>
   (body.attempts ?? 0) > 0 && state.wall < pastTime(state, body.since) + state.config.tunables.steadyMs;
 
-/** False also for a task that has done its work. */
+/** True if the slot's task has run before, unless it is a job or has finished successfully. */
 function hasRun({ table }: State, slot: Slot): boolean {
   const runs = entriesOf(table, 'claim', slot).filter(({ body }) => !isOfNoRun(body));
   return runs.length > 0 && !runs.some(({ body }) => body.isJob || (body.finished && body.exitCode === 0));

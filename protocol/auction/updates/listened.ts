@@ -23,10 +23,7 @@ export function listenedBefore(state: State, service: Service, slot: Slot): numb
   return ports?.length ? ports : undefined;
 }
 
-/**
- * The oldest version that still runs sets the standard, since later ones have not completed their updates. If it has
- * stopped first, the latest try to replace it knows its ports.
- */
+/** Returns the claim whose ports the new task must listen on: that of the oldest version still running, since later ones have not completed their updates. If that version was stopped first, the latest try to replace it has its ports. */
 function predecessorIn(claims: readonly ClaimEntry[], { generation }: Service): ClaimEntry | undefined {
   const [oldest] = claims
     .filter(({ row, body }) => row.group < generation && isActive(body))

@@ -44,7 +44,7 @@ const PRIVATE = ['10.0.0.0/8', '100.64.0.0/10', '172.16.0.0/12', '192.168.0.0/16
   (text) => parseRange(text)!,
 );
 
-/** True for private ranges. With any other, one member could take addresses of the internet away from all hosts. */
+/** True for private ranges. With a public range, one member could hide addresses of the internet from all hosts. */
 export const isPrivate = ({ first, bits }: Range): boolean =>
   first % blocksIn({ first, bits }) === 0 &&
   PRIVATE.some((range) => bits >= range.bits && isInRange(range, first));

@@ -11,7 +11,7 @@ const BLOCKS = 14 << 16;
 
 export const SERVICE_RANGE = `${addressIn(FIRST_BLOCK, 0)}-${addressIn(FIRST_BLOCK + BLOCKS - 1, 255)}`;
 
-/** Most replicas that have an address each. */
+/** The highest number of replicas that get an address of their own. */
 export const MAX_SLOT_ADDRESSES = 253;
 
 export const serviceAddressIn = (block: Block): string => addressIn(block, MAX_SLOT_ADDRESSES + 1);

@@ -41,7 +41,7 @@ export function parseIpv4(text: string): number | undefined {
 export const ipv4Bytes = (address: number): Uint8Array =>
   Uint8Array.of(address >>> 24, address >>> 16, address >>> 8, address);
 
-/** Writes an address in the usual form for a command. Another host may have written it in one that programs read differently. */
+/** Normalizes an address before it goes into a command. Another host may have written it in a form that programs read differently. */
 export const canonicalIpv4 = (address = ''): string => ipv4Bytes(parseIpv4(address) ?? 0).join('.');
 
 /** Reads `172.17.0.0/16` or a single address. Undefined: anything else. */
@@ -50,7 +50,7 @@ export function parseSubnet(text: string): Subnet | undefined {
   const address = parseIpv4(base);
   if (address === undefined || rest.length > 0 || !/^\d{1,2}$/.test(bits) || Number(bits) > 32)
     return undefined;
-  // JavaScript shifts by 32 bits as by 0.
+  // JavaScript treats a shift by 32 bits as a shift by 0.
   const mask = Number(bits) === 0 ? 0 : (0xffffffff << (32 - Number(bits))) >>> 0;
   return { address: (address & mask) >>> 0, mask };
 }

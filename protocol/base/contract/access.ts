@@ -3,13 +3,13 @@
 export interface AccessRoutes {
   /** Lists the access rules, what stands behind them, and the proxies that have not confirmed that. */
   'GET /access': { out: AccessInfo };
-  /** Makes an access rule, or changes the given parts of it. `notes` warns of a proxy that is not safe for the rule, and of rules that it replaces. */
+  /** Creates an access rule, or changes the given parts of it. `notes` warns of a proxy that is not safe for the rule, and of rules that it replaces. */
   'POST /access': { body: RuleChange; out: { name: string; notes?: string[] } };
   /** Removes an access rule that nothing uses. */
   'DELETE /access/:name': { out: { removed: string } };
   /** Serves the console read-only under a domain, behind a rule that signs people in. */
   'POST /console': { body: { domain: string; rule: string }; out: { domain: string; rule: string } };
-  /** Ends that. */
+  /** Stops serving the console under its domain. */
   'DELETE /console': { out: { removed: string } };
 }
 
@@ -22,7 +22,7 @@ export interface RuleChange {
   removeUsers?: string[];
   /** `SERVICE:PORT[/PATH]`; empty: none */
   ask?: string;
-  /** the headers of its answer that tasks get */
+  /** the headers of the answer of `ask` that are passed on to tasks */
   headers?: string[];
   /** names that get this rule; `*.NAME` stands for all names below one */
   domains?: string[];
@@ -44,7 +44,7 @@ export interface AccessRuleInfo {
   except: string[];
   /** the paths that need the rule; absent if all do */
   only?: string[];
-  /** the hosts whose proxies may still serve it without the rule, or by a former one; `state`: that of the host */
+  /** the hosts whose proxies may still serve this name without the rule, or with a former rule, each with its state */
   unconfirmed: { host: string; state: string }[];
   /** why the rule admits nobody, or can be got round */
   fault: string | null;

@@ -32,7 +32,7 @@ export interface Backup {
 export interface BackupService {
   name: string;
   spec: ServiceSpec;
-  /** services that have left the compose file and write its volumes, so that the two never run together */
+  /** services that have left the compose file and write this service's volumes, so that it never runs together with them */
   succeeds?: string[];
   /** when this job with `runs: once` has succeeded, in Unix ms */
   succeededAt?: number;
@@ -79,7 +79,7 @@ export interface BackupHost {
   id: HostId;
   name: string;
   availability: 'active' | 'drain' | null;
-  /** a key of its own, since older versions refuse a backup with another availability */
+  /** a separate key, since older versions refuse a backup whose availability is `pause` */
   isPaused?: true;
   labels: Record<string, string | null>;
   stamp: number;
@@ -101,12 +101,12 @@ export interface BackupVolume {
   stamp: number;
 }
 
-/** The volume of a backup, as a restore describes it. */
+/** Describes a volume of a backup whose files a restore looks for. */
 export interface LocateRequest {
   hostnames?: BackupVolume['hostnames'];
   /** name of the host that had it */
   hostName: string;
-  /** id of the host that takes that host's place */
+  /** id of the host that replaces the host `hostName` */
   host?: string;
   isShared?: boolean;
   /** each host has its own */
@@ -133,7 +133,7 @@ export interface BackupDocument {
 export interface KeptDefaults {
   /** whether an admin's `shoal deploy` runs the job again for its bind mount; a deployer's never does */
   runs?: 'once' | 'repeated';
-  /** it restarts after exit code 0; `untold`: no deploy has asked for anything else yet */
+  /** the service restarts after exit code 0; `untold`: no deploy has asked for another behaviour yet */
   restart?: 'always' | 'untold';
   order?: 'stop-first' | 'start-first';
 }

@@ -83,7 +83,7 @@ export interface ListedBackup {
   at: string;
   /** ISO time of its newest data; absent if an older version has made it */
   dataAt?: string;
-  /** a restore, undo or revert has gone back from its data, so `latest` skips it */
+  /** a restore, undo or revert has returned to data older than this backup, so `latest` skips it */
   isSuperseded?: true;
   /** the volumes for which it is superseded; absent if that holds for all of them */
   supersededFor?: string[];

@@ -17,7 +17,7 @@ export interface CloneChoice {
 
 export interface DrillChoice extends CloneChoice {
   from?: (typeof SAVED_SOURCES)[number] | undefined;
-  /** a command for `sh` by the name of a service; it runs in each of its tasks */
+  /** for each service name, a command for `sh` that runs in each task of the service */
   check?: Record<string, string> | undefined;
   /** longest time until all tasks are healthy, and of each check */
   timeoutMs?: number | undefined;

@@ -86,9 +86,9 @@ export interface DomainInfo {
   hosts: string[];
   /** addresses that DNS has for the name */
   addresses: string[];
-  /** one of them leads to this mesh, or the mesh keeps the records itself */
+  /** one of `addresses` leads to this mesh, or the mesh keeps the records itself */
   pointsHere?: boolean;
-  /** a CDN, load balancer or router answers at one of them, but HTTPS fails there; `faults` says why */
+  /** a CDN, load balancer or router answers at one of `addresses`, but HTTPS fails there; `faults` says why */
   failsHttps?: boolean;
   /** the records of the name, if a zone of the mesh keeps them */
   records?: Pointing;

@@ -5,11 +5,11 @@ export interface NetworkRoutes {
   'GET /networks': { out: ListedNetwork[] };
   /** Tells whether traffic between containers of different hosts is encrypted, and what is missing for it. */
   'GET /networks/encryption': { out: EncryptionInfo };
-  /** Turns encryption on or off, and answers before the hosts have changed over. Only `traffic` says that they have. */
+  /** Turns encryption on or off, and answers before the hosts have switched. `traffic` shows when they have. */
   'POST /networks/encryption': { body: { isOn: boolean }; out: EncryptionInfo };
 }
 
-/** `mixed`: some pairs of hosts have not changed over, or a host cannot encrypt. */
+/** `mixed`: some pairs of hosts have not switched yet, or a host cannot encrypt. */
 export type Traffic = 'encrypted' | 'plain' | 'mixed';
 
 export interface ListedNetwork {
@@ -20,7 +20,7 @@ export interface ListedNetwork {
   isAttachable: boolean;
   /** the network has Docker's option `encrypted`, so encryption cannot be turned off */
   needsEncryption: boolean;
-  /** between hosts; the same for all networks */
+  /** whether traffic between hosts is encrypted; the same for all networks */
   traffic: Traffic;
 }
 

@@ -20,7 +20,7 @@ export type FindingKind = GuardKind | NoteKind | DifferenceKind | 'clean-exits' 
 /** How a new version answers, compared with the one before it. */
 export type DifferenceKind = 'changed-answers' | 'more-failures' | 'slower-answers';
 
-/** The check that has found a fault. */
+/** The guard that has found a fault. */
 export type GuardKind =
   | 'access-rules'
   | 'added-domains'

@@ -3,11 +3,11 @@ import type { AutoUpdateInfo } from './auto-update.ts';
 import type { ServiceSpec } from './spec.ts';
 
 export interface ImageRoutes {
-  /** Lists the images of all hosts that shoal has brought, or that a service names. */
+  /** Lists the images on all hosts that shoal has pulled or built, or that a service names. */
   'GET /images': { out: ImageList };
   /** Lists the services that follow their tags, with the last check of the registry and what becomes of the newest digest. */
   'GET /image-updates': { out: AutoUpdateInfo[] };
-  /** Removes the images that shoal has brought and that nothing needs, on all hosts. Lists the removed images. */
+  /** Removes the images that shoal has pulled or built and that nothing needs, on all hosts. Lists the removed images. */
   'POST /images/prune': { out: ImageList };
   /**
    * Tells whether the Docker Engine of this host has the image of this name. If not, `chains` names the layers that need not be sent.
@@ -52,7 +52,7 @@ export interface ImageInfo {
   names: string[];
   /** includes layers that other images share */
   bytes: number;
-  /** null: shoal did not bring the image, and never removes it */
+  /** null: shoal has neither pulled nor built the image, and never removes it */
   origin: 'pulled' | 'built' | null;
   /**
    * the first that applies. current: a service or the proxy names it; container: a container has it, also an ended one;

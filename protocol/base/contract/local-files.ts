@@ -36,9 +36,9 @@ export interface ProjectFolder {
 
 export interface LiveFolder {
   folder: ProjectFolder;
-  /** the last deploy has mounted this path directly */
+  /** the last deploy has mounted this path itself, rather than a copy */
   isLive: boolean;
-  /** all tasks that use the copy mount this path */
+  /** every task that uses the copy also sees this path */
   isSeenByAll: boolean;
   /** this host cannot mount it, because of SELinux, snap or a link that leads out of it */
   needsCopy?: boolean;

@@ -65,7 +65,7 @@ export interface MoveProgress {
   isKept?: boolean;
 }
 
-/** The host is drained from this line on. */
+/** The line of a drain operation which says that the host now counts as drained. */
 export interface Drained {
   drained: Envelope<HostInfo>;
 }

@@ -30,7 +30,7 @@ export interface AlertMessage {
   id: string;
   /** Unix ms */
   at: number;
-  /** name of the host that tells */
+  /** name of the host that sends the message */
   from: string;
   /** what visitors get, such as `shop.example.com is down: ...`; absent before 0.8 */
   outages?: string[] | undefined;
@@ -68,7 +68,7 @@ export interface TestedTarget {
 export interface NotifyRoutes {
   /** Lists what is wrong in the mesh now, the critical problems first. */
   'GET /alerts': { out: Problem[] };
-  /** Tells no target of the present problems whose subject or kind is `name`, for `forMs`. With 0 it ends that. `names` has each as `KIND:SUBJECT`. */
+  /** Mutes the alerts of the present problems whose subject or kind is `name`, for `forMs`. 0 unmutes them. `names` has each as `KIND:SUBJECT`. */
   'POST /alerts/mute': { body: { name: string; forMs: number }; out: { names: string[] } };
   /** Lists the targets of alerts, without their addresses. */
   'GET /notify': { out: ListedTarget[] };

@@ -79,7 +79,7 @@ export interface Replacement {
   stopped: string[];
   /** anonymous volumes of these containers, with the tasks that take them over */
   unnamed: { task: string; path: string; volume: string }[];
-  /** plans in a dry run */
+  /** the results of the deploy, or its plans in a dry run */
   services: DeployResult[] | DeployPlan[];
 }
 
@@ -91,6 +91,6 @@ export interface WaitRow {
   message: string | null;
   /** text that changes often, such as a count of bytes */
   detail: string | null;
-  /** `watch`: nothing is missing but the end of a watch */
+  /** `watch`: the task runs, and only its monitoring period has yet to end */
   kind: 'done' | 'watch' | 'wait' | 'failure';
 }

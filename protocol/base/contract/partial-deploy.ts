@@ -20,7 +20,7 @@ export interface PartialDeploy {
   checkout?: Record<string, string>;
   /** files and folders that the agent's host mounts in place of their copies in `files`; ignored for a deployer */
   liveFolders?: ProjectFolder[];
-  /** those that it only watches, to report an outdated copy; ignored for a deployer, and refused by agents before 0.6 */
+  /** files and folders that the agent's host only watches, to report an outdated copy; ignored for a deployer, and refused by agents before 0.6 */
   copiedPaths?: ProjectFolder[];
   /** agents before 0.6 refuse this key */
   project?: ProjectFacts;

@@ -79,7 +79,7 @@ export interface Problem {
   fixes?: Fix[];
   /** the command that tells more, quoted for a shell */
   command: string;
-  /** the `key` of the problem that has brought this one about, which has no `causedBy` itself; absent before 0.7 */
+  /** the `key` of the problem that has caused this one, which has no `causedBy` itself; absent before 0.7 */
   causedBy?: string;
   /** what `POST /failovers/:stack` can do about it */
   failover?: { stack: string; actions: FailoverAction[] };
@@ -87,7 +87,7 @@ export interface Problem {
   rollback?: RollbackOffer;
   /** only for a service: the domains and published ports of its stack, if it has any; absent before 0.8 */
   addresses?: AddressHealth[];
-  /** Unix ms until which no target is told; absent: it is not muted */
+  /** Unix ms until which no alert is sent for it; absent: it is not muted */
   mutedUntil?: number;
 }
 

@@ -73,7 +73,7 @@ export interface RestoredVolume {
   at: string;
   bytes: number;
   notes: string[];
-  /** the tasks that start anew on the restored files */
+  /** the tasks that start again on the restored files */
   tasks: RestoredTask[];
 }
 
@@ -85,7 +85,7 @@ interface MeshRestoreRequest extends BackupChoice {
   users?: boolean;
   /** takes the DNS names and resumes backups even if the old mesh answers, or a stack is missing */
   force?: boolean;
-  /** the result of a dry run, so that a rehearsal stays one if the old mesh misses a request */
+  /** `answersAt` from a dry run, so that the restore remains a rehearsal even if the old mesh misses a request */
   answersAt?: string | null;
   dryRun?: boolean;
 }

@@ -32,7 +32,7 @@ export type RunNews = { service: string } | { log: LogLine } | { attachTo: strin
 export interface RunRequest extends RunSettings {
   /** service whose image and settings the command has */
   service: string;
-  /** takes the place of the service that runs, which need not exist */
+  /** is used instead of the deployed service, which then need not exist */
   fromFile?: ServiceOfFile;
   /** runs nothing, and ends with exit code 0 unless the command would be refused */
   dryRun?: boolean;

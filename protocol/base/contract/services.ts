@@ -32,7 +32,7 @@ export interface ServiceInfo {
   progress?: string | null;
   /** the service has rolled back automatically, since the new version has failed */
   wentBack?: boolean;
-  /** the update only waits for the end of a watch; absent from older agents, like the next three */
+  /** the update only waits for the end of its monitoring period; absent from older agents, like the next three */
   isWatched?: boolean;
   /** the latest release that a command has asked for; a later one sorts after it */
   release?: string;
@@ -42,7 +42,7 @@ export interface ServiceInfo {
   isAwaited?: boolean;
   /** only while the new version of a job waits for a run of a previous version to end */
   awaitsFormerRun?: true;
-  /** only while its update stops no task because of these; `allowDowntime` ends that wait */
+  /** only while its update stops no task because it waits for these tasks; `allowDowntime` ends that wait */
   heldBackBy?: AwaitedTask[];
   /** names of its networks; absent in answers of 0.1 and 0.2, like the next two */
   networks?: string[];
@@ -53,7 +53,7 @@ export interface ServiceInfo {
   shutPorts?: string[];
   /** only while its version is on trial: ISO time at which that ends, unless an update is still under way */
   trialEndsAt?: string;
-  /** only while crashes or a failing path are held against its version: one line that says so */
+  /** only while crashes or a failing path count against its version: one line that says so */
   releaseFault?: string;
   /** only while it keeps crashing: how its last container ended */
   keepsCrashing?: string;
@@ -109,15 +109,15 @@ export interface Scaling {
   usedCpus: number;
 }
 
-/** A replica of the same service, or of another member of its cluster. */
+/** A task that holds an update back: a replica of the same service, or of another member of its cluster. */
 export interface AwaitedTask {
   name: string;
   serviceId: string;
-  /** it is down for another reason than this change; false: it has its turn */
+  /** true: the task is down for another reason than this change; false: the change is replacing it now */
   isDown: boolean;
 }
 
-/** What a problem means for a version. One that `delays` it may still heal, so a command waits until its timeout. */
+/** What a problem means for a release. A problem of weight `delays` may still heal, so a command waits until its timeout. */
 export type Weight = 'fails' | 'delays' | 'warns';
 
 export interface WeighedProblem extends Problem {
@@ -130,9 +130,9 @@ export interface Outcome {
   state: 'waiting' | 'good' | 'bad';
   /** what shoal has yet to find out about tasks that run; null: nothing */
   awaited: string | null;
-  /** the names whose problems concern it */
+  /** the domains whose problems concern this release */
   domains: string[];
-  /** those of `GET /status` that concern the version or its domains */
+  /** the problems of `GET /status` that concern the release or its domains */
   problems: WeighedProblem[];
   /** how it differs from the previous version, and crashes on a new volume */
   findings: Finding[];

@@ -13,7 +13,7 @@ export interface ExecRequest {
   size?: { columns: number; rows: number };
 }
 
-/** Forwarded connections of one agent. They share the streams of its socket and its links with failovers. */
+/** The limit of forwarded connections of one agent. They share the streams of its socket and of its links with failovers. */
 export const MAX_FORWARDED = 64;
 
 export interface ForwardRequest {
@@ -52,7 +52,7 @@ export interface VolumeDataRequest {
   after?: string;
 }
 
-/** A task that starts anew after a restore. */
+/** A task that starts again after a restore. */
 export interface RestoredTask {
   serviceId: string;
   /** as in TaskInfo */

@@ -44,9 +44,9 @@ export interface StandbySend {
   to: HostId[];
   everyMs: number;
   maxPauseMs?: number | undefined;
-  /** tells this data from earlier volumes of the same names on this host (rule F6) */
+  /** distinguishes this data from earlier volumes of the same names on this host (rule F6) */
   line: number;
-  /** the tasks have ended by a stop. A change begins a sync at once. */
+  /** the tasks have ended because their service was stopped. A change of this flag begins a sync at once. */
   isStill?: true;
   /** the last end of a restore, or of a job that a service of the stack awaits, in Unix ms. A new value begins a sync at once (rule J9). */
   jobEndedAt?: number;

@@ -40,7 +40,7 @@ export interface MeshState {
   addresses?: Keyed<AddressHealth>[] | undefined;
 }
 
-/** A domain without what only proxies and public DNS can tell. `GET /domains` asks those too. */
+/** A domain as the rows describe it. `GET /domains` adds what only proxies and public DNS can tell. */
 export interface KnownDomain extends Omit<DomainInfo, 'state' | 'health' | 'hosts' | 'addresses'> {
   /** the domain has no valid certificate, and none is to be expected soon */
   isStuck: boolean;

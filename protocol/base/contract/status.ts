@@ -54,7 +54,7 @@ export interface StatusInfo {
   stopped?: string[];
   /** absent in answers of agents before 0.5 */
   trials?: TrialStatus[];
-  /** only if there are any: how the versions on trial answer differently, which is no problem */
+  /** only if there are any: how releases on trial answer differently than their predecessors; these are not problems */
   differences?: Finding[];
   /** only if there are any: the services that have something which their last file no longer has */
   kept?: { service: string; parts: KeptPart[] }[] | undefined;

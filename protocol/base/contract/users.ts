@@ -32,7 +32,7 @@ export interface NewUser {
 }
 
 export interface UserInfo extends User {
-  /** of its keys, as `ssh-keygen -l` prints them */
+  /** the fingerprints of its keys, as `ssh-keygen -l` prints them */
   fingerprints: string[];
   /** ISO time; null: never */
   expiresAt: string | null;
@@ -69,7 +69,7 @@ export interface Grant {
 export interface GrantInfo extends Grant {
   /** a stack, or a pattern such as `pr-*` */
   stack: string;
-  /** its services that have this now */
+  /** the services of the stack that use the granted thing now */
   usedBy: string[];
 }
 

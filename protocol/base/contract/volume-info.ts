@@ -5,7 +5,7 @@ import type { HostState } from './hosts.ts';
 import type { FixRequest } from './problems.ts';
 import type { StandbyHost } from './standby.ts';
 
-/** The time for which a copy has made the tasks of a volume stand still. */
+/** The time for which the tasks of a volume were paused while it was copied. */
 export interface VolumePause {
   ms: number;
   /** a pause that reaches this time is given up */
@@ -22,7 +22,7 @@ export interface Recovery {
   host: HostId | null;
   /** it has the writes up to this time, in Unix ms; null: not known */
   until: number | null;
-  /** a restore, undo or revert has gone back from it */
+  /** a restore, undo or revert has deliberately replaced this data by an older state */
   isRejected: boolean;
   /** why its command would not bring the tasks back now */
   obstacle: string | null;

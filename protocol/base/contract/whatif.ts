@@ -12,7 +12,7 @@ export interface WhatIf {
   /** false if a task would find no host in any case, or finds none today; tasks that wait for their data do not count */
   fits: boolean;
   cases: WhatIfCase[];
-  /** tasks that wait already, and what is dark already; the cases do not repeat them */
+  /** tasks that wait already, and the outages that exist already; the cases do not repeat them */
   today: { tasks: WhatIfTask[]; dark: Dark[] };
   /** reasons why the answer may be too pessimistic or out of date, one line each */
   notes: string[];

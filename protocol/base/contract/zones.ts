@@ -1,13 +1,13 @@
 /** The API of DNS zones, in which shoal keeps the records of domains. */
 
 export interface ZoneRoutes {
-  /** Lists the zones with their names and addresses, as the last look at each zone has found them. */
+  /** Lists the zones with their names and addresses, as the last check of each zone has found them. */
   'GET /zones': { out: ZoneInfo[] };
   /** Tries a key by writing and deleting one TXT record, and stores it. Takes up to a minute. */
   'POST /zones': { body: NewZone; out: { zone: string; notes: string[] } };
   /** Forgets the key of a zone. All records stay. */
   'DELETE /zones/:zone': { out: { removed: string } };
-  /** Makes a name that has other records shoal's. Without `replace` it only shows them; with it, they must be as shown. */
+  /** Lets shoal take over a name that has other records. Without `replace` it only shows these records; `replace` must list them as shown. */
   'POST /domains/:name/take': { body: { replace?: string[] }; out: Taken };
 }
 
@@ -40,7 +40,7 @@ export interface ZoneInfo {
   provider: NewZone['provider'] | null;
   isCertificatesOnly: boolean;
   names: ({ name: string } & Pointing)[];
-  /** all hosts that could serve. `whyOut`: null if DNS names it; `cachedMs`: how long resolvers may still name it, or null while DNS does */
+  /** all hosts that could serve. `whyOut`: why DNS does not list the host, or null if it does; `cachedMs`: how long resolvers may still list it, or null while DNS does */
   hosts: { name: string; addresses: string[]; whyOut: string | null; cachedMs: number | null }[];
   /** the host that looks after the records */
   by: string | null;

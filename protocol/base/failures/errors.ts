@@ -1,4 +1,4 @@
-/** Makes the errors of the API, and gives their HTTP status. */
+/** Creates the errors of the API, and gives their HTTP status. */
 import { ERROR_STATUS, type ErrorCode, type Failure, type FailureKind } from '../contract/errors.ts';
 
 export const isErrorCode = (text: string): text is ErrorCode => Object.hasOwn(ERROR_STATUS, text);

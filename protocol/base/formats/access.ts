@@ -4,7 +4,7 @@ import { hint } from '../text/nearest.ts';
 import { FILE_NAME } from './files.ts';
 import { ACCESS_LABEL, ACCESS_RULE_LABEL } from './labels.ts';
 
-/** The word that takes a rule away. */
+/** The value of `shoal.access` that removes an access rule. */
 export const PUBLIC = 'public';
 
 export interface AccessRule {
@@ -62,7 +62,7 @@ export const writtenLabel = ({ Labels, TaskTemplate }: ServiceSpec, key: string)
 export const unlessPublic = (text: string | undefined): string | undefined =>
   wordsOf(text ?? '').join() === PUBLIC ? undefined : text;
 
-/** Beside a host of 0.4, release 0.5 has stored this before the rule of a service (rule E23). */
+/** Release 0.5 has stored this prefix before the rule of a service while the mesh had a host of 0.4 (rule E23). */
 const CLOSED_MARK = '(domain)';
 
 export function storedAccessRule(spec: ServiceSpec | undefined): string | undefined {
@@ -70,11 +70,11 @@ export function storedAccessRule(spec: ServiceSpec | undefined): string | undefi
   return text?.startsWith(CLOSED_MARK) ? text.slice(CLOSED_MARK.length) || undefined : text;
 }
 
-/** Releases before 0.4 have stored `shoal.access` like any other label, so that one counts too. */
+/** Releases before 0.4 have stored `shoal.access` like any other label, so that label counts if no rule is stored. */
 export const accessRuleText = (spec: ServiceSpec): string | undefined =>
   storedAccessRule(spec) ?? unlessPublic(writtenLabel(spec, ACCESS_LABEL));
 
-/** A text that cannot be read stands for a rule that is missing. */
+/** Reads an access rule. An unreadable text gives the rule `?`, which does not exist. */
 export function accessRuleIn(text: string | undefined): AccessRule | undefined {
   const accessRule = text === undefined ? undefined : readAccessRule(text);
   return accessRule && 'why' in accessRule ? { rule: '?', except: [] } : accessRule;
@@ -85,7 +85,7 @@ export const accessRuleOf = (spec: ServiceSpec): AccessRule | undefined => acces
 export const PROXY_OPTIONS = ['sticky', 'strip-path', 'https-task', 'compress'] as const;
 export type ProxyOption = (typeof PROXY_OPTIONS)[number];
 
-/** `route`: name and path, in lower case; undefined: all routes of the service */
+/** Reads `shoal.proxy-options`. `route` is a name and path in lower case, or undefined for all routes of the service. */
 export const readOptions = (text = ''): { option: string; route: string | undefined }[] =>
   wordsOf(text.toLowerCase()).map((word) => {
     const [option = '', route] = word.split(/=(.*)/);

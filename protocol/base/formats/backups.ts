@@ -1,4 +1,4 @@
-/** Checks and words the settings of backups on a schedule. */
+/** Checks and describes the settings of scheduled backups. */
 import { KEEP_RULES, type Keep, type ListedBackup, type MeshBackupSettings } from '../contract/backups.ts';
 
 export const TESTED_RESTIC = '0.18.1';
@@ -30,7 +30,7 @@ export function addressFault(to: string): string | null {
   return FORMS[kind].test(to) && to.length <= 500 ? null : `expected an address such as ${EXAMPLES[kind]}`;
 }
 
-/** Returns the same text for the usual ways to write one address. */
+/** Returns one spelling for all usual ways to write the address of a repository. */
 export const plainAddress = (to: string): string => to.replace(/^s3:https?:\/\//, 's3:').replace(/\/+$/, '');
 
 /** True if the repositories are the same, or one lies in the other. */
@@ -54,6 +54,6 @@ export const secondOf = (time: string): string => `${time.slice(0, 19)}Z`;
 export const deletedText = (deleted: readonly ListedBackup[]): string =>
   deleted.map(({ id, at, dataAt }) => `${id.slice(0, 8)} of ${secondOf(dataAt ?? at)}`).join(', ');
 
-/** For a restore whose host was lost after it had got all files. */
+/** The message for a restore whose host was lost after it had received all files. */
 export const unknownOutcome = (volume: string): string =>
   `the outcome is unknown: ${volume} is complete, but may have either the restored files or its previous ones. It was restored if \`shoal volume ls\` shows the previous ones as set aside; otherwise check its contents`;

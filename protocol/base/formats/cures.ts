@@ -1,7 +1,7 @@
 /** Declares how each kind of problem ends. A new kind does not compile until it has an answer (rule U16). */
 import type { ProblemKind } from '../contract/problems.ts';
 
-/** The check of this kind names the fixes, since they depend on the state of the mesh. */
+/** Marks a kind whose own check computes the fixes, since they depend on the state of the mesh. */
 const FIXES = null;
 
 /** Each text is a cure that lies outside shoal, or in the user's files. It becomes the problem's only fix. */

@@ -7,7 +7,7 @@ export const dependsOnText = (dependencies: readonly Dependency[]): string =>
     )
     .join(',');
 
-/** Returns null if the text is not of that form. */
+/** Reads what `dependsOnText` writes. Returns null for any other text. */
 export function readDependsOn(text: string): Dependency[] | null {
   const parts = text.split(',').map((part) => readDependency(part.trim()));
   return parts.every((part) => part !== null) ? parts : null;

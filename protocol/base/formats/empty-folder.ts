@@ -1,4 +1,4 @@
-/** Tells a folder with data from one that a checkout or Docker has merely made. */
+/** Distinguishes a folder with data from an empty one that a checkout or Docker has created. */
 import { tryOr } from '../failures/try-or.ts';
 
 /** The part of Node's `opendirSync` that the search needs. */

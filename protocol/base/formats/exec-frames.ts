@@ -58,7 +58,7 @@ export function sizeOf({ payload }: ExecFrame): { columns: number; rows: number 
   return { columns: view.getUint16(0), rows: view.getUint16(2) };
 }
 
-/** Splits incoming data into frames. Throws one line for a frame that is too long to be one of ours. */
+/** Returns a function that splits incoming data into frames. It throws if a frame is too long for this protocol. */
 export function execFrameReader(): (chunk: Uint8Array) => ExecFrame[] {
   let pieces: Uint8Array[] = [];
   let missing = 0;

@@ -13,13 +13,13 @@ export const isSystemPath = (path: string): boolean => SYSTEM.test(path);
 export const isVolatilePath = (path: string): boolean =>
   /^\/$|^\/(?:proc|sys|dev|run|var\/run)(?:\/|$)|\.sock$/.test(path);
 
-/** True for a system path at which a user may keep data: none of the kernel or of Docker, and not the time zone. */
+/** True for a system path at which a user may keep data. That excludes the paths of the kernel, of Docker and of the time zone. */
 export const mayHoldData = (path: string): boolean =>
   isSystemPath(path) &&
   !isVolatilePath(path) &&
   !/^\/(?:var\/lib\/(?:docker|containerd)|etc\/(?:localtime|timezone))(?:\/|$)/.test(path);
 
-/** True for `/library` and the like, which `isSystemPath` matches together with `/lib64`. */
+/** True for paths such as `/library`, which `isSystemPath` matches only because its pattern also covers `/lib64`. */
 export const onlyLooksLikeSystemPath = (path: string): boolean =>
   /^\/lib(?!(?:x?32|64|exec)?(?:\/|$))/.test(path);
 
@@ -33,11 +33,11 @@ export function cleanPath(path: string): string {
   return `/${parts.join('/')}`;
 }
 
-/** Also true for the folder itself. */
+/** True if the path lies below the folder, or is the folder itself. */
 export const isBelow = (path: string, folder: string): boolean =>
   folder === '/' || `${path}/`.startsWith(`${folder}/`);
 
-/** Tells a bind mount from a named volume, as in `shoal volume ls`. Volume names contain no slash. */
+/** True if a name as in `shoal volume ls` is that of a bind mount. Names of named volumes contain no slash. */
 export const isFolder = (name: string): boolean => name.startsWith('/');
 
 /** True for the types of file systems that other machines may have too. */

@@ -31,7 +31,7 @@ function cleanName({ kind, name }: Grant): string | null {
   return route && more.length === 0 ? routeText({ ...route, port: null, redirect: null }) : null;
 }
 
-/** Returns a grant that an admin has typed in its stored form. */
+/** Converts a grant that an admin has typed into its stored form. */
 export function readGrant(typed: Grant): Grant | { why: string } {
   const { kind } = typed;
   const name = cleanName(typed);
@@ -45,7 +45,7 @@ export function baseName({ kind, name }: Grant): string {
   return kind === 'volume' ? name.replace(/[/:].*/s, '') : name;
 }
 
-/** Equal for all grants of one port, domain, volume, network or file. */
+/** Returns a key that is equal for all grants of one port, domain, volume, network or file. */
 export const subjectOf = (grant: Grant): string => `${grant.kind} ${baseName(grant)}`;
 
 export const grantText = ({ kind, name }: Grant): string => `the ${kind} ${name}`;

@@ -7,7 +7,7 @@ import { tarSplitter, textOf } from './tar.ts';
 /** The most chain keys that a receiver offers. */
 export const MAX_CHAINS = 2_000;
 
-/** One key for each layer, which also stands for all layers below it. Two chains with one key only cost a second transfer. */
+/** Returns one key for each layer, which also stands for all layers below it. A collision of two keys only costs a second transfer. */
 export function chainKeys(layers: readonly string[]): string[] {
   let key = 0n;
   return layers.map((digest) => {
@@ -53,7 +53,7 @@ export function readContents(): Contents {
   };
 }
 
-/** A smaller file always travels: finding out whether it is a layer takes longer than sending it. */
+/** A smaller file is always sent: finding out whether it is a layer takes longer than sending it. */
 const SMALL_BYTES = 64 * 1024;
 
 /**

@@ -7,11 +7,11 @@
 
 export * from './service-labels.ts';
 
-/** Begins all labels. On the mesh itself, such labels hold the settings of `docker swarm update`. */
+/** The prefix of all labels. On the mesh itself, labels with this prefix hold the settings of `docker swarm update`. */
 export const LABEL_PREFIX = 'shoal.';
-/** Begins the labels of the mesh that revoke the invites of a role (rule T6). */
+/** The prefix of the mesh's labels that revoke the invites of a role (rule T6). */
 export const ROTATED_PREFIX = 'shoal.rotated.';
-/** Begins the labels by which operators confirm an attribute of a worker, such as `node.hostname` (rule S3). */
+/** The prefix of the labels by which operators confirm an attribute of a worker, such as `node.hostname` (rule S3). */
 export const CONFIRMED_PREFIX = 'shoal.confirmed.';
 
 // ## Set by users on hosts

@@ -3,5 +3,5 @@
 export const inodeOf = ({ dev, ino, birthtimeMs }: Record<'dev' | 'ino' | 'birthtimeMs', number>): string =>
   `${dev}:${ino}:${birthtimeMs}`;
 
-/** A reboot may change the number of a device. */
+/** Removes the device number from a file's identity, since a reboot may change it. */
 export const withoutDevice = (inode: string): string => inode.slice(inode.indexOf(':') + 1);

@@ -1,4 +1,4 @@
-/** Tells the named volumes that a project declares from those that it only uses. */
+/** Distinguishes the named volumes that a project declares from those that it only uses. */
 import type { ServiceSpec } from '../contract/spec.ts';
 import { EXTERNAL_LABEL } from './labels.ts';
 

@@ -37,7 +37,7 @@ export function machineOf(platform: string): Machine {
   return { os, arch };
 }
 
-/** `platform` may be one part alone, such as `arm64`. */
+/** True if the platform names this machine's system and architecture. It may be one part alone, such as `arm64`. */
 export function isFor(platform: string, { os, arch }: Machine): boolean {
   const wanted = partsOf(platform);
   return (wanted.os ?? os) === os && (wanted.arch === undefined || wanted.arch === usual(arch));
@@ -57,6 +57,6 @@ export function emulatorNames(platform: string, machine: Machine): string[] {
   return PROCESSORS.find((names) => names.includes(arch)) ?? [arch];
 }
 
-/** True if the machine runs one of the platforms. No platforms, or a machine that has not said what it is, rule nothing out. */
+/** True if the machine runs one of the platforms. Also true if there are no platforms, or the machine's architecture is unknown. */
 export const fits = (platforms: readonly string[], machine: Machine): boolean =>
   platforms.length === 0 || machine.arch === '' || platforms.some((platform) => runsOn(platform, machine));

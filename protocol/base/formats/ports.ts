@@ -1,4 +1,2 @@
-/** The limit on published ports, which compose files and specifications are checked against. */
-
-/** A service can publish this many ports, since a claim fits no more. */
+/** The limit on the published ports of a service, since no more fit into a claim. */
 export const MAX_PORTS = 200;

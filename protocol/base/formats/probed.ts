@@ -1,4 +1,4 @@
-/** What a container has answered at its front pages. Its claim keeps that, so it ends with the task (rule E24). */
+/** The responses of a container at its front pages. They are stored in its claim, so they end with the task (rule E24). */
 
 import { integer, list, object, oneOf, optional, text } from '../wire/shape.ts';
 
@@ -7,7 +7,7 @@ export const MAX_URL = 500;
 export const NO_ANSWER = 0;
 
 const answer = object({
-  /** of the last request, or `NO_ANSWER` */
+  /** the HTTP status of the last request, or `NO_ANSWER` */
   status: integer(0, 999),
   /** where the redirects have led, without the query */
   to: optional(text(MAX_URL)),
@@ -26,13 +26,13 @@ export const probedShape = object({
 export type PageAnswer = ReturnType<typeof answer>;
 export type Probed = ReturnType<typeof probedShape>;
 
-/** Tells a host that will probe from one of release 0.5, which never does. */
+/** An empty result. It distinguishes a host that has yet to probe from a host of release 0.5, which never probes. */
 export const NOT_PROBED: Probed = { release: '', key: 0, pages: [] };
 
 export const isServed = ({ status, flaw }: PageAnswer): boolean =>
   !flaw && status !== NO_ANSWER && status < 500;
 
-/** A working API or a private site may refuse its front page. */
+/** Statuses 401, 403 and 404 count as working, since an API or a private site may refuse its front page. */
 export const works = (one: PageAnswer): boolean =>
   isServed(one) && (one.status < 400 || [401, 403, 404].includes(one.status));
 

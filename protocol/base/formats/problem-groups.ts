@@ -27,20 +27,20 @@ export function groupProblems(problems: readonly Problem[]): ProblemGroup[] {
 const isAboutData = ({ kind, failover }: Problem): boolean =>
   kind === 'waits-for-data' || failover !== undefined;
 
-/** Returns the problems of a group whose fixes are shown. The others end with these (rule U16). */
+/** Returns the problems of a group whose fixes are shown. Fixing these also ends the other problems of the group (rule U16). */
 export function problemsToFix({ cause, effects }: ProblemGroup): Problem[] {
   if (roleOf(cause) === 'loss') {
     const waiting = effects.filter(isAboutData);
     return waiting.length === 0 || cause.fixes?.some(({ command }) => command) ? [cause] : waiting;
   }
-  // The problems that a failed migration brings about know the way back, and its own problem may not.
+  // A failed migration may offer no rollback itself, while the problems that it causes do.
   return [
     [cause, ...effects].find((one) => (one === cause ? one.rollback : one.rollback?.type === 'stack')) ??
       cause,
   ];
 }
 
-/** For lists that are not grouped: takes the fixes off the problems that end with another one. */
+/** For lists that are not grouped: removes the fixes of problems that end when another problem is fixed. */
 export function withShownFixes(problems: readonly Problem[]): Problem[] {
   const toFix = new Set(groupProblems(problems).flatMap(problemsToFix));
   return problems.map((problem) => (toFix.has(problem) ? problem : { ...problem, fixes: [] }));

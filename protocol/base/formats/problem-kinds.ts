@@ -17,7 +17,7 @@ interface Treatment {
   role: 'loss' | 'failure' | 'answers' | 'update' | 'effect' | 'alone';
   /** problems of this kind that begin together make one alert, as after a power cut */
   isShared: boolean;
-  /** the most that it can mean for the version of a service; null: nothing */
+  /** the highest weight that such a problem can have for a service's release; null: none */
   weight: Weight | null;
   /** a reboot mutes it if the host affects its subject, has one of its standby copies, or is in the mesh at all; null: never */
   reboot: 'subject' | 'copies' | 'mesh' | null;
@@ -50,7 +50,7 @@ export const PROBLEM_KINDS: Record<ProblemKind, Treatment> = {
   'outdated-files': { delayS: 600, role: 'alone', isShared: false, weight: null, reboot: null },
   'slow-crashes': { delayS: 10, role: 'failure', isShared: false, weight: 'fails', reboot: 'subject' },
   'path-fails': { delayS: 10, role: 'answers', isShared: false, weight: 'fails', reboot: null },
-  // Scripts run their migrations after the deploy, and exit code 1 would skip that cure.
+  // Deploy scripts run their migrations after the deploy. If the deploy exited with code 1, they would skip the migration that ends the error.
   'server-error': { delayS: 60, role: 'failure', isShared: false, weight: 'warns', reboot: null },
   'out-of-memory': { delayS: 10, role: 'alone', isShared: false, weight: 'warns', reboot: null },
   'waits-for-data': { delayS: 10, role: 'effect', isShared: false, weight: 'delays', reboot: 'subject' },

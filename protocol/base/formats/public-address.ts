@@ -1,4 +1,4 @@
-/** Tells addresses whose packets may cross the internet. */
+/** Recognizes and normalizes addresses whose packets may cross the internet. */
 import { blockWith, isPrivate } from '../addresses/range.ts';
 
 export function isPublic(address: string): boolean {

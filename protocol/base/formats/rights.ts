@@ -3,7 +3,7 @@ import { RIGHTS, type Right, type User } from '../contract/rights.ts';
 
 export const allows = (held: Right, needed: Right): boolean => RIGHTS.indexOf(held) >= RIGHTS.indexOf(needed);
 
-/** Returns the user if it is kept to its stacks, as all but admins are. */
+/** Returns the user if it is limited to its stacks, and undefined for an admin. */
 export const limited = (user: User | undefined): User | undefined =>
   user?.role === 'admin' ? undefined : user;
 

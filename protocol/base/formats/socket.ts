@@ -1,4 +1,4 @@
-/** The mount of Docker's socket, as both compose files and hosts know it (rule A1). */
+/** Recognizes the path of Docker's socket, in compose files and on hosts (rule A1). */
 import { cleanPath } from './folder.ts';
 
 export const isSocketPath = (path: string): boolean => /^(\/var)?\/run\/docker\.sock$/.test(cleanPath(path));

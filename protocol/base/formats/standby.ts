@@ -50,7 +50,7 @@ const standbyLabel = (bySource: Readonly<Record<string, GivenStandby>>): string 
     .map(([source, given]) => `${source}:${settingsText(given)}`)
     .join(';');
 
-/** Writes the labels for these sources of a service's mounts. Older hosts know only the first, and take `fenced` for `manual`. */
+/** Writes the labels for these sources of a service's mounts. Older hosts know only `shoal.copies`, so they treat `fenced` as `manual`. */
 export function standbyLabels(bySource: Readonly<Record<string, GivenStandby>>): Record<string, string> {
   const fenced = Object.keys(bySource).filter((source) => bySource[source]?.isFenced);
   const pauses = Object.entries(bySource).flatMap(([source, { maxPauseMs }]) =>
@@ -66,7 +66,7 @@ export function standbyLabels(bySource: Readonly<Record<string, GivenStandby>>):
 const wordsIn = (label: unknown): string[] =>
   typeof label === 'string' ? label.split(',').map((one) => one.trim()) : [];
 
-/** Reads the settings from the labels of a service. A string names the label, and what is wrong with it. */
+/** Reads the settings from the labels of a service. Returns a message that names the label if one is wrong. */
 export function readStandbyLabels(
   labels: Record<string, string> = {},
 ): Map<string, StandbySettings> | string {

@@ -31,7 +31,7 @@ export function uploadName(image: string, { stack, id }: Upload): string {
   return `${REGISTRY}/${partOf(stack)}/${words.join('-')}:${id.replace('sha256:', '')}`;
 }
 
-/** Returns null for any other name. */
+/** Returns null if the name is not that of an upload. */
 export function uploadOf(image: string): Upload | null {
   const [, part, digest] = UPLOAD.exec(image) ?? [];
   if (part === undefined) return null;

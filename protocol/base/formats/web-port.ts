@@ -1,4 +1,4 @@
-/** Tells ports that may serve HTTP from those that never do. */
+/** Distinguishes ports that may serve HTTP from those that never do. */
 
 /** SSH, mail, DNS, LDAP, databases and brokers */
 const OTHER_PORTS = new Set([

@@ -1,7 +1,4 @@
-/**
- * All lists of words by which shoal guesses from users' names. Don't add to them, since renaming must change nothing but names.
- * Resets and dumps are brakes against data loss, and each prints a note. The other lists only tell what 0.5 did with a service.
- */
+/** All word lists by which shoal guesses something from the names that users have chosen. Don't add to them: when a user renames something, nothing else should change. The lists for resets and dumps prevent data loss, and a match prints a note. The other lists only tell what 0.5 did with a service. */
 
 /** as in `artisan migrate:fresh --seed` */
 export const OF_RESETS =

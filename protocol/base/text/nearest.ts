@@ -70,7 +70,7 @@ const isOpposite = (typed: string, known: string): boolean => {
 const READING =
   /^(get|cat|show|view|read|print|dump|export|list|ls|ps|inspect|describe|stat|stats|status|top|logs?|events|history|why|version|hosts|stacks|services|updates)$/;
 
-/** Like `hint`, for flags and commands: it never proposes the opposite of what was typed, nor a change to one who wants to read. */
+/** Like `hint`, for flags and commands. It never proposes the opposite of what was typed, nor a command that changes something for one that reads. */
 export const wordHint = (word: string, known: readonly string[]): string =>
   hint(
     word,

@@ -1,4 +1,4 @@
-/** Decides which problems of an outcome a command answers for. It prints the others as warnings (rule C59). */
+/** Decides which problems of a release's outcome count against a command. The command prints the other problems as warnings (rule C59). */
 import type { Problem } from '../contract/problems.ts';
 import type { Wanted } from '../contract/results.ts';
 import type { ServiceInfo, TaskInfo, WeighedProblem } from '../contract/services.ts';
@@ -9,15 +9,15 @@ import { isSettled, makesVersion, type Standing } from './standing.ts';
 export interface Scope {
   /** the domains that must work; absent: a domain's problem counts only if it is new */
   domains?: 'all' | readonly string[];
-  /** the services before the command; the first look counts too, unless the command has restarted `tasks` */
+  /** the services as they were before the command; the agent's first answer counts as such too, unless the command has restarted `tasks` */
   before?: readonly ServiceInfo[];
-  /** the command makes no version, and waits only for the tasks of these names */
+  /** set if the command creates no new version, and waits only for the tasks of these names */
   tasks?: readonly string[];
 }
 
 export const isCrash = ({ kind }: Problem): boolean => kind === 'crashing' || kind === 'slow-crashes';
 
-/** Hides the other tasks of a service, and its update. A task that exits with code 0 has survived its restart. */
+/** Reduces a service to the named tasks, and hides its update. A task that exits with code 0 counts as having survived its restart. */
 export function narrowed(service: ServiceInfo, all: readonly TaskInfo[], names: readonly string[]) {
   const own = all.filter(({ serviceId, name }) => serviceId === service.id && names.includes(name));
   const tasks = [...Map.groupBy(own, ({ name }) => name).values()].map((ofSlot): TaskInfo => {
@@ -35,14 +35,14 @@ function answersFor({ domains, before = [] }: Scope, { key, kind, subject }: Pro
   return !before.some(({ outcome }) => outcome?.problems.some((old) => old.key === key && old.kind === kind));
 }
 
-/** A domain's closed port is a problem of its service, but is excused like one of the domain. */
+/** True if a domain's ports were closed before the command. The problem belongs to the service, but is excused like an old problem of the domain. */
 function wasClosed({ domains, before = [] }: Scope, { key, ports = [] }: WeighedProblem): boolean {
   if (domains || ports.length === 0) return false;
   const earlier = before.flatMap(({ outcome }) => outcome?.problems ?? []).filter((old) => old.key === key);
   return ports.every((port) => earlier.some((old) => old.ports?.includes(port)));
 }
 
-/** `standings` has the order of `wanted`. Services that run fail only once all do, since any of them may be the fix. */
+/** Adds the problems that count against the command. `standings` has the order of `wanted`. A service whose tasks run fails only once the tasks of all services run, since any of the others may fix it. */
 export function withOutcomes(
   standings: readonly Standing[],
   wanted: readonly Wanted[],

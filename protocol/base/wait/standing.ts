@@ -21,7 +21,7 @@ export interface Standing {
   isScheduled: boolean;
   /** a later command has asked for another release */
   isReplaced: boolean;
-  /** nothing is missing for now but the end of a watch */
+  /** only the end of the monitoring period is still missing */
   isWatched: boolean;
   update: ServiceInfo['update'];
   /** what the update does now, or why it has failed; null if there is nothing to say */
@@ -32,7 +32,7 @@ export interface Standing {
   troubled: TaskInfo[];
   /** tasks of the wanted release that run or have finished */
   arrived: TaskInfo[];
-  /** running tasks of a job whose end other services wait for, or its own next version */
+  /** running tasks of a job for whose end other services, or the job's own next version, are waiting */
   jobs: TaskInfo[];
   /** other services wait for this job, and it has begun a run that this command has asked for or waits for */
   hasOutput: boolean;
@@ -42,9 +42,9 @@ export interface Standing {
   heldBackBy?: ServiceInfo['heldBackBy'];
   /** absent with an agent of 0.5 */
   outcome?: ServiceInfo['outcome'];
-  /** the problems of the outcome that the command answers for */
+  /** the problems of the outcome that count against the command */
   problems: Problem[];
-  /** the one that holds the service back although its tasks run */
+  /** the problem that keeps the service from being done although its tasks run */
   fault?: Problem | undefined;
 }
 

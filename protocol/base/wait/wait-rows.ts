@@ -1,4 +1,4 @@
-/** Describes what a wait waits for, as the rows of a table. */
+/** Describes the progress of the services that a command waits for, as the rows of a table. */
 
 import type { WaitRow } from '../contract/operations.ts';
 import type { TaskInfo, TaskState } from '../contract/services.ts';
@@ -15,11 +15,11 @@ const kindOf = ({ isDone, isWatched }: Standing): WaitRow['kind'] => {
 const hasFailed = ({ state, isFormer }: TaskInfo): boolean =>
   (state === 'failed' || state === 'unhealthy') && !isFormer;
 
-/** Joins a task's message with what its host has told. */
+/** Joins a task's message with the start-up step that its host has reported. */
 export const taskText = ({ message, activity }: TaskInfo): string | null =>
   [activity?.step, message].filter((text) => text).join('; ') || null;
 
-/** Only the host of a task knows that it pulls. */
+/** Returns `pulling` if the task's host reports a pull, since no other host knows of it. */
 export const shownState = ({ state, activity }: TaskInfo): TaskState =>
   activity?.isPulling ? 'pulling' : state;
 
@@ -32,7 +32,7 @@ const taskRow = (task: TaskInfo): WaitRow => ({
   kind: hasFailed(task) ? 'failure' : 'wait',
 });
 
-/** Failed tasks come first, then those whose image moves. */
+/** Failed tasks come first, then tasks whose image is being downloaded. */
 const rank = (task: TaskInfo): number => (hasFailed(task) ? 2 : Number(Boolean(task.activity?.moves)));
 
 /** Returns a row for the service, and one for each of its tasks that does not run. */

@@ -9,11 +9,11 @@ import { judge, makesVersion, type Standing } from './standing.ts';
 
 export const DEFAULT_TIMEOUT_MS = 60_000;
 
-/** A changed service must stay complete for this long, so that other hosts learn of it. The command's own watch counts. */
+/** A changed service must stay complete for this long, so that other hosts learn of it. The command's own monitoring period counts towards this. */
 const SETTLE_MS = 500;
 
 export interface WaitLimits {
-  /** longest time to wait, without the watches; absent: `DEFAULT_TIMEOUT_MS` after the last progress */
+  /** longest time to wait, not counting monitoring periods; absent: `DEFAULT_TIMEOUT_MS` after the last progress */
   timeoutMs?: number;
   /** how long new tasks must run; absent: as their services say */
   monitorMs?: number;
@@ -53,7 +53,7 @@ export function createWait(
   const hasNoUpdate = ({ id }: Standing): boolean =>
     limits.tasks !== undefined ||
     changed.some(({ result }) => result.id === id && result.result === 'created');
-  // Beside other new services, one may crash only until its database is ready.
+  // If several services have changed, one may be crashing only until its database is ready.
   const isInLoop = (all: Standing[]): boolean => {
     const late = all.filter(({ isDone }) => !isDone);
     return (
@@ -100,7 +100,7 @@ export function createWait(
     completeAt = isComplete ? (completeAt ?? now) : undefined;
     const isStable = isDone && (changed.length === 0 || now - (completeAt ?? now) >= SETTLE_MS);
     const isSpent = spentMs >= (limits.timeoutMs ?? DEFAULT_TIMEOUT_MS);
-    // A watch that is under way may still end well, unless another service is missing too.
+    // A monitoring period that is under way may still end well, unless another service is not done either.
     const mayEndWell = spentMs > 0 && !isDone && standings.every((one) => one.isDone || one.isWatched);
     const isHopeless = limits.timeoutMs === undefined && isInLoop(standings);
     const isLate = (isSpent && !mayEndWell) || isHopeless;
@@ -117,15 +117,15 @@ const hasUsedItsTries = ({ troubled }: Standing): boolean =>
 const hasCrashedAgain = ({ troubled, problems }: Standing): boolean =>
   problems.some(isCrash) && troubled.some(({ state }) => state === 'failed');
 
-/** True if the time does not count towards the timeout. Each restart begins another watch, so only the first one is free. */
+/** True if the time does not count towards the timeout. Each restart begins another monitoring period, so only the first one is exempt. */
 function isFreeWatch({ isWatched, fault, arrived }: Standing, hasNoUpdate: boolean): boolean {
   if (!hasNoUpdate) return isWatched;
-  // Its tasks have outlasted their watch, and will either crash again or soon count as recovered.
+  // The tasks have run for their monitoring period, and will either crash again or soon count as recovered.
   if (fault) return isCrash(fault);
   return isWatched && !arrived.some(({ restarts }) => restarts);
 }
 
-/** Attempts of a pull or a job that always count as progress. Otherwise one that fails again and again would hold the wait for ever. */
+/** This many attempts of a pull or a job always count as progress. Without a limit, one that keeps failing would prolong the wait for ever. */
 const FREE_ATTEMPTS = 3;
 
 /** Returns a function that tells whether more tasks run, bytes of an image have moved, or an awaited job works. */

@@ -11,11 +11,11 @@ export function anonymousNote(service: string, path: string): string {
   return `${fact(service, path)}. For a new, empty named volume, add \`${key}:${path}\` to the service's volumes, and \`${key}:\` to the top-level volumes`;
 }
 
-/** A database whose image brings seed data looks like a folder of code, so only the operator can tell. */
+/** The note for an anonymous volume that the image fills. A database whose image brings seed data looks like a folder of code, so only the operator can tell which it is. */
 export const filledNote = (service: string, path: string): string =>
   `${service}: each update deletes what tasks have written in ${path}, since the image has files there. If that is data, mount a named volume at this path`;
 
-/** The same note for Docker's clients, which may have no compose file. */
+/** Like `anonymousNote`, for Docker's clients, which may have no compose file. */
 export const anonymousWarning = (service: string, path: string): string =>
   `${fact(service, path)}. For a new, empty named volume mount \`source=${keyOf(service, path)},target=${path}\``;
 

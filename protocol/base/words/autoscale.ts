@@ -7,7 +7,7 @@ export function coresText(cpus: number): string {
   return `${rounded} ${rounded === 1 ? 'core' : 'cores'}`;
 }
 
-/** Follows a count, as in `5/5 (auto 2-8)`. */
+/** Returns the autoscale bounds that follow a replica count, as in `5/5 (auto 2-8)`. */
 export const boundsSuffix = (info: AutoscaleInfo | undefined): string =>
   info && info.min > 0 ? ` (auto ${info.min}-${info.max})` : '';
 
@@ -24,7 +24,7 @@ export function lastScalingText(info: AutoscaleInfo | undefined): string | null 
   return `${scalingText(from, info.count)} at ${time}: ${scalingCause(info.lastChange)}`;
 }
 
-/** Follows the service's name. */
+/** Describes the autoscaling of a service, in words that follow its name. */
 export function autoscaleText(info: AutoscaleInfo): string {
   const { min, max, cpus } = info;
   if (min === 0) return 'does not follow its load while it is scaled to 0';

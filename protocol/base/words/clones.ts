@@ -1,4 +1,4 @@
-/** Names the stacks of drills, and words their figures. */
+/** Recognizes the stacks of drills, and describes their results. */
 import type { DrillFigures } from '../contract/clones.ts';
 
 export const DRILL_TIMEOUT_MS = 300_000;

@@ -1,4 +1,4 @@
-/** Words the state of encryption between hosts. */
+/** Describes the state of encryption between hosts. */
 import type { EncryptionInfo } from '../contract/encryption.ts';
 import { fewOf } from '../text/few-of.ts';
 

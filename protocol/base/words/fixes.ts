@@ -1,4 +1,4 @@
-/** Makes and words the fixes of problems. */
+/** Creates and describes the fixes of problems. */
 import type { Fix, Problem } from '../contract/problems.ts';
 
 /** A fix that no single command carries out. `does` is an instruction, such as `switch h2 on`. */
@@ -10,7 +10,7 @@ export const hasCommand = ({ command }: Fix): boolean => command !== null;
 export const effectText = ({ does, loses }: Fix): string =>
   loses === null ? does : `${does}, and loses ${loses}`;
 
-/** Words a fix for the middle of a message. */
+/** Describes a fix, for use in the middle of a message. */
 export const fixText = (fix: Fix): string =>
   fix.command === null ? effectText(fix) : `\`${fix.command}\` ${effectText(fix)}`;
 
@@ -18,7 +18,7 @@ type Advised = Pick<Problem, 'done' | 'fixes'>;
 
 const allFixesText = ({ fixes = [] }: Advised): string => fixes.map(fixText).join('; or ');
 
-/** Programs that were written before `fixes` existed read their advice in `done`. */
+/** Appends the fixes to the text in `done`, where programs that were written before `fixes` existed read their advice. */
 export function withFixesInDone<T extends Advised>(problem: T): T {
   const done = [problem.done, allFixesText(problem)].filter(Boolean).join('; ');
   return { ...problem, done: done || null };

@@ -4,11 +4,11 @@ import type { JobInfo, JobRun } from '../contract/jobs.ts';
 export const isFailed = (result: JobRun['result'] | null | undefined): boolean =>
   result === 'failed' || result === 'timed-out' || result === 'lost';
 
-/** Returns the task that speaks for a run: one that has failed, else the first. */
+/** Returns the task whose result stands for the whole run: one that has failed, else the first. */
 export const verdictOf = (tasks: readonly JobRun[]): JobRun | undefined =>
   tasks.find(({ result }) => isFailed(result)) ?? tasks[0];
 
-/** Returns the task that speaks for the last run that has ended. */
+/** Returns the task whose result stands for the last run that has ended. */
 export function lastEnded({ runs, isRunning }: JobInfo): JobRun | undefined {
   const ended = runs.filter(({ result }) => result !== 'running');
   const present = isRunning ? runs[0]?.scheduledAt : undefined;

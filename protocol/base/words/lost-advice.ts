@@ -1,4 +1,4 @@
-/** Words the ways to end the wait for a lost volume, for the agent and the command line. */
+/** Describes the ways to end the wait for a lost volume, for the agent and the command line. */
 export const lostAdvice = (volume: string, isOnEachHost: boolean): string =>
   isOnEachHost
     ? `run \`shoal volume restore ${volume} --host HOST < FILE\` for each host that had data, then \`shoal volume forget ${volume}\``

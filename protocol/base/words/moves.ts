@@ -1,4 +1,4 @@
-/** Words what a move has copied, and what is left on a drained host. */
+/** Describes what a move has copied, and what is left on a drained host. */
 
 import type { HostInfo } from '../contract/hosts.ts';
 import type { Copied, Left } from '../contract/moves.ts';
@@ -44,10 +44,7 @@ const REPORT_LAG_MS = 1_500;
 /** timeout for a new report, since not every host hears from every other */
 const REPORT_MS = 5_000;
 
-/**
- * Returns null until a report has come that was made during the wait: an older one may lack containers that have just started, and an
- * agent that has just started has none. A host that is down has no containers, since they cannot be listed.
- */
+/** Returns the number of containers on a host, or null until a load report has come that was made during the wait. An older report may lack containers that have just started, and an agent that has just started has no report. A host that is down counts as empty, since its containers cannot be listed. */
 export function containersOn({ state, self, load }: HostInfo, waitedMs: number): number | null {
   if (!['alive', 'unknown', 'suspect'].includes(state)) return 0;
   if (load && (self || load.containers > 0 || load.ageMs + REPORT_LAG_MS <= waitedMs)) return load.containers;
@@ -69,7 +66,7 @@ export const usedOn = (volumes: readonly VolumeInfo[], host: string): VolumeInfo
 export const movedByDrain = (volumes: readonly VolumeInfo[], host: string): VolumeInfo[] =>
   volumes.filter((one) => one.hostId === host && one.services.length > 0 && !one.isRemote && !one.unnamed);
 
-/** Says for each of these volumes that has no name what its task loses on another host, or that it stays. */
+/** Returns a line for each anonymous volume among these: either its task loses the files on another host, or it stops because it cannot move. */
 export const leftBehind = (volumes: readonly VolumeInfo[]): string[] =>
   volumes.flatMap(({ name, host, unnamed }) =>
     unnamed?.isDatabase
@@ -100,7 +97,7 @@ export function stayingLines(volumes: readonly VolumeInfo[], { id, name: host }:
   return [...leftBehind(used), ...lines];
 }
 
-/** Lists what `whatif` holds against a drain. `stayingLines` names the tasks that wait for their data. */
+/** Lists the warnings of `whatif` about a drain. Tasks that wait for their data are left to `stayingLines`. */
 export function drainWarnings({ tasks, dark, notes }: WhatIfCase): string[] {
   const unplaced = tasks.filter(({ outcome }) => outcome === 'no-host');
   const unserved = dark.filter(({ isBrief }) => !isBrief);

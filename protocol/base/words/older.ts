@@ -1,7 +1,4 @@
-/**
- * Reads the sentences that older rows and agents have in place of kinds. No other file may decide by shoal's own words.
- * The words here are frozen copies: they stay as they are when a message is reworded.
- */
+/** Reads the sentences that older rows and agents have in place of kinds. No other file may base a decision on the text of shoal's own messages. The texts here are fixed copies: they stay as they are when a message is reworded. */
 import type { FailureKind } from '../contract/errors.ts';
 import type { ChangeKind, DeployResult, Difference, ListedChange } from '../contract/results.ts';
 import type { Failed, Failure, Reason } from '../reasons/reason.ts';
@@ -54,7 +51,7 @@ const isOfFailure = ({ note, failure }: Lines): boolean =>
 const kindBy = <Kind>(words: [Kind, RegExp][], text: string): Kind | undefined =>
   words.find(([, form]) => form.test(text))?.[0];
 
-/** The changes of 0.5 that anything decides by. */
+/** Recognizes those change texts of release 0.5 on which some decision depends. */
 const CHANGES: [ChangeKind, RegExp][] = [
   ['replicas', /^replicas /],
   ['started', /^started$/],
@@ -83,7 +80,7 @@ export const hasChange = (result: Changes, kind: ChangeKind): boolean =>
 export const restOf = ({ rest, restKinds }: { rest: string[]; restKinds: string[] | undefined }) =>
   rest.map((text, at) => ({ kind: restKinds?.[at] ?? olderChange(text).kind, text }));
 
-/** An agent of 0.5 does not say which mounts and networks have options, so all of them count. */
+/** An agent of 0.5 does not say which mounts and networks have options, so all of them count as private. */
 const PRIVATE_KEYS =
   /^(environment|(container )?label|command|entrypoint|healthcheck test|log driver options|mounts|networks|resources reservations devices)\b/;
 

@@ -1,4 +1,4 @@
-/** Words the restore that takes a release back, and tells what a restore has left undone. */
+/** Describes the restore that takes a release back, and tells what a restore has left undone. */
 
 import type { RestoreOffer } from '../contract/backups.ts';
 import type { Restored } from '../contract/restore.ts';

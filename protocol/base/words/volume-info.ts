@@ -1,4 +1,4 @@
-/** Words the copies of a volume. */
+/** Describes the copies of a volume. */
 
 import type { Recovery, StandbyLine, VolumeCopy, VolumeInfo } from '../contract/volume-info.ts';
 import { isSetAside } from '../formats/standby.ts';
@@ -66,7 +66,7 @@ export function recoveryName({ kind, until }: Recovery, host: string): string {
 
 const OWN_WRITES = 'may have writes that no other copy has';
 
-/** Words how to delete a copy that may have writes of its own (rule D20). The caller supplies the subject. */
+/** Advises how to delete a copy that may have writes of its own (rule D20). The caller supplies the subject of the sentence. */
 export function saveFirstText(volume: string, host = 'HOST'): string {
   const copy = `${shellWord(volume)} --host ${host}`;
   return `${OWN_WRITES}: save it with \`shoal volume backup ${copy} > FILE\` before you delete it with \`shoal volume rm ${copy}\``;

@@ -1,4 +1,4 @@
-/** Gives services their virtual IPs. The row gets the stamp of the service's other rows, so that all make one event (rules L3, L4). */
+/** Returns the blocks of virtual IPs that are in use (rules L3, L4). */
 
 import { chooseBlock } from '../../base/addresses/service-block.ts';
 import type { DeployResult } from '../../base/contract/results.ts';
@@ -10,7 +10,7 @@ import { liveServices } from '../../model/services/read.ts';
 import { writeGroup } from '../../model/services/write.ts';
 import type { Origin, Step } from '../guards/change.ts';
 
-/** Returns the blocks that services have. `giveAddresses` adds to them, so that a deploy reads them only once. */
+/** `giveAddresses` adds to the set, so a deploy reads them only once. */
 export const takenBlocks = ({ table }: State): Set<number | null> =>
   new Set(liveServices(table).map((id) => storedBlock(table, id)));
 
@@ -20,7 +20,7 @@ function giveAddresses(state: State, id: string, name: string, taken: Set<number
   writeGroup(state, id, ADDRESSES_GROUP, block);
 }
 
-/** Gives addresses to a new service, and to one of an older version that now asks for them (rule L4). */
+/** Gives virtual IPs to a new service, and to a service stored by an older shoal that now asks for them (rule L4). The row gets the stamp of the service's other rows, so that all make one event. */
 export function withAddresses(
   state: State,
   result: DeployResult,
@@ -29,7 +29,7 @@ export function withAddresses(
   taken: Set<number | null>,
 ): DeployResult {
   if (storedBlock(state.table, result.id) !== null) return result;
-  // A backup, and a Docker client that scales a service, repeat the stored mode.
+  // A restore, and a Docker client that scales a service, only repeat the stored endpoint mode: that is no request.
   const isAsked =
     saysVip(spec) && origin !== 'restore' && !(origin === 'docker' && held && saysVip(held.spec));
   if (held && !isAsked) return result;

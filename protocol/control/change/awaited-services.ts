@@ -22,7 +22,7 @@ export function isFailing(state: State, service: Service): boolean {
   );
 }
 
-/** True if the service keeps something for another one that still fails, and that is none of these steps. */
+/** True if the service has deferred removals that wait for another service, which still fails and is not among `steps`. */
 export function waitsForOthers(state: State, { deferred }: Service, steps: readonly Step[]): boolean {
   return (deferred?.awaits ?? [])
     .filter((name) => steps.every(({ spec }) => spec.Name !== name))

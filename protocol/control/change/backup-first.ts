@@ -90,7 +90,7 @@ export function releasedStacks(state: State, change: Change): Released[] {
 export const lacksBackup = ({ wantsBackup, backupAt }: Released): boolean =>
   wantsBackup && backupAt === undefined;
 
-/** Docker's clients cannot try again, and `--replace-compose` has stopped its containers by now. */
+/** Exempts Docker's clients, which cannot try again, and `--replace-compose`, which has already stopped its containers. */
 export function refuseWithoutBackup(change: Change, all: readonly Released[]): Failure | null {
   const stack = all.find(lacksBackup)?.plan.name;
   if (stack === undefined || change.backup || change.origin === 'docker' || change.replacesCompose)
@@ -102,7 +102,7 @@ export function refuseWithoutBackup(change: Change, all: readonly Released[]): F
   );
 }
 
-/** The duty makes the backup. */
+/** Only stores a request. The duty `backup` then makes the backup. */
 export function requestBackup(state: State, stack: string): Failure | null {
   const plan = stackPlan(state, stack);
   if (!plan) return failure('NOT_FOUND', `the stack ${stack} has no backups: see \`shoal backups ls\``);

@@ -12,10 +12,7 @@ export function writeCount(state: State, id: string, count: number, change?: Sto
   writeGroup(state, id, COUNT_GROUP, change ? { count, seen, change } : { count, seen });
 }
 
-/**
- * Call this after a change of `held`. The replicas that it had stay, within the new bounds, also if they were a fixed number
- * until now. A service that had none begins at its minimum.
- */
+/** Call this after `held` was changed. The service keeps its number of replicas, within the new bounds, even if that number was fixed until now. A service that had no replicas begins at its minimum. */
 export function keepCount(state: State, held: Service): void {
   const after = readService(state.table, held.id);
   if (!after?.autoscale) return;

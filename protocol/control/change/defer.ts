@@ -1,4 +1,4 @@
-/** Decides what a deploy takes away last (rule C91). `commands/deploy/finish.ts` does that, once the deploy has worked. */
+/** Decides which removals a deploy defers (rule C91). `commands/deploy/finish.ts` carries them out once the deploy has worked. */
 
 import type { Failure } from '../../base/contract/errors.ts';
 import type { UnfinishedDeploy } from '../../base/contract/results.ts';
@@ -25,7 +25,7 @@ import { prunedLast } from './pruned-last.ts';
 import { groupsToWrite } from './spec-rows.ts';
 
 interface Deferral {
-  /** they replace what these services keep at present */
+  /** the new deferred removals of each service, which replace its present ones */
   removals: Map<Service, DeferredRemovals>;
   /** names of the services that must work before anything is taken away */
   awaits: string[];
@@ -46,7 +46,7 @@ export function planDeferral(state: State, change: Change): Deferral {
     return origin === 'rollback' ? { removals: new Map(), awaits: [] } : keepYielded(state, held);
   const mates = untouchedBy(state, change).filter((one) => one.stack === stack);
   const deferral = deferRemovals(state, change, mates);
-  // With `--only`, a service goes on keeping what a failed one outside this deploy needs.
+  // With `--only`, a service keeps its deferred removals while they wait for a failing service outside this deploy.
   for (const service of held)
     if (waits && !service.deferred?.pruned && waitsForOthers(state, service, steps))
       deferral.removals.delete(service);
@@ -54,7 +54,7 @@ export function planDeferral(state: State, change: Change): Deferral {
   return { ...deferral, awaits: [...new Set(deferral.awaits)] };
 }
 
-/** The deploy that mends the last failed service also ends what a service outside it keeps for that one. */
+/** A deploy that fixes the last failing service also takes over the removals that `mate`, a service outside the deploy, has deferred for it. */
 function takeOver(
   state: State,
   { removals, awaits }: Deferral,
@@ -69,7 +69,7 @@ function takeOver(
   awaits.push(...mended);
 }
 
-/** A change of a returned release writes it without the addresses that have a new owner, so it keeps those that it still serves. */
+/** A change to a rolled-back service omits the addresses that now belong to other services. Their removal is deferred, so the service keeps those that it still serves. */
 function keepYielded(state: State, held: readonly Service[]): Deferral {
   const removals = new Map<Service, DeferredRemovals>();
   for (const service of held.filter(({ failedSpec, deferred }) => failedSpec && !deferred)) {
@@ -98,7 +98,7 @@ function deferRemovals(state: State, change: Change, mates: readonly Service[]):
   for (const service of waits ? prunedLast(state, change, updating, asked) : [])
     removals.set(service, { ...keptAddresses(state, service, asked), pruned: 'running' });
   const moved = [...removals.values()].flatMap((one) => one.moved);
-  // The command cannot wait for a new owner outside it, and the second request checks that one anyway.
+  // The command cannot wait for a new owner that is not part of this deploy. The finishing request checks that owner anyway.
   const isAwaited = ({ Name }: ServiceSpec): boolean =>
     mates.every((mate) => mate.ownName !== Name || isFailing(state, mate));
   const newOwners = owners.filter(
@@ -132,7 +132,7 @@ export function writeDeferred(state: State, { id, deferred }: Service, removals:
   else if (deferred) writeGroup(state, id, DEFERRED_GROUP, null);
 }
 
-/** Writes all rows with one stamp. Undefined: nothing is kept, so the deploy needs no second request. */
+/** Writes all rows with one stamp. Returns undefined if nothing is deferred, so that the deploy needs no second request. */
 export function writeDeferral(state: State, { removals, awaits }: Deferral): UnfinishedDeploy | undefined {
   for (const [service, kept] of removals) writeDeferred(state, service, { ...kept, awaits });
   return [...removals.values()].some(keepsAnything) ? { stamp: state.meta.hlc, awaits } : undefined;

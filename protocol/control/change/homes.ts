@@ -40,9 +40,7 @@ import { volumeOfId } from '../../rows/records/volume.ts';
 import { protectedSets } from '../../views/backups/mates.ts';
 import { hostWithMates, type Lacking } from './one-host.ts';
 
-/**
- * Call this after the rows of a command were written. `found`: hosts that have a volume already, which is its home then (rule D3).
- */
+/** Call this after the rows of a command were written. `found` lists the hosts that already have each volume: such a host becomes its home (rule D3). */
 export function chooseHomes(state: State, found: VolumeFindings['found'] = {}, lacking: Lacking = {}): void {
   const changed = [...servicesToPlace(state)].flatMap((id) => readService(state.table, id) ?? []);
   const isReader = ({ spec }: Service): boolean => followedFoldersOf(spec).length > 0;
@@ -69,10 +67,7 @@ export function chooseHomes(state: State, found: VolumeFindings['found'] = {}, l
     for (const slot of specifiedSlots(state, service)) chooseHome(state, service, slot, found, lacking);
 }
 
-/**
- * Returns the services that mean to share the volume: not one that is removed or renamed, nor a twin. Otherwise a rename would make
- * later replicas of a database write one volume (rule D9).
- */
+/** Returns the services that are meant to share the volume. Removed and renamed services are left out, and so is a duplicate with the same name. Otherwise a rename would make later replicas of a database write one volume (rule D9). */
 function sharersOf(state: State, source: string): ServiceSpec[] {
   const users = usersOf(state, source).filter(({ id }) => !isRemovedService(state.table, id));
   const isReplacedBy = ({ id, ownName }: Service, other: Service): boolean =>
@@ -189,7 +184,7 @@ function nearTiedData(
   volumes: string[],
   found: VolumeFindings['found'],
 ): HostId[] {
-  // One task mounts all of them, so the first leads to the users of the others.
+  // One task mounts all these volumes, so the first volume is enough to find the users of all.
   const users = usersWith(state, volumes[0]!);
   // A global service runs on every host, so it ties nothing together.
   if (users.some(({ service }) => isGlobal(service.spec))) return hosts;

@@ -48,7 +48,7 @@ export function keptAddresses(state: State, service: Service, asked: readonly st
   return { ...NO_REMOVALS, moved, settings, accessRule };
 }
 
-/** A new service with addresses may be a successor, so the addresses that the file drops stay until it works. */
+/** A new service with addresses may replace an old one, so the addresses that the file drops stay until the new service works. */
 export function droppedForSuccessors(state: State, { services: steps, removed = [] }: Change) {
   const former = [...steps.flatMap(({ held }) => held ?? []), ...removed];
   const unproven = steps.filter(
@@ -56,7 +56,7 @@ export function droppedForSuccessors(state: State, { services: steps, removed = 
   );
   const waitsFor = ({ deferred }: Service, { spec }: Step): boolean =>
     deferred?.awaits.includes(spec.Name) ?? false;
-  // A repeated deploy keeps the same addresses, but a service that has failed for weeks holds up no further ones.
+  // A repeated deploy keeps the same addresses. But a service that has been failing for weeks delays the removal of no further addresses.
   const keeping = former.filter(
     (one) => one.deferred?.moved.length && unproven.some((step) => waitsFor(one, step)),
   );
@@ -78,7 +78,7 @@ export const dnsNamesOf = (spec: ServiceSpec, stack: string | null): string[] =>
   ...aliasesOf({ spec }),
 ];
 
-/** Returns a function that adds the networks and aliases of one step. Without `keeps`, the dropped ones go at once. */
+/** Returns a function that adds one step's dropped networks and aliases to its deferred removals. If `keeps` is false, they are removed at once. */
 export function keptNetworks(
   { services: steps, stack = null }: Change,
   updating: readonly Step[],
@@ -128,7 +128,7 @@ function compareNames(
   const dropped = ({ held, spec }: Step): string[] => without(held ? before(held) : [], after(spec));
   const added = ({ held, spec }: Step): string[] => without(after(spec), held ? before(held) : []);
   const allAdded = steps.flatMap(added);
-  // The repeat of a failed deploy finds the name at its new owner already.
+  // When a failed deploy is repeated, the new owner already has the name, so look at the earlier handovers too.
   const earlier = steps.flatMap(({ held }) =>
     held?.back || held?.fallback || held?.next?.spec ? (held.deferred?.handedOver ?? []) : [],
   );

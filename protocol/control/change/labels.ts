@@ -17,7 +17,7 @@ export function withExposed({ Labels = {} }: ServiceSpec, given: ServiceSpec): S
     : withLabels(given, Object.fromEntries(keys.map((key) => [key, Labels[key]])));
 }
 
-/** Gives a specification the rule of another, if that has one. */
+/** Gives `spec` the access rule of the first specification, if that has one. */
 export const withAccessRuleOf = (
   { Labels = {} }: Pick<ServiceSpec, 'Labels'> = {},
   spec: ServiceSpec,
@@ -29,7 +29,7 @@ export const withAccessRuleOf = (
       })
     : spec;
 
-/** Gives the running release the rule of one that waits. What its `only` would open stays private until it is in place. */
+/** Gives the running release the access rule of a pending release. Paths that the new `only` would open stay private until that release is in place. */
 export function withAwaitedRule(held: ServiceSpec, next: ServiceSpec): ServiceSpec {
   const spec = withAccessRuleOf(next, held);
   const [before, after] = [accessRuleOf(held), accessRuleOf(next)];

@@ -9,16 +9,16 @@ import { imageIn } from '../../model/services/image.ts';
 import type { VolumeFindings } from '../../model/volumes/search.ts';
 import { hostOfSet, matesOf, namesIn, type Protected, twinsOf } from '../../views/backups/mates.ts';
 
-/** Hosts that cannot get an image, by its name. */
+/** For each image name, the hosts that cannot get that image. */
 export type Lacking = Record<string, HostId[]>;
 
-/** A task that fails to start for lack of its image gives up its new volume's host, and leaves its mates behind. */
+/** A task that cannot get its image gives up the host of its new volume, which would separate that volume from its companions. */
 const hasImages = (host: HostId, { users }: Protected, lacking: Lacking): boolean =>
   !Object.entries(lacking).some(
     ([image, hosts]) => hosts.includes(host) && users.some(({ service }) => imageIn(service.spec) === image),
   );
 
-/** Chooses among the hosts that can run the task, which come best first. Undefined: its volumes belong with no others. */
+/** Chooses the host in `ranked` (best first) that best keeps the slot's volumes with their companions. Returns undefined if they have none. */
 export function hostWithMates(
   state: State,
   slot: Slot,
@@ -39,7 +39,7 @@ export function hostWithMates(
   return able[counts.indexOf(Math.max(...counts))];
 }
 
-/** Counts the mates that are on this host, or that could follow. Those that are there count more, since they never move. */
+/** Counts the companion sets that are on this host, or could be placed there. Those already there weigh more, since they never move. */
 function matesOn(
   state: State,
   host: HostId,

@@ -6,7 +6,7 @@ import type { State } from '../../base/state.ts';
 import { isOneOff } from '../../model/services/parts.ts';
 import { specsAfter } from '../../model/volumes/search.ts';
 
-/** The deploy of a one-off command names no stack, since it is no step of a stack's history. Its files still end with it. */
+/** The deploy of a one-off command names no stack, since it is not part of a stack's history. Its files are still removed with the stack of its label. */
 export function owningStack(state: State, command: Deploy): string | null {
   if (command.stack !== null || command.services.length !== 1) return command.stack;
   const [spec] = specsAfter(state, command);

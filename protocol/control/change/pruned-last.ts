@@ -39,7 +39,7 @@ function canRunBeside(state: State, pruned: Service, steps: readonly Step[]): bo
   // Another service takes over no anonymous volumes, so these are no reason to stop first.
   const runsAlone =
     replacementOf(pruned).isStopFirst || tasks.some(({ row }) => takesNoRequests(state, pruned, row.id));
-  // Any new service may be its successor.
+  // Any new service may be the replacement of the pruned one.
   const isRival = ({ held, spec }: Step): boolean =>
     !held && (runsAlone || (reserves(spec) && reserves(pruned.spec)));
   return !steps.some((step) => isRival(step) || needsPartOf(step, pruned));

@@ -29,7 +29,7 @@ export const renewalOf = (state: State, given: readonly Step[], found: Renewal['
   found,
 });
 
-/** Returns the specification so that it replaces the containers, if it does not do that anyway. */
+/** Raises `ForceUpdate`, unless the specification replaces the containers anyway. */
 export function renewed(state: State, held: Service, spec: ServiceSpec): ServiceSpec {
   if (makesVersion(groupsToWrite(state, held.id, spec))) return spec;
   const { TaskTemplate } = spec;

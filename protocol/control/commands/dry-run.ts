@@ -40,7 +40,7 @@ import { copyOf } from './copy-state.ts';
 import { carryOut, withAssumedBackup } from './execute.ts';
 import { readOnlyRefusal } from './state.ts';
 
-/** What each host lacks of `requirementsToCheck`. Null: it has not answered. */
+/** For each host, the requirements of `requirementsToCheck` that it does not meet. Null: the host has not answered. */
 export type Lacks = ReadonlyMap<HostId, readonly Requirement[] | null>;
 
 /**

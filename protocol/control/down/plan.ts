@@ -64,7 +64,7 @@ interface Chosen {
   stack: string;
   /** the services that a later `up` brings back */
   meant: Service[];
-  /** those, and the orphans that go */
+  /** the services in `meant`, and the orphans that are removed too */
   removed: Service[];
 }
 

@@ -32,11 +32,11 @@ export interface Duty<
   longestPauseMs: Millis;
   /** True if it changes services. It is then suspended while a member is too old (rule K6). */
   changesServices?: boolean;
-  /** True if hosts that hear each other but exchange no rows each do it for their own side (rule V30). */
+  /** True if, among hosts that hear each other but exchange no rows, each side does this duty for itself (rule V30). */
   isForEachSide?: boolean;
   /** Lists the things that this duty is done for. Called each second on every operator host, so it must be cheap. */
   subjects(state: State): readonly About[];
-  /** Narrows the operator hosts that may do it, such as to those with a key. */
+  /** Limits which operator hosts may do this duty, for example to those that have a key. */
   isAble?(state: State, subject: About, host: HostId): boolean;
   newNotes(): Notes;
   /**
@@ -48,7 +48,7 @@ export interface Duty<
     state: State,
     turn: Turn<About, Memory, Notes>,
   ): { memory?: Memory; action?: Action; isUrgent?: boolean } | null;
-  /** Returns the memory after an action that went well; null: it stays. */
+  /** Returns the memory after a successful action, or null to leave it unchanged. */
   finish?(state: State, turn: Turn<About, Memory, Notes>, action: Action, result: Result): Memory | null;
 }
 

@@ -10,7 +10,7 @@ import { isOperator } from '../../model/objects/readers.ts';
 import { dutyId, type Subject, turnsOf } from '../../rows/records/duty.ts';
 import type { AnyDuty } from './duty.ts';
 
-/** Failed actions go round this many hosts, since each of them leaves a row. */
+/** Retries of a failed action rotate among only this many hosts, since each of them leaves a row. */
 const HOSTS_TRIED = 5;
 
 export const doesDuties = (state: State, host: HostId): boolean =>

@@ -28,7 +28,7 @@ export function listTargets(state: State): ListedTarget[] {
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** Returns a line if problems would be told to nobody. */
+/** Returns a warning if alerts would reach nobody. */
 export function targetWarnings(state: State): string[] {
   const targets = listTargets(state).filter(({ kind }) => kind !== 'watcher');
   if (targets.length === 0) return ['alerts are sent to nobody: add a target with `shoal notify add`'];
@@ -36,7 +36,7 @@ export function targetWarnings(state: State): string[] {
   return isSilent ? ['all alert targets are paused: resume them with `shoal notify resume`'] : [];
 }
 
-/** Returns what keeps a new target from being told. */
+/** Returns notes on what could keep alerts from reaching a new target. */
 export function notesOnTarget(state: State, name: string): string[] {
   const targets = listTargets(state);
   const isPaused = targets.some((one) => one.name === name && one.pausedUntil !== null);

@@ -12,7 +12,7 @@ import { doesDuties, hostOfDuty } from './host.ts';
 import { DUTIES } from './index.ts';
 import type { Held } from './state.ts';
 
-/** After a longer gap between two looks, other hosts may have taken over. */
+/** After a longer gap between two runs of the duties, other hosts may have taken over. */
 const STANDSTILL_MS = 5_000;
 /** Time for the rows of other hosts to arrive after a start or a standstill. */
 const CATCH_UP_MS = 3_000;
@@ -62,7 +62,7 @@ function look(state: State, held: Held): void {
   const { duty, subject, notes } = held;
   const [memory, failure] = [memoryOf(state, held), failureOf(state, held)];
   const { memory: next = memory, action, isUrgent } = duty.look(state, { subject, memory, notes }) ?? {};
-  // The distance counts in both directions, since the clock of the host that has failed may be ahead.
+  // Use the absolute difference, since the clock of the host whose action has failed may be ahead.
   if (action !== undefined && !isUrgent && failure && Math.abs(state.wall - failure.at) < failure.pauseMs)
     return;
   if (!sameValue(next, memory)) writeTurn(state, held, next, failure);

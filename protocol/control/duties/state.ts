@@ -15,7 +15,7 @@ export interface Held {
 export interface DutiesState {
   /** by type and id of the subject */
   held: Map<string, Held>;
-  /** time of the last look at the duties, and of the first one after a start or a standstill */
+  /** when the duties last ran, and when they first ran after a start or a stall */
   lookedAt: Millis;
   awakeSince: Millis;
 }

@@ -1,4 +1,4 @@
-/** Finds a check that the agents could not make (rule C31). */
+/** Finds an `x-shoal` check that the agents could not perform (rule C31). */
 
 import { CHECK_FORMS, checkOf, readCheck } from '../../base/formats/check.ts';
 import { CHECK_LABEL } from '../../base/formats/labels.ts';

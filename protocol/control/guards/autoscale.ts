@@ -56,7 +56,7 @@ function settingFault({ origin }: Change, { held, spec }: Step): string | null {
   return null;
 }
 
-/** Finds the faults that show only beside the other services. */
+/** Finds the faults that depend on the other services. */
 function faultAmong(state: State, spec: ServiceSpec, all: ServiceSpec[]): string | null {
   if (all.some((other) => awaitsCompletion(other, spec.Name)))
     return 'a job cannot have autoscale, and another service waits for this one to complete: remove autoscale';

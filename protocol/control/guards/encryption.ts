@@ -15,7 +15,7 @@ export const encryptedNetworks: Guard = (state, { services }) =>
     return refusal ? { ...refusal, service: spec.Name } : [];
   });
 
-/** Refuses networks with the option `encrypted` unless their traffic would be. Those that exist already wait for no pair. */
+/** Refuses networks with the option `encrypted` unless their traffic would really be encrypted. Only a new network also needs every pair of hosts to encrypt already. */
 export function refuseUnencrypted(state: State, networks: readonly string[]): Failure | null {
   if (networks.length === 0) return null;
   const unmet = unmetText(state, networks);

@@ -26,7 +26,7 @@ export const folders: Guard = (state, change) =>
 /** The parts of a change that are known before its services are. */
 export type Source = Pick<Change, 'origin' | 'facts'>;
 
-/** Only a file is checked. Docker's clients send a whole service to scale it, and a restore deploys what has run before. */
+/** Lists the service's bind-mounted folders that were replaced, removed or unmounted under its containers. Only the deploy of a file is checked: Docker's clients send a whole service just to scale it, and a restore deploys what has run before. */
 export function staleOf(
   state: State,
   { origin, facts }: Source,

@@ -125,7 +125,7 @@ export function checkChange(state: State, change: Change): Failure | { warnings:
     const added = faults.filter((fault) => !old.some((one) => isSame(one, fault)));
     const [first] = added;
     if (first && answer === REFUSE) return failure(first.code, first.message, kind);
-    // The author of a file also hears of its old faults, and can mend them there.
+    // The deploy of a file also reports its old faults, since the author can fix them there.
     const told = change.origin === 'file' ? faults : added;
     warnings.push(...told.map((fault) => ({ ...fault, kind })));
   }

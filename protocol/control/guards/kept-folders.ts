@@ -1,4 +1,4 @@
-/** Finds folders whose files a rollback cannot take back, since 0.5 has tied their mount to each version (rule D6). */
+/** Finds folders whose files a rollback cannot restore, since versions stored by 0.5 mount the host's folder itself (rule D6). */
 
 import { hostName } from '../../membership/verdict/view.ts';
 import { usesOf } from '../../model/files/uses.ts';

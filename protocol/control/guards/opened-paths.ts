@@ -22,7 +22,7 @@ export interface OpenedPath {
   former: FormerRoute;
   /** the route that would get the requests */
   heir: RuledRoute;
-  /** Proxies answer 503 in place of the heir while the former route is granted. */
+  /** While the former route is granted, proxies answer 503 instead of passing requests to `heir`. */
   canStayClosed: boolean;
 }
 
@@ -39,7 +39,7 @@ function droppedRoutes(state: State, served: readonly RuledRoute[]): FormerRoute
     );
 }
 
-/** Access can only change at a path that a route or its `only` names. Other names than these are not looked at. */
+/** Lists the paths under `names` at which access can change: those that a route or its `only` names. */
 function placesUnder(names: readonly string[], all: readonly FormerRoute[]) {
   const isConcerned = (name: string): boolean => names.includes(name) || names.includes(wildcardOver(name));
   return [...new Set(all.map(({ name }) => name))].filter(isConcerned).flatMap((name) => {
@@ -64,7 +64,7 @@ export function openedPaths(state: State, change: Change, names = namesIn(change
     const present = routeFor(served, name, path);
     const heir = routeFor(after, name, path);
     const isOpened = (route: FormerRoute | undefined): boolean => {
-      // Another rule on the name does not make up for the rule that this very route had.
+      // A different rule on the domain does not replace the rule that this same route had.
       const needed = route && heir && routeKey(route) === routeKey(heir) ? route.lock?.rule : undefined;
       return [path, `${path}/*`].some(
         (one) => protects(route?.lock, one) && isOpenAt(state, heir, name, one, needed),
@@ -83,7 +83,7 @@ export function openedPaths(state: State, change: Change, names = namesIn(change
   });
 }
 
-/** `public` speaks for the routes that its service names, but not for a path that falls to it from another service. */
+/** True if the change explicitly makes the path public. `public` covers the routes that its service names, but not a path that it inherits from another service. */
 function saysPublic({ origin, services }: Change, { path, former, heir }: OpenedPath): boolean {
   if (heir.lock || services.every(({ spec }) => spec !== heir.spec)) return false;
   const isWritten = accessOf(heir.spec) !== undefined;
@@ -98,7 +98,7 @@ export function fallsToOpenRoute(state: State, { former, heir }: OpenedPath): bo
   return isShorter && (!heir.lock || heir.lock.only !== undefined) && !hasDomainRule(state, heir.name);
 }
 
-/** Another service of the same stack may well have the same pages. */
+/** True if the path falls to an open route of another service in the same stack, which may well serve the same pages. */
 export function fallsWithinStack(state: State, opened: OpenedPath): boolean {
   const { former, heir } = opened;
   const isOther = heir.spec.Name !== former.spec?.Name;

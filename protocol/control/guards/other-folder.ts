@@ -114,7 +114,7 @@ function swapFault(
     if (filled.length === 1 && filled[0] === home) return null;
     return `${where}. Use that path, or copy the folder and run \`shoal volume use ${source} ${host}\``;
   }
-  // A Docker client names the mounts to swap, and an operator has made a volume that exists. Both get a note instead.
+  // A Docker client swaps mounts explicitly, and a volume that exists was created by an operator. Both get only a note.
   const holders = isFolder(source) ? filled : volumes.found[source];
   const isMeant = change.origin === 'docker' || holders?.length !== 0;
   if (isMeant || sourcesOf(spec).includes(old)) return null;

@@ -10,7 +10,7 @@ import { declaredDependencies } from '../../model/services/parts.ts';
 import type { Change, Fault } from './change.ts';
 import { namedFaultsOfEach } from './change.ts';
 
-/** Finds services that depend on an unknown one, or that wait for each other in a circle. */
+/** Finds services that depend on an unknown one, or that wait for each other in a cycle. */
 export function startOrder(state: State, change: Change): Fault[] {
   const specs = change.services.map(({ spec }) => spec);
   const present = [...state.services.values()].map(({ spec }) => spec);

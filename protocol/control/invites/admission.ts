@@ -1,4 +1,4 @@
-/** An admission is a member's signed word that it has let a host in: the member's public key, then its signature (rule T10). */
+/** An admission is a member's signed statement that it has let a host in: the member's public key, then its signature (rule T10). */
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { encode } from '../../base/wire/codec.ts';
@@ -7,7 +7,7 @@ import { keyId } from '../../rows/trust/crypto.ts';
 
 const KEY_BYTES = 32;
 export const ADMISSION_BYTES = KEY_BYTES + 64;
-/** Most admissions that a host keeps and shows. */
+/** The maximum number of admissions that a host keeps and presents. */
 export const MAX_ADMISSIONS = 16;
 
 const signedBytes = ({ identity }: State, host: HostId): Uint8Array =>

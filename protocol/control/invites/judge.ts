@@ -37,6 +37,7 @@ export function refuseStranger(
   if (first.kind !== ownFirst.kind || !sameBytes(first.subject, ownFirst.subject))
     return 'its certificate does not chain to the first host of this mesh: join with an invite';
   if (!canJudge(state)) return null;
+  // An admission replaces the invite. Otherwise a host that was away would refuse all hosts that have joined meanwhile.
   const hasAdmission = admissions.some((admission) => isAdmissionFor(state, host, admission));
   return faultOfChain(state, usesIn(chain, crypto.hash), wall, allUses(state, admitted), hasAdmission);
 }
@@ -79,6 +80,6 @@ export function canJudge({ gossip, identity, crypto, table }: State): boolean {
   const inviters = decodeChain(identity.chain).filter(({ kind }, place) => kind === 'host' && place > 0);
   if (inviters.length > 0)
     return inviters.some(({ subject }) => gossip.members.has(keyId(subject, crypto.hash)));
-  // The first host has no inviter to miss, but each invite that it makes leaves a row.
+  // The first host has no inviter to look for. But each invite that it has created has left a row.
   return [...gossip.members.keys()].some((host) => host !== identity.self) || hasServiceRows(table);
 }

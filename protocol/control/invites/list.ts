@@ -56,7 +56,7 @@ export function overuseTexts(state: State): string[] {
   });
 }
 
-/** The limit of this host's own invite; undefined if it has none. */
+/** Returns how many hosts this host's own invite may admit, or undefined if it has no limit. */
 export const ownLimit = (state: State): number | undefined => usesOfMember(state, state.self)[0]?.invite.uses;
 
 /**

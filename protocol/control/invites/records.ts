@@ -1,4 +1,4 @@
-/** Stores which invites were made and which were removed, and forgets both after their end. */
+/** Stores which invites were created and which were revoked, and deletes both records once the invites have expired. */
 import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { HostId } from '../../base/identity.ts';

@@ -19,10 +19,7 @@ export function refuseKeptInvite(state: State, hosts: HostId[]): Failure | null 
   );
 }
 
-/**
- * Ends the invites that admitted these hosts, which they could use again, and returns a note for each invite that ends or is kept.
- * Call this before their keys are revoked, which ends the invites that they have made.
- */
+/** Revokes the invites that admitted these hosts, which they could use again, and returns a note for each invite that ends or is kept. Call this before their keys are revoked, which ends the invites that they have created. */
 export function endInvitesOf(state: State, removed: HostId[], keepInvite: boolean): string[] {
   const notes: string[] = [];
   for (const { invite, by, hosts } of knownInvites(state)) {

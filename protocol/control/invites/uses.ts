@@ -17,13 +17,12 @@ export function noteOf(invite: Certificate, hash: Crypto['hash']): InviteNote {
   return { id, role, expiresAt: notAfter, rotation: rotationIn(invite), ...(uses !== undefined && { uses }) };
 }
 
-/** One use of an invite. */
 export interface Use {
   host: HostId;
   /** by the clock of `host` */
   at: Millis;
   invite: InviteNote;
-  /** the host that made the invite */
+  /** the host that created the invite */
   by: HostId;
 }
 

@@ -63,7 +63,7 @@ export function newDeepNameNotes(state: State, { held, spec }: Step): string[] {
 export const domainRuleNotes = (state: State, spec: ServiceSpec): string[] =>
   stillPrivateNotes(state, spec, accessOf(spec));
 
-/** Names the addresses at which strangers reach what is private under another name. */
+/** Names the public addresses at which anyone can reach content that is private under another domain. */
 export function openPathNotes(state: State, change: Change): string[] {
   const changed = change.services.map(({ spec }) => spec);
   const ofPaths = bypassedPaths(state, specsAfterChange(state, change))

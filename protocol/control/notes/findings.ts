@@ -1,4 +1,4 @@
-/** Makes findings by the table of notes, and from them the lines of an answer. */
+/** Turns notes into findings by the table of notes, and findings into the fields of an answer. */
 
 import type { Finding, FindingLevel, NoteKind } from '../../base/contract/findings.ts';
 import type { DeployResult } from '../../base/contract/results.ts';
@@ -12,7 +12,7 @@ type Subject = Finding['subject'];
 
 const KINDS = Object.keys(NOTES) as NoteKind[];
 
-/** Returns the keys of an answer for these findings, and none of them if there is nothing to say. */
+/** Returns the fields of an answer for these findings, or no fields if there are no findings. */
 export function noted(all: readonly Finding[]): Noted {
   if (all.length === 0) return {};
   // The kinds of guards are not in the list, so they come first.

@@ -36,13 +36,13 @@ import { standbyNotes, unfencedNotes } from './standbys.ts';
 import { unknownLabelNotes } from './unknown-labels.ts';
 import { driverNotes, replicaVolumeNotes, silentHostNotes, writerNotes } from './volumes.ts';
 
-/** It needs no action, so only `--verbose` prints it. */
+/** The level of a note that needs no action, so only `--verbose` prints it. */
 const INFO = 'info';
-/** It concerns a setting that its author may have meant. If the services had this note before the change, it is only information. */
+/** The level of a note on a setting that its author may have meant. If the services had this note before the change, it is only information. */
 export const ONCE = 'once';
-/** It concerns what this very change does, or something that does not work until the user acts. */
+/** The level of a note on what this very change does, or on something that does not work until the user acts. */
 const NOTE = 'note';
-/** A person is asked first. */
+/** The level of a note for which the command line asks for confirmation first. */
 const ASK = 'ask';
 type Level = typeof INFO | typeof ONCE | typeof NOTE | typeof ASK;
 
@@ -52,10 +52,7 @@ const SCALING: Origin[] = [...AUTHORED, 'update', 'scale'];
 const SEARCHING: Origin[] = [...SCALING, 'restore'];
 const MOUNTING: Origin[] = [...AUTHORED, 'rollback'];
 
-/**
- * Notes are printed in this order, after the warnings of the guards. `applyChange` runs the function of a line for the origins that it
- * names. A line without one is for what only a command or the agent knows, which hands it to `addNotes`.
- */
+/** Notes are printed in this order, after the warnings of the guards. `applyChange` runs a line's function for the origins that the line names. A line without a function is a note that a command or the agent adds itself, with `addNotes`. */
 // biome-ignore format: the columns stay aligned
 export const NOTES: Record<NoteKind, [Level] | [Level, Origin[], Moment, Find]> = {
   'second-copy':         [NOTE, ['file'],  'before',  ofAll(secondCopyNotes)],

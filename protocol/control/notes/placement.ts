@@ -32,7 +32,7 @@ export function constraintNotes(state: State, { Name, TaskTemplate }: ServiceSpe
 /** A deploy names at most this many workers for each service. `shoal why` names all. */
 const MAX_WORKERS = 3;
 
-/** Names the workers that meet the constraints only by their own word, and so get no secret (rule S3). */
+/** Names the workers that meet the constraints only by what they report themselves, and so get no secret (rule S3). */
 export function workerNotes(state: State, spec: ServiceSpec): string[] {
   const constraints = spec.TaskTemplate.Placement?.Constraints ?? [];
   const secrets = usesOf(spec).filter(({ kind }) => kind === 'secret');

@@ -18,7 +18,7 @@ export const silentHostNotes = (state: State, { spec }: Step, { facts }: Change)
 export const driverNotes = (state: State, { held, spec, result }: NotedStep): string[] =>
   result?.result === 'unchanged' ? [] : volumeNotes(state, held?.spec, spec);
 
-/** This needs the stored succession, since a renamed service shares no volume with its successor. */
+/** Call this once the succession of services is stored, since a renamed service shares no volume with its successor. */
 export function replicaVolumeNotes(state: State, { held, spec }: Step, { services }: Change): string[] {
   const specs = services.map((step) => step.spec);
   return replicaNotes(state, held?.spec, spec, specs);

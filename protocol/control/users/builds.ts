@@ -35,7 +35,7 @@ function knownBuilds(state: State, user: User, stack: string) {
   return [...present, ...former].map(buildIn);
 }
 
-/** Names the build of a specification unless it is the stack's own. Name and id count together, since a host tags that id with that name. */
+/** Returns the built image of a specification unless it is the stack's own. Name and id count together, since a host tags that id with that name. */
 export function foreignBuild(state: State, user: User, stack: string, spec: ServiceSpec) {
   const build = buildIn(spec.TaskTemplate);
   const { image, id } = build;
@@ -48,7 +48,7 @@ export function foreignBuild(state: State, user: User, stack: string, spec: Serv
 
 const NO_ID = `sha256:${'0'.repeat(64)}`;
 
-/** A plan comes before the build, and has `none` as its id. It is judged as the upload that the build will be. */
+/** A dry run comes before the build, so its image has the id `none`. That image is judged as the upload that the build will become. */
 export function withPlannedUploads(state: State, command: Deploy): Deploy {
   const { stack } = command;
   if (stack === null || specsAfter(state, command).length < command.services.length) return command;

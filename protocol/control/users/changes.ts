@@ -98,7 +98,7 @@ function refuseFound(state: State, user: User, stacks: string[], findings?: Volu
   return found ? refusal(user, `use the volume ${found}, which already exists on a host`) : null;
 }
 
-/** Judges the deploy that would create these services anew. `state`: a copy from which they were removed. */
+/** Judges the deploy that would create these services again. `state` is a copy from which they were removed. */
 export function refuseReturn(state: State, user: User, stack: string, specs: ServiceSpec[]): Failure | null {
   const place = { state, user, stack, created: specs.map(({ Name }) => Name) };
   return (

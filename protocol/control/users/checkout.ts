@@ -65,7 +65,7 @@ function withStoredPaths(checkout: Checkout, given: ServiceSpec, stored: Service
   return withLabels(withContainer(given, { Mounts }), labels);
 }
 
-/** A file that others cannot read travels as a secret, with its owner. So a umask changes these too. */
+/** True if two uses of a file differ only by the umask. A file that others cannot read is sent as a secret, with its owner, so the umask changes the kind and the owner too. */
 function isSameUse(given: Use, stored: Use): boolean {
   if (given.name !== stored.name || given.place.Name !== stored.place.Name) return false;
   const { Mode: mode = READABLE, ...place } = given.place;

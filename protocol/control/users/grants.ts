@@ -18,7 +18,7 @@ import { grantsToReturn, type Place } from './shared-things.ts';
 
 export const wantedSpec = ({ spec, next }: Service): ServiceSpec => next?.spec ?? spec;
 
-/** Returns the stack as all its deployers together have it. What they may not change there, only an admin may. */
+/** Returns the scope of all the stack's deployers together. What they may not change there, only an admin may. */
 export function placeOf(state: State, stack: string): Place {
   const mounts = knownUsers(state).flatMap((one) => (hasStack(one, stack) ? one.mounts : []));
   const user: User = { name: '', role: 'deploy', stacks: [stack], domains: [], access: null, mounts };
@@ -58,7 +58,7 @@ export const grantsOf = (state: State, stack: string): StoredGrant[] => [
   ...storedGrants(state).filter((one) => one.stack !== stack && matchesStack(one.stack, stack)),
 ];
 
-/** Returns a service that the user may not change, if the stack has the subject of this grant only through such services. */
+/** Returns a service that the user may not change, if only such services of the stack use what this grant names. */
 export function barredHolder({ state, user, stack }: Place, grant: Grant): Service | undefined {
   const holders = servicesUsing(state, grant).filter((one) => one.stack === stack);
   return holders.every((one) => whyBarred(state, user, one) !== null) ? holders[0] : undefined;

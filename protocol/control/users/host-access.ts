@@ -26,7 +26,6 @@ import { settingsOf } from './reach.ts';
 const TIME_ZONE = ['/etc/localtime', '/etc/timezone'];
 const PLAIN_TMPFS = /^(?:r[ow]|(?:no)?exec|nosuid|nodev|noatime|[ug]id|size|mode|nr_inodes)$/;
 
-/** The present specification, and that of a release that waits. */
 export const specsOf = ({ spec, next }: Service): ServiceSpec[] => (next?.spec ? [spec, next.spec] : [spec]);
 
 const allSpecs = ({ services }: State): ServiceSpec[] => [...services.values()].flatMap(specsOf);
@@ -79,7 +78,7 @@ function hostMount(state: State, { mounts }: User, mount: Mount): string[] {
 export const isBackupSecret = (state: State, { kind, name }: { kind: string; name: string }): boolean =>
   kind === 'secret' && allSpecs(state).some((spec) => backupSecretsOf(spec).includes(name));
 
-/** Names what a specification has that counts as root. */
+/** Lists the settings of a specification that amount to root access on its host. */
 export const hostAccess = (state: State, user: User, spec: ServiceSpec): string[] => [
   ...allMountsIn(spec.TaskTemplate).flatMap((mount) => hostMount(state, user, mount)),
   ...followedFoldersOf(spec).flatMap((path) => (user.mounts.includes(path) ? [] : bindText(path))),
@@ -105,7 +104,7 @@ function accessOf(state: State, user: User, service: Service): string | undefine
   );
 }
 
-/** True if the containers of `one` get more of `other` than its network of containers. */
+/** True if the containers of `one` share more with `other` than a container network: its processes, IPC, volumes or host network. */
 const joins = (one: Service, other: Service): boolean =>
   specsOf(one)
     .flatMap(joinsOf)

@@ -1,4 +1,4 @@
-/** Lists all that a deployer may not give a service, and words one refusal for all services (rules A7, A8, A10). */
+/** Lists everything that a deployer may not give a service, and writes one refusal for all services (rules A7, A8, A10). */
 
 import type { Failure } from '../../base/contract/errors.ts';
 import type { User } from '../../base/contract/rights.ts';
@@ -27,10 +27,7 @@ export interface Obstacle {
   grant?: Grant;
 }
 
-/**
- * A one-off command may have what its service has, but for ports. Its containers' label takes all domains from it. If the service is
- * only in a file, the command may have no more than a new service, and that label.
- */
+/** Lists the shared resources that the service may keep. A one-off command may have those of its service, except ports, and the one-off label on its containers removes all domains. If that service is only in a file, the command may have no more than a new service, plus that label. */
 function thingsHeld(place: Place, held: Service | undefined, { Labels, TaskTemplate }: ServiceSpec): Thing[] {
   const { state, user, stack } = place;
   const name = Labels?.[ONE_OFF_LABEL];
@@ -55,7 +52,7 @@ function explain(place: Place, grants: Grant[], { what, grant }: Thing): Omit<Ob
   return { what: isFound ? `${what}, which already exists on a host` : what, grant };
 }
 
-/** Lists what a specification uses although its service does not have it, and it is neither the stack's own nor granted. */
+/** Lists the shared resources that a specification newly uses, and that are neither the stack's own nor granted. */
 export function ungranted(place: Place, held: Service | undefined, spec: ServiceSpec): Obstacle[] {
   const { state, stack } = place;
   const had = thingsHeld(place, held, spec);

@@ -17,7 +17,7 @@ interface Setting {
   value?: unknown;
 }
 
-/** Any other label of shoal counts as `host`. */
+/** The labels that affect only their stack, or the mesh. Any other label of shoal has the reach `host`. */
 const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
   stack: [
     ...[
@@ -45,7 +45,7 @@ const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
       label.UNHEALTHY_LABEL,
     ],
     ...[label.WATCH_REQUESTS_LABEL, label.EXPOSED_OPTIONS_LABEL, STACK_LABEL, IMAGE_LABEL],
-    // The things that these labels name or set are judged in their place.
+    // These labels are not judged themselves, but what they name or set is.
     ...[
       label.ACCESS_LABEL,
       label.DATA_FOLDERS_LABEL,
@@ -111,7 +111,7 @@ export function settingsOf(spec: ServiceSpec): Setting[] {
   ];
 }
 
-/** Lists the backups, standby copies and drills of a stack's services. `volume` null: the setting itself. They cover no one-off or global service. */
+/** Lists the settings for backups, standby copies and drills of a stack's services: one entry with `volume` null for the setting itself, and one for each volume that it covers. They cover no one-off or global service. */
 export const protectionOf = (specs: readonly ServiceSpec[]) =>
   specs
     .filter(({ Labels }) => Labels?.[label.ONE_OFF_LABEL] === undefined)

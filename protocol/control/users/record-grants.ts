@@ -74,7 +74,7 @@ function afterAdmin(before: State, after: State, stack: string, command: Command
   const stillUsed = usedBy(after, stack);
   const dropped = [...usedBy(before, stack)].filter((subject) => !stillUsed.has(subject));
   const changed = new Set([...dropped, ...missingIn(has, had).map(subjectOf)]);
-  // A file gives all that it names. Other commands, such as `scale`, must not bring a revoked grant back.
+  // An admin's file grants everything that it names. Other commands, such as `scale`, must not bring a revoked grant back.
   const inFile =
     command.command === 'deploy' && !command.edit ? command.services.map(({ Name }) => Name) : [];
   return [

@@ -36,7 +36,7 @@ import { foreignBuild } from './builds.ts';
 import { isBackupSecret, specsOf, whyBarred } from './host-access.ts';
 import { settingsOf } from './reach.ts';
 
-/** A stack as a user has it, in the state before the command. */
+/** A deployer and the stack that it acts on, in the state before the command. */
 export interface Place {
   state: State;
   user: User;
@@ -46,15 +46,15 @@ export interface Place {
   created?: readonly string[];
 }
 
-/** `what` is for messages. Two things are the same if `what` and `value` are. */
+/** Something outside its stack that a specification uses. `what` is for messages. Two resources are the same if `what` and `value` are. */
 export interface Thing {
   what: string;
   value?: unknown;
   /** the grant that allows it */
   grant?: Grant;
-  /** It has no grant of its own, and is allowed if the stack has all of these. */
+  /** The resource has no grant of its own, and is allowed if the stack has all of these grants. */
   comesWith?: Grant[];
-  /** Another thing of the specification is judged in its place. */
+  /** Another resource of the specification is judged in its place. */
   isImplied?: boolean;
 }
 
@@ -174,7 +174,7 @@ const foreignFiles = (place: Place, spec: ServiceSpec): Grant[] =>
 const networkGrants = ({ stack }: Place, spec: ServiceSpec): Grant[] =>
   networksOf({ spec, stack }).map((name) => ({ kind: 'network', name }));
 
-/** Lists the grants that a present service would need to come back after a deployer has removed all that it may. */
+/** Lists the grants that a deployer would need to deploy a present service again, after removing all the services that it may remove. */
 export function grantsToReturn(place: Place, spec: ServiceSpec): Grant[] {
   const isPrivate = ({ name }: Grant): boolean => {
     const users = servicesWith(place, (one, { stack }) => networksOf({ spec: one, stack }).includes(name));

@@ -1,4 +1,4 @@
-/** Answers what the loss or the drain of hosts would do. Each case is a trial on a copy of the state, and is compared with today. */
+/** Answers what the loss or the drain of hosts would do. Each case is simulated on a copy of the state (a `trial`), and is compared with the present. */
 
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { Failure } from '../../base/contract/errors.ts';
@@ -49,7 +49,7 @@ interface Today extends Tried {
   dark: Dark[];
 }
 
-/** Reads the names of hosts. Without any, there is one question for the loss of each host that has not failed. */
+/** Resolves the names of hosts into one scenario. Without any names, there is one scenario for the loss of each host that has not failed. */
 export function questionsOf(
   state: State,
   lose: readonly string[],
@@ -111,7 +111,7 @@ function* answer(mesh: Mesh, questions: readonly Question[], notes: string[]): S
   return { fits: allFit(today.tasks) && cases.every(({ fits }) => fits), cases, today, notes };
 }
 
-/** `order`: the vacancies of an earlier attempt at the same question, in another order. */
+/** `order` has the vacancies of an earlier attempt at the same scenario, in a different order. */
 function* attempt({ snapshot, copies, times }: Mesh, question: Question, order?: Vacancy[]): Steps<Tried> {
   yield;
   const trial = trialOf(snapshot, question);
@@ -129,7 +129,7 @@ function* attempt({ snapshot, copies, times }: Mesh, question: Question, order?:
 
 const unplacedIn = ({ fates }: Tried): number => fates.filter(({ outcome }) => outcome === 'no-host').length;
 
-/** The tasks of one host open together, so their usual order holds. With several hosts any order may happen, so the worse one counts. */
+/** The slots of one host open together, so they are placed in the usual order. With several hosts any order may happen, so the worst result counts. */
 function* tryCase(mesh: Mesh, question: Question, now: Today): Steps<WhatIfCase> {
   const hosts = [...question.lose, ...question.drain];
   const usual = yield* attempt(mesh, question);
@@ -205,7 +205,7 @@ function hostNotes({ snapshot, domains }: Mesh, { lose, drain }: Question, trial
   ];
 }
 
-/** A scheduled job has no task between its runs, so no auction of the trial speaks for it. */
+/** A scheduled job has no task between its runs, so the simulated auctions do not cover it. */
 const jobNotes = (today: State, trial: State): string[] =>
   [...trial.services.values()].flatMap((service) => {
     const isResting = service.schedule !== undefined && desiredSlots(trial, service).length === 0;

@@ -13,7 +13,7 @@ import { entriesOfService } from '../../rows/records/table.ts';
 /** The copies that hosts have reported, by image. `hasDigest`: the copy has come from a registry. */
 export type ImageCopies = ReadonlyMap<string, readonly { host: HostId; hasDigest: boolean }[]>;
 
-/** Names the refusal of a host that would take a task, but could not get its image. */
+/** The filter name for a host that would take a task, but could not get its image. */
 export const IMAGE_FILTER = 'image';
 
 /** Lists the images that may be in no registry. The agent asks all hosts for their copies of them. */

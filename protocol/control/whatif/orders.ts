@@ -10,9 +10,9 @@ import type { State } from '../../base/state.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { Vacancy } from './place.ts';
 
-/** The tasks of so many hosts each get one order in which they come first. */
+/** For up to this many hosts, one order is tried in which that host's tasks come first. */
 const MAX_FIRSTS = 4;
-/** More vacancies get only one other order, since each order takes as long as the usual one. */
+/** With more vacancies than this, only one other order is tried, since each takes as long as the usual one. */
 const MAX_VACANCIES = 200;
 
 /** Returns no order unless tasks compete for reservations or host ports. */

@@ -1,4 +1,4 @@
-/** Finds the tasks that a fence would pause on the hosts that survive a trial (rule F8). */
+/** Finds the tasks that a fence would pause on the surviving hosts of a simulation (rule F8). */
 
 import { taskName } from '../../auction/slots/task-name.ts';
 import { volumesWithRows } from '../../auction/standby/write.ts';

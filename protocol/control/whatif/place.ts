@@ -1,4 +1,4 @@
-/** Runs the auctions of all open slots of a trial, with the filters, the scores and the order of real auctions. */
+/** Runs the auctions of all open slots of a simulation, with the filters, the scores and the order of real auctions. */
 
 import { candidatesOf, placementRequest } from '../../auction/candidates/candidates.ts';
 import type { Candidate } from '../../auction/filters/filter.ts';

@@ -1,4 +1,4 @@
-/** Tells what the standby copy of a task's data would do in a trial. */
+/** Tells what the standby copy of a task's data would do in a simulation. */
 
 import { whyNotThere } from '../../auction/standby/fail-over.ts';
 import { GRANT_MS } from '../../auction/standby/lease.ts';
@@ -62,7 +62,7 @@ export function standbyFate(
     : { text: `${copy}, and \`${failoverCommand(trial, volume)}\` would fail over to it` };
 }
 
-/** Says which volumes of the lost hosts would come back from another moment than the rest of their stack, and which tasks would be frozen. */
+/** Says which volumes of the lost hosts would be restored to a different point in time than the rest of their stack, and which tasks would be frozen. */
 export function standbyNotes(trial: State, lose: readonly HostId[]): string[] {
   const isLost = (volume: string): boolean => lose.includes(homeOf(trial, volume) ?? '');
   const moments = [...new Set([...trial.services.values()].map(({ stack }) => stack))]

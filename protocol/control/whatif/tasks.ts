@@ -1,4 +1,4 @@
-/** Describes what becomes of the tasks in a trial, and why. */
+/** Describes what becomes of the tasks in a simulation, and why. */
 
 import { awaitedDatabase } from '../../auction/candidates/anonymous-home.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';

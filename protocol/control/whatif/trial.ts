@@ -16,10 +16,10 @@ export interface Question {
   drain: readonly HostId[];
 }
 
-/** A copy belongs to no host, since a host always takes itself for alive. */
+/** The `self` of a simulated state. It must be no real host, since a host always considers itself alive. */
 export const NOBODY: HostId = '';
 
-/** Copies the state, so that the real one may change while trials run. Hosts that are not heard yet count as failed. */
+/** Copies the state, so that the real one may change while simulations run. Hosts that are not heard yet count as failed. */
 export function snapshotOf(state: State): State {
   viewOf(state);
   const { membership, self } = state;
@@ -80,14 +80,14 @@ export function trialOf(snapshot: State, { lose, drain }: Question): State {
 
 const ownTables = new WeakSet<Table>();
 
-/** Returns the table of a trial for writing. Most trials write nothing, and share the table of their snapshot. */
+/** Returns the table of a simulated state for writing, and copies it on first use. Most simulations write nothing, and share the table of their snapshot. */
 export function ownTable(trial: State): Table {
   if (!ownTables.has(trial.table)) trial.table = copyTable(trial.table);
   ownTables.add(trial.table);
   return trial.table;
 }
 
-/** Returns the trial as the state of one host, so that the core can write that host's rows into it. */
+/** Returns the simulated state as that of one host, so that the core can write that host's rows into it. */
 export const asHost = (trial: State, host: HostId): State => ({
   ...trial,
   table: ownTable(trial),

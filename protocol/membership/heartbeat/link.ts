@@ -136,8 +136,7 @@ function updateLink(link: Link, peer: HeartbeatPeer, { now, live }: Moment): voi
     link.port = peer.port;
   }
   if (peer.watch !== before.watch) {
-    // Start again: the peer may not know yet that it has to send here, and time without a watch is no
-    // silence.
+    // Restart the measurement: the peer may not know yet that it has to send here, and unwatched time does not count as silence.
     link.watchedLive = peer.watch ? live : undefined;
     link.silentNextAt = undefined;
     link.arrivals.lastAt = undefined;

@@ -50,7 +50,7 @@ export function stepHeartbeat(state: HeartbeatState, input: HeartbeatInput): Hea
       break;
   }
   state.lastInputAt = input.now;
-  // A tick that is due is not put off.
+  // Do not postpone a tick that is already due.
   if (input.kind === 'tick' || input.now < state.tickAt) state.tickAt = nextTickAt(state, input.now);
   return effects;
 }

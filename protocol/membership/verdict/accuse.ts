@@ -173,7 +173,7 @@ function probeTimeoutMs(state: State, host: HostId, { isAnswered }: HostProbe): 
   // The kernel retransmits a lost SYN after one second. Allow time for that if the host answered before.
   if (!isAtOtherSite(state, host)) return isAnswered ? 1.5 * confirmMs : confirmMs;
   if (isAnswered) return OTHER_SITE_MS;
-  // Nobody may accuse the host earlier, so the connect can take all that time (rule V34).
+  // No host may accuse it before `loneVerdictMs` anyway, so the connect may take that long (rule V34).
   return Math.max(confirmMs, loneVerdictMs - peerOf(state, host).silentMs) + confirmMs / 2;
 }
 

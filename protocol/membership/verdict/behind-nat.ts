@@ -11,7 +11,7 @@ import { outerAddressOf, wayBetween } from './way.ts';
 
 export const ONE_SITE_TEXT = 'only one site can be behind NAT';
 
-/** A site that a worker has given itself must not make the commands of others fail (rule S3). */
+/** Lists the hosts whose site label is confirmed, or absent. A site that a worker has given itself must not make other hosts' commands fail (rule S3). */
 export const hostsOfConfirmedSite = (state: State): HostId[] =>
   presentHosts(state).filter((host) => siteOf(state, host) === confirmedSiteOf(state, host));
 

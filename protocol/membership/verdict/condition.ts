@@ -18,7 +18,7 @@ const BUSY_MILLE = 950;
 const CALM_MILLE = 800;
 const ENDS_AFTER_MS = 5 * MINUTE_MS;
 const EXHAUSTED_AFTER_MS = 10 * MINUTE_MS;
-/** Stands in the record beside `memory` once that strain is a problem. */
+/** The name recorded beside `memory` once that strain has become a problem. */
 const EXHAUSTED = 'no-memory';
 
 /** Returns the memory that a host of this size should keep available. */
@@ -31,7 +31,7 @@ export const availableOf = (memoryBytes: number, memoryMille: number): number =>
 export interface StrainWatch {
   /** null until the first reading */
   names: string[] | null;
-  /** since when all readings have spoken for the beginning of a strain, or for its end */
+  /** by strain, since when all readings have indicated that it begins, or that it ends */
   turningSince: Map<string, Millis>;
   /** when memory fell below the spare, unless it has recovered since */
   shortSince: Millis | null;

@@ -28,7 +28,7 @@ export function confirmedLabels(state: State, host: HostId): Record<string, stri
   return Object.fromEntries(Object.entries(labels).map(([key, value]) => [key, value ?? '']));
 }
 
-/** Returns the keys of the labels that a host has only by its own word. */
+/** Returns the keys of the labels that a host has set for itself, and no operator has confirmed. */
 export function unconfirmedLabels(state: State, host: HostId): string[] {
   const confirmed = confirmedLabels(state, host);
   return Object.entries(labelsOf(state, host)).flatMap(([key, value]) =>

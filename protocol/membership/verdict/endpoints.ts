@@ -48,14 +48,14 @@ export const tcpPort = (body: ClaimBody): number | undefined => {
 /** The discard port. The kernel of a running container refuses the connection, and that is the answer. */
 export const ANY_PORT = 9;
 
-/** Only addresses on the overlay network are tried: any other one may mean another machine here. */
+/** True if the container is probed at its own address. That needs an overlay address: any other may belong to another machine here. */
 const isTriedByAddress = (
   { up, leases }: State['network'],
   body: ClaimBody,
 ): body is ClaimBody & { address: string } =>
   up !== null && isHealthy(body) && !body.finished && leases.holders.has(blockWith(body.address ?? '') ?? -1);
 
-/** Returns where a container's port is tried. One that is open on every host says nothing of this container, but its own address does. */
+/** Returns where to probe a container. A port that is open on every host says nothing about this container, so its own address is used. */
 function endpointAt({ network }: State, body: ClaimBody, host: Address): Address | undefined {
   const port = tcpPort(body);
   if (port === undefined)

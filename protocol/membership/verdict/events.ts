@@ -1,7 +1,3 @@
-/**
- * Events about verdicts on hosts. Every observer writes its own event, and the reader merges events with the
- * same topic.
- */
 import type { HostState } from '../../base/contract/api.ts';
 import type { EventKind } from '../../base/event-kinds.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -19,7 +15,7 @@ const KINDS: Partial<Record<HostState, EventKind>> = {
   left: 'host.left',
 };
 
-/** Writes the event for a new verdict and returns its cause in words; null if there is none to give. */
+/** Writes the event for a new verdict, and returns its cause in words, or null. Every observer writes its own event, and the reader merges events with the same topic. */
 export function reportHostState(state: State, host: HostId, from: HostState, to: HostState): string | null {
   // A host that is heard for the first time since this agent's start is no news. Its
   // certificate reports that it joined.

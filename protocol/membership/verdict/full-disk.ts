@@ -14,7 +14,7 @@ const NEARLY_FULL_MILLE = 900;
 const fullDiskIn = (load: Load | undefined): Disk | undefined =>
   load?.disk && (load.disk.isFull || load.disk.usedMille >= NEARLY_FULL_MILLE) ? load.disk : undefined;
 
-/** A host's own heartbeat comes first, since a full disk may take no record, and hosts of 0.5 write none in a small mesh. */
+/** Returns the host's disk if it is nearly full. Heartbeats count before the record: a full disk may prevent writing it, and 0.5 hosts in a small mesh write none. */
 export function fullDiskOf(state: State, host: HostId): Disk | undefined {
   const isNear = host === state.self || isHeard(state, state.membership.peers.get(host));
   const load = isNear ? loadOf(state, host) : undefined;
@@ -23,7 +23,7 @@ export function fullDiskOf(state: State, host: HostId): Disk | undefined {
 
 export const diskToRecord = (state: State): Disk | undefined => fullDiskIn(state.membership.load);
 
-/** Heartbeats tell of no disk with data, so only the record has those. It keeps `held` until they are measured after a start. */
+/** Returns the nearly full data disks for the host record; heartbeats do not carry them. Keeps those in `held` until the first measurement after a start. */
 export function dataDisksToRecord(
   { local, config }: State,
   held: HostBody | undefined,

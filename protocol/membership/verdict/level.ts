@@ -8,7 +8,7 @@ import type { State } from '../../base/state.ts';
 import { fewOf } from '../../base/text/few-of.ts';
 import { hostBody, hostState, hostWord, presentHosts, sortedNames } from './view.ts';
 
-/** The level that this host writes into its record. No gate compares with it, since the next release would close that gate again. */
+/** The level that this host writes into its record. Feature gates never compare with it, since the next release would close them again. */
 export const LEVEL = 13;
 
 /** The release that has brought a feature. */
@@ -37,13 +37,13 @@ export const meshLevel = (state: State): number =>
 export const isTooOld = (state: State, host: HostId): boolean =>
   host !== state.self && levelOf(state, host) < ownLevel(state) - 1;
 
-/** A failed host counts, since it may only be cut off. */
+/** Lists the members that are too old. A failed host counts, since it may only be cut off. */
 export const tooOldHosts = (state: State): HostId[] =>
   presentHosts(state).filter((host) => isTooOld(state, host));
 
 export const hasTooOldHost = (state: State): boolean => tooOldHosts(state).length > 0;
 
-/** True if some member is too old for this host too. */
+/** True if some member is too old from the point of view of `host`, so that `host` reports it. */
 export const reportsTooOld = (state: State, host: HostId): boolean =>
   meshLevel(state) < levelOf(state, host) - 1;
 

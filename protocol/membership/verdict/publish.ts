@@ -24,7 +24,7 @@ import { dialAddressOf, wayBetween, wayTo } from './way.ts';
 const FAILED_LINKS = 4;
 /** Up to this number of members, all of them send feelers to every failed host (rule V20). */
 const ALL_FEEL_UP_TO = 16;
-/** Stands for the address of a host that must begin the exchange itself, since it is behind NAT. */
+/** The placeholder address of a host behind NAT, which must open the connection itself. */
 const NOWHERE = { address: '', port: 0 };
 
 export function publishLinks(state: State): void {
@@ -81,7 +81,7 @@ function deriveLinks(state: State, view: View): void {
   Object.assign(published, { view, hostChanges: state.table.hostChanges, ring, known, peers, active });
 }
 
-/** The way to every host depends on this host's own site and public address. */
+/** Returns the hosts whose reachability may have changed: all of them if this host's own site or public address may have changed. */
 function changedWays({ self }: State, view: View, earlier: View): readonly HostId[] {
   const changed = changedSince(view, earlier);
   const hasSites = view.sites.size > 0 || earlier.sites.size > 0;

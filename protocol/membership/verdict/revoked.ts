@@ -13,7 +13,7 @@ import { entriesOf } from '../../rows/records/table.ts';
 import { type Certificate, decodeChain } from '../../rows/trust/certificate.ts';
 import { keyId } from '../../rows/trust/crypto.ts';
 
-/** The union of all lists about one key. `isComplete`: all pieces of at least one list are here. */
+/** The union of the keep lists in all revocations of one key. `isComplete`: all pieces of at least one list are here. */
 interface Kept {
   hashes: ReadonlySet<string>;
   isComplete: boolean;
@@ -21,7 +21,7 @@ interface Kept {
 
 const unions = new WeakMap<readonly Entry[], Kept>();
 
-/** Returns what stays of the key's work; undefined if the key has no revocation. */
+/** Returns the hashes of the key's rows and certificates that stay valid; undefined if the key is not revoked. */
 export function keptOf({ table }: State, host: HostId): Kept | undefined {
   const entries = entriesOf(table, 'revocation', host);
   if (entries.length === 0) return undefined;
@@ -45,11 +45,11 @@ function unite(entries: readonly Entry<RevocationBody>[]): Kept {
 const hashOf = ({ crypto }: State, value: unknown): Uint8Array =>
   crypto.hash(encode(value)).subarray(0, HASH_BYTES);
 
-/** A part of the signature would not do: the holder of the key can choose it. */
+/** Identifies one version of a row in a keep list. A part of the signature would not do, since the key's holder can choose it. */
 export const rowHash = (state: State, row: Row): Uint8Array =>
   hashOf(state, ['row', rowKey(row), row.hlc, row.epoch, row.seq, row.body, row.sig]);
 
-/** Says that some version of the row stays. */
+/** Identifies a row by its key alone. In a keep list it means that some version of the row stays valid. */
 export const rowKeyHash = (state: State, row: Row): Uint8Array => hashOf(state, ['key', rowKey(row)]);
 
 export const isKept = ({ hashes }: Kept, hash: Uint8Array): boolean => hashes.has(toBase64url(hash));
@@ -90,7 +90,7 @@ function isUnlisted(state: State, { by, hash }: ChainStep): boolean {
 export const revokedInviter = (state: State): HostId | undefined =>
   chainStepsOf(state, state.identity.chain).find((step) => isUnlisted(state, step))?.by;
 
-/** Hosts that a list leaves out go on with each other, as the side of a partition does. */
+/** True if the step is not in its signer's keep list. Hosts that the same list leaves out still accept each other, like one side of a partition. */
 const isVoidStep = (state: State, step: ChainStep): boolean =>
   isUnlisted(state, step) && step.by !== revokedInviter(state);
 

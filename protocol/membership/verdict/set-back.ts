@@ -22,7 +22,7 @@ export function acceptedUpTo(state: State, host: HostId): Millis {
   return Math.max(hostBody(state, host)?.setBack?.upTo ?? 0, ...agreed);
 }
 
-/** Returns what this host's record should say. One that the clock has passed has no effect, and is not worth a write. */
+/** Returns the `setBack` field for this host's record. A value that the clock has passed has no effect, so it is not worth a write to remove it. */
 export function setBackToRecord(state: State, held: SetBack): SetBack {
   const { maxClockSkewMs } = state.config.tunables;
   const reached = hlcWall(state.meta.hlc);

@@ -9,12 +9,12 @@ import { hostBody, hostState, isDrained } from './view.ts';
 
 /** A host that reboots is expected back within this time. */
 export const REBOOT_MS = 600_000;
-/** Its tasks then have this long to start. */
+/** After a reboot, the host's tasks have this long to start. */
 export const RECOVERY_MS = 120_000;
 
 /** Times are by this host's monotonic clock. */
 export interface SeenShutdown {
-  /** since when the record has told of one shutdown or another, without a break */
+  /** since when the host's record has shown any shutdown, without a break */
   since: Millis;
   backSince: Millis | undefined;
   wasRebooting: boolean;
@@ -26,7 +26,7 @@ const isOverdue = ({ now, local }: State, host: HostId): boolean =>
 
 export const wholeWall = ({ wall }: State): Millis => Math.max(0, Math.floor(wall));
 
-/** A clock that is set back must not prolong a wait. */
+/** Returns the absolute distance to `at`, so that a clock that is set back does not prolong a wait. */
 export const msSince = ({ wall }: State, at: Millis): Millis => Math.abs(wall - at);
 
 /** Returns the shutdown that the host is in, or has not returned from. */
@@ -43,7 +43,7 @@ export const isStoppingAll = (state: State): boolean => shutdownOf(state, state.
 export const endedShutdown = (state: State, shutdown: Shutdown | undefined): Shutdown | undefined =>
   shutdown && { ...shutdown, backAt: shutdown.backAt ?? wholeWall(state) };
 
-/** Returns the host's shutdown while that is no cause for concern. Nobody expects a host back that was switched off without a drain. */
+/** Returns the host's shutdown while its absence is expected. A host that was powered off without a drain is not expected back. */
 export function expectedShutdown(state: State, host: HostId): Shutdown | undefined {
   const shutdown = shutdownOf(state, host);
   if (!shutdown || msSince(state, shutdown.since) >= REBOOT_MS || isOverdue(state, host)) return undefined;
@@ -64,7 +64,7 @@ export const isJustBack = (state: State, host: HostId): boolean => backForMs(sta
 export const isRebooting = (state: State, host: HostId): boolean =>
   expectedShutdown(state, host) !== undefined || isJustBack(state, host);
 
-/** Call this at each look. */
+/** Tracks since when each host has been shut down, or back. Call this at each review. */
 export function watchShutdowns(state: State): void {
   const { shutdowns } = state.local;
   for (const host of shutdowns.keys()) if (!hostBody(state, host)?.shutdown) shutdowns.delete(host);

@@ -9,13 +9,13 @@ import { viewOf } from './view.ts';
 /** Returns the name of the host's site, which is empty for a host without the label. */
 export const siteOf = (state: State, host: HostId): string => viewOf(state).sites.get(host) ?? '';
 
-/** Returns the site that counts for data and for refusals. A worker's own word decides only how it is reached (rule S3). */
+/** Returns the site that counts for data and for refusals. A worker's unconfirmed label decides only how it is reached (rule S3). */
 export function confirmedSiteOf(state: State, host: HostId): string {
   const site = siteOf(state, host);
   return site !== '' && confirmedLabels(state, host)[SITE_LABEL] === site ? site : '';
 }
 
-/** True if a host that has not left has the label. */
+/** True if any host that has not left has a site label. */
 export const hasSites = (state: State): boolean => viewOf(state).sites.size > 0;
 
 export const isSameSite = (state: State, one: HostId, other: HostId): boolean =>

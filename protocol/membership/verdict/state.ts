@@ -107,7 +107,7 @@ export interface View {
   readonly sites: ReadonlyMap<HostId, string>;
   /** by host, computed when first asked for */
   readonly observers: Map<HostId, readonly HostId[]>;
-  /** the same with additional observers, where at most one of the usual ones has a vote */
+  /** like `observers`, plus additional ones for hosts of whose usual observers at most one has a vote */
   readonly extendedObservers: Map<HostId, readonly HostId[]>;
   readonly labels: Map<HostId, Record<string, string>>;
   readonly availabilities: Map<HostId, Availability>;

@@ -1,4 +1,4 @@
-/** Lists the members of which a joining host does not know yet that it can work with them. */
+/** Lists the members with which a joining host has not yet verified that it can communicate. */
 
 import type { Address, HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
@@ -43,7 +43,7 @@ export function unprovenMembers(state: State): Unproven[] {
   });
 }
 
-/** A joining host starts its engine only after its check. */
+/** True if the host has never had an engine. A joining host starts its engine only after checking its connections. */
 export const isStarting = (state: State, host: HostId): boolean => hostBody(state, host)?.engineStart === '';
 
 /** Accusations of joining hosts do not count, since the fault may be their own. */

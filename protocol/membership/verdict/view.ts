@@ -138,7 +138,7 @@ function revisedSites(state: State, before: View['sites'], changed: readonly Hos
 
 function readSite(state: State, host: HostId): string {
   const body = hostBody(state, host);
-  // A host that leaves still needs its ways to the others.
+  // A host that is leaving keeps its own site, since it must still reach the others.
   if (!body || (body.left && host !== state.self) || isRemovedHost(state.table, host)) return '';
   const set = latest(state.table, 'node', host, labelGroup(SITE_LABEL));
   return (set ? set.body.value : body.labels[SITE_LABEL]) ?? '';

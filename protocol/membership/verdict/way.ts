@@ -23,14 +23,11 @@ export function wayBetween(state: State, from: HostId, to: HostId): Way {
 
 export const wayTo = (state: State, host: HostId): Way => wayBetween(state, state.self, host);
 
-/**
- * Returns the IPv4 address at which other sites reach the host; undefined behind NAT. A worker's own word counts,
- * since whoever answers there must still prove its key.
- */
+/** Returns the IPv4 address at which other sites reach the host; undefined behind NAT. A worker's unconfirmed claim is enough, since the host that answers there must still prove its key. */
 export function outerAddressOf(state: State, host: HostId): string | undefined {
   const { address = '', publicAddress = '' } = hostBody(state, host) ?? {};
   const labelled = addressesIn(labelsOf(state, host)[PUBLIC_ADDRESS_LABEL] ?? '') ?? [];
-  // The label may name a load balancer, so an address of the host itself comes first. It can be corrected, unlike the flag of the join.
+  // The label may name a load balancer, so the host's own address comes first. The label comes before the join's flag, since it can be corrected.
   return [address, ...labelled, publicAddress].find(isPublic);
 }
 

@@ -1,4 +1,4 @@
-/** What the mesh knows of a tag from its checks of the registry. One duty for each tag holds it, for all stacks. */
+/** What the mesh knows of an image tag from its checks of the registry. One duty for each tag stores this, for all stacks. */
 import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
 import { LAST_DATE_MS } from '../../base/time.ts';
@@ -17,9 +17,9 @@ const shape = object({
   digest: text(140),
   /** when a check first found this digest */
   since: integer(0, LAST_DATE_MS),
-  /** none: not known */
+  /** empty: the platforms are not known */
   platforms: list(text(40), MAX_PLATFORMS),
-  /** ids of the services that have left this digest; their history forgets that after ten versions */
+  /** ids of the services that have switched away from this digest; their history forgets that after ten versions */
   left: list(text(30), MAX_LEFT),
   /** services whose hosts cannot run this digest */
   unfit: list(object({ id: text(30), why: text(MAX_CHARACTERS) }), MAX_UNFIT),
@@ -30,7 +30,7 @@ export type LastCheck = ReturnType<typeof shape>;
 
 export const CHECKS = { type: 'image-check', shape };
 
-/** The name of an image may be too long for a row. */
+/** Returns the duty subject for a tag. The name is cut and hashed, since that of an image may be too long for a row. */
 export const subjectOf = (tag: string): { name: string; id: string } => ({
   name: `${tag.slice(-100)}#${hash32(tag).toString(36)}`,
   id: 'tag',

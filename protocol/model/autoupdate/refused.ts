@@ -39,7 +39,7 @@ export function refusalOf(
   return isLeft ? { why: `${name} was switched away from this image`, hasFailed: false } : null;
 }
 
-/** Lists the digests that a member of a set refuses. A backup holds them, or the restore would undo a rollback. */
+/** Lists the digests that automatic updates refuse for a service. A backup stores them, or its restore would undo a rollback. */
 export function refusedDigests(state: State, { tag }: UpdateSet, service: Service): string[] {
   const last = checksOf(state, tag)?.memory;
   const known = new Set([

@@ -9,7 +9,7 @@ const GROUPS = [FILE_GROUPS.about, OBJECT_GROUP, NETWORK_GROUP];
 
 export const isHeaderGroup = (group: string): boolean => GROUPS.includes(group);
 
-/** Members may write anything, so the result may be no word of a type. */
+/** Returns the type name in a header row. Members may write anything, so the result may name no type, or not even be a string. */
 export const typeIn = (group: string, value: unknown): unknown =>
   group === NETWORK_GROUP ? 'network' : Object(value)[group === OBJECT_GROUP ? 'type' : 'kind'];
 

@@ -32,7 +32,7 @@ import { stackVolumes } from './types/stack-volumes.ts';
 import { target } from './types/target.ts';
 import { removedUser, user } from './types/user.ts';
 
-/** the types that `/files` of the API serves, by the words that it has for them */
+/** the types that the API serves under `/files`, by their `kind` there */
 export const FILE_TYPES = {
   config,
   secret,

@@ -15,7 +15,7 @@ export function isMeshPassword(state: State, password: string): boolean {
   return key !== null && isSamePassword(key.password, password);
 }
 
-/** False for a worker and the mesh's repository. The password counts too, since an address can be written in several ways. */
+/** False if the host is a worker and the repository is the mesh's. That is also recognized by the password, since an address can be written in several ways. */
 export function mayOpen(state: State, { to, password }: Repository, host: HostId): boolean {
   const own = meshBackupOf(state);
   const isOwnAddress = own !== null && plainAddress(own.to) === plainAddress(to);

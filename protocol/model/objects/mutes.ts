@@ -3,7 +3,7 @@ import type { State } from '../../base/state.ts';
 import { list } from './store.ts';
 import { mute } from './types/mute.ts';
 
-/** Returns the end of each one that lasts, by `KIND:SUBJECT`. */
+/** Returns the end time of each mute or dismissal that is still in force, by `KIND:SUBJECT`. */
 export const mutesOf = (state: State): Map<string, number> =>
   new Map(
     list(state, mute).flatMap(({ name, value }) =>

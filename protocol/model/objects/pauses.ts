@@ -1,4 +1,4 @@
-/** Reads the pauses of targets. */
+/** Reads the pauses of alert targets. */
 import type { State } from '../../base/state.ts';
 import { read } from './store.ts';
 import { alertPause } from './types/alert-pause.ts';

@@ -19,7 +19,7 @@ import { hasKey, openKey, writeKeys } from './keys.ts';
 import type { ObjectType } from './type.ts';
 import { stackFile } from './types/stack-file.ts';
 
-/** One host has this long to pass on the keys of a new type. */
+/** Each host has a turn of this length to pass on the keys of a new type. */
 const TURN_MS = 2_000;
 
 /** Returns the hosts that may read an object: operator hosts, and the workers that its type names. */
@@ -39,7 +39,7 @@ const sealedObjects = ({ table }: State): (Held & { type: ObjectType })[] =>
 export function secretsOf(state: State, host: HostId): string[] {
   const all = [
     ...versions(state.table).map((version) => ({ id: version.id, title: titleOf(version) })),
-    // Every host has the variables of a compose file anyway, in the specifications.
+    // Leave out compose files: every host has their variables anyway, in the specifications.
     ...sealedObjects(state)
       .filter(({ type }) => type !== stackFile)
       .map(({ id, type, name }) => ({ id, title: `the ${type.type} ${name}` })),

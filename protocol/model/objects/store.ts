@@ -18,11 +18,11 @@ const OLDER = { file: fileFormat, document: documentFormat, network: networkForm
 const formatOf = ({ format }: ObjectType): Format => (format ? OLDER[format] : objectFormat);
 
 interface Stored<T> extends Held {
-  /** null: this host lacks the key or a row, or the content has not the type's shape */
+  /** null: this host lacks the key or a row, or the content does not have the type's shape */
   value: T | null;
 }
 
-/** Returns the object that counts for each name, also if this host cannot read it. */
+/** Returns the object in force for each name, also if this host cannot read it. */
 export function list<T>(state: State, type: ObjectType<T>): Stored<T>[] {
   const found = new Map<string, Stored<T>>();
   for (const held of inOrder(type, formatOf(type).held(state, type))) {
@@ -61,7 +61,7 @@ export function remove(state: State, type: ObjectType, name: string): boolean {
   return namesakes.length > 0;
 }
 
-/** Returns all objects of one name, the one that counts first. */
+/** Returns all objects of one name, beginning with the one in force. */
 export const namesakesOf = (state: State, type: ObjectType, name: string): Held[] =>
   inOrder(
     type,
@@ -70,7 +70,7 @@ export const namesakesOf = (state: State, type: ObjectType, name: string): Held[
       .filter((held) => held.name === name),
   );
 
-/** Ids are stamps of creation, and decide between equal stamps too. */
+/** Sorts objects by precedence. Ids are stamps of creation, and also break ties between equal stamps. */
 const inOrder = ({ equalNames }: ObjectType, all: readonly Held[]): Held[] =>
   all.toSorted((a, b) =>
     equalNames === 'older' ? (a.id < b.id ? -1 : 1) : b.stamp - a.stamp || (a.id < b.id ? 1 : -1),

@@ -6,14 +6,14 @@ import type { State } from '../../base/state.ts';
 import type { Check } from '../../base/wire/shape.ts';
 
 export interface ObjectType<T = unknown> {
-  /** the word for this type in rows, backups and messages */
+  /** the name of this type in rows, backups and messages */
   type: string;
   /** A field that is added later must be `optional`: an object that fails this check counts as missing. */
   shape: Check<T>;
   names: Names;
-  /** the object that counts if both sides of a partition have made one name */
+  /** which object is in force if both sides of a partition have created one with the same name */
   equalNames: 'older' | 'newer';
-  /** hosts that can read the content besides operator hosts (rule S1); null: it is not encrypted. Never change between the two. */
+  /** the hosts that can read the content besides operator hosts (rule S1); null: it is not encrypted. Never change a type from sealed to unsealed, or back. */
   sealedFor: Readers | null;
   /** the work that a change causes on every host: evaluating all services, or also judging all hosts again */
   wakes: 'nothing' | 'services' | 'hosts';
@@ -27,7 +27,7 @@ export interface ObjectType<T = unknown> {
   isAlwaysWritten?: true;
   /** A new object removes the object of this type that has the same name. */
   ends?: ObjectType;
-  /** the rows of a type that is older than the group `Object`; a new type names none */
+  /** the storage format of a type that is older than the group `Object`; a new type names none */
   format?: 'file' | 'document' | 'network' | 'label';
 }
 

@@ -96,7 +96,7 @@ function requestedAt(state: State, { service, schedule, now, since }: Job): Mill
   return (at >= since || isStampedLater) && at <= now + state.config.tunables.maxClockSkewMs ? at : 0;
 }
 
-/** A tick survives an update that keeps the schedule for this long, since its task may still pull its image. */
+/** A tick remains due for this long across an update that keeps the schedule, since its task may still be pulling its image. */
 const HANDOVER_MS = 60_000;
 
 /** Returns the time from which ticks count: that of the deploy, of a start, or of the scaling that may have ended a pause (rule J2). */

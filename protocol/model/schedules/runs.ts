@@ -46,7 +46,7 @@ export function runsOf(state: State, service: Service, now: Millis): Run[] {
     .sort((a, b) => b.at - a.at || a.startedAt - b.startedAt || (a.host < b.host ? -1 : 1));
 }
 
-/** True once other hosts would also replace the tasks of this host's services (rules C8, V3). */
+/** True once a host has been gone for so long that other hosts would also replace the tasks of its services (rules C8, V3). */
 function isGone(state: State, host: HostId): boolean {
   const verdict = hostState(state, host);
   if (verdict === 'left' || !hostBody(state, host) || isRemovedHost(state.table, host)) return true;

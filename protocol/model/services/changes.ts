@@ -1,4 +1,4 @@
-/** Words a comparison of two specifications in brief. Values of variables, commands and labels may be secret, so they are left out. */
+/** Describes the differences of two specifications in brief. Values of variables, commands and labels may be secret, so they are left out. */
 
 import type { ChangeKind, ListedChange } from '../../base/contract/results.ts';
 import type { PortConfig, ServiceSpec, TaskTemplate } from '../../base/contract/spec.ts';
@@ -51,7 +51,7 @@ import { isGlobal, isJob, portsOf, replicasOf } from './parts.ts';
 export interface Made {
   task: TaskTemplate;
   hostPorts: PortConfig[];
-  /** ports on every host: no part of containers, but a rollback returns to them if there are none now */
+  /** the ports that are open on every host; they are no part of containers, but a rollback returns to them if there are none now */
   shared?: PortConfig[] | undefined;
 }
 

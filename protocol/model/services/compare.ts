@@ -1,4 +1,4 @@
-/** Compares two specifications. `changes.ts` words the result in brief, and `differences.ts` with its values. */
+/** Compares two specifications. `changes.ts` describes the result in brief, and `differences.ts` with its values. */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { SOURCES_LABEL } from '../../base/formats/labels.ts';

@@ -1,4 +1,4 @@
-/** Reads what a service keeps until a deploy has worked, although the deploy's file takes it away (rule C91). */
+/** Reads what a service keeps until a deploy has worked, although the deploy's file removes it (rule C91). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { Hlc } from '../../base/time.ts';
@@ -25,7 +25,7 @@ const shape = object({
   handedOver: names,
   /** the addresses that another service gets, such as `8080/tcp` and `a.example.com/api` */
   moved: names,
-  /** the ports, domains and proxy options of these addresses, and the encrypted ones of these networks */
+  /** the ports, domains and proxy options of the `moved` addresses, and which of `networks` are encrypted */
   settings: plain,
   accessRule: optional(text(100_000)),
   /** `stopped`: the deploy has worked, but an operator host that has left meanwhile may have taken a later file */
@@ -74,7 +74,7 @@ export const servedNetworks = (service: Service): string[] =>
 export const servedAliases = (service: Service): string[] =>
   servedNames(service, aliasesOf, service.deferred?.aliases ?? []);
 
-/** Adds the networks and aliases that a service has only during a deploy. They lift no `internal`. */
+/** Adds the networks and aliases that a service has only during a deploy. If all its own networks are internal, the added ones count as internal too. */
 export function withServedNetworks(service: Service, spec: ServiceSpec): ServiceSpec {
   if (!service.deferred) return spec;
   const own = allAttachmentsOf(spec);
@@ -85,7 +85,7 @@ export function withServedNetworks(service: Service, spec: ServiceSpec): Service
   return withAttachments(spec, [...own, { ...own[0]!, aliases }, ...added]);
 }
 
-/** Returns a release that has only the kept addresses, and all present networks. If nothing is kept, that is the wanted one. */
+/** Returns a specification that has only the addresses whose removal is deferred, and all present networks. If nothing is deferred, it returns the wanted specification. */
 export function keptSpec(service: Service): ServiceSpec {
   const { spec, deferred } = service;
   if (!deferred) return spec;

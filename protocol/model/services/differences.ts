@@ -1,4 +1,4 @@
-/** Words a comparison of two specifications with old and new values. */
+/** Describes the differences of two specifications with old and new values. */
 
 import type { Difference } from '../../base/contract/results.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';

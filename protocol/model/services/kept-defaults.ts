@@ -1,7 +1,4 @@
-/**
- * A service that 0.5 has stored keeps its runs of jobs, its restart policy and its update order, until its file says otherwise
- * (rule C68). Such a service lacks the row of this file until a deploy stores the answers of 0.5 there.
- */
+/** A service that release 0.5 has stored keeps the defaults of 0.5 for the runs of jobs, the restart policy and the update order, until its file says otherwise (rule C68). Such a service has no `KeptDefaults` row until a deploy stores these defaults there. */
 
 import type { KeptDefaults } from '../../base/contract/backup.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
@@ -38,7 +35,7 @@ function runsScheduler(spec: ServiceSpec): boolean {
   return SCHEDULERS.some((needed) => needed.every((name) => names.has(name)));
 }
 
-/** Undefined if today's rule decides. */
+/** Returns the update order that a service keeps from 0.5. Undefined if the present default applies. */
 export function keptOrder({ spec, kept }: Pick<Service, 'spec' | 'kept'>): KeptDefaults['order'] {
   if (kept) return kept.order;
   return runsScheduler(spec) ? 'stop-first' : 'start-first';
@@ -62,7 +59,7 @@ function isMigration({ TaskTemplate }: ServiceSpec, { action, written }: Facts):
   return OF_MIGRATIONS.test([action, program, ...written].join(' '));
 }
 
-/** Returns the answers of 0.5, as far as today's rules may give others. */
+/** Returns what the defaults of 0.5 mean for this service, as far as the present defaults may differ. */
 export function formerDefaults(spec: ServiceSpec, facts: Facts): KeptDefaults {
   const kept: KeptDefaults = {};
   if (facts.isRepeatable) kept.runs = isMigration(spec, facts) ? 'repeated' : 'once';
@@ -73,7 +70,7 @@ export function formerDefaults(spec: ServiceSpec, facts: Facts): KeptDefaults {
   return kept;
 }
 
-/** Drops the answers that the file gives itself. */
+/** Drops the kept defaults that the given specification sets itself. */
 export function stillKept({ runs, restart, order }: KeptDefaults, given: ServiceSpec): KeptDefaults {
   const kept: KeptDefaults = {};
   if (runs && (given.Labels?.[RUNS_LABEL] ?? given.Labels?.[ONCE_LABEL]) === undefined) kept.runs = runs;

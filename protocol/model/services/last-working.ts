@@ -26,7 +26,7 @@ export function fallbackOf(table: Table, id: string): Version | undefined {
   return isWanted ? undefined : version;
 }
 
-/** Goes back from this version past those whose own update has failed, but never past the last that worked. */
+/** Goes back from this version, skipping versions whose own update has failed, but never further than the last one that worked. */
 export function skipFailed(table: Table, id: string, from: Version): Version {
   if (from.updateFailure === undefined) return from;
   const versions = formerVersions(table, id).filter(({ number }) => number <= from.number);
@@ -41,7 +41,7 @@ const withoutSecrets = ({ task, hostPorts }: Made): Made => ({
 
 const isSameButForSecrets = (a: Made, b: Made): boolean => isSameMade(withoutSecrets(a), withoutSecrets(b));
 
-/** A second rollback undoes the first, even if that has left a failed version. */
+/** Returns the version that a plain rollback leads to. A second rollback undoes the first, even if the first has left a failed version. */
 export function rollbackTarget(
   state: State,
   { id, back }: { id: string; back: unknown },

@@ -1,10 +1,4 @@
-/**
- * A service is stored with a constraint for each of its needs, and a host lists the needs that it meets (rule D10). Clients never
- * see these constraints.
- *
- * Only the needs of the overlay network differ between hosts. The others belong to the stored form of a service: hosts
- * compare it at each deploy, and would take a service without them for a changed one.
- */
+/** A need is a feature of shoal that a service requires of its host. A service is stored with a constraint for each of its needs, and a host lists the needs that it meets (rule D10). Clients never see these constraints. Only the needs of the overlay network differ between hosts. The others belong to the stored form of a service: hosts compare that form at each deploy, and would take a service without them for a changed one. */
 
 import type { Config } from '../../base/config.ts';
 import type { ServiceSpec, TaskTemplate } from '../../base/contract/spec.ts';
@@ -27,7 +21,7 @@ const PLACEMENT = 'placement';
 const ANONYMOUS = 'anonymous_volumes';
 const INTERNAL = 'internal';
 
-/** Stands for giving and taking tasks when hosts come (rule C41). No service needs it. */
+/** A host lists this if it gives and takes tasks when other hosts join or return (rule C41). No service needs it. */
 export const REBALANCING = 'rebalancing';
 
 /** Need of ports that are open on every host. Hosts without the overlay network do not meet it. */
@@ -47,7 +41,7 @@ const NEEDS = [
   SCHEDULES,
 ];
 
-/** No service needs these, but a member that is too old sends standbys and leaves duties only to hosts that list them. */
+/** No service needs these features. A member of a release that is too old gives standbys and duties only to hosts that list them. */
 const ABILITIES = ['trusted-proxies', 'duties', 'backups', 'standbys', 'drills'];
 
 /** Returns the needs that this host meets. Without the overlay network others could not reach its containers for their ports. */

@@ -14,7 +14,7 @@ export interface AddressOwner {
   isServed: boolean;
 }
 
-/** Returns the specification with the addresses that the service has in its own right. Of all others it is the old owner. */
+/** Returns the specification with only the addresses that the service's latest file asks for. Of its other addresses the service is only the old owner. */
 export function askedSpec({ spec, failedSpec = spec, deferred, next }: Service): ServiceSpec {
   if (deferred?.pruned) return withoutAddresses(spec, publishedAddresses(spec));
   if (!deferred || !next?.spec) return failedSpec;
@@ -24,7 +24,7 @@ export function askedSpec({ spec, failedSpec = spec, deferred, next }: Service):
   return withoutAddresses(failedSpec, givenAway);
 }
 
-/** Sorts owners so that the first of two that clash answers. Among equals that is the older service. */
+/** Sorts owners so that, of two whose addresses clash, the first one answers. If their ranks are equal, the older service comes first. */
 export function byPrecedence<T extends AddressOwner>(
   all: readonly T[],
   clash: (one: T, other: T) => boolean,
@@ -43,7 +43,7 @@ export function byPrecedence<T extends AddressOwner>(
 const isStranger = ({ service: one }: AddressOwner, { service: other }: AddressOwner): boolean =>
   one.id !== other.id && (one.stack === null || one.stack !== other.stack);
 
-/** A command that writes a returned release must not take back the addresses that other services have asked for since. */
+/** Removes the addresses that other services have asked for since. A command that writes a rolled-back release must not take them back. */
 export function withoutYielded(state: State, held: Service, spec: ServiceSpec): ServiceSpec {
   const own = publishedAddresses(askedSpec(held));
   const asked = [...state.services.values()].map(askedSpec).flatMap(publishedAddresses);

@@ -9,11 +9,11 @@ import { platformConstraint } from './constraints/node-platform.ts';
 import { containerOptions } from './options/index.ts';
 
 export const PLATFORMS_GROUP = 'Platforms';
-/** The versions of a history, the present one, and one that waits. */
+/** Room for the images of all versions in the history, of the present one, and of a release that waits. */
 export const MAX_IMAGES = 12;
 export const MAX_PLATFORMS = 20;
 
-/** No platforms: the image rules out no host. */
+/** An empty list of platforms rules out no host. */
 interface ImagePlatforms {
   image: string;
   platforms: string[];
@@ -27,7 +27,7 @@ export function storedPlatforms(table: Table, id: string): ImagePlatforms[] {
   return (value ? readStored(shape, value, PLATFORMS_GROUP) : undefined) ?? [];
 }
 
-/** The constraint that keeps the tasks on hosts which run their image. With `platform` a host may emulate it, and judges that itself. */
+/** Returns the constraint that keeps the tasks on hosts which can run their image. With the option `platform` there is none: a host may emulate that platform, and checks this itself. */
 export function platformConstraints(table: Table, id: string, spec: ServiceSpec): string[] {
   const { Image } = spec.TaskTemplate.ContainerSpec;
   const platforms = storedPlatforms(table, id).find(({ image }) => image === Image)?.platforms ?? [];

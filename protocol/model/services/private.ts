@@ -1,4 +1,4 @@
-/** A service with an access rule has its routes in field groups that releases before 0.4 do not read, so that such a host serves none (rule E17). */
+/** A service with an access rule has its routes in field groups that releases before 0.4 do not read, so that a host of those releases serves none of them (rule E17). */
 
 import { ACCESS_RULE_LABEL, DOMAINS_LABEL, EXPOSED_LABEL } from '../../base/formats/labels.ts';
 import { labelGroup } from '../../rows/records/label.ts';
@@ -26,7 +26,7 @@ export const accessRuleStamp = (table: Table, id: string): number =>
 
 export const isPrivateGroup = (group: string): boolean => Object.values(GROUPS).includes(group);
 
-/** The routes count only with their rule, whichever row arrives first. */
+/** Returns the labels of the access rule and its routes. The routes count only together with their rule, whichever row arrives first. */
 export function privateLabels(table: Table, id: string): Labels {
   if (textIn(table, id, GROUPS[ACCESS_RULE_LABEL]) === undefined) return {};
   const all = Object.entries(GROUPS).map(([label, group]) => [label, textIn(table, id, group)]);
@@ -42,6 +42,6 @@ export function labelGroups(labels: Labels): [group: string, value: string | und
   ] as [string, string | undefined][];
 }
 
-/** True if a label of the service would give such a host a route. */
+/** True if an ordinary label of the service has a route, which a host before 0.4 would serve without an access rule. */
 export const hasOpenLabels = (table: Table, id: string): boolean =>
   [DOMAINS_LABEL, EXPOSED_LABEL].some((label) => textIn(table, id, labelGroup(label)));

@@ -77,7 +77,7 @@ export function withAddresses(
   return { ...spec, Labels, EndpointSpec: { ...spec.EndpointSpec, Ports } };
 }
 
-/** Closes ports on every host. A route that names no port keeps the one that it had. */
+/** Removes these ports from those that are open on every host. A route that names no port keeps the container port that it had. */
 export function withoutPorts(spec: ServiceSpec, closed: readonly PortConfig[]): ServiceSpec {
   if (closed.length === 0) return spec;
   const rest = withoutAddresses(spec, closed.map(portKey));

@@ -1,4 +1,4 @@
-/** The folders that a service reads while another one writes them. The compose file tells which, so they stand in a label (rule D6). */
+/** The folders that a service reads while another one writes them. The compose file tells which, so they stand in a label (rule D6). Only the client can list them, since only it knows the project's folder, its symbolic links and its other profiles. */
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { isBelow } from '../../base/formats/folder.ts';
 import { READS_FOLDERS_LABEL } from '../../base/formats/labels.ts';

@@ -27,7 +27,7 @@ export function routesIn(label: string | undefined): Route[] {
 export const writtenRoutes = (spec: ServiceSpec): Route[] => writtenLabels(spec).flatMap(routesIn);
 export const exposedRoutes = (spec: ServiceSpec): Route[] => routesIn(spec.Labels?.[EXPOSED_LABEL]);
 
-/** A route in the file wins over one of `shoal expose`. A command of `shoal run` has the labels of its service, but no routes. */
+/** A route in the file wins over one of `shoal domain add`. A command of `shoal run` has the labels of its service, but no routes. */
 export function givenRoutes(spec: ServiceSpec): Route[] {
   if (spec.TaskTemplate.ContainerSpec.Labels?.[ONE_OFF_LABEL] !== undefined) return [];
   const all = new Map([...exposedRoutes(spec), ...writtenRoutes(spec)].map((one) => [routeKey(one), one]));

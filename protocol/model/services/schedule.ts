@@ -1,4 +1,4 @@
-/** The schedule of a job. Its labels are part of the task template, so they arrive in one row with the need (rule J5). */
+/** The schedule of a job. Its labels are part of the task template, so they arrive in one row with the constraint that requires this feature (rule J5). */
 
 import type { ServiceSpec, TaskTemplate } from '../../base/contract/spec.ts';
 import { ONE_OFF_LABEL, SCHEDULE_LABEL, TIMEOUT_LABEL, TIMEZONE_LABEL } from '../../base/formats/labels.ts';

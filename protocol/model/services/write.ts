@@ -13,7 +13,7 @@ import { GROUPS, hostPortsOf, otherKeysOf, sharedPortsOf } from './read.ts';
 
 /** Call this once before the writes of a command: they all share one stamp. */
 export function beginCommand(state: State): void {
-  // Readers tell commands apart by their milliseconds, which a clock that was set back does not raise.
+  // Readers distinguish commands by their milliseconds, which do not advance after the clock was set back.
   if (isFuture(state, hlcWall(state.meta.hlc))) state.meta.hlc += hlcFromWall(1);
   state.meta.hlc = hlcTick(state.meta.hlc, state.wall);
 }
@@ -24,7 +24,7 @@ export function newId(state: State): string {
   return stampText(state.meta.hlc, state.self);
 }
 
-/** Undefined removes a label. */
+/** Sets labels of a service. The value undefined removes a label. */
 export function withLabels(spec: ServiceSpec, changes: Record<string, string | undefined>): ServiceSpec {
   const all = Object.entries({ ...spec.Labels, ...changes }).filter(([, value]) => value !== undefined);
   return { ...spec, Labels: Object.fromEntries(all) as Record<string, string> };

@@ -1,4 +1,4 @@
-/** Records the copies that operators give up on silent hosts, and finds those that were written afterwards (rule D5). */
+/** Records the copies that operators give up on hosts that do not answer, and finds the copies that were written afterwards (rule D5). */
 
 import type { HostId } from '../../base/identity.ts';
 import { hashText } from '../../base/random.ts';
@@ -88,7 +88,7 @@ export function noteLastWrite(state: State, volume: string, writtenAt: Millis): 
   writeRow(state, 'copy', volumeId(volume), state.self, { ...copy, wroteUntil });
 }
 
-/** After a later failover, the host has set its copy aside, and the set-aside volume has the time. */
+/** Returns when an abandoned copy was last written, and which volume has those writes. After a later failover the host has set its copy aside, and the set-aside volume has the time. */
 function writesOn(state: State, abandoned: AbandonedCopy): Omit<LostWrites, keyof AbandonedCopy> {
   const { volume, host, at } = abandoned;
   if (isStillThere(state, abandoned))
@@ -107,7 +107,7 @@ export const allLostWrites = (state: State): LostWrites[] =>
 export const lostWritesOf = (state: State, volume: string): LostWrites[] =>
   allLostWrites(state).filter((one) => one.volume === volume);
 
-/** A person has dealt with the lost writes that shoal has told of, and with the copy on `chosen`, which is in use again. */
+/** Removes the records of the lost writes that shoal has reported, since a person has dealt with them. Also removes that of the copy on `chosen`, which is in use again. */
 export function closeLostWrites(state: State, volume: string, chosen?: HostId): void {
   const hosts = lostWritesOf(state, volume).map(({ host }) => host);
   for (const host of chosen === undefined ? hosts : [...hosts, chosen])

@@ -1,4 +1,4 @@
-/** Words the ways out when the copy in use is lost. Each says whether it leads to older data or to none (rule D20). */
+/** Describes the ways to recover when the copy in use is lost. Each says whether it leads to older data or to none (rule D20). */
 
 import type { Fix } from '../../base/contract/problems.ts';
 import type { Recovery } from '../../base/contract/volume-info.ts';
@@ -30,7 +30,7 @@ import { bestStandby, failoverAdvice, isFailoverDue, volumeToFailOver } from './
 export const isOut = (state: State, host: HostId): boolean =>
   isRemovedHost(state.table, host) || hostState(state, host) === 'left';
 
-/** A copy may be older still if the home has since changed by other means than a move. */
+/** Returns the time since which a copy lacks writes, as text. The copy may be older still if the home has since changed by other means than a move. */
 export const unusedSince = (state: State, volume: string, host: HostId): string =>
   secondText(copyUntil(state, volume, host));
 
@@ -55,10 +55,7 @@ export function heldBackText(state: State, recovery: Recovery): string {
     : `there is ${nameOf(state, recovery)}, but ${obstacle}`;
 }
 
-/**
- * Offers the newest data that a command can bring back, and the next. Newer data that is out of reach is named after them, and data that
- * a person went back from only if there is nothing else. Null: shoal knows of no other data.
- */
+/** Offers the newest data that a command can bring back, and the second newest. Newer data that is out of reach is named after these. Data that a person has deliberately replaced by older data is offered only if there is nothing else. Null: shoal knows of no other data. */
 function recoveryAdvice(state: State, volume: string): string | null {
   const all = recoveriesOf(state, volume).filter(({ until }) => until !== null);
   const offers = all.filter(isOffered).slice(0, 2);
@@ -92,7 +89,7 @@ export function olderCopies(state: State, volume: string, lost: HostId): string 
   return copies.map((one) => offerText(state, volume, one)).join('; ') || null;
 }
 
-/** Names a backup that shoal does not know of, such as a tar, before the `other` way out. A known backup or a standby is better than a guess. */
+/** Adds the advice to restore a backup that shoal does not know of, such as a tar, to the `other` advice. It is left out if there is a known backup or a standby. */
 function withUnknownBackup(state: State, volume: string, other: string | null, hostFlag: string): string {
   const backup = recoveriesOf(state, volume).find(({ kind }) => kind === 'backup');
   if (other !== null && (backup?.until || bestStandby(state, volume))) return other;
@@ -127,7 +124,7 @@ export function lostHomeAdvice(state: State, volume: string, lost: HostId): stri
   return again ? `${fixText(again)}; if that is a new machine, ${rest}` : rest;
 }
 
-/** Returns the volume by whose standby a waiting task comes back. Undefined: it has none, or other data is newer and no failover is due. */
+/** Returns the volume whose failover would bring a waiting task back. Undefined: there is none, or other data is newer and no failover is due. */
 export function volumeForFailover(state: State, slot: Slot): string | undefined {
   const lost = firstToRecover(state, slot);
   const first = lost && recoveriesOf(state, lost).find((one) => isOffered(one) && one.until !== null);
@@ -174,7 +171,7 @@ export const mustKeepFiles = (state: State, volume: string): boolean =>
     .filter((host) => (isNoted(state, volume) ? host === state.self : isOut(state, host)))
     .some((host) => mayHaveOwnWrites(state, volume, host));
 
-/** Returns the word by which commands find the copy of this host: its name, unless another copy has that too. */
+/** Returns the argument by which commands name the copy on this host: the host's name, or its id if the host of another copy has the same name. */
 export function hostOfCopy(state: State, volume: string, host: HostId): string {
   const name = hostName(state, host);
   return copiesOf(state, volume).some(({ row }) => row.group !== host && hostName(state, row.group) === name)

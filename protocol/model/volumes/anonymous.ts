@@ -32,7 +32,7 @@ const SCRATCH = /^\/(?:tmp|run|var\/(?:run|cache|log))(?:\/|$)/;
 /** True for paths whose files no program needs after an update. */
 export const isScratchPath = (path: string): boolean => SCRATCH.test(path);
 
-/** A host that has joined again has a new id. Once an operator has chosen it, the row of its former id counts for it until it has written its own. */
+/** A host that has joined again has a new id. Once an operator has chosen that host, the row of its former id counts for it, until it has written a row under the new id. */
 function read(state: State, { row, body }: Entry<CopyBody>): Anonymous[] {
   const host = filledHome(state, row.id) ?? row.origin;
   const isReplaced = host !== row.origin && ownerBody(state.table, 'copy', row.id, host, host)?.unnamed;
@@ -91,19 +91,13 @@ function isNowInMemory(state: State, { slot, path }: Anonymous): boolean {
   return mounts.some(({ Type, Target }) => Type === 'tmpfs' && Target === path);
 }
 
-/**
- * Lists the volumes for which the slot waits as for named ones. Most snapshots of Redis are of caches, so these count only while their
- * host is drained. That includes the reboot for which it was drained.
- */
+/** Lists the anonymous volumes for which the slot waits as it does for named volumes. Most Redis snapshots belong to caches, so a volume with one counts only while its host is drained, also during the reboot for which it was drained. */
 export const databasesOf = (state: State, slot: Slot): Anonymous[] =>
   keptInDrain(state, slot).filter(
     (one) => isDatabase(one) || (isDrained(state, one.host) && !isRemovedHost(state.table, one.host)),
   );
 
-/**
- * Lists the volumes that no drain or move takes the slot away from. One that it has left already, as under an older version, does not
- * count.
- */
+/** Lists the anonymous volumes from which no drain or move may separate the slot. A volume that the slot has left already, as under an older version, does not count. */
 export function keptInDrain(state: State, slot: Slot): Anonymous[] {
   const all = anonymousFor(state, slot);
   return all.filter(

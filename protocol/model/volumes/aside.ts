@@ -19,7 +19,7 @@ import { copyHostnames } from './hostnames.ts';
 /** Leaves room for the end of a set-aside name. */
 const MAX_STEM = 98;
 
-/** Returns `NAME-aside-20260301-140500`, with the first second from `at` on that `isFree`, and that no other host has used. */
+/** Returns a name such as `NAME-aside-20260301-140500`. Its time is the first second from `at` on for which `isFree` holds and which no other host has used. */
 export function asideName(
   state: State,
   volume: string,
@@ -33,7 +33,7 @@ export function asideName(
   return isTaken ? asideName(state, volume, at + 1_000, isFree) : name;
 }
 
-/** The way back for the volume of a global service, which has no home to fail over from. */
+/** Advises how to get set-aside data back into the volume of a global service, which has no home to fail over from. */
 export const copyBack = (aside: string, volume: string, host: string): string =>
   `\`shoal volume backup ${aside} | shoal volume restore ${volume} --host ${host}\` goes back to the previous files`;
 
@@ -103,7 +103,7 @@ export function allFailovers(state: State): Taken[] {
   return [...all.values()];
 }
 
-/** True until a person has accepted the loss, and again if the former primary returns with later writes than were told (rule D28). */
+/** True until a person has accepted the loss, and again if the former primary returns with later writes than were reported (rule D28). */
 export function isOpenFailover({ aside, until, isLossAccepted, isDataAccepted }: Taken): boolean {
   if (!aside) return !isLossAccepted;
   if (aside.isGone || isDataAccepted) return false;
@@ -118,7 +118,7 @@ export function closeFailovers(state: State, open: readonly Taken[]): void {
     recordFailover(state, { ...one, isLossAccepted: true, isDataAccepted: aside !== undefined });
 }
 
-/** A person who chooses the data of these volumes has dealt with their earlier failovers (rule D28). */
+/** Closes the earlier failovers of these volumes, since a person who chooses their data has dealt with them (rule D28). */
 export function closeFailoversOf(state: State, volumes: readonly string[]): void {
   const open = openVolumeFailovers(state).filter(({ volume }) => volumes.includes(volume));
   closeFailovers(state, open);

@@ -1,14 +1,14 @@
-/** Finds the name by which `shoal failover` means a volume. */
+/** Finds the argument of `shoal failover` that selects a volume. */
 import { STANDBY_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { shellWord } from '../../base/text/shell-word.ts';
 import type { Service } from '../services/read.ts';
 import { usersOf } from './of-slot.ts';
 
-/** A service without a stack stands for itself. */
+/** Returns the service's stack, or its own name if it has no stack. */
 export const failoverNameOfService = ({ stack, name }: Service): string => stack ?? name;
 
-/** Returns the stack that asks for the volume's standbys, or else one that mounts it. A volume without a service stands for itself. */
+/** Returns the stack that asks for the volume's standbys, or else one that mounts it. For a volume without a service it returns the volume's name. */
 export function failoverNameOf(state: State, volume: string): string {
   const users = usersOf(state, volume);
   const asking = users.filter(({ spec }) => spec.Labels?.[STANDBY_LABEL] !== undefined);

@@ -38,7 +38,7 @@ export function oldestData(volumeFailovers: readonly Taken[]): number | null {
   return known.length === volumeFailovers.length ? Math.min(...known) : null;
 }
 
-/** Warns if a standby of the moment `since` may have the data that a restore up to `until` has replaced. */
+/** Warns if a standby taken at `since` may have the data that a restore between `since` and `until` has replaced. */
 export function lostRestoreWarnings(
   state: State,
   copies: readonly { volume: string; since: number; until: number }[],
@@ -55,7 +55,7 @@ export function lostRestoreWarnings(
   ];
 }
 
-/** Words the lost writes of these failovers: one span for each gap, the oldest first, rounded outwards to whole seconds. */
+/** Describes the lost writes of these failovers: one span for each gap, the oldest first, rounded outwards to whole seconds. */
 export function lostWritesText(volumeFailovers: readonly Taken[]): string {
   const gaps: { since: number | null; end: number }[] = [];
   for (const { since, until, aside } of volumeFailovers.toSorted(

@@ -11,7 +11,7 @@ import { volumeId } from '../../rows/records/volume.ts';
 import { homeOf } from './home.ts';
 import { usersOf } from './of-slot.ts';
 
-/** Returns the hosts for which the volume's primary has promised to pause. */
+/** Returns the successors of the volume's primary: the hosts in whose favour it has promised to pause its tasks. */
 export function heirsAtHome(state: State, volume: string): HostId[] {
   const primary = homeOf(state, volume) ?? '';
   const heirs =
@@ -22,7 +22,7 @@ export function heirsAtHome(state: State, volume: string): HostId[] {
 export const seesMajority = (state: State): boolean =>
   2 * liveHosts(state).length > presentHosts(state).length;
 
-/** True if the volume has a fence against this host, or is to get one: a new primary names its heirs only after a while. */
+/** True if the volume has a fence against this host, or is to get one: a new primary names its successors only after a while. */
 export function isFencedAgainst(state: State, volume: string, host: HostId): boolean {
   if ((homeOf(state, volume) ?? host) === host) return false;
   if (heirsAtHome(state, volume).length > 0) return true;

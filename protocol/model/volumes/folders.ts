@@ -31,11 +31,11 @@ export function possibleDataOf(spec: ServiceSpec): string[] {
   return written.filter((path) => mayHoldData(path) && !sharedFoldersOf(spec).includes(path));
 }
 
-/** Lists those of them that nothing protects. A global service means the files of each host. */
+/** Lists the writable system paths that may hold data and that the service does not list as data, so that nothing protects them. A global service has none, since it is meant to use each host's own files. */
 export const unlistedDataOf = (spec: ServiceSpec): string[] =>
   isGlobal(spec) ? [] : possibleDataOf(spec).filter((path) => isSystemPathOf(spec, path));
 
-/** A system path does not count even if it holds data, or listing it would run a finished job again. */
+/** True if the service mounts a path of the host. A system path does not count even if it holds data, or listing it as data would run a finished job again. */
 export const hasBindMount = (spec: ServiceSpec): boolean =>
   foldersOf(spec).some(({ path }) => !isSystemPath(path));
 

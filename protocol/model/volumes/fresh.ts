@@ -1,4 +1,4 @@
-/** Tells a volume that a command will create from one that may have data already (rules A8, A9). */
+/** Distinguishes a volume that a command will create from one that may have data already (rules A8, A9). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
@@ -20,19 +20,19 @@ export const recordedVolumes = (state: State, source: string): string[] =>
 export const foundVolumes = (findings: VolumeFindings | undefined): string[] =>
   Object.entries(findings?.found ?? {}).flatMap(([name, hosts]) => (hosts.length > 0 ? name : []));
 
-/** A failed host gets no task, so its silence does no harm. */
+/** True if a live host has not answered the search. A failed host gets no task, so its silence does no harm. */
 export const isUnanswered = (state: State, findings: VolumeFindings | undefined): boolean =>
   Object.keys(findings?.found ?? {}).length > 0 &&
   findings?.silent.some((host) => hostState(state, host) === 'alive') === true;
 
-/** False also if nobody has looked for the volume, as for a global service. */
+/** True if no host and no record has the volume. False if no search has looked for it, as for a global service. */
 export const isFresh = (state: State, findings: VolumeFindings | undefined, source: string): boolean =>
   Object.hasOwn(findings?.found ?? {}, nameOfReplica(source, 1)) &&
   !isUnanswered(state, findings) &&
   !foundVolumes(findings).some((name) => isOfSource(source, name)) &&
   recordedVolumes(state, source).length === 0;
 
-/** Leaves out external volumes, and those whose files lie elsewhere. */
+/** Lists the service's named volumes, except external ones and those with a driver or driver options. */
 export const plainVolumes = (spec: ServiceSpec): string[] =>
   madeOf(spec).flatMap(([name, made]) =>
     made || spec.Labels?.[EXTERNAL_LABEL]?.split(',').includes(name) ? [] : name,

@@ -95,7 +95,7 @@ export function handoverWarnings(state: State, volumes: readonly string[], next:
   return [...new Set(doubts.flatMap(({ text }) => text ?? []))];
 }
 
-/** Names both ways past hosts that block a command. */
+/** Advises either to repair the hosts that block a command, or to remove them. */
 export function repairOrRemove(state: State, hosts: HostId[]): string {
   const words = hosts.map((host) => hostWord(state, host)).join(' ');
   return `repair ${sortedNames(state, hosts).join(' and ')}, or switch ${hosts.length > 1 ? 'them' : 'it'} off for good and run \`shoal host rm ${words}\` on a working host`;
@@ -112,10 +112,7 @@ export function refuseStalled(state: State, volume: string, host: HostId): Failu
   );
 }
 
-/**
- * Guards a restore, and the choice of an older copy. These may go to any host, since a failed primary gets no lease from a
- * majority that knows its successor. Force does not stand in for that majority.
- */
+/** Guards a restore, and the choice of an older copy. These may go to any host, since a failed primary gets no lease from a majority that knows its successor. `isForced` does not replace that majority. */
 export function refuseHandover(state: State, volume: string, next: HostId, isForced = false): Failure | null {
   const primary = homeOf(state, volume) ?? next;
   if (liveHosts(state).includes(primary) || !presentHosts(state).includes(primary)) return null;

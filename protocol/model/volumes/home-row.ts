@@ -30,6 +30,6 @@ export function homeRows(table: Table, volume: string): readonly Entry<VolumeBod
 export const latestHome = (table: Table, volume: string): VolumeBody | undefined =>
   homeRows(table, volume)[0]?.body;
 
-/** The row that was written last settles the sharing, even if its choice of a home is outdated. */
+/** Returns whether all tasks share the volume, according to the row that was written last, even if that row's choice of a home is outdated. */
 export const latestSharing = (table: Table, volume: string): boolean | null =>
   latest(table, 'volume', volumeId(volume), 'home')?.body.isShared ?? null;

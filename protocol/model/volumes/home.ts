@@ -29,7 +29,7 @@ function homeEntry(state: State, volume: string): Entry<VolumeBody> | undefined 
     copiesOf(state, volume).some((copy) => copy.row.group === host && !isForgotten(last.body, copy));
   const filled = rows.find(({ body }) => body.filled && hasCopy(body.host));
   if (!filled) return last;
-  // A repeat that was written later may have forgotten more copies.
+  // A row that repeats a choice, and was written later, may list more forgotten copies.
   if (filled.row.hlc > last.row.hlc) return filled;
   const { host, since, isByOperator, chosen } = filled.body;
   return { ...filled, body: { ...last.body, host, since, isByOperator, chosen, filled: true } };
@@ -88,7 +88,7 @@ export const isCreated = (state: State, volume: string): boolean =>
 /** Returns the time at which the home was chosen, in Unix ms. */
 export const homeSince = (state: State, volume: string): Millis => homeRow(state, volume)?.since ?? 0;
 
-/** Returns from when on another host's copy lacks the writes. The row of its own move tells that, also after the volume has moved on. */
+/** Returns the time since which the copy on this host lacks the writes. The row of the move that left the copy behind has that time, also after the volume has moved on. */
 export const leftBehindAt = (state: State, volume: string, host: HostId): Millis =>
   recordedLeftAt(state, volume, host) ?? homeSince(state, volume);
 
@@ -101,7 +101,7 @@ function recordedLeftAt(state: State, volume: string, host: HostId): Millis | un
   return last?.body.movedFrom === host ? last.body.since : undefined;
 }
 
-/** Returns the time since which only tasks and moves have changed the data in use. A move by 0.6 does not pass it on. */
+/** Returns the start of the volume's lineage: the time since which only tasks and moves have changed the data in use. A move by 0.6 does not pass that time on. */
 export function lineageOf(state: State, volume: string): Millis {
   const bodies = homeRows(state.table, volume).map(({ body }) => body);
   const {
@@ -109,12 +109,12 @@ export function lineageOf(state: State, volume: string): Millis {
     since = 0,
     left = [],
   } = bodies.find((one) => !one.movedFrom || one.lineage !== undefined) ?? {};
-  // A choice comes after all that it leaves behind, whatever the clocks say.
+  // A choice of a home counts as later than all copies that it leaves behind, whatever the clocks say.
   const chosenAt = lineage ?? Math.max(since, ...left.map(([, at]) => at));
   return Math.max(chosenAt, lastReturnAt(state, volume));
 }
 
-/** True for an unused copy, unless the data in use descends from it: a move has brought or left it in this lineage (rule D20). */
+/** True for an unused copy, unless the data in use descends from it, that is, unless a move has brought or left the copy since the lineage began (rule D20). */
 export function mayHaveOwnWrites(state: State, volume: string, host: HostId): boolean {
   const copy = copiesOf(state, volume).find(({ row }) => row.group === host);
   if (!copy || host === homeOf(state, volume)) return false;
@@ -134,7 +134,7 @@ export function dataSince(state: State, volume: string): Millis | undefined {
 
 /** Returns the dates that must outlast the choice of `next` as the home. */
 function datesFor(state: State, volume: string, next: HostId | null): Pick<VolumeBody, 'dataSince' | 'left'> {
-  // A date within the lineage would let a move replace the copy.
+  // A date after the start of the lineage would let a move overwrite the copy.
   const limitOf = (host: HostId): Millis =>
     mayHaveOwnWrites(state, volume, host) ? lineageOf(state, volume) : Number.POSITIVE_INFINITY;
   const left = holdersOf(state, volume)

@@ -19,7 +19,7 @@ export const hostnamesOf = (state: State, volume: string): Hostnames => [
   ...new Map(rowsOf(state, volume).flatMap(({ body }) => body.names)),
 ];
 
-/** Adds or changes these names. Writes nothing if they count already. */
+/** Adds or changes these names. Writes nothing if they are in force already. */
 export function writeHostnames(state: State, volume: string, given: Hostnames): null {
   const known = new Map(hostnamesOf(state, volume));
   const changed = given.filter(

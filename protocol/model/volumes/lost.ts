@@ -14,7 +14,7 @@ const PREFIX = 'lost:';
 /** The home's row has room for this many characters. */
 const MAX_HOME = 40;
 
-/** The home of a volume that was lost with the host of this name. */
+/** Returns the value that stands in for the home of a volume that was lost with the host of this name. */
 export const lostHome = (hostName: string): HostId => `${PREFIX}${hostName}`.slice(0, MAX_HOME);
 
 export const isLostHome = (host: HostId): boolean => host.startsWith(PREFIX);

@@ -93,7 +93,7 @@ export const sourcesByTarget = (spec: ServiceSpec): Map<string, string> =>
 
 export const hasVolumes = ({ spec }: Pick<Service, 'spec'>): boolean => mountsOf(spec).length > 0;
 
-/** True also for volumes on a file server and for anonymous volumes, which tie no task to a host. */
+/** True if the service writes any volume, including volumes on a file server and anonymous volumes, which tie no task to a host. */
 export const writesData = (service: Pick<Service, 'spec'>): boolean =>
   writesVolumes(service) ||
   hasAnonymousVolumes(service.spec.TaskTemplate) ||
@@ -171,7 +171,7 @@ const isOfReplica = (volume: string, source: string): boolean => {
 
 const specsIn = ({ services }: State): ServiceSpec[] => [...services.values()].map(({ spec }) => spec);
 
-/** Returns whether all tasks share the volume, as settled when it was made; null: not settled yet. */
+/** Returns whether all tasks share the volume, as decided when it was created; null: not decided yet. */
 export const heldSharing = ({ table }: State, source: string): boolean | null =>
   hasTemplate(source)
     ? false

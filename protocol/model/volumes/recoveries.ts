@@ -62,13 +62,13 @@ function tiedTo(state: State, volume: string): string[] {
 export const lostWith = (state: State, volume: string): string[] =>
   tiedTo(state, volume).filter((one) => one !== volume && hasLostHome(state, one));
 
-/** Returns from when on the copy of this host lacks the writes. */
+/** Returns the time up to which the copy on this host has the writes. */
 export function copyUntil(state: State, volume: string, host: HostId): Millis {
   const made = copiesOf(state, volume).find(({ row }) => row.group === host)?.body.since ?? 0;
   return Math.max(made, leftBehindAt(state, volume, host));
 }
 
-/** Data that was in use up to the very moment of a return is discarded too. */
+/** True if a rewind has discarded the data of this time. That includes data that was in use up to the very moment of the rewind. */
 const wasLeft = (state: State, volume: string, until: Millis): boolean =>
   isDiscarded(returnsOf(state, volume), until - 1);
 
@@ -185,7 +185,7 @@ function targetsFor(state: State, volume: string, { isOfMesh }: SavedBackup): Ho
     .sort((a, b) => rankOf(a) - rankOf(b) || (hostName(state, a) < hostName(state, b) ? -1 : 1));
 }
 
-/** The restore of a stack fills all its lost volumes, gives way to a standby, and replaces no older copy. */
+/** True if a restore of the whole stack is the right advice. That restore fills all lost volumes of the stack, gives way to a standby, and replaces no older copy. */
 function suitsStackRestore(state: State, volume: string, stack: string): boolean {
   if (!isFolder(volume) && !volume.startsWith(`${stack}_`)) return false;
   const lost = namesOfVolumes(state)
@@ -238,7 +238,7 @@ export function recoveriesOf(state: State, volume: string): Recovery[] {
   return [...kept, ...backupIn(state, volume)].sort((a, b) => (b.until ?? -1) - (a.until ?? -1));
 }
 
-/** Of the lost volumes of one task, those with data on a host come first, since that host decides where the others go. */
+/** Returns the lost volume of a task that is to be recovered first. Volumes with data on a host come first, since that host decides where the others go. */
 export function firstToRecover(state: State, slot: Slot): string | undefined {
   const rankOf = (volume: string): number => {
     const [best] = recoveriesOf(state, volume).filter(isOffered);

@@ -8,7 +8,7 @@ import type { Service } from '../services/read.ts';
 import { groupRow } from '../services/rows.ts';
 import { allAside } from './aside.ts';
 
-/** A group of the past is no part of the specification, so it makes neither a release nor an event. */
+/** A group that begins with `Former.` is no part of the specification, so it causes neither a release nor an event. */
 export const REPEAT_GROUP = 'Former.repeat';
 
 /** A database may keep its last writes in memory, and clocks differ. */
@@ -18,14 +18,14 @@ const shape = object({
   generation: text(80),
   /** Unix ms at which the job had succeeded before; absent: it was under way */
   firstEnd: optional(integer()),
-  /** tells the runs after this order from those before it */
+  /** distinguishes the runs after this order from those before it */
   stamp: integer(),
   /** the volumes that the job works on, each with the stamp of its failover */
   taken: list(object({ volume: text(200), stamp: integer() }), 1_000),
 });
 export type Repeat = ReturnType<typeof shape>;
 
-/** Returns the order that holds for the job. A new version ends it, and so does a restore, since the job may be the damage. */
+/** Returns the order that is in force for the job. A new version ends it, and so does a restore, since the job may have caused the damage that the restore repairs. */
 export function repeatOf(state: State, job: Service): Repeat | undefined {
   const stored = groupRow(state.table, job.id, REPEAT_GROUP)?.body.value;
   const repeat = stored ? readStored(shape, stored, REPEAT_GROUP) : undefined;

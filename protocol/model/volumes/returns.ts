@@ -1,4 +1,4 @@
-/** Records each restore, undo and revert of a volume, and tells which of its past a person has discarded (rule G12). */
+/** Records the rewinds of a volume: each restore, undo and revert. They tell which periods of its past a person has discarded (rule G12). */
 
 import { hashText } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
@@ -12,7 +12,7 @@ const nameOf = (volume: string): string => hashText(volume, 16);
 export const returnsOf = (state: State, volume: string): DataReturn[] =>
   read(state, dataReturns, nameOf(volume)) ?? [];
 
-/** 0: the volume has never gone back. */
+/** 0: the volume has never been rewound. */
 export const lastReturnAt = (state: State, volume: string): Millis =>
   returnsOf(state, volume).at(-1)?.at ?? 0;
 
@@ -25,7 +25,7 @@ export function recordReturn(state: State, volume: string, { since, at }: DataRe
 export function isDiscarded(returns: readonly DataReturn[], moment: Millis): boolean {
   let reached = Number.POSITIVE_INFINITY;
   for (const { since, at } of returns.toReversed()) {
-    // A later return has gone back to before this one, and so has undone it.
+    // A later rewind has gone back to a time before this one, and so has undone it.
     if (at >= reached) continue;
     if (since < moment && moment < at) return true;
     reached = since;

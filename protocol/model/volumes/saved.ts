@@ -23,7 +23,7 @@ export interface SavedBackup {
   /** the stack whose backup it is; null: it is one of the volume alone, or of a service without a stack */
   stack: string | null;
   isOfMesh: boolean;
-  /** null: this mesh has made none that has the volume, but the repository may have those of an earlier mesh */
+  /** the time of its data; null: this mesh has made no backup with the volume, but the repository may have backups of an earlier mesh */
   until: Millis | null;
   isRejected: boolean;
 }
@@ -47,7 +47,7 @@ function plansWith(state: State, volume: string) {
   });
 }
 
-/** Returns the newest backup that nobody has gone back from, as `--at latest` chooses it (rule G12). Null: none can exist. */
+/** Returns the newest backup whose data no rewind has discarded, as `--at latest` chooses it (rule G12). Null: no backup can exist. */
 export function latestBackupOf(state: State, volume: string): SavedBackup | null {
   if (isOnEachHost(state, volume)) return null;
   const returns = returnsOf(state, volume);
@@ -64,7 +64,7 @@ export function latestBackupOf(state: State, volume: string): SavedBackup | null
   const [latest] = made
     .filter(({ until }) => until >= begunAt)
     .sort((a, b) => Number(a.isRejected) - Number(b.isRejected) || b.until - a.until);
-  // A stack's own repository may be older than the mesh. That of the mesh only has what it has saved or restored.
+  // A stack's own repository may be older than the mesh. The mesh's repository has only what this mesh has saved or restored.
   const possible = plans.find(({ isOfMesh }) => !isOfMesh || made.length > 0 || returns.length > 0);
   return latest ?? (possible ? { ...possible, until: null, isRejected: false } : null);
 }

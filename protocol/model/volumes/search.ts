@@ -15,7 +15,7 @@ import { unlistedDataOf } from './folders.ts';
 import { homeOf } from './home.ts';
 import { decideSharing, isOfSource, nameOfReplica, remoteVolumesOf, sourcesOf } from './of-slot.ts';
 
-/** The hosts' answers just before a command. */
+/** What the hosts have answered about their volumes, just before a command. */
 export interface VolumeFindings {
   /** hosts that have a volume, by its name */
   found: Record<string, HostId[]>;
@@ -33,7 +33,7 @@ export interface VolumeFindings {
   writers?: (Writer & { host: HostId })[];
   /** the bind mounts of a deploy (rules D25, D26) */
   folders?: (FolderFindings & { host: HostId })[];
-  /** hosts that did not answer about those */
+  /** hosts that did not answer about the bind mounts */
   unjudged?: HostId[];
 }
 
@@ -59,7 +59,7 @@ export function volumesToFind(state: State, command: Command): string[] {
 export const filledHosts = ({ found, empty }: VolumeFindings, name: string): HostId[] =>
   (found[name] ?? []).filter((host) => !empty?.[name]?.includes(host));
 
-/** Returns the `external` volumes of a deploy that no record tells of, so that some host must have them. A restore brings its own data. */
+/** Returns the `external` volumes of a deploy that have no record, so that a search must find them on some host. A restore needs none, since it brings its own data. */
 export function externalToFind(state: State, command: Command): string[] {
   if (command.command !== 'deploy' || command.exact) return [];
   const sources = specsAfter(state, command).flatMap(
@@ -69,7 +69,7 @@ export function externalToFind(state: State, command: Command): string[] {
   return [...new Set(names)].filter((name) => isVolumeName(name) && homeOf(state, name) === null);
 }
 
-/** Returns all volumes of a deploy, whose present writers the operator is to hear of. */
+/** Returns all volumes of a deploy. The operator is warned of containers that write them now. */
 export function volumesDeployed(state: State, command: Command): string[] {
   const specs = command.command === 'deploy' ? specsAfter(state, command) : [];
   return [...new Set(specs.flatMap((spec) => volumesIn(state, spec, specs)))];

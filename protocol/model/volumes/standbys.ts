@@ -40,18 +40,18 @@ export function planOf(state: State, volume: string): StandbyPlan | null {
 export const isLostHost = (state: State, host: HostId): boolean =>
   ['failed', 'left'].includes(hostState(state, host)) || isRemovedHost(state.table, host);
 
-/** The times of the whole standbys, by host and volume, as their hosts have just told them. */
+/** The times of the complete standbys, by host and volume, as their hosts have just reported them. */
 export type StandbyTimes = ReadonlyMap<HostId, ReadonlyMap<string, Millis>>;
 
 export interface KnownStandby extends Standby {
   host: HostId;
-  /** 0 only for a final one */
+  /** the time span of the writes that a failover would lose; 0 only for a final standby */
   lostMs: Millis;
   /** it has every write, as far as this host has heard from the primary (rule D40) */
   isFinal: boolean;
 }
 
-/** A primary that has started again may be writing, although none of its rows arrive. A drained one starts no task (rule D41). */
+/** Returns the primary's final mark if that is still valid. A primary that has started again may be writing, although none of its rows arrive. A drained one starts no task (rule D41). */
 function validMark(state: State, volume: string, primary: HostId): number | undefined {
   const mark = standbyRow(state, volume, primary)?.finalMark;
   if (mark === undefined || isDrained(state, primary)) return mark;

@@ -1,7 +1,4 @@
-/**
- * Tells services of one compose file from services that only have its stack's name (rule D16). Two sides of a partition may each deploy a
- * file of their own, with one volume under two service names.
- */
+/** Distinguishes the services of one compose file from services that merely have the same stack name (rule D16). Two sides of a partition may each deploy a file of their own, with one volume under two service names. */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';

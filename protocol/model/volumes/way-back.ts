@@ -5,7 +5,7 @@ import { hlcWall, type Millis } from '../../base/time.ts';
 import { allAside, type SetAside } from './aside.ts';
 import { usersOf, writtenVolumesOf } from './of-slot.ts';
 
-/** Volumes that one failover or one restore has given up are of one moment, so they go back together. */
+/** Returns the volumes that the same failover or restore has set aside. Their data is of one moment, so they are reverted together. */
 export function asideWith(state: State, first: SetAside): SetAside[] {
   const { batch, takeover, host } = first;
   if (batch === undefined && takeover === undefined) return [first];
@@ -29,7 +29,7 @@ export function mismatchWarnings(state: State, asides: readonly SetAside[]): str
   ];
 }
 
-/** `since`: the moment from which the volume's present data has writes that this one lacks */
+/** Returns the original volume of a set-aside one. `since`: the time from which the original has writes that the set-aside volume lacks. */
 export const dataIn = ({ of, at, takeover }: SetAside): { volume: string; since: Millis } => ({
   volume: of,
   since: takeover === undefined ? at : Math.min(at, hlcWall(takeover)),

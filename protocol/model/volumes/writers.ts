@@ -1,7 +1,4 @@
-/**
- * Decides whether a running container that writes a task's volume keeps the task from starting (rule D16). The engine lists such
- * containers right before each start, since most of them are none of this host's tasks.
- */
+/** Decides whether a running container that writes a task's volume keeps the task from starting (rule D16). The engine lists such containers right before each start, since most of them are not tasks of this host. */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { SoleWriter, Writer } from '../../base/engine.ts';

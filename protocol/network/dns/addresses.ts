@@ -20,7 +20,7 @@ import type { Translation } from '../overlay/translations.ts';
 import { atThisSite, routableTasks, slotTasks } from './leads.ts';
 import type { ZoneAddresses, ZoneService, ZoneSlot, ZoneTask } from './zone-view.ts';
 
-/** `tasks`: those that names lead to. A global service wants no task on a host whose agent is down, but keeps the one there. */
+/** Returns the virtual IPs of a service. `tasks`: those in DNS answers. A global service wants no task on a host whose agent is down, but keeps the one there. */
 export function addressesOf(
   state: State,
   service: Service,
@@ -52,7 +52,7 @@ export function addressesOf(
   return { block, gives: saysDnsrr(spec) ? 'containers' : isWhole ? 'service' : 'slots', slots, isSharded };
 }
 
-/** The second replica of a service has a volume of its own exactly if that volume has another name than in the specification. */
+/** True if each replica has its own volume, as shown by the second replica's volume having another name than in the specification. */
 export const hasVolumePerReplica = (state: State, service: Service): boolean =>
   writesVolumes(service) &&
   (isGlobal(service.spec) ||
@@ -80,7 +80,7 @@ function hostNumbers(leases: Leases): ReadonlyMap<HostId, number> {
   return numbers;
 }
 
-/** Tells the kernel about all addresses of the block, since a program may hold one that the name gave at any earlier time. */
+/** Returns the kernel's rules for all addresses of the block, since a program may still use one that DNS gave earlier. */
 export function translationOf(service: ZoneService): Translation | null {
   if (!service.addresses) return null;
   const { block, slots, isSharded } = service.addresses;

@@ -100,7 +100,7 @@ function resolve(query: Query, zone: Zone, client: Client, recursive: boolean): 
   const fault = faultOf(query);
   if (fault !== undefined) return { rcode: fault, ours: false };
   const found: Found = isOfRoot(query) ? { kind: 'outside' } : find(zone, query.name, client);
-  // Others' names are not cached here, so without the flag "recursion desired" they are refused.
+  // Names outside the mesh are not cached here, so they are refused without the flag "recursion desired".
   const isForwarded = recursive && (query.flags & FLAG.recursionDesired) !== 0;
   switch (found.kind) {
     case 'owner':

@@ -12,11 +12,7 @@ const LOOPBACK = 127;
 /** Most addresses that are remembered. Strangers may come from any address, so all are forgotten above this number. */
 const MAX_ADDRESSES = 4_096;
 
-/**
- * The place of a client, which decides how it reaches a task (rule N2): outside, in a container on Docker's own
- * networks, in one on the overlay network, or this host itself, which reaches both. `apart`: in a container on the overlay network that shares
- * no network with the service.
- */
+/** The location of a client, which decides how it reaches a task (rule N2). `outside`: not on this host or the overlay network. `bridge`: in a container on Docker's own networks. `flat`: in one on the overlay network. `host`: this host itself, which reaches both. `apart`: like `flat`, but it shares no network with the service. */
 export const FROM = { outside: 0, bridge: 1, flat: 2, host: 3, apart: 4 } as const;
 export type Standpoint = (typeof FROM)[keyof typeof FROM];
 
@@ -47,7 +43,7 @@ export interface Clients {
   byAddress: Map<string, Client>;
   /** one object for all clients in the same place */
   byStanding: Map<string, Client>;
-  /** replies to them, and how many bytes of this memory are in use */
+  /** the cached replies to these clients, and how many bytes of this buffer are in use */
   kept: Uint8Array;
   keptBytes: number;
 }

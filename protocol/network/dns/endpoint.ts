@@ -73,10 +73,7 @@ export function pickServing<T>(
   return usable.length > 0 ? usable : suspect;
 }
 
-/**
- * Lists the addresses of its own that a service's name gives to this host's tasks. There are none while a task serves at a published port
- * only, since the kernel leads these addresses to the overlay network alone.
- */
+/** Lists the virtual IPs that a service's name resolves to for this host's tasks. There are none while a task serves only at a published port, since the kernel translates virtual IPs only to overlay addresses. */
 export function answeredLeads(zone: Zone, service: ZoneService): Lead[] {
   const serving = pickServing(zone, service, service.tasks, FROM.flat, (_, task) => [task]);
   return zone.flat.size > 0 && serving.every(isReached) ? givenLeads(service) : [];

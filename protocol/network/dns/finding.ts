@@ -18,7 +18,7 @@ import {
 const SOA = 6;
 /** Bytes from a record's time to live to its data. The last two are the length of the data. */
 export const TTL_TO_DATA = 6;
-/** Longest time to keep a finding, since names move. "No such name" is kept for less (RFC 2308). */
+/** Longest time to cache an upstream answer, since names move. "No such name" is cached for less (RFC 2308). */
 const MAX_KEPT_SECONDS = 3_600;
 const MAX_NONE_KEPT_SECONDS = 300;
 
@@ -97,10 +97,7 @@ export const questionEndOf = (refusal: Uint8Array): number =>
 
 const hasOpt = (refusal: Uint8Array): boolean => readUint16(refusal, 10) === 1;
 
-/**
- * Makes the reply for a client from a finding and the `refusal` that `answer` prepared. `ageSeconds` reduces the
- * times to live, to one second at least. A reply over `limit` bytes keeps the whole records that fit, and is marked as truncated (rule N29).
- */
+/** Builds the reply for a client from an upstream answer and the `refusal` that `answerDnsQuery` prepared. `ageSeconds` reduces the times to live, to one second at least. A reply over `limit` bytes keeps the whole records that fit, and is marked as truncated (rule N29). */
 export function tell(finding: Finding, refusal: Uint8Array, ageSeconds: number, limit: number): Uint8Array {
   const questionEnd = questionEndOf(refusal);
   const room = limit - refusal.length;

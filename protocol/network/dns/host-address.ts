@@ -4,7 +4,7 @@ import { isSameSite } from '../../membership/verdict/sites.ts';
 import { listedAddress } from '../../membership/verdict/view.ts';
 import { outerAddressOf } from '../../membership/verdict/way.ts';
 
-/** Returns the address that names give for a host. It is empty for a private one of another site, which may be another machine here (rule N25). */
+/** Returns the address that DNS gives for a host. Empty for a private address of another site, which may belong to another machine here (rule N25). */
 export function namedAddress(state: State, host: HostId): string {
   const isNear = isSameSite(state, state.self, host);
   return (isNear ? listedAddress(state, host)?.address : outerAddressOf(state, host)) ?? '';

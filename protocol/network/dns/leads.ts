@@ -1,4 +1,4 @@
-/** Decides which addresses the name of a service gives, and which tasks are behind each of them (rule L5). */
+/** Decides which virtual IPs a service's name resolves to, and which tasks are behind each of them (rule L5). */
 import { addressIn } from '../../base/addresses/range.ts';
 import { serviceAddressIn } from '../../base/addresses/service-block.ts';
 import type { ZoneService, ZoneSlot, ZoneTask } from './zone-view.ts';
@@ -29,12 +29,12 @@ export interface Lead {
 
 /** Returns the task that the address of each wanted replica leads to first, by the replica's name. */
 export function slotTasks(service: ZoneService, taking: readonly ZoneTask[]): Map<string, ZoneTask> {
-  // No other task has the data of such a replica, so it keeps its connections while its host is in doubt.
+  // Only this task has the data of a sharded replica, so it keeps its connections while its host is suspect.
   const doubted = service.addresses?.isSharded ? service.tasks.filter(isReached) : [];
   return new Map([...doubted, ...taking].map((task) => [task.slot, task]));
 }
 
-/** Lists the addresses that the service's name gives now. None: the name gives the addresses of containers. */
+/** Lists the virtual IPs that the service's name resolves to now. Empty if it resolves to container addresses. */
 export function givenLeads(service: ZoneService): Lead[] {
   if (!service.addresses || service.addresses.gives === 'containers') return [];
   const { block, gives, slots, isSharded } = service.addresses;

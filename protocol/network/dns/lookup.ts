@@ -146,7 +146,7 @@ function chooseOwner(all: readonly Owner[], client: Client): Owner | undefined {
   return rivals.reduce((one, other) => (idOf(other.subject) < idOf(one.subject) ? other : one));
 }
 
-/** Otherwise a clone would make the original's short names ambiguous, or answer for them once the original is gone (rule Q1). */
+/** True for a clone's bare name when asked from another stack. Otherwise the clone would make the original's short names ambiguous, or answer for them once the original is gone (rule Q1). */
 const isHidden = (subject: Subject, { stack }: Client): boolean =>
   'entry' in subject &&
   subject.scope === 'bare' &&

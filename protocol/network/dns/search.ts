@@ -71,10 +71,7 @@ function mayBeShort(zone: Zone, { name, type }: Query): boolean {
   return labels.length <= MAX_LABELS && !isPrivate(name) && !zone.nodes.has(labels.at(-1)!);
 }
 
-/**
- * Makes the reply to the short name from the `reply` for a completed one: an alias, and the addresses behind it. Undefined: that
- * reply has no address. The records are written anew, since their names point into the other message.
- */
+/** Builds the reply to the short name from the `reply` for a completed one: a CNAME, and the addresses behind it. Undefined: that reply has no address. The records are written again, since their names point into the other message. */
 export function tellAlias(
   completed: Completed,
   reply: Uint8Array,

@@ -10,10 +10,10 @@ import type { ZoneService } from './zone-view.ts';
 
 const SHORT_ID_LENGTH = 12;
 
-/** A name with a dot stays out, since a hostname such as `git.example.com` must go on leading to the proxy. */
+/** Names with a dot are left out, since a hostname such as `git.example.com` must still lead to the proxy. */
 const isLabel = (name: string): boolean => /^[\w-]{1,63}$/.test(name);
 
-/** Returns the hostname that other hosts must be told. Undefined: it gives the container no further name. */
+/** Returns the hostname to record in the claim, for other hosts' DNS. Undefined: it gives the container no further name. */
 export function claimedHostname(id: string, hostname = ''): string | undefined {
   const isId = hostname === id || hostname === id.slice(0, SHORT_ID_LENGTH);
   return isLabel(hostname) && !isId ? hostname : undefined;

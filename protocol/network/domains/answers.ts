@@ -1,6 +1,6 @@
-/** The one table in which a proxy counts answers. Under load it counts a fair sample, and never an estimate (rule E11). */
+/** The table in which a proxy counts HTTP responses. Under load it counts a fair sample, and never an estimate (rule E11). */
 
-/** Counts the answers of one class by their form, which is what else a visitor notices. It never leaves its host. */
+/** Counts the responses of one class by their form: whether they have a body, or where they redirect to. These counts never leave their host. */
 export type Forms = Record<string, number>;
 export const WITH_BODY = 'body';
 export const EMPTY = 'empty';
@@ -40,7 +40,7 @@ export const noAnswers = () => ({
 
 export type Answers = ReturnType<typeof noAnswers>;
 export type AnswerClass = Exclude<keyof Answers, 'denied' | 'logMs' | 'logMsSquared' | 'bodies' | 'targets'>;
-/** By domain, and then by the names of `pathStarts`. */
+/** Response counts by domain, and then by the keys of `pathPrefixKeys`. */
 export type AnswerTable = Record<string, Record<string, Answers>>;
 /** The name under which all paths of a domain count. */
 export const WHOLE_DOMAIN = '';

@@ -25,7 +25,7 @@ export interface ProxyReport {
 
 type Reports = readonly { host: HostId; answer?: ProxyReport }[];
 
-/** Caddy would expand placeholders and patterns in any other text. */
+/** Tokens and thumbprints must pass this check, since Caddy would expand placeholders and patterns in any other text. */
 export const isBase64Url = (text: string): boolean => /^[\w-]+$/.test(text);
 
 export function openChallenge(state: State, name: string): Order['challenge'] {

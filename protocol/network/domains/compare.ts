@@ -22,7 +22,7 @@ export interface Difference {
 
 type Comparison = (before: Answers, now: Answers) => Difference | undefined;
 
-/** Chance reaches this about once in 4,000 tries. A warning stops nothing, so it needs less proof than an alarm. */
+/** The G value for a warning; chance reaches it about once in 4,000 tries. A warning stops nothing, so it needs less proof than an alarm. */
 const NOTABLE = 12;
 const MIN_ANSWERS = 3;
 const SLOW_MS = 1_000;
@@ -43,7 +43,7 @@ export const changedClass: Comparison = (before, now) => {
   return { kind: 'changed-answers', change, size: now[is] };
 };
 
-/** Where answers had several forms, these depend on the visitors and say nothing about a release. */
+/** The share that one form must have had before. A mix of forms depends on the visitors, and says nothing about a release. */
 const STEADY_SHARE = 0.9;
 
 function formAbove(share: number, forms: Forms) {
@@ -62,7 +62,7 @@ function newForm(before: Forms, now: Forms, change: string): Difference | undefi
   return { kind: 'changed-answers', change, size: is.count };
 }
 
-/** The words name no target, since a target may be meant for one visitor alone. */
+/** Reports a page that has lost its body or redirects elsewhere. The message names no redirect target, which may be meant for one visitor alone. */
 export const changedForm: Comparison = (before, now) =>
   newForm(before.bodies, now.bodies, 'answered with content, and now answers 200 with an empty body') ??
   newForm(before.targets, now.targets, 'now redirects to a different address');

@@ -16,7 +16,7 @@ export type Certificate = Document<'certificate'>;
 /** Name of the documents that exist only once in a mesh. */
 export const ONLY = 'domains';
 
-/** The newest version that this host can read. So a certificate serves on while the rows of its successor arrive. */
+/** Returns the newest version that this host can read, so that a certificate keeps serving while the rows of its successor arrive. */
 export const readDocument = <K extends DomainKind>(state: State, kind: K, name = ONLY): Document<K> | null =>
   read<unknown>(state, FILE_TYPES[kind], name) as Document<K> | null;
 

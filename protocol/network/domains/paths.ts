@@ -19,7 +19,7 @@ export const withoutIds = (path: string): string =>
     .map((segment) => (/\d/.test(segment) ? '#' : segment))
     .join('/');
 
-/** Returns the names that a request counts for, such as `GET /orders` and `GET /orders/#` for `/orders/17`. */
+/** Returns the keys under which a request is counted, such as `GET /orders` and `GET /orders/#` for `/orders/17`. */
 export function pathStarts(method: string, path: string): string[] {
   const segments = withoutIds(path).split('/').filter(Boolean).slice(0, MAX_SEGMENTS);
   const starts = segments.map((_, last) => segments.slice(0, last + 1).join('/'));

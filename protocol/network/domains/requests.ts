@@ -45,7 +45,7 @@ export function areLatestFailing(counts: readonly Answers[], wasFailing: boolean
   return allIn(recent) >= MIN_REQUESTS && failedIn(recent) > allIn(recent) * toleratedShare;
 }
 
-/** Only the last `own` counts are held against the domain. The others show what is usual for it. */
+/** True if the domain's requests are failing. Only the last `own` counts are judged; the earlier ones show what is usual for the domain. */
 export function isMostlyFailing(counts: readonly Answers[], own: number, wasFailing: boolean): boolean {
   if (own === 0 || !areLatestFailing(counts.slice(-own), wasFailing)) return false;
   if (newest(counts, answersOfTasks, RECOVERED_RUN).every((count) => failedIn(count) === 0)) return false;

@@ -52,7 +52,7 @@ function decidingRecords(records: readonly string[]): readonly string[] {
   return four.length > 0 ? four : records;
 }
 
-/** Returns a line if all records lead to former hosts. */
+/** Returns a message if all records lead to former hosts, else null. */
 export function formerFault(records: readonly string[], former: readonly FormerAddress[]): string | null {
   const deciding = decidingRecords(records);
   const found = deciding.flatMap((record) => former.find(({ address }) => address === record) ?? []);

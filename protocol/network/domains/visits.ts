@@ -67,11 +67,11 @@ export function domainVisitFault(state: State, name: string): string | null {
   return visitFault(state, 'domains', name);
 }
 
-/** A service that admits strangers only at some names may do so on purpose, and still protects the others. */
+/** True if the sign-in service admits strangers at every name. One that admits them only at some names may do so on purpose, and still protects the others. */
 export const admitsEverybody = (state: State, ask: Ask): boolean =>
   ask.mustRefuse === true && faultsOf(state, 'sign-in', askText(ask)).some((one) => one.isForAnyName);
 
 export const askText = ({ service, port, path }: Ask): string => `${service}:${port}${path}`;
 
-/** Django, and with it Authentik, refuses a `Host` with `_`. */
+/** Replaces `_` in the service's name, since Django, and with it Authentik, refuses a `Host` with `_`. */
 export const askedHost = ({ service, port }: Ask): string => `${service.replaceAll('_', '-')}:${port}`;

@@ -1,7 +1,4 @@
-/**
- * Gives out the addresses of this host's block, and remembers across reboots who had each one. A host with old rules may send to an address
- * long after its container has ended, so it goes to another service as late as possible (rule L8).
- */
+/** Allocates the addresses of this host's block, and remembers across reboots who had each one. A host with old rules may send to an address long after its container has ended, so the address goes to another service as late as possible (rule L8). */
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { addressIn, type Block, blockWith } from '../../base/addresses/range.ts';
 import { hash32 } from '../../base/random.ts';
@@ -27,10 +24,7 @@ export function taskOwner(state: State, slot: Slot): number {
 
 export const guestOwner = ({ names }: Pick<GuestBody, 'names'>): number => hash32(`guest ${names[0]}`);
 
-/**
- * Takes the wanted address, else a former one of the owner, else one that nobody has had, else the one that has rested longest.
- * Those of stopped containers, and of tasks between two containers, come last (rules C70, L14). Null: all are in use.
- */
+/** Takes the wanted address, else a former one of the owner, else one never used, else the one unused for longest. Those of stopped containers, and of tasks between two containers, come last (rules C70, L14). Null: all are in use. */
 export function takeAddress(
   state: State,
   block: Block,
@@ -86,7 +80,7 @@ function mayStart(state: State, body: ClaimBody): boolean {
   return !isReleased(body) || state.wall - body.since < LATE_START_MS;
 }
 
-/** This needs no write of its own, since the claim of a new container is stored anyway. */
+/** Remembers each slot's latest address. This forces no write to disk, since the claim of a new container is stored anyway. */
 function noteLastSlots({ meta, local }: State, block: Block): void {
   const bySlot = new Map<Slot, string>();
   for (const { claim, address } of local.containers.values()) {

@@ -27,7 +27,7 @@ export interface LocalBackend extends Pick<Entry, 'targets'> {
   /** port of the containers, and their addresses */
   target: number;
   to: string[];
-  /** the addresses that a service had without its access rule. Connections to them are ended (rule E18). */
+  /** true for the addresses that a service had before it got its access rule. Connections to them are ended (rule E18). */
   isShut?: true;
   /** containers that are out of service for their health. The proxy's gRPC connections to them are ended (rule E26). */
   unhealthy?: string[];

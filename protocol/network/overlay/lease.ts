@@ -57,7 +57,7 @@ export function keepLease(state: State): void {
   log(state, 'info', `containers of this host get addresses from ${blockText(own.block)}`);
 }
 
-/** True while a new host lacks the rows of the others. A block taken now, and a range, could belong or have belonged to them. */
+/** True while a new host lacks the rows of the others. A block or range chosen now could be, or have been, in use by them. */
 function isAskingItsWay({ gossip, membership, now, config }: State): boolean {
   const { resumeAloneMs, loneVerdictMs } = config.tunables;
   return (

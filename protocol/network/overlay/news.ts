@@ -11,7 +11,7 @@ import type { HostNetwork } from './state.ts';
 const hasOtherIpv6 = (state: State, up: HostNetwork | null): boolean =>
   up !== null && up.hasIpv6 !== hostBody(state, state.self)?.ipv6;
 
-/** Has all names derived again when encryption is turned on or off (rule X3). */
+/** Has the DNS records of all services derived again when encryption is turned on or off (rule X3). */
 export function noteEncryption(state: State): void {
   const { network } = state;
   if (network.wasEncrypted === isEncrypted(state)) return;

@@ -36,15 +36,15 @@ export interface NetworkPlan {
   circles: Circle[];
   /** this host's own containers */
   residents: Resident[];
-  /** members of the circles that have just lost their names, and may have ended */
+  /** addresses in the member sets whose containers have just left DNS, and may have ended */
   leaving?: string[];
-  /** own containers that can ask no other host's agent for names, and so wait for this one (rule N13) */
+  /** own containers that can ask no other host's resolver, and so wait for this one (rule N13) */
   patient?: string[];
   /** ports that are open on every host; absent until names are known: the kernel then keeps what it has */
   entries?: Entry[];
   /** ports of services that the proxy of this host sends requests to */
   backends?: LocalBackend[];
-  /** containers that may still answer connections to all these ports, those included that finish their work */
+  /** containers that may still answer connections to these ports, including those that are finishing their work */
   living?: string[];
   /** where the addresses of services lead; absent until names are known, as `entries` */
   translations?: Translation[];
@@ -199,7 +199,7 @@ function peerPlan(state: State, host: HostId, own: LeaseBody): NetworkPeer[] {
   if (['failed', 'left'].includes(hostState(state, host))) return [];
   const way = wayTo(state, host);
   const encryption = way === 'local' ? encryptionWith(state, own, theirs) : encryptionBetweenSites(theirs);
-  // Plain routes would pass WireGuard by (rule X3). They count until the peer has stopped using them too.
+  // Plain routes would bypass WireGuard (rule X3). They stay until the peer has stopped using them too.
   const path = own.path === theirs.path && encryption?.takesPlain !== false ? own.path : 'vxlan';
   const mtu = Math.min(own.mtu, theirs.mtu) - (encryption?.sends ? WIREGUARD_BYTES : 0);
   const place = { block, mac: macOf(host), address: ipv4Bytes(address).join('.'), port: at.port };

@@ -22,7 +22,7 @@ export function spareResolver(state: State): string[] {
   return next ? [addressIn(next.block, 1)] : [...state.config.containerDns];
 }
 
-/** Lists the containers whose second resolver is on none of the `peers`. One that is not seen yet gets such a resolver, if there is any. */
+/** Lists the containers whose second resolver is on none of the `peers`. A container not yet observed is assumed to get such a resolver, if there is any. */
 export function withoutSpare(
   { local }: State,
   residents: readonly { address: string }[],

@@ -73,9 +73,9 @@ export interface NetworkState {
   countedAt: number;
   /** count of changes at which no block was free (see `failure`); the next search waits for another change */
   fullAt: number;
-  /** what each service adds to the circles, with its text for comparison */
+  /** what each service adds to the member sets, with its text for comparison */
   placed: Map<string, Placed & { key: string }>;
-  /** containers that have just lost their names, by address */
+  /** containers that have just left DNS, by address */
   leaving: Map<string, Leaving>;
   /** ports that are open on every host, by service; null until names are known */
   entries: Map<string, ServiceEntries> | null;

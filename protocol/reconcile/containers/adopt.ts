@@ -192,7 +192,7 @@ function resumeClaim(state: State, service: Service, entry: ClaimEntry): boolean
   const view = viewSlot(state, service, entry.row.id);
   const isDesiredHere = isDesired(state, service, entry.row.id);
   const isOfNow = mayStartIn(state, service, entry.row.id, entry.row.group);
-  // The task of a failed update does not stand for one of the version that worked (rule C75).
+  // A task of the failed update does not replace a task of the last working version (rule C75).
   const isFallback = isOfNow && !isWantedIn(state, service, entry.row.id, entry.row.group);
   const holder = isFallback ? view.older.find(({ row }) => isOfFallback(service, row.group)) : view.holder;
   if (!isDesiredHere || !isOfNow || holder) {

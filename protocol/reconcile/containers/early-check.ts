@@ -55,7 +55,7 @@ export function planEarlyCheck(state: State, seen: ObservedContainer): EarlyChec
   const hasData = writesData({ spec }) || seen.unnamed !== undefined;
   // Until its own ports are known, an open one may be a sidecar's.
   if (hasData && lasting.length === 0 && lendsNetwork(state, service)) return null;
-  // An end right after the check would be taken for its doing, and the task would run twice.
+  // If the task finished right after the check, the check would be blamed for that, and the task would run twice.
   const mayFinish = !mayRestart(policy, 0, 0);
   if (mayFinish && expectedPorts.length === 0) return null;
   return { command, expectedPorts, isWorker: last?.length === 0, needsOpenPort: hasData || mayFinish };

@@ -30,7 +30,7 @@ export function gather(state: State, container: ObservedContainer): boolean {
   return true;
 }
 
-/** True if a container of the batch has only begun to listen. Its claim will say so. */
+/** True if the only change is that a container of the batch has begun to listen. Its claim will record that when the batch is written. */
 export function staysGathered({ local }: State, container: ObservedContainer): boolean {
   const work = local.work.get(container.claim);
   const before = local.containers.get(container.name);

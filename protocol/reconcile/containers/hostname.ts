@@ -12,7 +12,7 @@ import { isGlobal, isOneOff, type Service, shortName } from '../../model/service
 import { hostnamesOf, writeHostnames } from '../../model/volumes/hostnames.ts';
 import { usersOf, writtenVolumesOf } from '../../model/volumes/of-slot.ts';
 
-/** Programs with Docker's socket find their own container by the hostname. */
+/** True if shoal must not choose the hostname. That includes programs with Docker's socket, which find their own container by it. */
 function hasOwnWay(service: Service): boolean {
   const { Hostname, HostConfig = {} } = containerOptions(service.spec);
   return (
@@ -40,7 +40,7 @@ function namedVolumes(
 const taskOf = (state: State, service: Service, slot: Slot): string =>
   `${shortName(service)}.${isGlobal(service.spec) ? hostName(state, state.self) : slotIndex(slot)}`;
 
-/** The only task of a volume also gets the only name that the volume has, since its service may have been renamed. */
+/** Returns the hostname recorded with the task's volumes. A volume's only task also gets its only recorded name, since the service may have been renamed. */
 function recorded(
   state: State,
   service: Service,
@@ -59,7 +59,7 @@ function recorded(
   return (own ?? all.find(({ volume, names }) => names.length === 1 && isAlone(volume))?.names[0])?.[1];
 }
 
-/** A first name looks like Docker's. It comes from the volume, so that a tar of its files fits in a new mesh too. */
+/** Returns the recorded hostname, or else a new one that looks like Docker's. A new one is derived from the volume's name, so that a tar of its files fits in a new mesh too. */
 export function hostnameFor(
   state: State,
   service: Service,

@@ -26,7 +26,7 @@ export function keptContainers(state: State): Set<string> {
   return new Set(kept.map(({ name }) => name));
 }
 
-/** Returns true if this container is to stay for its output once it has ended. One of a forgotten version would hold its image back. */
+/** True if this container is to stay for its logs once it has ended. One of a version no longer in the history does not, since it would block the removal of its image. */
 export function mayKeep(state: State, { claim, name }: ObservedContainer): boolean {
   const { services, membership, config } = state;
   const service = services.get(slotService(claim));

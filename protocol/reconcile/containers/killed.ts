@@ -1,8 +1,3 @@
-/**
- * Notes that a container had to be killed, since it has not ended within its grace period. No kill is noted for a container that is
- * removed at once, as with a removed service or a nearly full disk.
- */
-
 import { ofTask } from '../../auction/slots/task-name.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import { splitClaimId } from '../../base/slot.ts';
@@ -14,7 +9,7 @@ const SIGKILL_CODE = 137;
 /** The engine measures the grace period by its own timer. */
 const MIN_SHARE_OF_GRACE = 0.9;
 
-/** A grace period of 0 asks for the kill, and so does `stop_signal: SIGKILL`, which ends the container early. */
+/** Notes that a container had to be killed, since it has not ended within its grace period. Kills that were asked for do not count: a grace period of 0, or `stop_signal: SIGKILL`, which ends the container early. Neither do containers that are removed at once, as with a removed service or a nearly full disk. */
 export function noteKill(state: State, { name, claim, exitCode, oomKilled }: ObservedContainer): void {
   const { containers, ending, killed } = state.local;
   const stop = ending.get(name);

@@ -56,7 +56,7 @@ export function exitOf(
   };
 }
 
-/** Databases fill a new volume before they listen, and skip the rest of that work after a crash (rule C59). */
+/** Records a crash while the task was initializing a new volume. Databases do that before they listen, and skip the rest of that work after a crash (rule C59). */
 export function fillCrashOf(
   state: State,
   service: Service,

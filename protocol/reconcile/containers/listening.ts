@@ -42,7 +42,7 @@ export function clientPorts(spec: ServiceSpec): number[] {
   return routed.length > 0 ? routed : shared.map(({ TargetPort }) => TargetPort);
 }
 
-/** Returns the container ports to which the wanted release leads those addresses that led to an open port before. */
+/** Returns the container ports that the wanted release has behind the published ports and domains that worked before. */
 export function portsOfWorkingAddresses(
   state: State,
   service: Service,
@@ -99,7 +99,7 @@ export function isRollbackStarting(
   return viewSlot(state, service, slot).older.some(({ body }) => body.listening !== undefined);
 }
 
-/** The ports of such a container may be those of the services that join it, and they start after it (rule C40). */
+/** True if other services join this one's network. Its open ports may then be theirs, and they start after it (rule C40). */
 export const lendsNetwork = ({ groups, services }: State, { name }: Service): boolean =>
   groups.size > 0 &&
   [...services.values()].some(({ spec }) =>

@@ -101,7 +101,7 @@ export interface PathWatch {
   /** the counts that the next release will be compared with */
   baseline?: PathCount | undefined;
   before: PathCount;
-  /** true once its failures were held against `release` */
+  /** true once its failures were attributed to `release` */
   isBlamed?: boolean;
   failingSince?: Millis | undefined;
 }
@@ -121,7 +121,7 @@ export interface LocalState {
   missingVolumes: string[];
   /** the watched project paths, each with the time since which it has had its inode */
   paths: Map<string, PathLook & { since: Millis }>;
-  /** the hosts whose records tell of a shutdown */
+  /** the hosts whose records show a shutdown */
   shutdowns: Map<HostId, SeenShutdown>;
   /** the latest requests of each domain at this host's proxy, the domains that mostly fail, and the watched updates */
   requests: {
@@ -132,7 +132,7 @@ export interface LocalState {
     differences: PathDifference[];
     /** the latest release in the mesh at the last review */
     release?: string;
-    /** by the id of a service with a domain: when its version was last not the one that served */
+    /** by the id of a service with a domain: the last time at which its wanted version was not the serving one */
     changedAt: Map<string, Millis>;
     watches: Map<string, RequestWatch>;
     paths: Map<string, PathWatch>;

@@ -1,4 +1,4 @@
-/** Notes that the kernel has killed a process for memory in a container that runs on. */
+/** Notes that the kernel has killed a process for lack of memory, in a container that keeps running. */
 
 import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
 import { ofTask } from '../../auction/slots/task-name.ts';
@@ -6,7 +6,7 @@ import { splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { happened } from '../../membership/verdict/happened.ts';
 
-/** A server may lose a worker each second, and each note goes to all hosts. */
+/** Limits how often a kill is noted: a server may lose a worker each second, and each note goes to all hosts. */
 const NOTED_EVERY_MS = 60_000;
 
 export function onOom(state: State, name: string): void {

@@ -42,7 +42,7 @@ export function onPaths({ local, now }: State, looks: readonly PathLook[]): void
   }
 }
 
-/** Returns the part of this host's record about changed paths. */
+/** Returns the part of this host's record about changed paths. The record has no checksum of a path, since that would let a worker guess a secret. */
 export function changedPathReports(state: State): HostBody['changedPaths'] {
   if (state.local.paths.size === 0) return undefined;
   const reports = originsHere(state).flatMap(({ service, path, version, versions }) => {
@@ -71,7 +71,7 @@ function isGone({ local, table, now }: State, { startedAt }: Work, live: LivePat
   return readVersion(table, live.version)?.isFolder ?? false;
 }
 
-/** Replaces the containers whose folder is gone or whose version is that of a rollback, one of a service at a time. Called at intervals. */
+/** Replaces the containers whose folder is gone or whose version is that of a rollback, one of a service at a time. Called at intervals. Otherwise a rollback would keep a bad file that is mounted from the project. */
 export function remount(state: State): void {
   if (!state.local.isReady) return;
   for (const service of state.services.values()) {

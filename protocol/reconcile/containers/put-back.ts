@@ -75,7 +75,7 @@ export function putBack(
   return true;
 }
 
-/** Returns the version that a task without requests goes back to, if this failure speaks against the new one. */
+/** Returns the version to which a task that takes no requests rolls back, if this failure counts against the new one. */
 function formerWithoutData(
   state: State,
   service: Service,

@@ -212,7 +212,7 @@ function offerTasks(state: State): void {
   rebalancing.searched = { at: state.now, changes: state.table.changes };
   const movable = ownMovable(state);
   while (movable.length > 0 && rebalancing.offers.size < MAX_OFFERS) {
-    // Offers of other hosts count only once they are accepted. Otherwise two offers could each be made for the sake of the other one.
+    // Offers of other hosts count only once they are accepted. Otherwise two offers could each be justified only by the other.
     const planned = offersOf(state).filter((one) => one.row.origin === state.self || successorOf(state, one));
     const hosts = hostsAfter(state, planned);
     const moves = movable.flatMap((one) => movesOf(state, one, hosts));
@@ -230,7 +230,7 @@ function offerTasks(state: State): void {
 const MAX_TARGETS = 16;
 
 function movesOf(state: State, { service, claims, evensOut }: Movable, hosts: Candidate[]) {
-  // The tasks of one service are alike, so one stands for all.
+  // The tasks of one service are equivalent, so one stands for all.
   const [claim] = claims;
   if (!claim) return [];
   // A crash loop counts as a failed move, or the task would return to that host whenever the loop is forgotten.

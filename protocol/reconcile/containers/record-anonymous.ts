@@ -48,7 +48,7 @@ export function recordAnonymous(
     write(state, volume, { slot, task, path, generation, isFormer, holds, hasRdb });
 }
 
-/** Records the volumes of a container that was just started, and tells if it begins without the files of an earlier one. */
+/** Records the anonymous volumes of a container that was just started. Writes an event if it begins without the files of an earlier container. */
 export function noteStarted(state: State, container: ObservedContainer): void {
   const { slot, generation } = splitClaimId(container.claim);
   const kept = keptOf(container);

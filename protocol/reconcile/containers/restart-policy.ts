@@ -37,7 +37,7 @@ export function mayRestart(
 export const alwaysRestarts = (spec: ServiceSpec): boolean =>
   mayRestart(restartPolicyOf(spec), 0, Number.POSITIVE_INFINITY);
 
-/** Returns the restarts that count towards `MaxAttempts`. A container that has run for the whole window begins anew at 0. */
+/** Returns the restarts that count towards `MaxAttempts`. The count returns to 0 once a container has run for the whole window. */
 export function attemptsThatCount(
   policy: RestartPolicy | undefined,
   attempts: number,

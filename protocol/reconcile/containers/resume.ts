@@ -26,7 +26,7 @@ export function containerToResume(state: State, work: Work): ObservedContainer |
   return isJoined ? undefined : kept;
 }
 
-/** Takes the container from its claim, and has the task start again at once. That counts as no failure. */
+/** Removes the container from its claim, and has the task start again at once. That does not count as a failure. */
 export function startOver(
   state: State,
   service: Service,

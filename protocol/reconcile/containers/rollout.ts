@@ -68,7 +68,7 @@ export function driveRollout(state: State, service: Service): void {
   // A run of a scheduled job ends in its own version, and the next one has the new version.
   // Without slots the update of a stopped service would count as complete.
   if (!state.local.isReady || service.schedule || isAtStop(service)) return;
-  // A proxy's verdict may cross the end of the update.
+  // A proxy may report failed requests just after the update has ended.
   if (!hasOldRows(state, service) && !updateFailures(state, service).isOfRequests) return;
   const steward = stewardOf(state, service.id);
   const isSteward = steward === state.self;

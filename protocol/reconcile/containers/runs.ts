@@ -74,7 +74,7 @@ function giveUp(state: State, { row, body }: ClaimEntry, patch: Partial<ClaimBod
 /** A tick that is this near gets a timer, so that its run begins on the second. */
 const NEAR_MS = 1_500;
 
-/** Called once a second. A timer for a far tick would miss it if the clock is set meanwhile. */
+/** Reviews this host's scheduled jobs, once a second. A timer for a distant tick would miss it if the clock is set meanwhile. */
 export function reviewRuns(state: State): void {
   const { schedules, isReady, hasInventory } = state.local;
   for (const id of schedules.keys()) if (!state.services.get(id)?.schedule) schedules.delete(id);

@@ -31,11 +31,11 @@ import type { Shutdown } from '../../rows/records/host.ts';
 import { writeRow } from '../../rows/records/write.ts';
 import { startOver } from './resume.ts';
 
-/** These times count from the beginning. Tasks and visitors have this long to leave. */
+/** Tasks and visitors have this long to leave the host. This time and the next two count from the beginning of the shutdown. */
 export const MAX_LEAVING_MS = 75_000;
 /** From now on no task waits for another, and no sync for a job, so that a minute is left for the data. */
 const MAX_ORDERED_MS = 100_000;
-/** The machine has not gone down after all. */
+/** After this time the shutdown counts as called off, since the machine has not gone down. */
 const CALLED_OFF_MS = 300_000;
 
 export function writeShutdown(state: State, shutdown: Shutdown | undefined): void {
@@ -80,7 +80,7 @@ export function awaitedByShutdown(state: State, shutdown: Shutdown): string | nu
   return volumes.length > 0 ? `the final sync of ${listed(volumes)}` : null;
 }
 
-/** Call this at each look. */
+/** Takes the next step of this host's shutdown. Call this at each review. */
 export function reviewShutdown(state: State): void {
   watchShutdowns(state);
   const shutdown = hostBody(state, state.self)?.shutdown;
@@ -111,7 +111,7 @@ function stopTasks(state: State, isInOrder: boolean): void {
 function stopInPlace(state: State, service: Service, work: Work): void {
   const claim = ownClaim(state, work);
   if (!claim?.body.container || work.phase === 'starting') return;
-  // These begin only once (rules D13, J1).
+  // Scheduled tasks and commands of `shoal run` begin only once, so they are not resumed (rules D13, J1).
   if (service.schedule || isOneOff(service)) {
     release(state, claim, { kind: 'drained', isShutdown: true });
     return;

@@ -11,7 +11,7 @@ import { blockOf } from '../../model/leases.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isSteady } from './movable.ts';
 
-/** Called once a second. A mere suspicion does not count, or no task would return over a line that loses packets. */
+/** Notes when each host was last failed or out of reach; called once a second. Suspicion does not count, or no task would return over a line that loses packets. */
 export function noteOutages(state: State): void {
   if (!hasSites(state)) return;
   const { downAt } = state.local;
@@ -25,7 +25,7 @@ export function noteOutages(state: State): void {
     if (lost.includes(blockOf(state, host) ?? -1)) downAt.set(host, state.now);
 }
 
-/** True if this claim is to open its slot, or to keep it open. */
+/** True if this claim is to open its slot, or keep it open, so that the task returns to its stack's site. */
 export function returnsToSite(
   state: State,
   service: Service,

@@ -139,10 +139,7 @@ function isHeldAside({ table }: State, service: string): boolean {
   return false;
 }
 
-/**
- * Writes the claim of a container anew if its slot is still wanted and free, as after a lost store. Returns false if the
- * container is to be stopped.
- */
+/** Writes the claim of a container again if its slot is still wanted and free, as after a lost store. Returns false if the container is to be stopped. */
 function adoptContainer(state: State, container: ObservedContainer): boolean {
   const { slot, generation } = splitClaimId(container.claim);
   const service = state.services.get(slotService(slot));

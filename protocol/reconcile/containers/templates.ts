@@ -9,7 +9,7 @@ import type { Service } from '../../model/services/read.ts';
 
 export type Fill = (text: string) => string;
 
-/** Each container has a name and an id of its own, as with Docker. */
+/** Returns the function that fills in templates for one container. As with Docker, each container has its own task name and id. */
 export function filler(state: State, service: Service, { slot, container }: Work): Fill {
   const { name, id, spec } = service;
   const { os = '', arch = '' } = state.local.engine ?? {};

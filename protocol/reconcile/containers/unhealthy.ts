@@ -89,7 +89,7 @@ export function isStoppedFor(
     work.replacedAt = undefined;
     return false;
   }
-  // Replicas notice a common cause, and its end, up to one check apart.
+  // Wait one round of checks: replicas notice a common cause, and its end, up to one check apart.
   work.replacedAt ??= state.now + checkRoundMs(state, service, work.container);
   return state.now >= work.replacedAt;
 }

@@ -1,7 +1,4 @@
-/**
- * Confirms what workers have said, once, when an operator host opens a store of release 0.1 or 0.2. Otherwise the upgrade
- * would keep new secrets from them, and undo their rollbacks (rules S3, T12).
- */
+/** Confirms the attributes and rollbacks that workers have stated, once, when an operator host opens a store of release 0.1 or 0.2. Otherwise the upgrade would keep new secrets from them, and undo their rollbacks (rules S3, T12). */
 
 import { CONFIRMED_PREFIX } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
@@ -69,7 +66,7 @@ function confirmHost(state: State, host: HostId, services: readonly Service[]): 
       confirm(one.subject, statedValue(state, host, one));
 }
 
-/** Repeats as this host's own a rollback that a worker has written and could not write today. */
+/** Rewrites, as this host's own, a rollback that a worker has written but would not be allowed to write now. */
 function keepRollback(state: State, id: string): void {
   const { table, self } = state;
   const generation = currentGeneration(table, id);

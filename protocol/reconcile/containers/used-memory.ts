@@ -34,6 +34,7 @@ export function noteUsedMemory(state: State, bytesById: Record<string, number>):
     const { row, body } = entry;
     if (body.containerId !== id || !hasWon(body)) continue;
     const usedBytes = roundedUp(bytes);
+    // A figure of 0.6 includes page cache that the kernel can reclaim, so it is replaced once. Later figures only rise, so that the mesh comes to rest.
     if (!body.excludesCache || usedBytes > (measuredUseOf(body) ?? 0))
       writeClaim(state, row.id, row.group, { ...body, usedBytes, usedBy: hash32(id), excludesCache: true });
   }

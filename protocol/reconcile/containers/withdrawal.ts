@@ -34,7 +34,7 @@ export function withdrawalOf(state: State, { name, claim }: Stop): Withdrawal | 
   return { address, block, hosts: [self, ...[...gossip.peers.keys()].filter(canAnswer)] };
 }
 
-/** Brings a stop that has waited up to date. Null: the container has ended or is needed again, so it is left alone. */
+/** Updates a stop operation after its wait. Null: the container has ended or is needed again, so it is left alone. */
 export function stopAfterWait(state: State, stop: Stop): Stop | null {
   if (stop.keep && !state.local.ending.has(stop.name)) return null;
   const container = state.local.containers.get(stop.name);

@@ -11,7 +11,7 @@ const GRACE_MS: Millis = 5 * 60_000;
 /** A deploy sends all its images before it writes the services, and may build for a long time in between. */
 export const DEPLOY_MS: Millis = 60 * 60_000;
 
-/** A host's note of an image that shoal has brought. Times are by the wall clock. */
+/** A host's note of an image that shoal has pulled or built. Times are by the wall clock. */
 export interface Brought {
   id: string;
   origin: 'pulled' | 'built';
@@ -21,7 +21,7 @@ export interface Brought {
   services: string[];
   /** null: a version needs it */
   unneededSince: Millis | null;
-  /** a deploy is about to name it; 0: none is */
+  /** the image stays until this time, since a deploy is about to use it; 0: no deploy is */
   heldUntil: Millis;
 }
 
@@ -50,7 +50,7 @@ export function withNeeds(
   };
 }
 
-/** The engine adds digests by itself, at a pull or a push. So a digest counts as a user's only in another repository. */
+/** True if shoal gave the image this name. The engine adds digests by itself at a pull or push, so a digest counts as a user's only in another repository. */
 const isOwnName = ({ names }: Brought, name: string): boolean =>
   name.includes('@')
     ? names.some((own) => repositoryOf(own) === repositoryOf(name))

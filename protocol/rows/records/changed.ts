@@ -1,4 +1,4 @@
-/** Stores or deletes a row that came or went, and marks what must be computed again. */
+/** Queues a row that was added or removed for the store, and marks what must be computed again. */
 import type { HostId } from '../../base/identity.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -63,7 +63,7 @@ export function noteChange(state: State, row: Row): void {
   }
 }
 
-/** Keeps the row of an object until its type has said what it wakes (`objects/wake.ts`). */
+/** Queues the row of an object. Its type later decides what must be computed again (`objects/wake.ts`). */
 export function noteObject(state: State, row: Row): void {
   if (row.kind === 'service' && isWakingGroup(row.group)) state.dirty.objects.push(row);
 }

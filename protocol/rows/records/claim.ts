@@ -169,7 +169,7 @@ const shape = object({
   probed: optional(probedShape),
   /** the ports of the task that this one replaces, until this one is healthy (rule C57) */
   listenedBefore: optional(portList),
-  /** set since 0.7: the version of the task without requests that has stopped for this one, and returns if this one fails early (rule D8) */
+  /** set since 0.7: the generation of a task that takes no requests and has stopped for this one; it starts again if this one fails early (rule D8) */
   returnsTo: optional(text(80)),
   /** while the container starts: how long its host lets it take */
   startLimitMs: optional(integer()),
@@ -186,7 +186,7 @@ const shape = object({
       pauseMs: optional(integer()),
       /** the last crashes that nothing outside the service explains (rule C60) */
       crashes: optional(list(time, MAX_CRASHES)),
-      /** those of them whose container had run for a while */
+      /** the `crashes` whose container had run for a while */
       lateCrashes: list(time, MAX_LATE_CRASHES),
     }),
   ),

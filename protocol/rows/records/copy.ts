@@ -12,7 +12,7 @@ const anonymous = object({
   generation: text(200),
   isFormer: flag,
   holds: optional(oneOf('nothing', 'files', 'aof')),
-  /** no value of `holds`, since older hosts would refuse the row */
+  /** a separate field rather than a value of `holds`, since older hosts would refuse the row */
   hasRdb: optional(flag),
 });
 type Use = ReturnType<typeof anonymous>;
@@ -33,14 +33,14 @@ const aside = object({
 type ParsedAside = ReturnType<typeof aside>;
 export type Aside = Omit<ParsedAside, 'takeover' | 'batch'> & Partial<ParsedAside>;
 
-/** id = volume, group = host; `since`: Unix ms; `gone`: an operator has deleted the copy; `takeover`: stamp of the last one before the copy was made (rule F5) */
+/** id = volume, group = host; `since`: Unix ms; `gone`: an operator has deleted the copy; `takeover`: the stamp of the last failover before the copy was created (rule F5) */
 const parse = object({
   since: integer(0, LAST_DATE_MS),
   gone: flag,
   unnamed: optional(anonymous),
   takeover: optional(integer()),
   aside: optional(aside),
-  /** that of the data in use when the copy arrived, so that a move that broke off can be repeated (rule D20) */
+  /** the lineage of the data in use when the copy arrived, so that a move that broke off can be repeated (rule D20) */
   lineage: optional(integer()),
   /** for a copy that was given up while its host did not answer: its last write, but at least the time of that decision (rule D5) */
   wroteUntil: optional(integer(0, LAST_DATE_MS)),

@@ -19,7 +19,7 @@ export const ERROR_LENGTH = 400;
 
 /** id = `TYPE NAME`, group = 'turn' */
 const parse = object({
-  /** id of the subject; a later subject of the same name begins anew */
+  /** id of the subject; a later subject of the same name starts without memory */
   of: text(300),
   turn: integer(1, MAX_TURN),
   /** the last turn of each other host that the writer had read */

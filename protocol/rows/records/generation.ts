@@ -16,7 +16,7 @@ export const ENDPOINT_GROUP = 'EndpointSpec';
 
 const NEVER = '0'.repeat(25);
 
-/** Returns the generation by the rows held here; '' before the task template has arrived. */
+/** Returns the generation according to the rows stored here; '' before the task template has arrived. */
 export function currentGeneration(table: Table, service: string): Generation {
   const task = latest(table, 'service', service, TASK_GROUP);
   if (!task) return '';

@@ -42,7 +42,7 @@ const dataDisk = object({
 
 export const MAX_PATH_REPORTS = 20;
 
-/** The latest requests for the start of a path, since the given release of its stack. */
+/** Counts of the latest requests whose path begins with `path`, since the given release of the domain's stack. */
 export const PATH_FIELDS = {
   domain: text(253),
   path: text(200),
@@ -54,7 +54,7 @@ const pathReport = object({ ...PATH_FIELDS, before: object({ good: integer(), fa
 export type PathReport = ReturnType<typeof pathReport>;
 
 export const MAX_BYSTANDERS = 20;
-/** The ids of the services whose next release does not end an alarm. */
+/** The bystanders of an alarm: the ids of the services whose next release does not end it. */
 export const bystanders = optional(list(text(80), MAX_BYSTANDERS));
 const domainAlarm = object({ domain: text(253), release: text(80), bystanders });
 export type DomainAlarm = ReturnType<typeof domainAlarm>;
@@ -152,7 +152,7 @@ const parse = object({
   /** one line for each fault of the agent, and for each removal that it does not obey (rule V36) */
   faults: optional(list(text(MAX_FAULT_LENGTH), MAX_FAULTS)),
   disputes: optional(list(text(MAX_FAULT_LENGTH), MAX_FAULTS)),
-  /** the origins on this host that differ from their copies; `isSeen`: by the service's tasks here (rule D6) */
+  /** the file origins on this host that differ from their stored copies; `isSeen`: the service's tasks here see the change (rule D6) */
   changedPaths: optional(
     list(object({ service: text(100), version: text(100), isSeen: flag }), MAX_CHANGED_PATHS),
   ),
@@ -168,7 +168,7 @@ const parse = object({
   load: optional(object({ cpuMille: integer(0, 1000), memoryMille: integer(0, 1000) })),
   /** true while the proxy of this host does not run as planned */
   proxyFails: optional(flag),
-  /** the first reason for that, since it may change with each try */
+  /** the first reason for `proxyFails`, since the reason may change with each try */
   proxyFault: optional(text(300)),
   /** the image of the last proxy that has served on this host (rule E16) */
   proxyImage: optional(text(500)),
@@ -176,7 +176,7 @@ const parse = object({
   locks: optional(list(integer(), 5_000)),
   /** the domains whose latest requests at this host have mostly failed */
   failingDomains: optional(list(text(253), MAX_FAILING_DOMAINS)),
-  /** the releases that those alarms belong to; hosts of 0.5 do not say */
+  /** the releases that the alarms in `failingDomains` belong to; hosts of 0.5 do not say */
   domainAlarms: optional(list(domainAlarm, MAX_FAILING_DOMAINS)),
   /** the domains whose requests mostly fail without an alarm, since their stack lacks a task or changes (rule E29) */
   excusedDomains: optional(list(text(253), MAX_FAILING_DOMAINS)),

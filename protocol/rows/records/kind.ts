@@ -25,7 +25,7 @@ export interface RecordKind<Body> {
   outlivesOrigin?: true;
   /** true if this origin may write this id and group at all; hosts write only their own rows */
   mayWrite(id: string, group: string, origin: HostId): boolean;
-  /** true if other rows held here void this one; it is then dropped without a tombstone */
+  /** true if other rows stored here void this one; it is then dropped without a tombstone */
   isVoid?(entry: Entry<Body>, table: Table): boolean;
   /** rows that this new entry may have made void */
   affects?(entry: Entry<Body>, table: Table): readonly Entry[];

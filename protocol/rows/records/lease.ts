@@ -17,7 +17,7 @@ import {
 } from '../../base/wire/shape.ts';
 import type { RecordKind } from './kind.ts';
 
-/** Only numbers: they are used in commands that program other hosts' kernels. */
+/** A block is only a number, since it is used in commands that program other hosts' kernels. */
 const block = integer(0, 2 ** 24 - 1);
 
 const anyRange = object({ first: block, bits: integer(RANGE_BITS.min, RANGE_BITS.max) });
@@ -77,7 +77,7 @@ const parse = object({
   guests: optional(list(guest, 253)),
   /** absent: the host cannot encrypt */
   wireGuard: optional(wireGuard),
-  /** why it cannot, as the end of `h1 has`; absent: it lacks WireGuard's programs */
+  /** why the host cannot encrypt, in words that complete `h1 has`; absent: it lacks WireGuard's programs */
   obstacle: optional(text(MAX_OBSTACLE_CHARACTERS)),
   /** blocks of the hosts that this one may still send plain packets to; absent: all, since encryption is off (rule X2) */
   plainWith: optional(list(block, MAX_PLAIN)),

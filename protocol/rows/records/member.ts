@@ -16,14 +16,14 @@ export const member: RecordKind<MemberBody> = {
   mayWrite: (id, group, origin) => id === origin && group === 'chain',
 };
 
-/** Returns the chain that the host has published, if its member row is held. */
+/** Returns the chain that the host has published, if its member row is stored here. */
 export const chainOf = (table: Table, host: HostId): Uint8Array | undefined =>
   ownerBody(table, 'member', host, 'chain')?.chain;
 
 /** Cache of `isWorker` by chain. */
 const workers = new WeakMap<Uint8Array, boolean>();
 
-/** True if the host's certificate is a worker's. Its member row is held only after its chain was verified. */
+/** True if the host's certificate is a worker's. Its member row is stored only after its chain was verified. */
 export function isWorker(table: Table, host: HostId): boolean {
   const chain = chainOf(table, host);
   if (!chain) return false;

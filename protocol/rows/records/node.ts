@@ -40,7 +40,7 @@ export const node: RecordKind<NodeBody> = {
 
 export const isRemoval = ({ kind, group }: Row): boolean => kind === 'node' && group === 'removed';
 
-/** True if the host that wrote this removal was itself removed, by somebody who did not know of it (rule T7). */
+/** True if the host that wrote this removal was itself removed, by an operator who did not know of this removal (rule T7). */
 function isOverruled(table: Table, { id, origin }: Row): boolean {
   const removals = entriesOf(table, 'node', origin).filter(({ row }) => isRemoval(row));
   return removals.length > 0 && removals.every(({ body }) => body.upheld?.includes(id) === false);

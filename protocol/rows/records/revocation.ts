@@ -1,7 +1,4 @@
-/**
- * The revocation of a removed host's key: a list of what the key has signed and that stays (rule T8). The merge only stores
- * these rows. `gossip/revoke.ts` obeys them, since that depends on the order in which a host hears them.
- */
+/** The revocation of a removed host's key, with a list of what the key has signed that stays valid (rule T8). The merge only stores these rows. `gossip/revoke.ts` obeys them, since that depends on the order in which a host hears them. */
 
 import { bytes, integer, object, optional, text } from '../../base/wire/shape.ts';
 import type { RecordKind } from './kind.ts';

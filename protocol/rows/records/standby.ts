@@ -20,9 +20,9 @@ const plan = object({
   error: nullable(text(MAX_WHY)),
   /** set while the pauses take half of their limit or more: what to do (rule M5) */
   warning: optional(text(MAX_WHY)),
-  /** for `failover: fenced`: the hosts that the volume may fail over to, and the `since` of the home that they were counted for (rule F8) */
+  /** for `failover: fenced`: the successors, to which the volume may fail over, and the `since` of the home that they were chosen for (rule F8) */
   fence: optional(object({ heirs: list(text(40), 100), home: time })),
-  /** the pause together with other volumes of the stack was too long (rule F9) */
+  /** the volume is synced separately, since a pause together with the other volumes of the stack was too long (rule F9) */
   isApart: optional(flag),
 });
 export type StandbyPlan = ReturnType<typeof plan>;

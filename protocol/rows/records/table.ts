@@ -1,7 +1,4 @@
-/**
- * The replicated state: the newest row of each key, with indexes. merge.ts decides which rows get in. The
- * digest is the XOR of eight signature bytes of every row held, including rows set aside (rule R6).
- */
+/** The replicated state: the newest row of each key, with indexes. merge.ts decides which rows get in. The digest is the XOR of eight signature bytes of every stored row, including rows set aside (rule R6). */
 import type { HostId } from '../../base/identity.ts';
 import { hash32 } from '../../base/random.ts';
 import { slotService } from '../../base/slot.ts';
@@ -32,7 +29,7 @@ export interface Table {
   claimsByOrigin: Map<HostId, Entries>;
   /** copies of anonymous volumes, by their slot */
   unnamedBySlot: Map<string, Entries>;
-  /** the host records, which are read even more */
+  /** the host records, which are read even more often than claims */
   hosts: Map<HostId, Entry<Bodies['host']>>;
   /** the hosts whose record has a shutdown */
   shutdowns: Set<HostId>;

@@ -20,7 +20,7 @@ export const isVolumeName = (name: string): boolean =>
     ? name === cleanPath(name) && !/\p{Cc}/u.test(name) && volumeId(name).length <= MAX_NAME
     : /^[a-zA-Z0-9][\w.-]{0,119}$/.test(name);
 
-/** Each volume has one id, so that no two records tell where its data is. */
+/** True only for the canonical id of a volume. Each volume has one id, so that no two records can disagree on where its data is. */
 export const isVolumeId = (id: string): boolean => {
   const name = volumeOfId(id);
   return volumeId(name) === id && isVolumeName(name);

@@ -68,7 +68,7 @@ export function writeAt<K extends Kind>(
   for (const dropped of result.dropped) noteObject(state, dropped);
 }
 
-/** Lets `write` finish an earlier command. Its rows get that command's stamp, and groups that have changed since stay. */
+/** Lets `write` finish an earlier command. Its rows get that command's stamp, and groups that have changed since are not overwritten. */
 export function writingAsOf<T>(state: State, stamp: Hlc, write: () => T): T {
   state.out.asOf = stamp;
   try {

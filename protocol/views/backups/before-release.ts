@@ -1,4 +1,4 @@
-/** Finds the backup that a release needs, and the restores that take earlier releases back (rule G14). */
+/** Finds the backup that a release needs, and the restores that undo earlier releases (rule G14). */
 
 import type { RestoreOffer } from '../../base/contract/backups.ts';
 import type { Fix } from '../../base/contract/problems.ts';
@@ -24,13 +24,13 @@ import { supersededMarks } from './superseded.ts';
 
 const MAX_AGE_MS = 300_000;
 
-/** Differs after each release. The latest stamp would not, since an automatic update has an old one (rule I2). */
+/** Returns a checksum that changes with each release of the stack. The latest stamp would not, since an automatic update has an old one (rule I2). */
 export function releaseChecksum(state: State, plan: BackupPlan): string {
   const releases = servicesOfPlan(state, plan).map((service) => `${service.id} ${releaseOf(service)}`);
   return hashText(releases.sort().join(), 16);
 }
 
-/** Returns the start of the backup on which a release may be accepted now. */
+/** Returns the start time of the backup that is recent enough to allow a release now, if there is one. */
 export function usableBackup(state: State, plan: BackupPlan): Millis | undefined {
   const { beforeRelease: backup, backups = [] } = memoryOf(state, plan) ?? {};
   if (backup?.release !== releaseChecksum(state, plan)) return undefined;
@@ -84,7 +84,7 @@ export function versionsWithRestores(state: State, service: Service, all: Versio
 export const wantedVersion = (state: State, { id, next }: Service): number =>
   (versionsOf(state, id).at(-1)?.number ?? 0) + (next?.spec ? 1 : 0);
 
-/** Returns the restore to before a job's present release, or to before its first failure in a row. */
+/** Offers a restore to the backup from before a job's present release. If several releases in a row have failed, it is the backup from before the first. */
 export function restoreFixes(state: State, service: Service): Fix[] {
   const releases = releasesIn(state, service.stack);
   function firstToFail(version: number): BackedUpRelease | undefined {

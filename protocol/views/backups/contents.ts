@@ -89,7 +89,7 @@ export interface Part {
 /** A backup waits for the next sync of a standby only if syncs are this frequent. */
 const MAX_EVERY_MS = 120_000;
 
-/** A standby does not suit commands, which must enclose its pause, nor a folder, which its host may lack. `set` names its volumes. */
+/** Finds a standby that the backup can read instead of the volume. None suits a backup with commands, which must run around the pause, or one to a folder, which the standby host may lack. `set` names the standby's volumes. */
 function standbyFor(state: State, { settings, members, isOfMesh }: BackupPlan, volume: string) {
   const hasCommands = members.some((one) => (one.settings.before ?? one.settings.after) !== undefined);
   const standby = hasCommands || kindOfAddress(settings.to) === 'folder' ? null : standbyOf(state, volume);
@@ -99,7 +99,7 @@ function standbyFor(state: State, { settings, members, isOfMesh }: BackupPlan, v
   return { set: standby.volumes.join(), host, waitMs: lateMs(standby.settings.everyMs) };
 }
 
-/** Returns one line if no complete backup can be made now. */
+/** Splits a backup into its parts, or returns an error message if no complete backup can be made now. */
 export function partsOf(state: State, plan: BackupPlan): Part[] | string {
   const { volumes, leftOut } = contentsOf(state, plan);
   if (plan.kind === 'volume' && volumes.length === 0)
@@ -135,7 +135,7 @@ export function partsOf(state: State, plan: BackupPlan): Part[] | string {
   return [...parts.values()];
 }
 
-/** Names the volumes that are protected: their backup has succeeded at least once, and nothing keeps it from them now (rule U10). */
+/** Names the protected volumes: their backup has succeeded at least once, and nothing blocks it now (rule U10). */
 export function savedVolumes(state: State, plan: BackupPlan): string[] {
   const last = memoryOf(state, plan)?.last;
   if (!last || whyHeld(state, plan.settings.to) !== null) return [];

@@ -1,4 +1,4 @@
-/** Finds the volumes of a stack that belong on one host, so that their standbys and backups are of one moment (rules D32, D33). */
+/** Finds companions: the volumes of a stack that belong on one host, so that their standbys and backups are from one point in time (rules D32, D33). */
 
 import { askedBy, setsOf, type VolumeSet } from '../../auction/standby/sets.ts';
 import { imageOf, owningStack } from '../../auction/standby/together.ts';

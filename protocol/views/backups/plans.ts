@@ -24,7 +24,7 @@ export interface BackupPlan {
   id: string;
   kind: 'stack' | 'volume' | 'mesh';
   stack: string | null;
-  /** It goes to the mesh's repository, so it has no members and names no secrets. */
+  /** The backup goes to the mesh's repository, so it has no members and names no secrets. */
   isOfMesh: boolean;
   /** no backup was due before this time */
   since: Millis;
@@ -138,7 +138,7 @@ function secretText(state: State, name: string): string {
   return text;
 }
 
-/** Reads the secrets of a plan, which only an operator host can. Returns one line if that fails. */
+/** Returns a plan's repository with its secrets, which only an operator host can read. Returns an error message if that fails. */
 export function secretsOfPlan(state: State, { settings }: BackupPlan): Repository | string {
   const { to, image, password, credentials } = settings;
   if (password === undefined) {

@@ -26,10 +26,10 @@ const shape = object({
   since: moment,
   /** the number of failed tries before the latest one; null once a try has succeeded */
   begun: nullable(integer()),
-  /** the last request of an operator that a try has taken up, and whether it may create the repository again */
+  /** the id of the last operator's request that an attempt has taken up, and whether it may create the repository again */
   asked: nullable(id),
   mayInit: flag,
-  /** the tries are for a release, until one has succeeded */
+  /** true while the attempts are for a release, until one has succeeded */
   isForRelease: optional(flag),
   /** the last backup before a release, with the checksum of the release that it has saved */
   beforeRelease: optional(object({ at: moment, endedAt: moment, release: id })),
@@ -67,11 +67,11 @@ const scheduleOf = ({ settings }: BackupPlan): Schedule => ({
 export const ticksOf = (state: State, plan: BackupPlan): ReturnType<typeof ticksAround> =>
   ticksAround(state.calendar, scheduleOf(plan), jobTime(state));
 
-/** Returns the time at which the plan existed at the latest. */
+/** Returns a time at which the plan certainly existed. */
 export const firstSeen = ({ members, isOfMesh, since }: BackupPlan): Millis =>
   isOfMesh ? since : Math.min(...members.map(({ service }) => service.updatedAt));
 
-/** Ticks up to this time need no backup. A stack that was removed and deployed again makes up for none. */
+/** Ticks up to this time need no backup. A stack that was removed and deployed again does not catch up on the ticks in between. */
 function coveredUntil(state: State, plan: BackupPlan, memory: BackupMemory | null): Millis {
   const now = jobTime(state);
   const times = [memory?.since ?? firstSeen(plan), memory?.coveredAt ?? memory?.last?.at ?? 0, plan.since];
@@ -81,7 +81,7 @@ function coveredUntil(state: State, plan: BackupPlan, memory: BackupMemory | nul
 export const memoryOf = ({ table }: State, plan: Subject): BackupMemory | null =>
   readDuty(table, BACKUPS, plan)?.memory ?? null;
 
-/** `request`: that of an operator, if no try has taken it up yet; `isDue`: a tick lacks its backup */
+/** `request` is an operator's request that no attempt has taken up yet. `isDue` is true if a tick has no backup yet. */
 export function demandOf(state: State, plan: BackupPlan) {
   const memory = memoryOf(state, plan);
   const latest = read(state, backupRequest, plan.name);

@@ -1,4 +1,4 @@
-/** Finds the listed backups whose data a person has gone back from, and tells when a new one can follow them (rule G12). */
+/** Finds the backups whose data an operator has discarded by returning to older data, and tells when a new backup can follow them (rule G12). */
 
 import type { ListedBackup } from '../../base/contract/backups.ts';
 import type { State } from '../../base/state.ts';
@@ -10,7 +10,7 @@ import { contentsOf, partsOf } from './contents.ts';
 import { type BackupPlan, servicesOfPlan } from './plans.ts';
 import { type BackupMemory, memoryOf } from './standing.ts';
 
-/** The list lacks the moment of each volume, which lies between the start of a backup and its newest data. */
+/** Marks a backup whose data was discarded. The list does not say when each volume was read, so both the start of the backup and the time of its newest data are checked. */
 export function supersededMarks(
   state: State,
   volumes: readonly { name: string }[],
@@ -28,7 +28,7 @@ export function isNewestSuperseded(state: State, plan: BackupPlan): boolean {
   return newest !== undefined && supersededMarks(state, contentsOf(state, plan).volumes, newest) !== null;
 }
 
-/** True once the returning data is in place and in use. A stopped stack may still lack the release of that data. */
+/** True once the older data is in place and in use. A stopped stack may still lack the release that fits that data. */
 export function isBackInUse(state: State, plan: BackupPlan): boolean {
   const parts = partsOf(state, plan);
   if (typeof parts === 'string' || servicesOfPlan(state, plan).every(isAtStop)) return false;

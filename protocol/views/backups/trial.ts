@@ -1,4 +1,4 @@
-/** Decides whether the settings of a backup still have to be tried, on which hosts, and whether that may create the repository (rules U10, U11). */
+/** Decides whether the settings of a backup still have to be tested, on which hosts, and whether that may create the repository (rules U10, U11). */
 
 import type { BackupTrial } from '../../base/contract/backups.ts';
 import { kindOfAddress, plainAddress } from '../../base/formats/backups.ts';
@@ -20,7 +20,7 @@ const hostsShape = list(text(100));
 
 const triedShape = object({
   name: text(300),
-  /** stands for the settings and secrets that were tried */
+  /** a hash of the settings and secrets that were tested */
   id: text(64),
   hosts: hostsShape,
   /** the operator's request for a backup that was waiting then */
@@ -32,7 +32,7 @@ const triedShape = object({
 });
 export type Tried = ReturnType<typeof triedShape>;
 
-/** `worked`: the hosts on which the repository has ever worked; `tried`: the last trial of each backup */
+/** `worked` lists the hosts on which the repository has ever worked. `tried` has the last test of each backup. */
 const shape = object({ worked: hostsShape, tried: list(triedShape) });
 export type RepositoryMemory = ReturnType<typeof shape>;
 
@@ -66,7 +66,7 @@ export function hostsToTry(state: State, plan: BackupPlan): HostId[] | null {
   return live.filter((one) => one === host);
 }
 
-/** `tried`: the last trial of these very settings */
+/** `tried` is the last test of exactly these settings. */
 export function trialOf(state: State, plan: BackupPlan): BackupTrial & { tried: Tried | undefined } {
   const { to, image } = plan.settings;
   const versions = secretVersions(state, plan);
@@ -81,7 +81,7 @@ export function trialOf(state: State, plan: BackupPlan): BackupTrial & { tried: 
   });
   if (whyHeld(state, to) !== null) return is('waiting');
   const lastAt = memoryOf(state, plan)?.last?.at ?? 0;
-  // A backup from before the clocks were set back proves nothing about later settings and trials.
+  // A backup from before the clocks were set back proves nothing about later settings and tests.
   const succeededAt = isFuture(state, lastAt) && !isFuture(state, tried?.at ?? 0) ? 0 : lastAt;
   const error = tried && tried.at >= succeededAt ? tried.error : null;
   const { request } = demandOf(state, plan);
@@ -92,7 +92,7 @@ export function trialOf(state: State, plan: BackupPlan): BackupTrial & { tried: 
       ...versions.map((version) => hlcWall(stampedAt(version))),
       ...plan.members.map(({ service }) => service.updatedAt),
     );
-    // `shoal backups set` has tried the mesh's repository, and a backup proves more than a trial.
+    // `shoal backups set` has tested the mesh's repository, and a successful backup proves more than a test.
     if (plan.isOfMesh || succeededAt > (tried ? 0 : changedAt)) return is('ok');
   }
   const hosts = hostsToTry(state, plan);

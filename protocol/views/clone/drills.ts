@@ -55,7 +55,7 @@ export function drillPlans({ services }: State): DrillPlan[] {
 const isResting = ({ services }: State, { name }: DrillPlan): boolean =>
   [...services.values()].every((one) => one.stack !== name || isAtStop(one) || isOneOff(one));
 
-/** The drills of a stopped stack rest. */
+/** Lists the drills that have a schedule, except those of stopped stacks. */
 export const scheduledDrills = (state: State): DrillPlan[] =>
   drillPlans(state).filter((plan) => plan.settings.schedule !== undefined && !isResting(state, plan));
 

@@ -96,7 +96,7 @@ const isExcluded = (state: State, { source, users }: Store): boolean =>
     ({ stack, settings }) => settings.exclude?.includes(source) && users.some((one) => one.stack === stack),
   );
 
-/** Returns one line if a volume cannot get its data. `from` is absent for a drill without a preference. */
+/** Returns an error message if a volume cannot get its data. `from` is absent for a drill without a preference. */
 export function copiesFor(
   state: State,
   stores: readonly Store[],
@@ -115,7 +115,7 @@ export function copiesFor(
         continue;
       }
       const place = obstacle ?? placeOf(volume);
-      // An excluded volume may have a standby or a backup of its own, whose lack the drill must show.
+      // An excluded volume may have a standby or a backup of its own. If that is unusable, the drill must fail.
       const isUnsaved = from !== 'live' && (place === obstacle || place === NO_SOURCE);
       if (typeof place !== 'string') copies.push({ volume, as, isShared, ...place });
       else if (isUnsaved && isExcluded(state, store))

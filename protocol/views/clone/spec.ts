@@ -1,4 +1,4 @@
-/** Derives the specification of a cloned service. Only the labels that are listed here are inherited, so later ones stay behind too (rule Q1). */
+/** Derives the specification of a cloned service. Only the labels listed here are inherited, so labels that shoal adds in future are left out by default (rule Q1). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { dependsOnText } from '../../base/formats/depends-on.ts';

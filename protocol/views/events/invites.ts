@@ -1,4 +1,4 @@
-/** Makes events from the rows of invites, so every host reports them, also when the host that made one is gone. */
+/** Derives events from the rows of invites, so every host reports them, even when the host that created the invite is gone. */
 
 import type { State } from '../../base/state.ts';
 import { hlcWall } from '../../base/time.ts';

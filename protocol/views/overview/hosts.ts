@@ -1,8 +1,8 @@
-/** Decides when a host counts as changed. Its measured values differ at every look, and would flood the stream. */
+/** Decides when a host counts as changed. Its measured values differ each time, and would flood the stream. */
 import type { HostInfo } from '../../base/contract/hosts.ts';
 import { sameValue } from '../../base/wire/same.ts';
 
-/** Smallest change of processor or memory use that is worth a line. */
+/** The smallest change of CPU or memory use that is sent in the stream. */
 const LOAD_STEP_MILLE = 20;
 
 const MEASURED = { heardMsAgo: null, load: null, clockOffsetMs: null, rttMs: null };

@@ -68,7 +68,7 @@ const marksOf = (state: State): Marks => [
   state.commands.readOnly,
 ];
 
-/** A cheap test for news. Loads, and changes by time alone, are found only by `nextOverview`. */
+/** A cheap test for changes. Changes of load, and those by time alone, are found only by `nextOverview`. */
 export const hasNews = (state: State, { marks }: Overview): boolean => !isSame(marks, marksOf(state));
 
 export function nextOverview(state: State, last: Overview, grain: Grain): Overview {

@@ -32,7 +32,7 @@ export function statusOf(state: State, stack?: string): StatusInfo {
   );
   const kept = reports.flatMap(({ info }) => (info.kept ? { service: info.name, parts: info.kept } : []));
   const sum = (key: 'running' | 'desired'): number => reports.reduce((all, { info }) => all + info[key], 0);
-  // An outcome reads all services, so only those that may be bad get one.
+  // Computing an outcome reads all services, so do it only for those whose release may be bad.
   const fatal = problems.filter(({ kind }) => PROBLEM_KINDS[kind].weight === 'fails');
   const suspects = new Set(fatal.map(({ subject }) => subject.name));
   const hasBadRelease = reports

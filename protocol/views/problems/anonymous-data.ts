@@ -17,7 +17,7 @@ import { type Check, shoal } from './finding.ts';
 const anonymousIn = (state: State, { slots }: Service) =>
   state.table.unnamedBySlot.size === 0 ? [] : slots.flatMap((slot) => anonymousFor(state, slot));
 
-/** Lasts until the lost host is back, or an operator gives its volume up. */
+/** A task has started with an empty anonymous volume, since its data is on a lost host. The problem lasts until that host is back, or an operator gives its volume up. */
 export const beganEmpty: Check<ServiceReport> = (state, { service }) => {
   const all = anonymousIn(state, service);
   const lost = all.find(

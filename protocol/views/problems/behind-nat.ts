@@ -28,7 +28,7 @@ export const noCallBack: Check<HostId> = (state, host) => {
   };
 };
 
-/** Of two such sites only one is reported, so that the advice for all hosts leads to the same site. */
+/** Two sites are both behind NAT. Only one of them is reported, so that the advice for all hosts leads to the same site. */
 export const secondSite: Check<HostId> = (state, host) => {
   const others = hostsOutOfReach(state, host);
   if (others.length === 0) return null;

@@ -21,7 +21,7 @@ export type Unmet = ReturnType<typeof unmet>;
 
 export const UNMET_DEMAND: Remembered<Unmet[]> = { type: 'autoscale', shape: list(unmet, MAX_UNMET) };
 
-/** An entry ends with the count or the bounds that it was made for. */
+/** An entry applies only while the service has the count and the maximum that it was recorded for. */
 export const unmetAmong = (all: readonly Unmet[], { id, autoscale }: Service): Unmet | undefined =>
   all.find(
     ({ service, count, max }) => service === id && count === autoscale?.count && max === autoscale.max,

@@ -40,7 +40,7 @@ interface Advice {
   notes: string[];
 }
 
-/** Lists the hosts whose data a task needs. No host has the empty id, so none is left out. */
+/** Lists the hosts whose data a task needs. The empty host id matches no host, so none is left out. */
 export const homesOfTask = (state: State, service: Service, slot: Slot): HostId[] =>
   homesElsewhere(state, service, slot, '').concat(awaitedDatabase(state, slot)?.host ?? []);
 
@@ -166,7 +166,7 @@ export function volumeAdvice(state: State, volume: string): Advice {
   if (offered.length === 0) notes.push(`shoal knows of no usable copy of ${volume}`);
   const [first = ownBackupFix(state, volume), ...others] = offers;
   const empty = emptyFix(state, volume, home);
-  // While the host or another copy may return, no line to paste gives the data up.
+  // While the host or another copy may return, give no ready-to-paste command that discards the data.
   const isFinal = !back && dated.length === 0;
   if (offered.length === 0 && !back?.command)
     others.push(isFinal ? empty : manualFix(`if the data is gone for good, ${fixText(empty)}`));

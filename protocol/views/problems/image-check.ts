@@ -5,7 +5,7 @@ import { autoUpdateInfo } from '../queries/auto-updates.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, shoal } from './finding.ts';
 
-/** The pauses between so many tries add up to four minutes. */
+/** The pauses between this many attempts add up to four minutes. */
 const TRIES = 8;
 
 export const imageCheck: Check<ServiceReport> = (state, { service }) => {

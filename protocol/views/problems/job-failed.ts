@@ -17,7 +17,7 @@ export const jobFailed: Check<ServiceReport> = (state, report) => {
   if (!failed) return null;
   const runsOnce = isJobOrNeverRestarts(state, service);
   const offer = releaseFixes(state, service).rollback;
-  // Only the rollback of its stack runs no old migration on the present data.
+  // For a job, offer only the rollback of its stack. Its own rollback would run an old migration on the present data.
   const rollback = !runsOnce || offer?.type === 'stack' ? offer : undefined;
   const again = manualFix(
     `if the cause lies elsewhere, remove it and run \`${shoal('update', '--force', info.name)}\``,

@@ -11,7 +11,7 @@ import { changedOrigins } from '../../reconcile/containers/project-paths.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type Check, shoal } from './finding.ts';
 
-/** Returns `PATH on HOST` for the paths that the last deploy was to mount, or for those that it was to copy. */
+/** Returns `PATH on HOST` for each changed project path that tasks do not see. `areMounted` chooses between the paths that the last deploy mounted and those that it copied. */
 export function outdatedPaths(state: State, service: Service, areMounted: boolean): string[] {
   const changed = changedOrigins(state, service).filter(({ isMounted }) => isMounted === areMounted);
   const unseen = changed.filter(({ host, version, isSeen }) => {

@@ -1,4 +1,4 @@
-/** A host reboots in good order. That and what follows from it are listed, but muted for a while (rule V27). */
+/** A host is rebooting after an orderly shutdown. That problem and its effects are listed, but muted for a while (rule V27). */
 
 import { publishedClaim } from '../../auction/slots/slots.ts';
 import { askedVolumes } from '../../auction/standby/sets.ts';
@@ -86,7 +86,7 @@ export const hostRebooting: Check<HostId> = (state, host) => {
   };
 };
 
-/** The rounding keeps the result the same from one look to the next. */
+/** Rounds to a second, so that the result stays the same from one call to the next. */
 const secondIn = ({ wall }: State, ms: Millis): Millis => Math.round((wall + ms) / 1_000) * 1_000;
 
 /** Returns the end of the time in which the host's absence needs no alert, in Unix ms. It may have passed. */
@@ -108,7 +108,7 @@ function endOfExcuse(state: State, host: HostId): Millis | undefined {
   return secondIn(state, REBOOT_MS - inStateMs(state, host));
 }
 
-/** Lists the problems that the absence of the host explains, each as the `reboot` of its kind and the id of its subject. */
+/** Lists keys for the problems that the host's absence explains. A key is the `reboot` class of a problem's kind, and the id of its subject. */
 function explainedBy(state: State, host: HostId): string[] {
   const own = servicesIn(state, slotsAt(state, host));
   // The rest of a stack suffers with its database, but not with one task of a global service.

@@ -17,7 +17,7 @@ import { changedPathReports } from '../../reconcile/containers/project-paths.ts'
 import { MAX_BAD_PATHS, MAX_FAULT_LENGTH, MAX_FAULTS, type Unreached } from '../../rows/records/host.ts';
 import { cutOffDomains } from '../queries/tunnels.ts';
 
-/** By then a host that has died counts as failed, and one that has returned is reached. So neither costs a write. */
+/** The delay before an unreached host is reported. By then a dead host counts as failed and a returned one is reached, so neither costs a write. */
 const REPORT_MS = 15_000;
 
 /** Called about once a second. */

@@ -1,4 +1,4 @@
-/** A removal does not hold everywhere: a host hears of two meshes. */
+/** Hosts disagree about the removal of a host, so they have split into two meshes that refuse each other. */
 
 import type { HostId } from '../../base/identity.ts';
 import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts';

@@ -37,7 +37,7 @@ export const serverError: Check<ServiceReport> = (state, { service, info }) => {
   const failed = probeResults(state, service).find(({ answer }) => answer.flaw === 'server-error');
   if (!failed) return null;
   const stack = stackMates(state, service).filter((one) => !runsToEnd(state, one));
-  // These are still starting or have problems of their own, and one outage should not raise two alerts.
+  // Skip it while a service of the stack is down or the domain fails: that has its own problem, and one outage should not raise two alerts.
   if (stack.some((one) => isDown(state, one)) || hasFailingDomain(state, service)) return null;
   const isOfOwnRelease =
     failed.before && passesCheck(failed.before) && releaseOf(service) === latestRelease(stack);

@@ -13,7 +13,7 @@ export const MESH: Subject = { name: 'mesh', id: '' };
 /** These tries take about a minute. */
 const TRIES = 6;
 
-/** Without a target no host looks for anything to tell. */
+/** Returns the mesh as a duty's subject, but only if it has an alert target. Without one, nobody would get the result. */
 export const meshWithTargets = (state: State): Subject[] => (list(state, target).length > 0 ? [MESH] : []);
 
 export const targetFails: Check<Subject> = ({ table }, subject) => {

@@ -68,7 +68,7 @@ function adviceFor(state: State, service: Service, slot: Slot) {
   return { fixes: [returnFix(state, home)] satisfies Fixes, notes: [] };
 }
 
-/** The advice is a failover only if that breaks no fence, and none comes by itself (rule D30). */
+/** Advises a failover only if it breaks no fence, and no automatic failover is due (rule D30). */
 function adviceOnStandby(state: State, volume: string): Partial<Pick<Problem, 'failover' | 'command'>> {
   const standby = bestStandby(state, volume);
   if (!standby) return {};

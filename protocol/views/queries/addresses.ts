@@ -1,4 +1,4 @@
-/** Lists the addresses of services that this host tries for `shoal doctor`, each from one of its own containers. */
+/** Lists the virtual IPs that this host tests for `shoal doctor`, each from one of its own containers. */
 
 import { taskName } from '../../auction/slots/task-name.ts';
 import { serviceAddressIn } from '../../base/addresses/service-block.ts';
@@ -18,7 +18,7 @@ export interface AddressTarget {
 
 const MAX_TASKS = 3;
 
-/** Counts the services of the mesh whose addresses lead to tasks. The hosts of these tasks try them, at least. */
+/** Counts the services whose virtual IPs lead to tasks. At least the hosts of those tasks test them. */
 export const countAddresses = ({ network }: State): number =>
   [...network.translations.values()].filter(({ to }) => to.length > 0).length;
 

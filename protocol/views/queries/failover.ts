@@ -12,7 +12,7 @@ import { mustInstall } from '../../model/volumes/volume-failover.ts';
 import { jobsAfterLoss } from './lost-jobs.ts';
 import { tasksOf } from './tasks.ts';
 
-/** Words what has become of the jobs whose work these failovers may have lost. */
+/** Describes what has become of the jobs whose work these failovers may have lost. */
 export function jobsAfterFailovers(state: State, failovers: readonly Taken[]) {
   const { repeating, repeated, failed, named } = jobsAfterLoss(state, {
     volumes: failovers.map(({ volume }) => volume),

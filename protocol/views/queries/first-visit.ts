@@ -1,4 +1,4 @@
-/** Lists what the agent asks a new version's container before that gets any visitor (rule C57). */
+/** Lists the requests that the agent sends to a new version's container before the container gets any traffic (rule C57). */
 
 import { ownClaim } from '../../auction/claims/write.ts';
 import { isOfFallback, updateFailures } from '../../auction/slots/rollout-rows.ts';
@@ -25,9 +25,9 @@ export interface FirstVisit {
   warmUpMs?: Millis | undefined;
   /** how long its pages may leave requests unanswered */
   silentMs: Millis;
-  /** the container ports of the addresses that worked before; the visit waits until they are open */
+  /** the container ports of the addresses that worked before; the check waits until they are open */
   workingPorts: number[];
-  /** a visit or check has already failed this update, so status 500 counts even if no old task works */
+  /** this check or a health check has already failed the update, so status 500 counts even if no old task works */
   isRetry?: boolean;
 }
 
@@ -39,7 +39,7 @@ const hasWorked = (state: State, service: Service, page: FrontPage): boolean =>
     .flatMap((slot) => entriesOf(state.table, 'claim', slot))
     .some(({ body }) => body.probed?.pages.some(({ url, answer }) => url === page.url && works(answer)));
 
-/** A claim records a failed visit as a failed check. */
+/** A claim records a failed pre-traffic check as a failed health check. */
 const hasFailedCheck = (state: State, service: Service): boolean =>
   [...updateFailures(state, service).slots]
     .flatMap((slot) => entriesOf(state.table, 'claim', slot))

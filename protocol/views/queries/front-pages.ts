@@ -22,7 +22,7 @@ export interface Target {
   name: string;
   /** absent: no proxy is in between. `stripped` is the prefix that the proxy removes. */
   route?: { path: string; stripped: string; isTls: boolean };
-  /** those of all services; without them, no redirect is followed */
+  /** the routes of all services; without them, no redirect is followed */
   routes?: { name: string; path: string }[];
 }
 

@@ -1,7 +1,4 @@
-/**
- * Finds images whose ids differ between hosts, and reports it: a tag that no registry has may mean another
- * image on each host (rule N5).
- */
+/** Finds images whose ids differ between hosts: a tag that no registry has may mean another image on each host (rule N5). */
 
 import { runningClaims } from '../../auction/slots/slots.ts';
 import { digestOf } from '../../base/formats/image-name.ts';
@@ -14,7 +11,7 @@ import type { Service } from '../../model/services/read.ts';
 const SHOWN = 12;
 const MAX_HOSTS = 3;
 
-/** Returns one line for each host about the image that the service's tasks run there. Empty: all run the same one. */
+/** Returns one line for each host about the image that the service's tasks run there, or none if all run the same one. */
 export function differingImages(state: State, service: Service): Map<HostId, string> {
   const { Image: image } = service.spec.TaskTemplate.ContainerSpec;
   const told = digestOf(image) === null ? runningClaims(state, service) : [];

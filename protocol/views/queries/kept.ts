@@ -1,4 +1,4 @@
-/** Tells what of an earlier release is still there, although the last file no longer has it (rules E28, C91). */
+/** Tells which parts of an earlier release are still in use, although the last file no longer has them (rules E28, C91). */
 
 import type { KeptPart } from '../../base/contract/results.ts';
 import type { Outcome } from '../../base/contract/services.ts';

@@ -5,12 +5,12 @@ import { restOf } from '../../base/words/older.ts';
 import { read } from '../../model/objects/store.ts';
 import { type StoredDeploy, stackDeploys } from '../../model/objects/types/stack-deploys.ts';
 
-/** The same file makes these changes after `shoal scale` or `shoal stop`. */
+/** Deploying an unchanged file makes these changes after `shoal scale` or `shoal stop`. */
 const BY_COMMANDS = ['replicas', 'started'];
 
 const renews = ({ services }: StoredDeploy): boolean => services.some(({ versions }) => versions);
 
-/** A deploy that has changed only settings, such as a domain, is of another file although its containers are the same. */
+/** True for a deploy that has changed only settings, such as a domain. It comes from a different file, although its containers are the same. */
 export const onlyEdits = (deploy: StoredDeploy): boolean =>
   !renews(deploy) && deploy.services.flatMap(restOf).some(({ kind }) => !BY_COMMANDS.includes(kind));
 

@@ -22,7 +22,7 @@ interface LostJobs {
   /** these run again, or wait for their dependencies to do so */
   repeating: string[];
   repeated: string[];
-  /** these were repeated in vain; `why` ends with their last line of output */
+  /** these ran again and failed; `why` ends with their last line of output */
   failed: { job: string; why: string; command: string }[];
   /** the data may lack the work of these, and only `command` runs them again */
   named: { job: string; command: string; text: string }[];
@@ -46,7 +46,7 @@ export function jobsAfterLoss(state: State, loss: Loss): LostJobs {
   return found;
 }
 
-/** Words, before an undo or a restore, which jobs `shoal status` would report afterwards. */
+/** Warns, before an undo or a restore, of the jobs that `shoal status` would report afterwards. */
 export const lostWorkWarnings = (state: State, data: readonly OlderData[]): string[] =>
   jobsLostBy(state, data)
     .map(({ name }) => name)

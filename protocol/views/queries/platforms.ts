@@ -16,11 +16,11 @@ import { isHealthy } from '../../rows/records/claim.ts';
 
 /** The facts that the agent gathers before a command. */
 export interface PlatformFindings {
-  /** platforms by digest, or by name for an image without one; none: the image rules out no host */
+  /** platforms by digest, or by name for an image without one; an empty list rules out no host */
   images: Record<string, string[]>;
-  /** hosts that lack an image which other hosts have and no registry gives, by its name */
+  /** by image name, the hosts that lack an image which other hosts have and no registry provides */
   lacking?: Record<string, HostId[]>;
-  /** the architectures that any host emulates, in QEMU's words; absent unless all hosts have told */
+  /** the architectures that any host emulates, by QEMU's names; absent unless all hosts have reported */
   emulated?: string[];
 }
 

@@ -40,10 +40,7 @@ function isOnlyStarting(state: State, service: Service): boolean {
   return claims.some(isFresh) && !claims.some(({ body }) => serves(body));
 }
 
-/**
- * A page also fails through its backends, so it is probed anew when a service of its stack gets a version, starts or ends.
- * Returns null while one is starting: after a failed request, a proxy such as nginx would shun it for ten seconds.
- */
+/** Returns a fingerprint of the stack's state. A page also fails through its backends, so it is probed again when a service of its stack gets a version, starts or ends. Returns null while one is starting: after a failed request, a proxy such as nginx would avoid it for ten seconds. */
 function stageOf(state: State, service: Service): string | null {
   const mates = stackMates(state, service);
   if (mates.some((mate) => !mate.schedule && isOnlyStarting(state, mate))) return null;
@@ -63,7 +60,7 @@ function stageOf(state: State, service: Service): string | null {
   return [latestRelease(mates), ...stages.sort()].join();
 }
 
-/** A result counts for as long as this number stays the same. All hosts compute it alike. */
+/** A result counts for as long as this number stays the same. All hosts compute the same number. */
 function probeKey(stage: string, pages: Page[], { listening, isNotListening }: ClaimBody): number {
   const open = pages.map(({ port }) => listening?.includes(port));
   return hash32(JSON.stringify([stage, pages, open, isNotListening])) >>> 0;

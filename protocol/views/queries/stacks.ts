@@ -32,7 +32,7 @@ export const deployInfo = ({ number, at, by, caller, services }: StoredDeploy): 
 export const stackHistory = (state: State, stack: string): StackDeploy[] =>
   (read(state, stackDeploys, stack) ?? []).map(deployInfo).reverse();
 
-/** True if a rollback of the service's stack has left the version with this number. */
+/** True if a rollback of the service's stack has undone the version with this number. */
 export function isUndone(state: State, { id, stack }: Service, number: number): boolean {
   const deploys = stack === null ? null : read(state, stackDeploys, stack);
   return deploys?.some(({ undone }) => undone?.[id] === number) ?? false;

@@ -132,7 +132,7 @@ const returnText = ({ back }: Service, isOnItsWay: boolean): string =>
 function isUnderWay(state: State, service: Service, views: readonly SlotView[]): boolean {
   if (isComplete(state.table, service.id, service.generation)) return false;
   if (views.some((view) => view.older.length > 0 || isUnsure(state, view))) return true;
-  // No steward notes the end of an update that keeps containers of an equal version (rule C23).
+  // No steward records the end of an update that keeps the containers of an equivalent version (rule C23).
   const keepsAlike = views.some(({ holder }) => holder && service.alike.includes(holder.row.group));
   return !keepsAlike && hasOldRows(state, service);
 }

@@ -41,7 +41,7 @@ export function detailedHistory(state: State, service: Service, right: Right): V
     const at = versions.findIndex(({ number }) => number === info.number);
     const [before, made] = [versions[at - 1], versions[at]!];
     const spec = info.current ? service.spec : withSettings(withMade(service.spec, made), made.settings);
-    // `RollbackConfig` applies to a service that is like a former generation.
+    // `RollbackConfig` applies when a service returns to the equivalent of a former generation.
     const then = { ...service, spec, alike: info.current ? [] : [service.generation] };
     const details = {
       differences: compare(before && specOfMade(before), specOfMade(made)),

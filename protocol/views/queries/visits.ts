@@ -36,7 +36,7 @@ export interface NameTarget {
   hasCertificate: boolean;
 }
 
-/** Where this host stands. */
+/** The mesh and the addresses that the visiting host needs in order to interpret an answer. */
 export interface Vantage {
   mesh: string;
   /** its own public addresses, as far as it knows them */

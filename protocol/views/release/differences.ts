@@ -18,7 +18,7 @@ const covers = (outer: PathDifference, inner: PathDifference): boolean =>
   outer.domain === inner.domain &&
   (outer.path === WHOLE_DOMAIN || `${inner.path}/`.startsWith(`${outer.path}/`));
 
-/** A request counts for each start of its path. The longest start that has all of a difference stands for the others. */
+/** Picks the largest differences. A request counts for each prefix of its path, so the longest prefix that shows the whole difference stands for the others. */
 export function largestOf(differences: readonly PathDifference[]): PathDifference[] {
   const sorted = differences.toSorted((a, b) => b.size - a.size || b.path.length - a.path.length);
   const largest: PathDifference[] = [];

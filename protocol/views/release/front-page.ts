@@ -38,7 +38,7 @@ function answerText({ status, to }: PageAnswer, answers: string, redirects: stri
 const hasRecovered = (before: PageAnswer, { status }: PageAnswer): boolean =>
   before.status >= 400 && !deniesAccess(before.status) && status >= 200 && status < 300;
 
-/** Flaws are left out, since they are problems. */
+/** Describes how the front pages answer differently since the release. Flawed answers are left out, since they are reported as problems. */
 export function frontPageDifferences(state: State, service: Service): string[] {
   const ofPages = probeResults(state, service).flatMap(({ page, answer, before }) => {
     if (answer.flaw) return [];

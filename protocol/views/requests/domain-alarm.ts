@@ -16,7 +16,7 @@ import { MAX_FAILING_DOMAINS } from '../../rows/records/host.ts';
 import { isUnmended, latestRelease } from '../trial/failing-path.ts';
 import type { Application } from './application.ts';
 
-/** The counts of so many seconds with requests are kept for each domain. */
+/** For each domain, the counts of this many seconds with requests are kept. */
 const KEPT = 300;
 const FORGET_MS = 3_600_000;
 const ALARM_MS = 600_000;
@@ -57,7 +57,7 @@ export function reviewDomains(state: State, applicationsOf: (domain: string) => 
     const keepsExcused = !isStale && applications.some(({ isChanging }) => isChanging);
     watch.excused = keepsExcused ? [...(watch.excused ?? []), fresh].filter(allIn).slice(-KEPT) : [];
     if (areLatestFailing(watch.excused, requests.excused.includes(domain))) excused.push(domain);
-    // Such seconds do not show what is usual either.
+    // Drop the excused seconds, so that they do not count as the usual failure rate either.
     if (isExcused && !isReplaced && failedIn(fresh) > 0) watch.counts = watch.counts.slice(0, reviewed);
     if (isReplaced || isExcused || isStale) watch.own = 0;
     if (!isMostlyFailing(watch.counts, watch.own, alarm !== undefined)) continue;

@@ -22,7 +22,7 @@ import { countPaths } from './path-counts.ts';
 import { reviewPaths } from './path-trial.ts';
 
 const REVIEW_MS = 3_000;
-/** Requests do not count for so long after a disturbance. */
+/** Requests do not count for this long after a disturbance. */
 const SETTLE_MS = 4_000;
 
 export function onRequests(state: State, counts: AnswerTable): void {
@@ -47,7 +47,7 @@ export function reviewRequests(state: State): void {
 function watchUpdates(state: State, counts: AnswerTable): void {
   const { requests } = state.local;
   const updated = [...state.services.values()].filter((service) => isJudged(state, service));
-  // A database that is updated with its application is seldom the cause, and cannot go back.
+  // A database that is updated with its application is seldom the cause, and cannot be rolled back.
   const suspects = updated.filter(
     (one) =>
       !keepsData(state, one) ||

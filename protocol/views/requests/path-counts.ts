@@ -105,7 +105,7 @@ export function differenceOf({ path, usual, earlier, mixed, own }: PathWatch): D
     moreFailures(usual, own) ?? (failedIn(usual) === 0 ? moreFailures(earlier, own) : undefined);
   if (failures || path === WHOLE_DOMAIN) return failures;
   const compare = (now: Answers) => changedClass(usual, now) ?? changedForm(usual, now) ?? slower(usual, now);
-  // When a deploy ends, most answers of the new tasks are still those beside the old ones.
+  // Just after a deploy, most answers of the new tasks are from the time when the old ones still served too.
   const isEarly = allIn(own) < MIN_RECENT_REQUESTS;
   return compare(own) ?? (isEarly ? compare(sumAnswers([mixed, own])) : undefined);
 }

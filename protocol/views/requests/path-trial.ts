@@ -1,7 +1,4 @@
-/**
- * Holds a path against a release if it worked before and now mostly fails, counted over all proxies (rule C59). A host
- * publishes its counts of a path only while that path mostly fails at some proxy.
- */
+/** Blames a release for a path that worked before and now mostly fails, counted over all proxies (rule C59). A host publishes its counts of a path only while that path mostly fails at some proxy. */
 
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
@@ -59,7 +56,7 @@ export function reviewPaths(state: State, applicationOf: Survey['ofPath']): void
   publish(state, reports, byService.flatMap(largestOf).slice(0, MAX_PATH_REPORTS));
 }
 
-/** The release of a bystander was the fix after all, if the path has worked since. */
+/** Ends the finding if the path has worked since a later release. That release was the fix, although its service had seemed unrelated. */
 function endIfMended(state: State, watch: PathWatch, suspect: Service): void {
   if (!isWorking(pathCountOf(watch.own))) return;
   const known = failingPathOf(state, suspect);

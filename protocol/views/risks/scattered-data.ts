@@ -16,7 +16,7 @@ export function movesIn(state: State, services: readonly Service[]): Move[] {
   });
 }
 
-/** Returns a move that would work. Of two sets only one is told to join the other. */
+/** Returns a move that would work. Of two sets, only one is advised to move to the other. */
 function moveOf(state: State, own: Protected, sets: readonly Protected[]): Move | undefined {
   const from = hostOfSet(state, own);
   const [volume] = own.volumes;

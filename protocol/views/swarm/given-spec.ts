@@ -155,7 +155,7 @@ const echoesCount = (state: State, given: ServiceSpec): boolean =>
 const isOfFile = ({ Labels, TaskTemplate }: ServiceSpec): boolean =>
   Labels?.[IMAGE_LABEL] !== undefined && TaskTemplate['Runtime'] === undefined;
 
-/** `docker stack deploy` has stored its files by now, which spared the tasks that have ended. The job modes keep theirs (rule D11). */
+/** Gives a finished service the newest versions of its stack's files. `docker stack deploy` has stored them by now, but that step skipped services whose tasks have ended. Services in a job mode keep their versions (rule D11). */
 function withStackFiles(state: State, spec: ServiceSpec): ServiceSpec {
   const held = serviceNamed(state, spec.Name);
   if (!held || isJob(spec) || !keepsFiles(state, held)) return spec;
@@ -174,10 +174,7 @@ function withUnsaidLabels(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
   return isOfFile(given) ? { ...given, Labels: { ...Object.fromEntries(kept), ...given.Labels } } : given;
 }
 
-/**
- * A service without an endpoint mode is shown as `vip`. A client that sends back what it has read does not ask for one address by that.
- * Such a specification has the shown `Runtime`, which `docker stack deploy` does not send.
- */
+/** A service without an endpoint mode is shown as `vip`. A client that only sends that back is not asking for a virtual IP. Such a specification is recognized by the shown `Runtime`, which `docker stack deploy` does not send. */
 function editedEndpoint(held: ServiceSpec, given: ServiceSpec): ServiceSpec['EndpointSpec'] {
   const isEcho = saysVip(given) && !held.EndpointSpec?.Mode && given.TaskTemplate['Runtime'] !== undefined;
   const { Mode: _shown, ...rest } = given.EndpointSpec ?? {};

@@ -45,7 +45,7 @@ export function shownTemplate(state: State, task: TaskTemplate): TaskTemplate {
     }));
     return shown.length > 0 ? [[`${Kind}s`, shown]] : [];
   });
-  // Each deploy writes this label anew, and Terraform would try to remove it again and again.
+  // Each deploy writes this label again, and Terraform would keep trying to remove it.
   const { [MESH_SOCKET_LABEL]: socket, ...Labels } = task.ContainerSpec.Labels ?? {};
   const ContainerSpec = {
     Isolation: 'default',

@@ -1,8 +1,3 @@
-/**
- * Reads the tasks of many slots of one service. Explaining why a slot is pending takes an auction, so equal
- * pending slots share one auction.
- */
-
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
@@ -12,7 +7,7 @@ import { claimedTasks } from '../queries/tasks.ts';
 
 type Tasks = ReturnType<typeof claimedTasks>;
 
-/** Shared tasks have the name and number of the first such slot. */
+/** Returns a function that reads the tasks of many slots of one service. Explaining why a slot is pending takes an auction, so equivalent pending slots share one result, which has the name and number of the first such slot. */
 export function slotReader(state: State, service: Service): (slot: Slot, isDesired: boolean) => Tasks {
   const areAlike = !isGlobal(service.spec) && sourcesOf(service.spec).length === 0;
   let shared: Tasks | undefined;

@@ -73,7 +73,7 @@ export function updateStatus(
   };
 }
 
-/** The docker command verifies tasks for so long once all run, unless the service has a `monitor`. */
+/** Once all tasks run, the docker command verifies them for this long, unless the service has a `monitor`. */
 const VERIFY_MS = 5_000;
 
 /**

@@ -113,7 +113,7 @@ export function cleanExitsOf(state: State, service: Service): Pick<Finding, 'kin
   return [{ kind: 'clean-exits', text }];
 }
 
-/** Warns for the length of a trial, since the next container may look well on half of its data. */
+/** Warns if a task crashed during its first start on a new volume. The warning lasts as long as a trial, since the next container may look healthy on half-initialized data. */
 export function fillCrashesOf(state: State, service: Service): Finding[] {
   const { name } = service;
   const crash = desiredSlots(state, service)

@@ -1,4 +1,4 @@
-/** Reads which path the proxies hold against a release (rule C59). */
+/** Reads which failing path the proxies blame on a release (rule C59). */
 
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import { WATCH_REQUESTS_LABEL } from '../../base/formats/labels.ts';
@@ -15,14 +15,14 @@ export const watchesRequests = ({ spec }: Service): boolean =>
 /** Names the latest release of any of these services. Later ones sort after it. */
 export const latestRelease = (stack: readonly Service[]): string => stack.map(releaseOf).sort().at(-1) ?? '';
 
-/** Returns the paths that were held against this version within the last ten minutes, the latest first. */
+/** Returns the paths whose failures were blamed on this version within the last ten minutes, the latest first. */
 export const recentlyFailed = (state: State, service: Service): FailingPath[] =>
   notesOnRelease(state, service)
     .flatMap(({ failingPath }) => failingPath ?? [])
     .filter(({ at }) => Math.abs(state.wall - at) < state.config.tunables.trialMs)
     .sort((a, b) => b.at - a.at);
 
-/** The release of any service but a bystander may be the fix, so it ends an alarm until requests fail again. */
+/** False once the stack has a later release, which may be the fix. Releases of the alarm's `bystanders`, which requests do not seem to need, do not count. */
 export const isUnmended = (alarm: DomainAlarm, stack: readonly Service[]): boolean =>
   alarm.release >= latestRelease(stack.filter(({ id }) => !alarm.bystanders?.includes(id)));
 

@@ -1,4 +1,4 @@
-/** The failure of a version ends with the rollback of its stack, also where that replaces no container (rule C59). */
+/** The rollback of a stack ends the failure of a version, even where it replaces no container (rule C59). */
 
 import { runsToEnd } from '../../auction/jobs/former-runs.ts';
 import { wantedClaims } from '../../auction/slots/rollout-rows.ts';

@@ -1,4 +1,4 @@
-/** The messages between the two hosts, which also fill the index and the spool. A frame is two lengths, JSON, and data. */
+/** The messages between sender and receiver. The index file and the spool use the same format: a frame is two lengths, JSON, and data. */
 import { on } from 'node:events';
 import { readSync, writeSync } from 'node:fs';
 import type { Readable, Writable } from 'node:stream';
@@ -23,9 +23,9 @@ const MESSAGES = {
   volume: { at: integer() },
   remove: { path: pathText },
   put: { path: pathText, entry: entryShape },
-  /** The data has the blocks whose sums are new, but no holes. */
+  /** The frame's data has the blocks whose checksums have changed, except holes. */
   stripe: { path: pathText, stripe: integer(0, 2 ** 32), sums: text() },
-  /** Ends a sync, which has made a whole copy if it has a time. The receiver answers with `done` once that is on its disk. */
+  /** Ends a sync. A time means that the sync has made a complete copy. The receiver answers with `done` once all is on its disk. */
   end: { takenAtMs: nullable(integer()) },
   done: {},
   failed: { why: text(10_000) },
@@ -99,7 +99,7 @@ function splitter(): (piece: Buffer) => Generator<Frame> {
   };
 }
 
-/** Throws when the link ends, since each side knows its last message. */
+/** Throws when the link ends. Each side knows which message is the last, so it never reads to the end. */
 export async function* framesFrom(link: Readable): AsyncGenerator<Frame, never> {
   const split = splitter();
   // The stream's own iterator would copy all pieces that wait into one.
@@ -108,7 +108,7 @@ export async function* framesFrom(link: Readable): AsyncGenerator<Frame, never> 
   throw new Error('the connection broke');
 }
 
-/** Resolves when the link needs the bytes no more, also if it broke: its reader reports that. */
+/** Resolves when `bytes` may be reused. Also resolves if the link broke, which the link's reader reports. */
 export const writeTo = (link: Writable, bytes: Buffer): Promise<void> =>
   new Promise((resolve) => {
     const done = (): void => {

@@ -1,4 +1,4 @@
-/** Stores the index of a whole copy, or makes one from the files of a copy that broke off. */
+/** Stores the index of a complete copy, or builds one from the files of an interrupted copy. */
 import { closeSync, fsyncSync, openSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { syncFolder } from '../../../base/state-file.ts';

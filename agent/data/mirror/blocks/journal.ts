@@ -1,7 +1,4 @@
-/**
- * The journal of a standby: new blocks wait here until their copy is whole (rule M2). A record is a block's sum, its
- * length, and its data.
- */
+/** The journal of a standby: new blocks wait here until their copy is complete (rule M2). A record is a block's checksum, its length, and its data. */
 import { closeSync, constants, fstatSync, fsyncSync, openSync, rmSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { dataIn, journalIn } from '../home.ts';
@@ -63,7 +60,7 @@ export class Journal {
   }
 }
 
-/** Turns the folder from the copy before into the copy with this number. Works also after it was cut off at any point. */
+/** Updates the folder from copy `number - 1` to copy `number`. Can be repeated after an interruption at any point. */
 export async function applyJournal(home: string, number: number): Promise<void> {
   const unlock = await lock(home, 'patch');
   try {

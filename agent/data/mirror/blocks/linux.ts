@@ -96,7 +96,7 @@ const stats = Buffer.alloc(256);
 const fields = new Uint32Array(stats.buffer, stats.byteOffset, 64);
 const wide = (at: number): number => fields[at]! + fields[at + 1]! * 2 ** 32;
 
-/** Returns the stamp of a regular file with one name, or null. This takes half the time of `lstatSync`, which builds 18 values. */
+/** Returns the stamp of a regular file without hard links, or null. This takes half the time of `lstatSync`, which builds 18 values. */
 export function plainStamp(folder: number, name: string): string | null {
   scratch[scratch.write(name, 'latin1')] = 0;
   if (c.statx(SYS_STATX, folder, scratch, AT_SYMLINK_NOFOLLOW, STAMP_FIELDS, stats) !== 0) return null;

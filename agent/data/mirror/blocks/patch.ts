@@ -23,9 +23,9 @@ import { placeOf } from './scan.ts';
 import { type Block, HOLE, STRIPE, ZEROS } from './sums.ts';
 import { type Change, type Entry, parentOf, type Tree } from './tree.ts';
 
-/** Like tar, an agent without root keeps modes but no owners. Such an agent must first allow itself to write. */
+/** Like tar, an agent without root keeps modes but not owners. It must also make an entry writable before it changes it. */
 export const IS_ROOT = process.getuid?.() === 0;
-/** More entries are synced faster with their whole file system, although that writes the data of other programs too. */
+/** Beyond this many entries, syncing the whole file system is faster, although that also writes the data of other programs. */
 const MAX_SINGLE_SYNCS = 100;
 const WRITE_BEHIND_BYTES = 8 * STRIPE;
 
@@ -65,7 +65,7 @@ export class Patcher {
     } else if (entry.kind !== 'link') setAttributes(this.place(path), entry);
   }
 
-  /** Returns when all is on the disk. `wasSynced`: only the changes of this patcher may be missing there. */
+  /** Returns when all changes are on the disk. `wasSynced`: the folder was flushed before, so only this patcher's changes need it. */
   sync(wasSynced: boolean): void {
     this.closeFile();
     for (const path of this.touched) {

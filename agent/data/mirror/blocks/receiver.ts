@@ -1,4 +1,4 @@
-/** The receiving end of a mirror. Its agent keeps the catalog, which alone says whether a copy is whole. */
+/** The receiving end of a mirror. Its agent keeps the catalog, which alone says whether a copy is complete. */
 import { statfsSync, statSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import { firstLineOf } from '../../../base/system/error-text.ts';
@@ -16,7 +16,7 @@ export interface Target {
   /** the volume's name, for messages */
   volume: string;
   home: string;
-  /** number of the newest whole copy; null: there is none */
+  /** number of the newest complete copy; null: there is none */
   number: number | null;
   /** the copy's files are reflinks, so each block that differs will take new room */
   needsAllRoom?: boolean;
@@ -24,7 +24,7 @@ export interface Target {
 
 export interface ReceiverOptions {
   targets: Target[];
-  /** A whole copy stays whole until the next one is (rule M2). Otherwise it is patched in place. */
+  /** If true, a complete copy stays intact until the next one is complete (rule M2). Otherwise it is patched in place. */
   hasJournal: boolean;
   /** The disk must have room for the copy so many times. Default: 1. */
   roomFactor?: number;
@@ -35,7 +35,7 @@ export interface ReceiverOptions {
 export interface Catalog {
   /** Comes before the first change of a sync. Throws to refuse the sync. */
   begin(): Promise<void>;
-  /** Makes the next copies of all targets whole, in one step (rule M3). Their numbers are one higher, or 1. */
+  /** Marks the next copies of all targets as complete, in one step (rule M3). Their numbers are one higher, or 1. */
   commit(takenAtMs: number): Promise<void>;
 }
 
@@ -43,7 +43,7 @@ interface Copy extends Target {
   tree: Tree;
   /** false: the files may come from a sync that was cut off, or from the seed */
   isSynced: boolean;
-  /** takes the changes until the next whole copy */
+  /** takes the changes until the next copy is complete */
   writer?: Patcher | Journal;
 }
 
@@ -119,7 +119,7 @@ async function takeSync(
     else throw new Error(OUT_OF_ORDER);
   }
   const { takenAtMs } = message;
-  // A journal is of no use before it is whole, and its flush would only delay the freeze.
+  // A journal is of no use before it is complete, and its flush would only delay the freeze.
   for (const copy of copies) {
     if (copy.writer instanceof Patcher) copy.writer.sync(copy.isSynced);
     else if (takenAtMs !== null) copy.writer?.sync();

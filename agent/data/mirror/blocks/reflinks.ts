@@ -21,7 +21,7 @@ export class Reflinks {
     this.folder = folder;
   }
 
-  /** Null if the file must be read itself. */
+  /** Returns the descriptor of a new reflink of the file, or null if the file itself must be read. */
   take(file: number, size: number): number | null {
     if (!this.isPossible || size < MIN_BYTES) return null;
     let reflink: number | undefined;

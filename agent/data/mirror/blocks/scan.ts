@@ -36,7 +36,7 @@ export function shapeOf(place: Buffer, stats: BigIntStats): Shape | null {
   return type === constants.S_IFSOCK ? null : { kind: 'node', target: `${type}:${stats.rdev}` };
 }
 
-/** Lists the names in a folder, without the files that have the stamp which the index has. Sets `isUnchanged` of the folder's entries there. */
+/** Lists the names in a folder, except files whose stamp matches the index. Sets `isUnchanged` on the folder's nodes in the index. */
 function changedNames(place: Buffer, known: Node['children'], onEntry?: () => void): string[] {
   const names = readdirSync(place, 'latin1');
   if (!known) return names;

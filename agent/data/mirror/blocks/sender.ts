@@ -11,7 +11,7 @@ import { Tree } from './tree.ts';
 export interface Progress {
   /** sent since the mirror was opened */
   bytes: number;
-  /** of the files that this sync has to look at */
+  /** progress through the files that this sync has to read */
   doneBytes: number;
   totalBytes: number;
 }
@@ -41,7 +41,7 @@ export class Sender {
   private readonly frames: ReturnType<typeof framesFrom>;
   private readonly batch = new Batch();
   private readonly progress: Progress = { bytes: 0, doneBytes: 0, totalBytes: 0 };
-  /** `isKept`: the copy is a standby, which may be all that is left of the data */
+  /** `isKept`: the copy is a standby, which may be the only data left */
   private readonly sources: (Source & { isKept: boolean })[] = [];
   /** the receiver's next message, which comes early if the receiver fails */
   private answer: Promise<Message> | undefined;
@@ -78,7 +78,7 @@ export class Sender {
     return bytes.reduce((sum, one) => sum + one, 0);
   }
 
-  /** Sends what has changed. `isStill`: nothing writes to the folders. Returns the ms that the look at each file took. */
+  /** Sends what has changed. `isStill`: nothing writes to the folders. Returns how long the scan took, in ms. */
   async send(isStill: boolean): Promise<number> {
     const onGone = isStill ? refuseGone : ignore;
     const began = performance.now();
@@ -89,7 +89,7 @@ export class Sender {
     return lookMs;
   }
 
-  /** Puts what has changed aside while the tasks are frozen, without using the network (rule M5). False if that takes too long. */
+  /** Spools the changes locally while the tasks are frozen, without using the network (rule M5). Returns false if that takes too long. */
   capture(limitMs: number): boolean {
     const deadline = performance.now() + limitMs;
     const checkTime = (): void => {
@@ -157,7 +157,7 @@ export class Sender {
     }
   }
 
-  /** Also lets this process hear that the receiver has failed, or that its agent is gone. */
+  /** Reports progress. Also yields, so that this process notices a failed receiver or the loss of its agent. */
   private async tell(): Promise<void> {
     this.toldAt = performance.now();
     this.onProgress({ ...this.progress });
@@ -171,7 +171,7 @@ export class Sender {
     for (let at = 0; at < bytes.length; at += most) {
       const piece = bytes.subarray(at, at + most);
       if (rate) {
-        // Time without traffic earns at most a tenth of a second.
+        // Idle time gives a credit of at most a tenth of a second.
         this.freeAt = Math.max(this.freeAt, performance.now() - 100) + (piece.length / rate) * 1_000;
         if (this.freeAt > performance.now()) await sleep(this.freeAt - performance.now());
       }

@@ -34,7 +34,7 @@ export interface Step {
   data?: Buffer[];
   /** bytes of files that the step has dealt with */
   doneBytes?: number;
-  /** the steps of a reflinked file, which may run after the tasks go on */
+  /** the steps of a reflinked file, which may run after the tasks have resumed */
   later?: Iterable<Step>;
 }
 
@@ -55,7 +55,7 @@ export const sourceOf = (folder: string, tree: Tree): Source => ({
   hasStamps: WITH_STAMPS.includes(statfsSync(folder).type),
 });
 
-/** Device numbers change between boots, so a folder is known by its inode and its birth. */
+/** Device numbers change between boots, so a folder is identified by its inode and its birth time. */
 const identityOf = ({ ino, birthtimeNs }: BigIntStats): string => `${ino}:${birthtimeNs}`;
 
 /** Refuses an empty folder that has taken the place of the one with the data, as when a disk is not mounted (rule M7). */
@@ -73,7 +73,7 @@ export function isChanged({ tree }: Source, path: string, found: Found): boolean
   return !known || !isAlike(known, found) || known.stamp !== found.stamp;
 }
 
-/** `onGone` hears of entries that are not as the scan found them. The copy keeps what it has of those. */
+/** `onGone` is called for entries that have vanished or changed type since the scan. The copy keeps its old version of them. */
 export function* stepsOf(
   source: Source,
   found: ReadonlyMap<string, Found>,

@@ -8,9 +8,9 @@ import { type Block, blocksIn, changedBlocks, STRIPE, SUM_CHARS } from './sums.t
 export const pathText = text(4_095);
 
 export const entryShape = object({
-  /** `link`: a further name of a file; `node`: a device or a named pipe */
+  /** `link`: a hard link; `node`: a device or a named pipe */
   kind: oneOf('folder', 'file', 'symlink', 'link', 'node'),
-  /** the text of a symbolic link, the first name of a link, or type and device of a node */
+  /** the target of a symbolic link, the first path of a hard link, or type and device number of a node */
   target: pathText,
   size: integer(),
   mode: integer(0, 0o7777),
@@ -27,7 +27,7 @@ export const entryShape = object({
 });
 export type Entry = ReturnType<typeof entryShape>;
 
-/** An entry whose shape changes is removed and made anew. */
+/** An entry whose type or target changes is removed and created again. */
 export type Shape = Pick<Entry, 'kind' | 'target'>;
 
 export type Change =
@@ -41,7 +41,7 @@ export interface Node {
   children?: Map<string, Node>;
   /** the sums of a file, by stripe */
   sums?: Map<number, string>;
-  /** only in a sender's index: the last look at its folder found this file with its stamp */
+  /** only in a sender's index: the last scan found this file with the same stamp */
   isUnchanged?: boolean;
 }
 
@@ -145,7 +145,7 @@ export class Tree {
     }
   }
 
-  /** Yields the removals of all entries that are not wanted in their shape. The caller applies each before it takes the next. */
+  /** Yields the removal of each entry that `wanted` lacks or has with another type. The caller applies each removal before it takes the next. */
   *removals(wanted: (path: string) => Shape | undefined): Generator<Change> {
     for (const [path, { entry }] of this.walk(({ isUnchanged }) => !isUnchanged)) {
       const isStale = !isAlike(entry, wanted(path)) || (entry.kind === 'link' && !this.get(entry.target));

@@ -57,7 +57,7 @@ interface Lookup {
 /** An image may write `/data/` for the path that Docker mounts as `/data`. */
 const clean = (path: string): string => posix.resolve('/', path);
 
-/** Docker names such a volume by 64 hex digits. */
+/** Lists the anonymous volumes among the mounts. Docker names them by 64 hex digits. */
 const generated = (mounts: WithMounts['Mounts']): { path: string; volume: string }[] =>
   (mounts ?? []).flatMap(({ Type, Name = '', Destination }) =>
     Type === 'volume' && /^[0-9a-f]{64}$/.test(Name) ? { path: clean(Destination), volume: Name } : [],
@@ -101,7 +101,7 @@ async function takenPaths(lookup: Lookup, options: MountOptions): Promise<string
 const folderOf = ({ Mounts }: WithMounts, volume: string): string | undefined =>
   Mounts?.find(({ Name }) => Name === volume)?.Source;
 
-/** A variable of the official images, which start the server if the command begins with an option or a config file. */
+/** Matches an environment variable of the official Redis and Valkey images. These start the server if the command begins with an option or a config file. */
 const OF_REDIS_IMAGE = /^(?:REDIS|VALKEY)_(?:VERSION|DOWNLOAD_URL)=/;
 /** Only the command can rule out snapshots. A config file is not read, so it counts as having Redis's defaults. */
 const NO_SNAPSHOTS = /--sentinel\b|--save(?!\s+['"]?\d)/;
@@ -121,7 +121,7 @@ function rdbOf(found: WithMounts, path: string, volume: string): Pick<AnonymousV
 
 const HISTORY_FILE = /^\.\w+_history$/;
 
-/** A database's volume may be its user's home, where shells and clients leave their history while the data is in a mount below. */
+/** True if the folder has only history files and empty folders. A database's volume may be its user's home, where shells and clients leave their history while the data is in a mount below. */
 function hasOnlyHistory(folder: string): boolean {
   const entries = readdirSync(folder, { withFileTypes: true });
   return entries.every((entry) =>
@@ -225,7 +225,7 @@ export async function withAnonymous(lookup: Lookup, plan: ContainerPlan): Promis
   };
 }
 
-/** Lists the volumes of the Compose container that the task succeeds. Throws StartBlocked while that container writes them. */
+/** Lists the volumes of the Compose container that the task replaces. Throws StartBlocked while that container writes them. */
 async function ofCompose(
   { connection, callMs }: Lookup,
   { compose }: AnonymousPlan,

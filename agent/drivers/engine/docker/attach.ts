@@ -77,7 +77,7 @@ export async function startAttached(
     if (caller.size) resize(caller.size);
     return {
       output: Tty ? plain(output) : framesOf(output),
-      // The output of a container that still runs has not ended, but broken off.
+      // If the container still runs after its output has ended, the stream was interrupted.
       exitCode: async () =>
         Number(field(await within(exit, timing.busyMs, () => new Error(BROKEN_OFF)), 'StatusCode')),
       write: async (bytes) => input?.write(bytes),

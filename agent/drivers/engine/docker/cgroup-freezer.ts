@@ -64,7 +64,7 @@ function set(file: string, isToFreeze: boolean): boolean {
   }
 }
 
-/** Resolves when all groups stand still, or after `limitMs`: a process that waits for a slow disk cannot be frozen. */
+/** Resolves when all cgroups are frozen, or after `limitMs`: a process that waits for a slow disk cannot be frozen. */
 export async function freezeGroups(files: readonly string[], limitMs: number): Promise<FrozenGroups> {
   if (files.length === 0) return { sinceMs: Date.now(), thaw: () => true };
   const seconds = String(Math.ceil(limitMs / 1_000) + 1);

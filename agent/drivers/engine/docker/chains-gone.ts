@@ -8,7 +8,7 @@ import { CallFailed, type Connection, field } from './connection.ts';
 const ASK_MS = 2_000;
 
 const GONE = "Docker's own firewall chains are gone";
-/** The agent keeps the rules of the overlay network itself, and the other two need none. */
+/** Matches the networks that work without Docker's chains: `host`, `none`, and the overlay network, whose rules the agent maintains. */
 const WITHOUT_CHAINS = /^(?:shoal(?:-[\d.]+)?|host|none)$/;
 
 /** Names the containers of Docker's list that need its chains: those on its own bridges, and those whose ports it publishes. */
@@ -34,7 +34,7 @@ async function remedyOf(connection: Connection): Promise<string> {
   return `\`systemctl restart docker\` recreates the chains (${cost})`;
 }
 
-/** Says why nothing new can be set up. */
+/** Returns the message that Docker cannot publish ports or create networks, with the remedy. */
 export const noChainsText = async (connection: Connection): Promise<string> =>
   `${GONE}, so it cannot publish ports or create networks: ${await remedyOf(connection)}`;
 

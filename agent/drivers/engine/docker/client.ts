@@ -11,7 +11,7 @@ import { readCertificates } from './tls.ts';
 /** A call of one of dockerode's methods. */
 type Method = (docker: Docker) => Promise<unknown>;
 
-/** A request for dockerode's modem, where no method makes it as it is needed. */
+/** A raw API request, for calls that no method of dockerode makes in the form that we need. */
 export interface EngineRequest {
   /** GET by default */
   method?: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE';
@@ -120,7 +120,7 @@ export function dockerOver(answer: (dialled: Dialled) => Promise<unknown>): Dock
   return new Docker({ modem: { dial } } as Docker.DockerOptions);
 }
 
-/** Names every setting, so that variables such as DOCKER_HOST lead the agent to no other engine. */
+/** Sets every option explicitly, so that variables such as DOCKER_HOST cannot redirect the agent to another engine. */
 function modemOf({ socketPath, host, port, certificates }: Endpoint, agent: PlainAgent): Modem {
   const protocol = certificates === undefined ? 'http' : 'https';
   const { ca, cert, key } = certificates === undefined ? {} : readCertificates(certificates);
@@ -178,7 +178,7 @@ const send = (modem: Modem, dialled: Dialled, abortSignal: AbortSignal): Promise
     );
   });
 
-/** The modem puts the status before the engine's own words. */
+/** Converts the modem's error to `Refused`, without the status that the modem puts before the engine's message. */
 function refusalIn(error: Error & { statusCode?: number }): Error {
   const words = error.message.replace(/^\(HTTP code \d+\) unexpected - /, '').trim();
   return error.statusCode === undefined ? error : new Refused(words, error.statusCode);

@@ -22,7 +22,7 @@ export function confinementIn(info: unknown): Confinement {
   };
 }
 
-/** The host's ids of the container's root. */
+/** Returns the uid and gid that the container's root has on the host, if they are remapped. */
 export const rootOf = ({ options }: ContainerPlan, { remap }: Confinement): Confinement['remap'] =>
   options.HostConfig?.['UsernsMode'] === 'host' ? undefined : remap;
 
@@ -54,10 +54,7 @@ function bindText({ Source, Target, ReadOnly, BindOptions }: Bind, label: string
   return `${Source}:${Target}:${words.join(',')}`;
 }
 
-/**
- * Moves configs, secrets and the bind mounts with `z` or `Z` to `Binds`, where alone Docker sets SELinux labels. A missing
- * source stays in `Mounts`: there Docker refuses it, while `Binds` would create an empty folder.
- */
+/** Moves configs, secrets and the bind mounts with `z` or `Z` to `Binds`, since Docker sets SELinux labels only there. A missing source stays in `Mounts`: there Docker refuses it, while `Binds` would create an empty folder. */
 export function withLabels(plan: ContainerPlan, { hasSelinux }: Confinement): ContainerPlan {
   if (!hasSelinux) return plan;
   const files = new Set(plan.files?.map(({ target }) => target));

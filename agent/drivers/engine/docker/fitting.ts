@@ -18,7 +18,7 @@ const hasMount = ({ Mounts }: Inspected, source: string, target: string): boolea
       clean(Destination) === clean(target) && (Name === source || clean(Source) === clean(source)),
   );
 
-/** Throws one line if the task needs a new container. */
+/** Throws a one-line error if the container no longer matches its plan, so that the task needs a new one. */
 export async function expectFitting(
   connection: Connection,
   id: string,

@@ -12,13 +12,13 @@ import { ownContainer } from './apart.ts';
 import type { Starter } from './start.ts';
 
 interface Inspected {
-  /** a program may write before the time that Docker records as its start */
+  /** used instead of the start time, since a program may write before the time that Docker records as its start */
   Created: string;
   State: { Pid: number };
   Mounts: { Source: string; Destination: string }[];
 }
 
-/** `mountpoints`: the folders of the volumes that bind a path. While another container has such a volume, Docker gives the folder of that time. */
+/** Identifies the files and folders that a container would mount now. `mountpoints` has the folders of the volumes that bind a path. While another container uses such a volume, Docker mounts the folder that the path referred to when that container started. */
 export function mountedNow(
   book: FolderBook,
   folders: readonly FolderPlan[],
@@ -54,7 +54,7 @@ async function hasUnwrittenFile(
   return stamp ? stamp === stampOf(stats) : stats.mtimeMs < Date.parse(found.Created);
 }
 
-/** Containers of older agents have no label, and are not judged. */
+/** Finds the mounts of these paths, and the containers whose bind sources have changed. Containers of older agents have no label, and are skipped. */
 async function findFolders(
   starter: Starter,
   paths: readonly string[],

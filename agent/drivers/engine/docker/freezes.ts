@@ -32,11 +32,11 @@ interface Listed {
 export interface Freezes {
   freeze(volume: string, means?: FreezeMeans): Promise<VolumeFreeze>;
   freezeWriters(volumes: readonly string[], limitMs: number): Promise<BriefFreeze | null>;
-  /** Pauses a container for want of a lease, or lets it go on. No copy and no watchdog ends that pause (rule F8). */
+  /** Pauses a container because this host has no lease for its volume, or unpauses it. Neither the end of a copy nor the watchdog ends that pause (rule F8). */
   fence(name: string, isFrozen: boolean): Promise<void>;
   /** throws StartBlocked if one of these volumes is being copied */
   refuse(volumes: readonly VolumePlan[]): void;
-  /** A freeze waits for the starts that are under way, since the engine does not list their containers yet. */
+  /** Registers a start that is under way. A freeze waits for it, since the engine does not list its container yet. */
   during<T>(volumes: readonly VolumePlan[] | undefined, start: Promise<T>): Promise<T>;
   /** Call this before an exec, which the runtime refuses in a frozen container. Waits for a brief freeze, and delays the next one. */
   beforeExec(): Promise<void>;
@@ -67,7 +67,7 @@ interface Freezer extends Parts {
   starts: Map<Promise<unknown>, string[]>;
   /** when containers were told to stop for a copy: Unix ms, by id */
   halted: Map<string, number>;
-  /** ids of the containers that are paused for want of a lease */
+  /** ids of the containers that are paused because this host has no lease for their volume */
   fenced: Set<string>;
   /** resolves when the last brief freeze is over */
   brief?: Promise<void>;
@@ -77,7 +77,7 @@ interface Freezer extends Parts {
 }
 
 const RETRY_MS = 500;
-/** Docker does not tell when the runtime has started the command of an exec. */
+/** A brief freeze waits this long after an exec, since Docker does not report when the command has started. */
 const EXEC_MS = 1_000;
 const WATCHDOG = fileURLToPath(new URL('./watchdog.ts', import.meta.url));
 
@@ -148,9 +148,9 @@ async function fence(freezer: Freezer, name: string, isFrozen: boolean): Promise
   if (isFrozen) fenced.add(id);
   else fenced.delete(id);
   tryOr(undefined, () => list.remove([id]));
-  // The end of a brief freeze would thaw it behind Docker's back.
+  // Wait for a brief freeze: its end would thaw the container without Docker knowing.
   await freezer.brief;
-  // Docker calls a container unhealthy that an earlier agent has paused.
+  // Docker reports a container as unhealthy if an earlier agent has paused it.
   observer.pauses.begin(id, health === 'unhealthy' && found.container.isPaused ? 'healthy' : health);
   if (!isFrozen) return unpause(freezer, id);
   await act(freezer, id, 'pause').catch((error) =>
@@ -161,7 +161,7 @@ async function fence(freezer: Freezer, name: string, isFrozen: boolean): Promise
 
 async function freeze(freezer: Freezer, volume: string, means: FreezeMeans): Promise<VolumeFreeze> {
   const { frozen, list, observer } = freezer;
-  // A move must not fail because a standby is being taken just now.
+  // Wait for a brief freeze: a move must not fail because a standby is being synced just now.
   if (frozen.has(volume)) await freezer.brief;
   if (frozen.has(volume)) throw new VolumeFrozen(volume);
   const own = new Set<string>();
@@ -220,7 +220,7 @@ const startsWith = ({ starts }: Freezer, volumes: readonly string[]): Promise<un
     [...starts].flatMap(([start, names]) => (names.some((name) => volumes.includes(name)) ? start : [])),
   );
 
-/** Docker does not learn of this freeze, so health checks keep their pace (rule M6). */
+/** Freezes the writers by their cgroups. Docker does not learn of this, so health checks keep their schedule (rule M6). */
 async function freezeWriters(
   freezer: Freezer,
   volumes: readonly string[],
@@ -262,7 +262,7 @@ async function freezeWriters(
     });
     const check = async (): Promise<void> => {
       const after = await listUsers(freezer, volumes, 'pause');
-      // Starts of shoal's containers have waited for the thaw, and may have happened since.
+      // New containers of shoal are harmless: their starts have waited for the thaw.
       const isKnown = ({ Id, State, Labels }: Listed): boolean =>
         users.find((user) => user.Id === Id)?.State === State ||
         (isOurs(freezer.owner, Labels) && !users.some((user) => user.Id === Id));
@@ -286,7 +286,7 @@ async function groupOf({ connection, timing, observer }: Freezer, user: Listed) 
   return { id: user.Id, health, file: freezerOf(user.Id, State.Pid) };
 }
 
-/** Returns those of the volumes that make a container a user: for a pause it must write them, for a stop only mount them. */
+/** Returns those of the volumes that the container uses. For a pause only written volumes count, for a stop all mounted ones. */
 const usedBy = ({ Mounts }: Listed, volumes: readonly string[], means: FreezeMeans): string[] =>
   volumes.filter((volume) =>
     Mounts.some(

@@ -68,7 +68,7 @@ export function hostNames(connection: Connection): LeaveToMesh {
   };
 }
 
-/** A container that has started again has lost its rules, so it gets them for all names that came after its links. */
+/** Restores the rules of a restarted container, which has lost them. It needs them for all hostnames that are newer than its links. */
 export async function leaveLaterNames(
   connection: Connection,
   plan: ContainerPlan,
@@ -98,7 +98,7 @@ async function networksOf(connection: Connection, id: string): Promise<Running['
 const load = (namespace: string, rules: string) =>
   run('nsenter', [`--net=${namespace}`, 'sh', '-c', LOAD], rules);
 
-/** The answers arrive at a socket on the loopback device, and the kernel allows that only with this setting. */
+/** Loads nftables rules from stdin and sets `route_localnet`. Without that setting the kernel would not deliver the answers to a socket on the loopback device. */
 export const LOAD = 'nft -f - && echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet';
 
 /** Position of the question's name in a UDP packet. nftables compares at most 16 bytes at once. */
@@ -118,7 +118,7 @@ function matchOf(wire: Uint8Array): string {
   return matches.join(' ');
 }
 
-/** Returns a table that leads a container's queries for these names past Docker's resolver. */
+/** Returns an nftables table that sends a container's queries for these names to `resolver` instead of Docker's resolver. */
 export function redirectRules(tableName: string, names: readonly string[], resolver: string): string {
   const rules = names
     .map(encodeName)

@@ -33,7 +33,7 @@ async function imageLayers(connection: Connection, image: string, ms: number): P
   return Array.isArray(layers) ? layers : [];
 }
 
-/** The newest images come first, since the next build most likely shares their layers. */
+/** Most images whose layers are listed. The newest come first, since the next build most likely shares their layers. */
 const MAX_IMAGES = 200;
 
 async function layerChains(connection: Connection, ms: number): Promise<string[]> {

@@ -26,12 +26,12 @@ export async function isKeptPath(
   const key = `${image} ${path}`;
   if (known.answers.has(key)) return known.answers.get(key);
   if (known.answers.size >= MAX_ANSWERS) known.answers.clear();
-  // All probes of a host have one name and take turns, so the next one removes what a killed agent has left.
+  // All probe containers of a host have the same name and run one at a time, so each removes the one that a killed agent has left.
   const answer = known.last
     .then(async () => !(await hasFiles(connection, `shoal-probe-${owner.host}`, image, path)))
     .catch(() => {
       known.answers.delete(key);
-      // In doubt the data stays.
+      // If the probe fails, keep the data.
       return true;
     });
   known.answers.set(key, answer);

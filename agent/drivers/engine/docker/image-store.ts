@@ -25,7 +25,7 @@ interface Shown {
   Size: number;
 }
 
-/** Engines list placeholders and bare digests among the names. */
+/** Returns the image's id and names, without the placeholders and bare digests that engines list as names. */
 const named = ({ Id, RepoTags, RepoDigests }: Shown): NamedImage => ({
   id: Id,
   names: [...new Set([...(RepoTags ?? []), ...(RepoDigests ?? [])])].filter(

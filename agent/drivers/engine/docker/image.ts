@@ -20,7 +20,7 @@ interface Image {
   } | null;
 }
 
-/** Containers that start together share what the pull has found out about their image. */
+/** How long an image's description is reused after a pull, so that containers that start together share it. */
 export const PULLED_MS = 5_000;
 export const MAX_IMAGE_AGE_MS = 30_000;
 /** The latest answers of each engine, by the reference and the id of the image. */
@@ -96,7 +96,7 @@ async function isPresent(
   return platform === undefined || isFor(platform, traits);
 }
 
-/** Without a tag Docker would pull all tags. */
+/** Splits an image reference. The tag defaults to `latest`, since Docker would otherwise pull all tags. */
 export function repositoryAndTag(image: string): { fromImage: string; tag: string } {
   const at = image.indexOf('@');
   if (at >= 0) return { fromImage: image.slice(0, at), tag: image.slice(at + 1) };

@@ -10,11 +10,11 @@ import { inspectMain } from './main-process.ts';
 import type { Observer } from './observe.ts';
 
 const CALL_MS = 10_000;
-/** The kernel fills a page with whole lines for each read, so a shorter piece is the last one. */
+/** A read of fewer bytes is the last one, since the kernel fills a page with whole lines for each read. */
 const MIN_FULL_BYTES = 4_096 - 256;
-/** A program may close one socket and open another, which leaves their number the same. */
+/** How long a table is reused while the number of sockets is unchanged. A program may close one socket and open another. */
 const MAX_TABLE_AGE_MS = 5_000;
-/** A process also holds sockets that the kernel no longer counts, such as a connection that was reset. */
+/** How long a table is reused while the process still holds all its sockets. That check can err: a process also holds sockets that the kernel no longer counts, such as a connection that was reset. */
 const MAX_HELD_AGE_MS = 120_000;
 
 const LISTENER = /^ *\d+: ([\dA-F]+):([\dA-F]{4}) \S+ 0A /gm;

@@ -120,11 +120,11 @@ export function dockerObserver(
     }
   }
 
-  /** Containers of a removed image may still exist. */
+  /** Returns the labels of an image, or none if it was removed while its containers still exist. */
   const labelsOf = async (image: string): Promise<Labels> =>
     (await showImage(connection, image, callMs))?.Config?.Labels ?? {};
 
-  /** A push or a pull may add digests. */
+  /** Returns the digests of an image. They are cached only briefly, since a push or a pull may add some. */
   async function digestsOf(image: string): Promise<string[]> {
     const found = await showImage(connection, image, callMs, MAX_IMAGE_AGE_MS);
     return [...new Set(found?.RepoDigests?.map((name) => name.split('@')[1] ?? ''))];
@@ -178,7 +178,7 @@ export function dockerObserver(
   };
 }
 
-/** Other signals, such as HUP, only ask a program to read its settings again. */
+/** True if the container was sent its stop signal or SIGTERM. Other signals, such as HUP, only ask a program to reload. */
 const hasStopSignal = ({ Config }: Inspected, sent: ReadonlySet<number> | undefined): boolean =>
   sent !== undefined && [Config.StopSignal, 'SIGTERM'].some((name) => sent.has(signalNumber(name)));
 
@@ -213,7 +213,7 @@ export function fromInspected(found: Inspected, oomSeen: boolean): ObservedConta
   };
 }
 
-/** 0.7 gave the containers of an update a start period and interval of its own. This returns the check without them. */
+/** Returns the health check without the start period and interval that shoal 0.7 added to the containers of an update. */
 export function givenCheck(check: Healthcheck, labels: Labels | null): Healthcheck {
   const period = Number(labels?.[GIVEN_PERIOD_LABEL]);
   if (!Number.isInteger(period)) return check;

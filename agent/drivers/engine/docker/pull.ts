@@ -6,7 +6,7 @@ import { repositoryAndTag } from './image.ts';
 import { askRegistry } from './registry.ts';
 import { isDenied, loginFor, orWithoutLogin, type Search, type StoredLogins } from './registry-login.ts';
 
-/** How far an image has come. */
+/** The progress of an image's transfer to this host. */
 export interface Transfer {
   bytes: number;
   /** absent until the sizes of all layers are known */
@@ -16,7 +16,7 @@ export interface Transfer {
   isUnpacking?: boolean;
 }
 
-/** Called whenever bytes have moved. */
+/** Called whenever more bytes of an image have arrived. */
 export type Count = (transfer: Transfer) => void;
 
 /** Runs `bring`, which makes an image present, and notes whether the image is new on this host. */

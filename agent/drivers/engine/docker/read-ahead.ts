@@ -1,14 +1,11 @@
-/**
- * Reads the output of a container at the pace of its reader, and its end into memory. While the output of an ended
- * container is unread, Docker does not report the end, and it may drop the last bytes.
- */
+/** Reads a container's output at the pace of its reader, but buffers the rest in memory once the container exits. While the output of an exited container is unread, Docker does not report the exit, and may drop the last bytes. */
 import { type Duplex, PassThrough, type Readable } from 'node:stream';
 import { delay, settledWithin } from '../../../base/waiting.ts';
 
 const LOOK_MS = 250;
 /** more than Docker and the pipes behind it hold */
 const REST_BYTES = 4 * 1024 * 1024;
-/** A slow engine looks like a container that ends, and may do so many times. */
+/** Limit of the buffer. A slow engine looks like a container that is exiting, and may do so many times. */
 const MAX_BYTES = 4 * REST_BYTES;
 
 /** `isRunning` asks the engine, which does not answer while it handles the container's end. */

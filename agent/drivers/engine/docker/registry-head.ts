@@ -27,7 +27,7 @@ interface Answer {
   body: string;
 }
 
-/** The engine's list. A registry may answer another list with another manifest, and so with another digest. */
+/** The manifest types that the engine accepts. With other types, a registry may return another manifest, and so another digest. */
 const MANIFESTS = [
   'application/vnd.docker.distribution.manifest.v2+json',
   'application/vnd.docker.distribution.manifest.list.v2+json',

@@ -55,7 +55,7 @@ export async function loginFor(image: string, stored: StoredLogins = () => null)
   return { login, note: `with the login from \`shoal login ${name}\`, which may have expired` };
 }
 
-/** Tries a refused request once more without the login: registries refuse even public images to one that has expired. */
+/** Tries a refused request once more without the login: with an expired login, registries refuse even public images. */
 export async function orWithoutLogin<T>(search: Search, ask: (search: Search) => Promise<T>): Promise<T> {
   try {
     return await ask(search);

@@ -70,7 +70,7 @@ export async function startContainer(
   );
 }
 
-/** Checks and provides what the container mounts. Returns the plan with its anonymous volumes, and what its bind mounts lead to. */
+/** Checks and provides what the container mounts. Returns the plan with its anonymous volumes, and the sources of its bind mounts. */
 async function prepare(starter: Starter, plan: ContainerPlan, labels: Labels) {
   starter.freezes.refuse(plan.volumes ?? []);
   await refuseNewer(starter.connection, plan, starter.timing.callMs);
@@ -85,7 +85,7 @@ async function prepare(starter: Starter, plan: ContainerPlan, labels: Labels) {
   return { whole, mounted };
 }
 
-/** Docker finds volumes and paths anew at each start, so the container gets data that was restored or replaced meanwhile. */
+/** Starts a stopped container again. Docker resolves volumes and paths at each start, so the container gets data that was restored or replaced meanwhile. */
 async function startKept(
   starter: Starter,
   plan: ContainerPlan,

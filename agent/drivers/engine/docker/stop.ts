@@ -58,7 +58,7 @@ async function signalStop(
   );
 }
 
-/** Docker kills only the first process and then thaws the container, in which the others could still acknowledge a write. */
+/** Kills all processes of a frozen container. Docker alone kills only the first process and then thaws the container, so the others could still acknowledge a write. */
 async function killFrozen(connection: Connection, { id, name }: Target, timing: Timing): Promise<void> {
   const { State } = await connection.call<{ State: { Pid: number } }>(
     `show container ${name}`,
@@ -71,7 +71,7 @@ async function killFrozen(connection: Connection, { id, name }: Target, timing: 
   );
 }
 
-/** Kills and removes a container with its anonymous volumes, except those that are kept (rule D18). It may be gone already. */
+/** Kills and removes a container with its anonymous volumes, except those that are kept (rule D18). It may be gone already. Docker deletes an anonymous volume with the last container that has it, so a container that has one by `volumes_from` is removed without its volumes. */
 export async function removeContainer(
   connection: Connection,
   { id, name, unnamed = [], borrowsData }: Target & Pick<ObservedContainer, 'unnamed' | 'borrowsData'>,
@@ -84,7 +84,7 @@ export async function removeContainer(
         .remove({ force: '1', v: borrowsData || unnamed.some(({ isKept }) => isKept) ? '0' : '1' }),
     )
     .catch(nullIfMissing);
-  // Docker leaves a volume that was mounted by its name, and refuses to remove one that a successor has.
+  // Docker leaves a volume that was mounted by its name. It refuses the removal if the next container uses the volume.
   for (const { volume } of unnamed.filter(({ isKept }) => !isKept))
     await connection
       .call(`remove volume ${volume}`, ms, (docker) => docker.getVolume(volume).remove())

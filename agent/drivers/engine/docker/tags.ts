@@ -15,7 +15,7 @@ import { headDigest, serverOf } from './registry-head.ts';
 import { loginFor, orWithoutLogin, registryOf, type Search, type StoredLogins } from './registry-login.ts';
 import { type Router, router } from './registry-route.ts';
 
-/** Origin of this host's image of a tag. The containerd image store does not tell `pulled` from `local`. */
+/** Where this host's image of a tag came from. `untold`: unknown, as the containerd image store does not distinguish `pulled` from `local`. */
 type Origin = 'absent' | 'pulled' | 'local' | 'untold';
 
 interface Reader {
@@ -164,10 +164,7 @@ async function tryHead(reader: Reader, lookup: Lookup, { login }: Search): Promi
   else await ended;
 }
 
-/**
- * Without DNS each lookup blocks Docker 20.10 for 10 s or more, and the agent would consider the engine down. So a
- * registry that the agent has not reached gets one lookup at a time until it answers, and rests after a slow failure.
- */
+/** Asks the engine about an image. Without DNS each lookup blocks Docker 20.10 for 10 s or more, and the agent would consider the engine down. So a registry that the agent has not reached gets one lookup at a time until it answers, and after a slow failure only lookups that are needed. */
 async function askEngine(reader: Reader, lookup: Lookup, search: Search): Promise<Described> {
   const { connection, timing, ahead, restsUntil } = reader;
   const { image, server, isNeeded, signal } = lookup;

@@ -76,7 +76,7 @@ function create(connection: Connection, { name, labels, made }: NewVolume, ms: n
   });
 }
 
-/** Docker prunes no volume with options. So a set-aside volume is a bind mount of its own folder, which changes nothing else (rule F5). */
+/** Returns options that protect a set-aside volume from `docker volume prune`, which skips volumes with options. They bind-mount the volume's own folder, which changes nothing else (rule F5). */
 async function againstPrune(
   connection: Connection,
   name: string,
@@ -141,7 +141,7 @@ interface Parts {
   book: FolderBook;
 }
 
-/** Lists the named volumes that exist, even if shoal did not create them. A bare mount point is missing. */
+/** Lists the named volumes that exist, even if shoal did not create them. A path whose file system is not mounted counts as missing. */
 export async function listVolumes(
   { connection, timing, book }: Parts,
   names: readonly string[],

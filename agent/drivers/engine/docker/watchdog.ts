@@ -1,7 +1,4 @@
-/**
- * The watchdog: a small program that lets containers go on if the agent dies while it copies their volume (rule D21).
- * Arguments: the agent's list of held containers, and the engine's address as JSON. Ends when the list is gone.
- */
+/** The watchdog: a small program that resumes containers if the agent dies while it copies their volume (rule D21). Arguments: the agent's list of frozen containers, and the engine's address as JSON. Ends when the list is gone. */
 
 import { statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -41,7 +41,7 @@ async function describe(
 ): Promise<Writer> {
   // A container has one more name for each link to it, such as `/web/db`.
   const name = Names.find((one) => one.lastIndexOf('/') === 0)?.slice(1) ?? Id;
-  // The list has the id of an image whose tag has moved on.
+  // The list shows an image's id instead of its name if the tag now refers to another image.
   const inspect = () =>
     connection.call<{ Config: { Image: string } }>('show a container', ms, (docker) =>
       docker.getContainer(Id).inspect(),

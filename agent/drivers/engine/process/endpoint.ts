@@ -1,6 +1,6 @@
 import type { Stored } from './state.ts';
 
-/** Processes share the host's network, so only the ports that one was given count as its own (rule A13). */
+/** Returns the address of a process's port. Processes share the host's network, so only its declared ports are accepted (rule A13). */
 export function processEndpoint(
   { name, ports, exitCode }: Stored,
   port: number,

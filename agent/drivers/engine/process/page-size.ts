@@ -1,7 +1,6 @@
-/** Reads the size of a memory page: 4 KiB on most machines, 16 or 64 KiB with some kernels for arm64. */
 import { readFile } from 'node:fs/promises';
 
-/** The usual size, for kernels that do not report it. */
+/** The page size to assume if the kernel does not report it. Some kernels for arm64 use 16 or 64 KiB. */
 const USUAL = 4_096;
 /** size of an entry in the auxiliary vector: a key and a value of 64 bits each */
 const PAIR_BYTES = 16;

@@ -13,7 +13,7 @@ import { emptiness, ensureFolder, isMissing } from '../folders.ts';
 import { missingPath } from '../missing-volume.ts';
 import { useFolder } from '../replace-folder.ts';
 
-/** No container has a name that begins with a dot. */
+/** Returns the folder of a volume. `.volumes` cannot clash with a container's folder, since no container's name begins with a dot. */
 export const folderOf = (root: string, name: string): string =>
   isFolder(name) ? name : join(root, '.volumes', name);
 

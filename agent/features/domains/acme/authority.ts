@@ -41,10 +41,7 @@ export interface Steps {
   check(): void | Promise<void>;
 }
 
-/**
- * Returns the chain of the new certificate. Throws a Refusal, a RateLimit, or the error that interrupted the
- * attempt.
- */
+/** Returns the chain of the new certificate. Throws an `AcmeRefusal`, an `AcmeRateLimit`, or the error that interrupted the attempt. */
 export async function obtain(orderRequest: OrderRequest, steps: Steps): Promise<string> {
   const client = await logIn(orderRequest);
   const url = orderRequest.order.url ?? (await placeOrder(client, orderRequest.name, steps));
@@ -98,7 +95,7 @@ async function placeOrder(client: acme.Client, name: string, { check, onOrdered 
   return url;
 }
 
-/** The value follows from the token and the account, so any host finds it again (rule E6). */
+/** Removes the TXT records of an order. Their values follow from the token and the account, so any host can compute them (rule E6). */
 async function withdrawChallenges(
   client: acme.Client,
   order: acme.Order,

@@ -1,4 +1,3 @@
-/** Keys of the ACME account and of certificates. */
 import { createPublicKey, generateKeyPairSync, hash } from 'node:crypto';
 
 export const newKey = (): string =>

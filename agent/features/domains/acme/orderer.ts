@@ -54,7 +54,7 @@ const PROXIES_MS = 10_000;
 /** Longest wait for the name servers of a zone. */
 const PUBLISHED_MS = 120_000;
 const MAX_WRITES = 10;
-/** Pause between looks at proxies that keep another image than the tested one. */
+/** Pause between attempts to pin the proxy image, while some proxies run another image than the tested one. */
 const PIN_MS = 10_000;
 
 export interface Orderer {
@@ -180,7 +180,7 @@ const newOrder = (authority: string): Order => ({
   replaces: undefined,
 });
 
-/** Returns the open order, or a new one. An order whose key a removed host has gets a new key, and keeps its pauses. */
+/** Returns the open order, or a new one. If a removed host knows the order's key, the order gets a new key but keeps its pauses. */
 export function nextOrder(state: State, name: string): Order {
   const held = orderOf(state, name);
   if (!held) return newOrder(settingsOf(state).authority);

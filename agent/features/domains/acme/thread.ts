@@ -14,10 +14,7 @@ export type FromWorker =
   | { kind: 'refused'; text: string }
   | { kind: 'limited'; text: string; until: number };
 
-/**
- * Returns the chain of the new certificate. Throws a Refusal, a RateLimit, an error of `steps`, or the error that
- * interrupted the attempt.
- */
+/** Returns the chain of the new certificate. Throws an `AcmeRefusal`, an `AcmeRateLimit`, an error of `steps`, or the error that interrupted the attempt. */
 export async function obtainInThread(
   request: OrderRequest,
   steps: Steps,

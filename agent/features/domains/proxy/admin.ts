@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { askHttp } from '../request.ts';
 import { SAMPLING, timeKey } from './sampling.ts';
 
-/** path of that folder inside the container */
+/** Where the folder with the admin socket is mounted in Caddy's container. */
 export const FOLDER_INSIDE = '/shoal';
 export const FIRST_CONFIG = 'start.json';
 const SOCKET = 'admin.sock';

@@ -49,7 +49,7 @@ export function challengeSocket(folder: string): (plan: Challenges) => void {
   const isOwn = (token: string) => latest.answersAllTokens || latest.tokens?.includes(token);
   return (plan) => {
     latest = plan;
-    // A new Caddy gets a new folder.
+    // Check that the socket still exists, since each new Caddy gets a new folder.
     if (plan.thumbprint !== null && server?.listening && existsSync(path)) return;
     server?.close();
     server = undefined;

@@ -35,7 +35,7 @@ export function appsOf(plan: ProxyPlan, given: Setting): object {
     ...ownRoutes(setting),
     ...challengeRoutes(plan),
   ];
-  // One matcher in front saves all other requests four.
+  // One matcher in front, so that all other requests skip these four routes.
   const own = { match: [{ path: ['/.well-known/*'] }], handle: [{ handler: 'subroute', routes: wellKnown }] };
   const entries = sorted.flatMap((site) => entriesOf(site, sites, setting));
   const plainRoutes = entries.map((entry) => ({
@@ -112,7 +112,7 @@ function relaxedLimits(keptHeaders: string[]): object {
     // After a minute Caddy would end a paused download, or a gRPC stream whose client has nothing to send.
     read_idle_timeout: NO_TIMEOUT,
     write_idle_timeout: NO_TIMEOUT,
-    // Caddy has no way to keep all such headers.
+    // Caddy cannot be told to keep all headers with underscores or dots, so they are listed.
     expected_underscore_headers: keptHeaders.filter((name) => name.includes('_')),
     expected_dot_headers: keptHeaders.filter((name) => name.includes('.')),
   };
@@ -154,7 +154,7 @@ function withoutTls({ handle, hasCertificate }: Entry, { trusted }: Context): ob
   ]);
 }
 
-/** Adds to the line of a request what `requests.ts` counts. Only the answer of a task has `waited`. */
+/** Adds the fields that `requests.ts` counts to a request's log line. Only the answer of a task has `waited`. */
 const logged = (domain: string): object[] =>
   Object.entries({
     domain,
@@ -172,7 +172,7 @@ interface Entry {
   hasCertificate: boolean;
 }
 
-/** The entries take all requests for the name, since those of later sites lack its access rules. */
+/** The entries catch every request for the site's name. Otherwise a later site, which lacks its access rules, could serve the request. */
 function entriesOf(site: Site, sites: Site[], setting: Context): Entry[] {
   const host = [site.name, `${site.name}.`];
   const entryOf = (owner: Site, path: string, handlers: object[]): Entry => ({

@@ -29,7 +29,7 @@ export function consoleSocket(folder: string, api: string, mesh: string): (rule:
     }
   };
   return (rule) => {
-    // A new Caddy gets a new folder.
+    // Check that the socket still exists, since each new Caddy gets a new folder.
     if (rule === present && (rule === null || existsSync(path))) return;
     present = rule;
     server?.close();

@@ -60,7 +60,7 @@ export async function caddyLog(place: Place, options: LogOptions): Promise<Async
   return found && logsOf(docker, { id: name, name }, options, TIMING.callMs);
 }
 
-/** Replaces the Caddy container, and waits for the new container's admin API. Throws one line. */
+/** Replaces the Caddy container, and waits for the new container's admin API. Throws a one-line error. */
 export async function startCaddy(place: Place, image: string): Promise<void> {
   const { docker, name, folder } = place;
   await removeCaddy(place);
@@ -107,7 +107,7 @@ const bodyOf = ({ folder }: Place, Image: string): Record<string, unknown> => ({
   Entrypoint: ['caddy'],
   Cmd: ['run', '--config', `${FOLDER_INSIDE}/${FIRST_CONFIG}`],
   User: '0',
-  // Caddy's heap is small, so Go would collect it many times a second. Half as often saves up to a tenth of its time.
+  // Caddy's heap is small, so Go would collect garbage many times a second. Collecting half as often saves up to a tenth of its time.
   Env: ['XDG_CONFIG_HOME=/data', 'XDG_DATA_HOME=/data', 'GOGC=200'],
   Labels: { [PROXY_LABEL]: 'true' },
   HostConfig: {

@@ -63,7 +63,7 @@ interface Caddy {
   dialect: Dialect;
   /** the plan that Caddy has; null: it does not run */
   loaded: ProxyPlan | null;
-  /** the marks of the last plan that nothing on this host contradicts; undefined: not known yet */
+  /** the marks of the access rules in force: those of the last plan that no running Caddy contradicts; undefined: not known yet */
   locks?: number[];
   /** image of the container that runs; undefined: not asked yet */
   image: string | null | undefined;
@@ -228,7 +228,7 @@ async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
   if (id === null) caddy.loaded = null;
   if (id === null && !isSilent) caddy.locks = plan.locks;
   caddy.image = id === null ? null : (caddy.image ?? (await runningImage(place)));
-  // Configure the running Caddy first: the pull of a new image may take long, or fail. One that has never served needs no turn.
+  // Configure the running Caddy first: the pull of a new image may take long, or fail. A Caddy that has never served is replaced without waiting for this host's turn.
   const serves =
     id !== null &&
     (await configure(caddy, plan, id).then(

@@ -1,10 +1,9 @@
-/** Decides whether a running Caddy whose admin API is silent must be replaced. */
 import { askHttp } from '../request.ts';
 import { hasSocket } from './admin.ts';
 
-/** A few unanswered requests mean nothing, since they may fail because of the agent. */
+/** A Caddy whose admin API is silent may be replaced after this many requests. A few mean nothing, since they may fail because of the agent. */
 export const MAX_SILENCES = 5;
-/** This is about ten minutes. A new Caddy would be just as slow, and the ports would be closed meanwhile. */
+/** A Caddy that is only slow gets about ten minutes. A new one would be just as slow, and the ports would be closed meanwhile. */
 const MAX_SLOW_SILENCES = 20;
 const VISIT_MS = 10_000;
 

@@ -1,4 +1,4 @@
-/** Checks what `shoal domains zone add` was given, and tries the key. Throws one line. */
+/** Checks what `shoal domains zone add` was given, and tries the key. Throws a one-line error. */
 import { randomUUID } from 'node:crypto';
 import type { NewZone } from '../../../../protocol/base/contract/zones.ts';
 import type { ZoneSettings } from '../../../../protocol/model/objects/types/dns-zone.ts';

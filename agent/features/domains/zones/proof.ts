@@ -94,10 +94,7 @@ export const challengeOf = (name: string, value: string): Text => ({
   value,
 });
 
-/**
- * Chooses how a name under a zone is proved. A challenge below a name that only a wildcard record answers would hide that name
- * (RFC 4592), so such a name gets a `wildcard` certificate, and such a wildcard is `hidden`.
- */
+/** Chooses the challenge for a name in a zone. If only a wildcard DNS record answers the name, a challenge record below the name would hide it (RFC 4592). The result is then `wildcard` (order a wildcard certificate instead), or `hidden` if the name is itself a wildcard. */
 export async function wayOf(
   zone: OpenZone,
   name: string,

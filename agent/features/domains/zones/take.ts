@@ -49,7 +49,7 @@ function targetOf(state: State, name: string) {
   return { zone: open, addresses: addresses.sort(), mesh: state.identity.mesh };
 }
 
-/** `shown`: the records that the operator has agreed to lose; absent: nothing is changed. Throws one line. */
+/** `shown`: the records that the operator has agreed to lose. Without it, nothing is changed. Throws a one-line error. */
 export async function takeName({ loop }: Core, name: string, shown: string[] | undefined): Promise<Taken> {
   const { zone, addresses, mesh } = loop.read((state) => targetOf(state, name));
   const provider = await openProvider(zone);

@@ -104,7 +104,7 @@ async function* archiveOf(name: string, { config, layers, files }: Image): Bytes
   yield Buffer.alloc(2 * BLOCK);
 }
 
-/** Loads nothing until all is checked. Rejects with one line. */
+/** Loads nothing until all is checked. Rejects with a one-line error. */
 export async function loadUpload(name: string, sent: Bytes, receiver: Receiver): Promise<void> {
   const spool = await openSpool(receiver.folder, receiver.withRoom);
   try {

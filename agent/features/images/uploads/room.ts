@@ -1,15 +1,15 @@
-/** Keeps uploads from making a disk tight, at which point other stacks would lose their old images (rules A12, N22). */
+/** Keeps uploads from causing disk pressure, at which other stacks would lose their old images (rules A12, N22). */
 import type { Tunables } from '../../../../protocol/base/config.ts';
 import type { DiskSpace } from '../../../../protocol/base/load.ts';
 import { pressureOf } from '../../../../protocol/reconcile/images/removal.ts';
 
-/** Announces bytes that will be written to the disk. Throws one line if there is no room for them. */
+/** Announces bytes that will be written to the disk. Throws a one-line error if there is no room for them. */
 export type Reserve = (bytes: number) => void;
 /** Measures the disks and runs one step of an upload. A step must not wait for the sender, or the measurement would grow old. */
 export type WithRoom = <T>(step: (reserve: Reserve) => Promise<T>) => Promise<T>;
 export type Measure = () => Promise<{ disks: DiskSpace[]; tunables: Tunables }>;
 
-/** Each step counts the bytes of all that had not ended when it measured the disks. */
+/** Each step also counts the bytes reserved by all steps that had not ended when it measured the disks. */
 export function shareRoom(measure: Measure): WithRoom {
   let reserved = 0;
   let ended = 0;

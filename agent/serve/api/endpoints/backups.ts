@@ -76,7 +76,7 @@ export const backups = {
 export const planBackupSet = (request: Request<BackingUp & Core>) =>
   beginBackupSet(memberOf(request), request.body);
 
-/** Returns how the latest request stands: a line about its progress, its failure, or its result. */
+/** Returns the state of the latest request for a backup: a line about its progress, its failure, or its result. */
 function outcomeOf(
   state: State,
   { name, id }: BackupPlan,
@@ -138,7 +138,7 @@ async function awaitBackups(
   }
 }
 
-/** A client that cancels ends only its wait (rule G14). */
+/** A client that cancels ends only its own wait, and the backup goes on (rule G14). */
 export function planReleaseBackup(request: Request<BackingUp>): Planned<Answer<BackupInfo>> {
   const wanted = allowed(request, { command: 'requestBackup', stack: request.params['name'] ?? '' });
   const plan = read(request, (state) => namedPlan(state, request));

@@ -42,7 +42,7 @@ function serviceTest(request: Request, member: Recording): Test {
   const found = read(request, (state) => findService(state, name));
   if (!isFailure(found)) return ({ serviceId }) => serviceId === found.id;
   const stack = name.replace(/^stack:/, '');
-  // An event names no stack, so the name tells it for a service that is gone.
+  // Events do not name their stack. For a removed service, the prefix of its name gives the stack.
   const isOfStack: Test = ({ service, serviceId }) =>
     read(request, ({ services }) => {
       const held = services.get(serviceId ?? '');

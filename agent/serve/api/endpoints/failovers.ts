@@ -58,7 +58,7 @@ async function start(
   const { name: caller, user } = request.caller;
   let last = {};
   for (const { volume, host, isResume } of steps) {
-    // The failover of one set takes the others of its pause along.
+    // The volume may be there already: a failover takes along all volumes that were copied in the same pause.
     const isThere = read(request, (state) => homeOf(state, volume) === host);
     if (isResume) last = await command(request, { command: 'useVolume', volume, host, isThere });
     else if (!isThere)

@@ -112,7 +112,7 @@ export const images = {
     const { engine, images } = memberOf(request);
     const image = request.params['image'] ?? '';
     const user = limited(request.caller.user);
-    // A refusal would be recorded for each deploy.
+    // Tell a deployer which name to use instead of refusing, since a refusal would be recorded as an event at each deploy.
     if (user && hasStack(user, request.query.get('stack')) && !uploadOf(image))
       return { data: { isHere: false, needsUploadName: true } };
     const uploads = uploadsFor(request, image);

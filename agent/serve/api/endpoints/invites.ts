@@ -18,7 +18,7 @@ type Parts = Inviting & { identity: Pick<Identity, 'mesh'> };
 
 /** A thousand years: longer times would not fit into a certificate. */
 const MAX_MS = 1_000 * 365 * 86_400_000;
-/** Anything longer is no id, and may be part of an invite's text, which no message should repeat. */
+/** Anything longer is not an id. It may be part of an invite's text, which no message should repeat. */
 const MAX_ID_CHARACTERS = 25;
 
 const inviteBody = z.strictObject({

@@ -53,7 +53,7 @@ function chosenOn(state: State, names: string, host: string | null): Chosen[] | 
   );
 }
 
-/** Of a whole host, a user gets the tasks of its stacks. A name may come to mean another service, so each search is judged. */
+/** Limits the selection to the user's stacks: naming a whole host gives only those tasks. Each search is checked again, since a name may come to mean another service. */
 function ofUser(user: User | undefined, chosen: Chosen[] | Failure): Chosen[] | Failure {
   if (!user || isFailure(chosen)) return chosen;
   const own = chosen.filter(({ service }) => hasStack(user, service.stack));

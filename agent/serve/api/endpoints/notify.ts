@@ -30,7 +30,7 @@ import { readBody } from '../../../features/inputs/body.ts';
 import type { Answer } from '../../../loop/core.ts';
 import { command, type Handlers, type Request, read } from '../../requests/handler.ts';
 
-/** People write the address in place of the name, so this check does not repeat its input. */
+/** People write the secret address in place of the name, so this message does not repeat the input. */
 const NO_NAME = `this is not a valid target name: ${PLAIN_NAMES.advice}`;
 const name = z.string().regex(FILE_NAME, NO_NAME);
 const names = z.array(name).min(1).max(100).optional();

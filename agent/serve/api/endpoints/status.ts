@@ -1,4 +1,4 @@
-/** Endpoints for the verdict on the mesh or a stack, and for its risks. */
+/** Endpoints for the overall status of the mesh or a stack, and for its risks. */
 
 import { z } from 'zod';
 import { withFixesInDone } from '../../../../protocol/base/words/fixes.ts';

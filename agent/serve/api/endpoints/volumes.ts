@@ -169,7 +169,7 @@ async function decide(
   return { ...answer, data: { ...volume, notes: [...notes, ...goingBack()] } };
 }
 
-/** Call this before a command. The result, called after the command, says whether tasks have got an older copy. */
+/** Call this before a command. Call the returned function after the command, to get a note if tasks now use an older copy. */
 function beforeChange(request: Request, name: string): () => string[] {
   const notes = read(request, (state) => goingBackNotes(state, volumeInfo(state, name)));
   return () => {

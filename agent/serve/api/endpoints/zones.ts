@@ -41,7 +41,7 @@ export const zones = {
       refuse('write the name of the zone, such as example.com, with xn-- for non-ASCII characters');
     const { triedZone } = await import('../../../features/domains/zones/add.ts');
     const value = await triedZone(name, given).catch(refuse);
-    // A new object has a new seal, so the old key in it would no longer count as exposed (rule S2).
+    // A new object is encrypted with a new key, so the old zone key in it would no longer count as exposed (rule S2).
     const exposed = read(request, (state) => exposedObjects(state, dnsZone));
     const readers = exposed.find((one) => one.value?.key === value.key)?.hosts.join(', ');
     if (readers)

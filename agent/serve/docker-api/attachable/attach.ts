@@ -1,4 +1,4 @@
-/** Puts plain containers on attachable networks: `docker run --network`, `docker network connect` and `disconnect` (rule A4). */
+/** Puts plain containers on attachable networks: `docker run --network`, `docker network connect` and `disconnect` (rule A4). Such a container, which is not a task, is called a guest. */
 
 import { isIP } from 'node:net';
 import { addressIn, blockWith } from '../../../../protocol/base/addresses/range.ts';
@@ -48,7 +48,7 @@ function checkOwnHost({ host, onlyHost }: DockerRequest, at = onlyHost ?? host.n
 
 type Settings = Omit<NonNullable<GuestChange['guest']>, 'isEnclosed'>;
 
-/** Returns the address once the neighbours know it. */
+/** Creates, changes or removes a guest. Returns its address once the neighbours know it. */
 async function setGuest(
   request: DockerRequest,
   address: string | null,

@@ -1,7 +1,4 @@
-/**
- * Gives running guests what their engine cannot: routes to the mesh, if another of their networks has the default route; and the
- * mesh's names, if they were connected after their creation, when their resolvers were fixed.
- */
+/** Gives running guests what their engine cannot. They get routes to the mesh if another of their networks has the default route. They get the mesh's DNS names if they were connected after their creation, when their resolvers were fixed. */
 
 import { addressIn, blockWith, rangeText } from '../../../../protocol/base/addresses/range.ts';
 import type { State } from '../../../../protocol/base/state.ts';

@@ -38,7 +38,7 @@ function encode(item: object): Buffer {
   return bytes;
 }
 
-/** Answers with a list of items that never change. */
+/** Answers with a list, and caches the JSON of each item. So the items must never be modified. */
 export function listOf(items: readonly object[]): Reply {
   if (items.length === 0) return { body: [] };
   const body = Buffer.concat([...items.map(encode), Buffer.from(']\n')]);

@@ -110,7 +110,7 @@ export function releaseEffects({ service, tasks, all }: Subject, how: Replacemen
   ];
 }
 
-/** `now`: how the present version is replaced, which names the volumes that are mounted now. */
+/** `now` is the replacement info of the current version, which names the volumes that are mounted now. */
 export function rollbackEffects(subject: Subject, how: ReplacementInfo, now: ReplacementInfo): Effect[] {
   const dropped = now.volumes.filter((volume) => !how.volumes.includes(volume));
   const left =

@@ -1,4 +1,4 @@
-/** Tells how the latest change of a service goes, and how it has ended. */
+/** Shows the progress or the result of a service's latest change. */
 import { Age, Button, Notice, Sentence, type Tone } from '../parts/index.ts';
 import './actions.css';
 import { dismiss, type Outcome, outcomes } from './outcomes.ts';

@@ -30,7 +30,7 @@ import { count, messageOf } from '../parts/index.ts';
 export interface Outcome {
   /** the change, such as "Scale web to 5" */
   title: string;
-  /** late: the wait is over, and the hosts still try */
+  /** `late`: the wait has timed out, and the hosts keep trying */
   state: 'waiting' | 'done' | 'failed' | 'late';
   lines: string[];
   /** remarks of the agent */
@@ -48,7 +48,7 @@ export function dismiss(id: string): void {
   outcomes.value = new Map([...outcomes.value].filter(([other]) => other !== id));
 }
 
-/** Shows a new change. The function updates it, and returns false once it was dismissed or a later change has taken its place. */
+/** Shows a new change, and returns a function that updates it. That function returns false once the change was dismissed or replaced by a later one. */
 function begin(id: string, title: string, notes: string[]) {
   let shown: Outcome = { title, state: 'waiting', lines: [], notes, at: Date.now() };
   outcomes.value = new Map(outcomes.value).set(id, shown);
@@ -167,7 +167,7 @@ async function wantedOf(result: DeployResult): Promise<Wanted | string> {
   }
 }
 
-/** Null: no host answers, or the answering one has not heard of the change yet, so that its tasks prove nothing. */
+/** Fetches a service and its tasks. Null if no host answers, or if the answering host has not received the change yet, so its tasks prove nothing. */
 async function look(id: string, leastVersion: number): Promise<Look | null> {
   try {
     const { data: service } = await call('GET /services/:service', {
@@ -243,7 +243,7 @@ async function followRestarts(
   void follow([{ id, service, result: 'unchanged', changed: [] }], showOutcome, limits, 0);
 }
 
-/** The task's host may not have heard yet that the previous task is back. */
+/** Retries a restart that is held back, since the task's host may not have heard yet that the previous task is back. */
 async function restartWhenAllowed(task: TaskInfo, tell: (why: string) => void): Promise<unknown> {
   for (const end = performance.now() + DEFAULT_TIMEOUT_MS; ; await pause()) {
     try {

@@ -19,7 +19,7 @@ export function ChangeVariable({ service, variable, values, onClose }: Props) {
   const [value, setValue] = useState((values.get(variable) !== HIDDEN && values.get(variable)) || '');
   const [isRemoved, setRemoved] = useState(false);
   const before = values.get(key) ?? null;
-  // A hidden value must not be emptied by a click that meant no change.
+  // An empty field must not overwrite a hidden value, since the user may have meant no change.
   const isReady =
     /^[^=\s]+$/.test(key) && (isRemoved || (before !== value && (before !== HIDDEN || value !== '')));
   const effects = change.update && releaseEffects(change.subject, change.update);

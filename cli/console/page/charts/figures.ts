@@ -65,7 +65,7 @@ export const REQUEST_FIGURES: Figure[] = [
   },
 ];
 
-/** The figure of a line over the whole range. Null if nothing was measured. */
+/** Formats the sum or the mean of a line over the whole range. Null if nothing was measured. */
 export function overall({ text, isCount }: Figure, values: (number | null)[]): string | null {
   const summary = summaryOf(values);
   return summary && text(isCount ? summary.sum : summary.mean);

@@ -23,7 +23,7 @@ export const call = <R extends CallRoute>(
   input: InputOf<R> = {},
 ): Promise<Envelope<Routes[R]['out']>> => ask({ type: 'call', route, input }, isChange(route));
 
-/** Returns the function that closes the stream. A change of host ends it with an error; an operation then goes on unseen. */
+/** Returns the function that closes the stream. A switch to another host ends the stream with an error, but an operation keeps running. */
 export function stream<R extends StreamRoute>(
   route: R,
   input: InputOf<R>,
@@ -64,6 +64,6 @@ export function shell(
   };
 }
 
-/** These two work for the hosts in `link.plugs`. */
+/** `pullPlug` and `powerOn` work only for the hosts in `link.plugs`. */
 export const pullPlug = (host: string): Promise<void> => ask({ type: 'power', host, isOn: false }, true);
 export const powerOn = (host: string): Promise<void> => ask({ type: 'power', host, isOn: true }, true);

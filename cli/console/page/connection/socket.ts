@@ -62,7 +62,7 @@ export interface Receiver {
 }
 
 const running = new Map<number, Receiver & { isChange: boolean }>();
-/** Screens ask before the first answer has come. Their messages wait here. */
+/** Messages that screens send before the link is up wait here. */
 const early: ToServer[] = [];
 let socket: WebSocket;
 let lastId = 0;
@@ -83,7 +83,7 @@ function send(message: ToServer): void {
   }
 }
 
-/** Sends a request, and returns the function that steers it. After `close` the receiver hears nothing more. */
+/** Sends a request, and returns a function that sends its control messages. After `close` the receiver gets nothing more. */
 export function begin(request: Request, receiver: Receiver, isChange: boolean): (next: Steering) => void {
   const id = ++lastId;
   running.set(id, { ...receiver, isChange });
@@ -98,7 +98,7 @@ function expectWithin(ms: number): void {
   clearTimeout(silence);
   silence = setTimeout(() => {
     isSilent.value = true;
-    // A dead host closes nothing, and a new connection may reach another.
+    // A dead host never closes the socket, so reconnect: the new connection may reach another host.
     if (IS_PUBLISHED) reconnect();
   }, ms);
 }
@@ -115,7 +115,7 @@ function takeState({ snapshot, change, freshness: fresh }: StateLine): void {
 }
 
 function takeLink(next: Link): void {
-  // A console that is still connecting is no news for a tab that has lost its link.
+  // Ignore `connecting` after the link was lost, so that the tab keeps showing it as down.
   if (next.status === 'connecting' && told.peek().status !== 'connecting') return;
   // A tab that opens while no host answers gets the last state, which is older than its arrival.
   if (next.downSinceMs !== null && heardAtMs.peek() !== null) heardAtMs.value = next.downSinceMs;

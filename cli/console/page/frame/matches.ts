@@ -1,4 +1,4 @@
-/** Finds the names of the mesh that fit what was typed. */
+/** Finds the names in the mesh that match the typed text. */
 import type { MeshState } from '../../../../protocol/base/contract/state.ts';
 import { links } from './links.ts';
 
@@ -33,7 +33,7 @@ const everything = ({ hosts, services, tasks, volumes, domains, files }: MeshSta
   })),
 ];
 
-/** Every word must occur in the name or the kind. The exact name comes first, then names that begin so. */
+/** Every word must occur in the name or the kind. An exact match comes first, then names that begin with the text. */
 export function matchesOf(mesh: MeshState, typed: string): Match[] {
   const text = typed.trim().toLowerCase();
   const words = text.split(/\s+/);

@@ -5,7 +5,7 @@ import { Icon } from '../parts/index.ts';
 import { go } from './links.ts';
 import { type Match, matchesOf } from './matches.ts';
 
-/** Fields keep their `/`, and a terminal keeps its Ctrl-K too. */
+/** True for the search shortcuts. `/` does not count in a field, and Ctrl-K does not count in a terminal. */
 function isShortcut({ key, ctrlKey, metaKey, target }: KeyboardEvent): boolean {
   const isIn = (selector: string) => target instanceof Element && target.closest(selector) !== null;
   return ctrlKey || metaKey

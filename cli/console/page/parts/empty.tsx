@@ -1,4 +1,4 @@
-/** Stand-ins for content that does not exist, has failed, or is on its way. */
+/** Placeholders for content that does not exist, has failed to load, or is loading. */
 import type { ComponentChildren } from 'preact';
 import { Button } from './button.tsx';
 import { Command, Sentence } from './command.tsx';

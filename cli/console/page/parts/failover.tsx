@@ -64,7 +64,7 @@ interface FailoverButtonProps {
   /** may also be the name of a service that has no stack */
   stack: string;
   action?: FailoverAction;
-  /** The label names the stack, since the buttons of other stacks stand beside it. */
+  /** true: the label names the stack, since buttons of other stacks are beside it */
   isNamed?: boolean;
 }
 

@@ -73,7 +73,7 @@ function RequestButton({ fix, request }: { fix: Fix; request: FixRequest }) {
   );
 }
 
-/** Failovers and rollbacks have questions of their own, which show the agent's plan. */
+/** Failovers and rollbacks have their own dialogs, which show the agent's plan. */
 function FixButton({ fix, request }: { fix: Fix; request: FixRequest }) {
   const { route, params, body = {} } = request;
   const { stack = '', service } = params;

@@ -78,7 +78,7 @@ export function GroupFixes({ group }: { group: ProblemGroup }) {
 
 export function ProblemButtons({ group }: { group: ProblemGroup }) {
   const logs = logsLink(nextStepOf(group));
-  // A failover that could give two writers is no fix, but its question lets an admin force it.
+  // A failover that could leave two writers is not listed as a fix, but its dialog lets an admin force it.
   const forced = [group.cause, ...group.effects].flatMap(({ failover, fixes }) =>
     failover && !fixes?.some(({ request }) => request?.route === 'POST /failovers/:stack')
       ? failover.stack

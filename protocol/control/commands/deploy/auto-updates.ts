@@ -1,12 +1,10 @@
-/** The part of a deploy that concerns automatic updates: the digests that they have refused. */
-
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import type { Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { REFUSED_GROUP } from '../../../model/services/auto-release.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 
-/** Stores the digests that a restored service had refused (rule I4). */
+/** Stores the image digests that the automatic updates of a restored service had refused (rule I4). */
 export function restoreRefused(
   state: State,
   id: string,

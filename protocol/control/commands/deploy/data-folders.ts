@@ -39,7 +39,7 @@ interface Deciding {
   specs: ServiceSpec[];
 }
 
-/** Returns the deploy with the label of each service, and with findings that lead no task to another host. */
+/** Returns the deploy with the data folders' label on each service, and with volume findings adjusted so that no task moves to another host. */
 export function withDataFolders(state: State, command: Deploy): Deploy | Failure {
   const specs = specsAfter(state, command);
   // The deploy itself says what is wrong with a specification.
@@ -68,7 +68,7 @@ function withList(spec: ServiceSpec, paths: string[]): ServiceSpec {
   return withLabels(spec, { [DATA_FOLDERS_LABEL]: paths.length > 0 ? JSON.stringify(paths) : undefined });
 }
 
-/** A path stays listed when its mount is gone, since a rollback may bring that back. A command has those of its service. */
+/** A path stays listed when its mount is gone, since a rollback may bring the mount back. A one-off command has the paths of its service. */
 function heldFoldersOf(state: State, { Name, Labels }: ServiceSpec): string[] {
   const held = serviceNamed(state, Labels?.[ONE_OFF_LABEL] ?? Name);
   return [held?.spec, held?.next?.spec].flatMap((spec) => (spec ? dataFoldersOf(spec) : []));
@@ -80,7 +80,7 @@ function newFoldersOf(deciding: Deciding, spec: ServiceSpec): string[] {
   if (isBarred(state, command, serviceNamed(state, spec.Name))) return [];
   const isPlaceable = (path: string): boolean =>
     returnsToData(deciding, path, spec) || hostsFor(deciding, path, spec).length > 0;
-  // A global service has its own files on each host, so only a mark makes a difference.
+  // A global service has its own files on each host, so only the paths that its label lists count.
   const paths = possibleDataOf(spec).filter((path) => !isGlobal(spec) || dataFoldersOf(spec).includes(path));
   return paths.filter((path) => holdsData(deciding, path) && isPlaceable(path));
 }
@@ -95,9 +95,10 @@ function returnsToData({ state, command }: Deciding, path: string, spec: Service
   return home !== null && (isMarked || isOnlyUser) && !runsElsewhere;
 }
 
+/** True if this system path holds data. Otherwise `./data` of a project in `/usr/local/src` would have two writers in an update. */
 function holdsData({ state, command, specs }: Deciding, path: string): boolean {
   if (homeOf(state, path) !== null || specs.some((spec) => dataFoldersOf(spec).includes(path))) return true;
-  // A restore brings back what was, and a one-off command decides nothing for its service.
+  // A restore reproduces the earlier state, and a one-off command decides nothing for its service.
   if (command.exact || specs.some((spec) => isOneOff({ spec }))) return false;
   const isOfProject = command.checkout?.[path] !== undefined;
   const isOfDatabase = specs

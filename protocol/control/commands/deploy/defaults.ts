@@ -27,7 +27,7 @@ function actionOf(held: Service): string {
   return [shortName(held), Command, Args].join(' ');
 }
 
-/** `reset_db`, `resetDb` and `resetdb` are two words, like `reset-db`. 0.5 took them for one, and a job that it has repeated keeps that. */
+/** Splits `reset_db`, `resetDb` and `resetdb` into two words, like `reset-db`. Version 0.5 read them as one word, and a job that it has repeated is still repeated. */
 function seemsToReset(action: string, runs: KeptDefaults['runs']): boolean {
   const words = action.replace(/_|(?<=[a-z])(?=[A-Z])|db/g, ' ');
   return OF_RESETS.test(action) || (runs !== 'repeated' && OF_RESETS.test(words));
@@ -50,10 +50,7 @@ function keptOf(state: State, { checkout = {} }: Deploy, held: Service, given: S
   return stillKept(former, given);
 }
 
-/**
- * Says whether a finished service runs again for `runs: always`, or because a bind mount may hold new work. `braked`: it would, but it may destroy data.
- * `barred`: it would for an admin.
- */
+/** Decides whether a finished service runs again, for `runs: always` or because a bind mount may hold new work. `braked` means no, since the job may destroy data. `barred` means no, since only an admin may run it again. */
 export function repeatFor(
   state: State,
   command: Deploy,
@@ -75,10 +72,7 @@ export function repeatFor(
   return runs === undefined || (runs === 'repeated' && isAdmin) ? due : 'no';
 }
 
-/**
- * Leaves the label of `shoal compose up` as it is stored, where this deploy may not change how the service restarts.
- * A file must ask for restarts to remove it, or a finished import would begin to loop.
- */
+/** Keeps the stored value of the label that lets a service finish (set by `shoal compose up`), where this deploy may not change how the service restarts. Only a file that asks for restarts removes the label, or a finished import would begin to loop. */
 export function withKeptRestart(
   state: State,
   command: Deploy,
@@ -94,14 +88,14 @@ export function withKeptRestart(
 }
 
 function keptAfter(state: State, command: Deploy, held: Service | undefined, given: ServiceSpec) {
-  // A backup of 0.5 has no such answers, so its services count as stored by 0.5.
+  // A backup made by 0.5 has no `keptDefaults`, so its services count as stored by 0.5.
   if (command.exact && command.stack === null) return command.keptDefaults?.[given.Name];
   if (!held) return {};
   // Only the deploy of a file tells which paths are in the project's folder.
   return command.edit && !held.kept ? undefined : keptOf(state, command, held, given);
 }
 
-/** Stores what a service keeps, and says what is new about that. `given` is the specification as the client has sent it. */
+/** Stores which older defaults a service keeps, and adds a note for each new one. `given` is the specification as the client has sent it. */
 export function storeKept(
   state: State,
   command: Deploy,

@@ -26,14 +26,14 @@ function lifetimeOf(state: State, command: Command, stack: string, { expiry }: S
   return command.exact || membersOf(state, stack).length === 0 ? null : (expiry?.forMs ?? null);
 }
 
-/** A volume that the record has no room for is never deleted. */
+/** The record holds at most `MAX_VOLUMES`. Further volumes are never deleted automatically. */
 export function storeStackVolumes(state: State, stack: string, { volumes, expiry }: StackVolumes): void {
   const value = { volumes: volumes.slice(0, MAX_VOLUMES), expiry };
   if (value.volumes.length === 0 && !value.expiry) remove(state, stackVolumes, stack);
   else put(state, stackVolumes, stack, value);
 }
 
-/** A restore or an operator has chosen this data, so the stack has not created it. */
+/** A restore or an operator has chosen this volume's data. So it leaves the record of the stack that created it, and that stack no longer expires. */
 function keepStackOf(state: State, volume: string): void {
   for (const { name, value } of list(state, stackVolumes))
     if (value?.volumes.some((source) => isOfSource(source, volume)))

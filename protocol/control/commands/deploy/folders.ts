@@ -11,7 +11,7 @@ import type { Source } from '../../guards/folders.ts';
 import { staleOf } from '../../guards/folders.ts';
 import { isRenewed, mountsOf } from '../../notes/folders.ts';
 
-/** Completes a specification with the mount points of its shared folders, and renews containers whose folder was replaced. */
+/** Adds the mount points of shared folders to a specification, and replaces containers whose folder was replaced. */
 export function withFolders(state: State, source: Source, step: Step): ServiceSpec {
   const spec = source.origin === 'restore' ? step.spec : withMountPoints(source, step);
   const { held } = step;
@@ -20,7 +20,7 @@ export function withFolders(state: State, source: Source, step: Step): ServiceSp
   return renewed(state, held, spec);
 }
 
-/** The deepest point that any deploy has seen counts, since the file server may be away just now. */
+/** Records the deepest mount point that any deploy has seen, since the file server may be unmounted just now. */
 function withMountPoints(source: Source, { held, spec }: Step): ServiceSpec {
   const points = sharedFoldersOf(spec).flatMap((path) => {
     const seen = [

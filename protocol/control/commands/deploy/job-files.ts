@@ -1,4 +1,4 @@
-/** A deploy runs no job again for content that it had already, or that a command has set (rule D11). */
+/** Keeps a deploy from running a job again for a config or secret whose content the job already had, or that a command has set (rule D11). */
 
 import { forNextRun, keepsFiles, withSetFiles } from '../../../auction/jobs/job-files.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
@@ -16,7 +16,7 @@ import { groupsToWrite } from '../../change/spec-rows.ts';
 import type { Step } from '../../guards/change.ts';
 import { keyOf } from '../objects/new-files.ts';
 
-/** `complete` turns a specification into what is stored. A job keeps its files, unless it then runs for another reason. */
+/** A job keeps the versions of its files, unless it runs again for another reason. `complete` turns a specification into what is stored. */
 export function settleJobFiles<T extends Step>(
   state: State,
   command: Deploy,

@@ -21,7 +21,7 @@ import { tasksOf } from '../../../views/queries/tasks.ts';
 import type { Step } from '../../guards/change.ts';
 import { keyOf } from '../objects/new-files.ts';
 
-/** `folder`: a path of the client that this host sees too. */
+/** Tells whether tasks mount `folder` itself rather than a copy. `folder` is a path of the client that this host sees too. */
 export function judgeFolder(state: State, folder: ProjectFolder): LiveFolder {
   const services = [...state.services.values()].filter(({ spec }) => cloneOf(spec) === undefined);
   const users = services.flatMap((service) => {
@@ -76,7 +76,7 @@ function hasLostPath(state: State, { liveFolders = [] }: Deploy, held: Service, 
   });
 }
 
-/** True if the deploy switches between a path of this host and its copy, and a container has the other. Those of 0.5 stay. */
+/** True if the deploy switches between mounting a path of this host and mounting its copy, and a container still has the old kind. Containers of 0.5 stay. */
 function switchesMount(state: State, command: Deploy, held: Service, spec: ServiceSpec): boolean {
   const { liveFolders = [], copiedPaths = [] } = command;
   const before = storedOrigins(state.table, held.id) ?? [];
@@ -90,7 +90,7 @@ function switchesMount(state: State, command: Deploy, held: Service, spec: Servi
   });
 }
 
-/** True if the containers need successors even if the files are equal. */
+/** True if the containers must be replaced for their mounts, even if the files are equal. */
 export function needsRemount(state: State, command: Deploy, held: Service, spec: ServiceSpec): boolean {
   if (limited(command.user) || runsToEnd(state, held)) return false;
   return hasLostPath(state, command, held, spec) || switchesMount(state, command, held, spec);
@@ -104,7 +104,7 @@ export function liveFolderNotes(state: State, command: Deploy, step: Step): stri
   );
   const copied = usesOf(step.spec).flatMap(({ name }) => (mounted.includes(name) ? [] : name));
   const lost = before.filter(({ name, isMounted }) => isMounted && copied.includes(name));
-  // The deploy lists the copied paths. Without them here, the command line prints one note for all services.
+  // The deploy's own output lists the copied paths. This note omits them, so that the command line can print one note for all services.
   return [...new Set(lost.map(({ host }) => hostName(state, host)))].map(
     (host) =>
       `${step.spec.Name}: new containers get a copy of the read-only project paths, and no longer see changes on ${host}: \`shoal compose up\` on that host mounts the paths again`,

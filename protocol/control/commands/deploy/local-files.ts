@@ -1,4 +1,4 @@
-/** Keeps a task from getting an empty folder in place of files that the machine of the command line has (rule D6). */
+/** Keeps a task from getting an empty folder in place of files that exist on the client's machine (rule D6). */
 
 import { bareCandidate } from '../../../auction/candidates/candidates.ts';
 import { specifiedSlots } from '../../../auction/slots/slots.ts';

@@ -26,7 +26,7 @@ import type { Decision } from '../execute.ts';
 import { storeDowntime } from '../services/downtime.ts';
 import { repeatFor } from './defaults.ts';
 
-/** Warns that a removed service is gone before its successor, or the release that does without it, has begun. */
+/** Warns that a pruned service is gone while a new release, which may replace it or do without it, still waits. */
 export function pruneNotes(state: State, results: readonly DeployResult[], since: Hlc): string[] {
   const waiting = results.find(({ id }) =>
     nextReleaseOf(state.table, id)?.awaits.some((one) => one.since >= since),
@@ -37,7 +37,7 @@ export function pruneNotes(state: State, results: readonly DeployResult[], since
   ];
 }
 
-/** Returns the specification so that a task which has failed for good runs again, although the file is unchanged. */
+/** Forces new containers if a task has failed for good, so that it runs again although the file is unchanged. */
 export function withRerun(state: State, held: Service | undefined, spec: ServiceSpec): ServiceSpec {
   if (!held) return spec;
   const slots = lastingSlots(state, held);

@@ -33,7 +33,7 @@ interface Project {
   containers: ComposeContainer[];
   /** paths of bind mounts with their symbolic links resolved */
   realPaths: Record<string, string>;
-  /** anonymous volumes at paths that begin anew at each update (rule D18) */
+  /** anonymous volumes at paths that are reset at each update (rule D18) */
   scratch: string[];
 }
 

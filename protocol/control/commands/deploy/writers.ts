@@ -1,4 +1,4 @@
-/** Records at a deploy which services a new one succeeds (rule D16). */
+/** Lists the services of a stack that the deployed file no longer has. A new service may succeed one of them (rule D16). */
 
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import type { State } from '../../../base/state.ts';
@@ -8,14 +8,13 @@ import { writeGroup } from '../../../model/services/write.ts';
 import { sourcesOf } from '../../../model/volumes/of-slot.ts';
 import { SUCCEEDS_GROUP, succeededBy } from '../../../model/volumes/writers.ts';
 
-/** Lists the services of a stack that the deployed file no longer has. */
 export const leftOver = (state: State, stack: string, specs: readonly ServiceSpec[]): Service[] =>
   [...state.services.values()].filter(
     (service) =>
       service.stack === stack && !isOneOff(service) && specs.every(({ Name }) => Name !== service.ownName),
   );
 
-/** A service that takes on the volume of one that has left the file most likely replaces that service. `held`: its specification so far. */
+/** Records which services this one succeeds. A service that takes on the volume of one that has left the file most likely replaces it. `held` is its stored specification. */
 export function noteReplacedService(
   state: State,
   id: string,

@@ -55,7 +55,7 @@ function isPublicWith(state: State, host: HostId, label = ''): boolean {
   return [address, publicAddress, ...(addressesIn(label) ?? [])].some(isPublic);
 }
 
-/** Hosts may have moved to one network, so this is no reason to refuse. */
+/** Warns if the new site has hosts that were reached through a tunnel. This is no refusal, since the hosts may have moved to one network. */
 function lostTunnelNotes(state: State, host: HostId, site: string): string[] {
   const isBehindNat = outerAddressOf(state, host) === undefined;
   const hasTunnel = (other: HostId) =>

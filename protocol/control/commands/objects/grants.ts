@@ -132,7 +132,7 @@ export function grant(state: State, stack: string, typed: readonly Grant[]): Gra
   return { stack, grants, notes };
 }
 
-/** Only its grant keeps a dropped private path closed (rule E17). Returns notes on the paths that open, or a refusal. */
+/** A private path that its service has dropped stays closed only through its grant (rule E17). Returns notes on the paths that open without the `ended` grants, or a refusal. */
 function openedBy(state: State, ended: readonly Grant[]): string[] | Failure {
   const keys = ended.filter(({ kind }) => kind === 'domain').map(baseName);
   const names = keys.map((key) => key.replace(/\/.*/, ''));

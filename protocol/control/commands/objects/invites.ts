@@ -7,7 +7,7 @@ import { notFound } from '../../../model/services/find.ts';
 import { knownInvites, listInvites } from '../../invites/list.ts';
 import { endInvite, recordInvite } from '../../invites/records.ts';
 
-/** An invite to remove is given by its id, or by what its text says: older versions have recorded none. */
+/** An invite to remove is given by its id, or by the details in its text, since older versions did not record their invites. */
 export type InviteOrder =
   | { command: 'recordInvite'; invite: InviteNote }
   | { command: 'removeInvites'; invites: (string | InviteNote)[] };

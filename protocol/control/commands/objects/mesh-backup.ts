@@ -53,7 +53,7 @@ export function hasWorked(state: State, to: string): boolean {
   return isPresent || Boolean(memoryOf(state, { name: MESH_BACKUP, id: idOfPlan('mesh', to) })?.last);
 }
 
-/** The settings are stored already. */
+/** Call this after the settings are stored. */
 export function meshBackupNotes(state: State, { to, credentials }: Repository): string[] {
   const notes: string[] = [];
   for (const plan of backupPlans(state).filter(({ isOfMesh }) => isOfMesh)) {

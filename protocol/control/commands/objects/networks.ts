@@ -1,4 +1,4 @@
-/** Makes and removes networks. */
+/** Creates and removes networks. */
 
 import type { NetworkInput } from '../../../base/contract/backup.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
@@ -29,7 +29,7 @@ export function createNetwork(state: State, wanted: NetworkInput): Failure | nul
   return null;
 }
 
-/** A network that an operator has made says itself whether it is attachable, so a service's label leaves it out (rule A2). */
+/** Removes the networks that an operator has created from the service's label of attachable networks. Such a network has that setting itself (rule A2). */
 export function withoutDeclared(state: State, spec: ServiceSpec): ServiceSpec {
   const { [ATTACHABLE_LABEL]: given, ...others } = spec.Labels ?? {};
   if (given === undefined) return spec;

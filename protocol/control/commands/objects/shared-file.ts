@@ -1,4 +1,4 @@
-/** Refuses new content of a shared secret or config that a failed update would keep from some of its services (rule C75). */
+/** Refuses new content of a shared secret or config that a failed update would keep from some of its services (rule C75). Otherwise a broker would get a new password while its clients keep the old one. */
 
 import { viewsOf } from '../../../auction/updates/watch.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
@@ -32,7 +32,7 @@ export function refuseSplitContent(state: State, file: Content, steps: readonly 
   });
   if (behind.length === 0) return null;
   const names = behind.map(({ name }) => name);
-  // A plain rollback might only drop a release that waits.
+  // The advice names a version, since a plain rollback might only drop a pending release.
   const rollbacks = behind.map(({ name, to }) => `\`shoal rollback ${name} --to ${to}\``);
   return failure(
     'BAD_REQUEST',

@@ -56,7 +56,7 @@ export function protectingUserDomains(state: State, user: User): Failure | (() =
   for (const domain of domains) {
     const sites = sitesWithout(state, access, domain);
     const advice = attachCommand(access, domain);
-    // Repeating the command is a way to change a key, which must close no site.
+    // Operators repeat the command to change a key, and that must not make any site private.
     const isRepeated = held?.access === access && held.domains.includes(domain);
     if (isRepeated && sites.length > 0) {
       notes.push(

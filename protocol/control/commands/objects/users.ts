@@ -27,7 +27,7 @@ import { zoneOf } from '../../../network/domains/zones/zone.ts';
 import { nestedWith, whyBarred } from '../../users/host-access.ts';
 import { protectingUserDomains } from './user-domains.ts';
 
-/** Folders at the top, homes and their hidden folders, and those from which the system, Docker or shoal run anything. */
+/** Matches top-level folders, home folders and their hidden folders, and folders from which the system, Docker or shoal run programs. */
 const OF_SYSTEM =
   /^\/[^/]*$|^\/(?:s?bin|boot|dev|etc|lib\w*|nix|proc|root|run|snap|sys|usr|var\/(?!www\/)[^/]+|opt\/(?:shoal|containerd|cni))(?:\/|$)|^\/home\/[^/]+(?:$|\/\.)/;
 const REMOVALS_KEPT = 100;

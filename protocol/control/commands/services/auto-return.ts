@@ -1,4 +1,4 @@
-/** Takes an automatic update back as a whole once one of its services has failed (rule I3). */
+/** Rolls a whole automatic update back once one of its services has failed (rule I3). */
 
 import { isStopped, keepsData, updateFailures, wantedClaims } from '../../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../../auction/slots/slots.ts';
@@ -30,7 +30,7 @@ const isInPlace = ({ table }: State, { id, auto }: Service): boolean =>
 const isWaiting = ({ auto, next }: Service): boolean =>
   next?.spec !== undefined && next.stamp === auto?.stamp;
 
-/** True if the last automatic update of a service waits, or has made its present version. */
+/** True if the service's last automatic update is pending, or has produced its present version. */
 export const mayBeTakenBack = (state: State, service: Service): boolean =>
   service.auto !== undefined && (isWaiting(service) || (isInPlace(state, service) && !service.back));
 
@@ -55,7 +55,7 @@ export function reviewRelease(state: State, service: Service): void {
     if (isOver) applyChange(state, { origin: 'automatic', services: [drop] });
     return;
   }
-  // A migration must not be interrupted, and the former one must not run on the new data.
+  // A running migration must not be interrupted, and its former version must not run on the new data.
   if (runsToEnd(service, all) && !service.schedule && failureOf(state, service, all) === null) return;
   const kept = keptDespite(state.table, id, auto);
   const former = workingGeneration(state, service) ?? undefined;

@@ -43,7 +43,7 @@ import { withDefaultPort } from '../deploy/default-port.ts';
 const optionsText = (all: ReturnType<typeof readOptions>): string | undefined =>
   all.map(({ option, route }) => `${option}=${route}`).join(', ') || undefined;
 
-/** Replaces the routes of `shoal expose` that `isGone` names by `added`, with these options. */
+/** Removes the routes of `shoal expose` for which `isGone` is true, and adds the routes in `added` with these options. */
 function withRoutes(
   spec: ServiceSpec,
   isGone: (route: Route) => boolean,

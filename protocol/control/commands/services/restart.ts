@@ -19,7 +19,7 @@ import { startOver } from '../../../reconcile/containers/resume.ts';
 import { replaceContainer } from '../../../reconcile/containers/work.ts';
 import { awaitedTask } from '../../../views/queries/update.ts';
 
-/** The refusal of an agent that has not adopted its containers yet. The asking host waits for its end. */
+/** The refusal of an agent that has not adopted its containers yet. The asking host waits until that start is over. */
 const STILL_STARTING = failure(
   'BUSY',
   'its agent is still starting: try again in a few seconds',

@@ -72,7 +72,7 @@ function putDeploys(state: State, stack: string, deploys: readonly StoredDeploy[
   remove(state, stackDeploys, stack);
 }
 
-/** Equal for deploys that ask for the same containers, with the digests of their images and the versions of their files. */
+/** Returns a checksum that is equal for deploys that ask for the same containers, including image digests and file versions. */
 function sumOf({ table }: State, results: readonly DeployResult[]): string {
   const made = results.flatMap(({ id }) => {
     const service = readService(table, id);
@@ -82,7 +82,7 @@ function sumOf({ table }: State, results: readonly DeployResult[]): string {
   return hashOf(made);
 }
 
-/** Covers what a rollback leaves too. The label with the image's name is left out, since it may keep the later value. */
+/** Returns a checksum of the service's settings, including those that a rollback does not restore. The label with the image's name is left out, since it may keep the later value. */
 function settingsSum({ table }: State, held: Service): string {
   const service = readService(table, held.id) ?? held;
   const spec = service.next?.spec ?? service.spec;
@@ -146,7 +146,7 @@ function entryOf(
   return [{ ...entry, rest, restKinds, earlier, versions: isRenewed ? versions : undefined }];
 }
 
-/** Equal for all tries of the last file. */
+/** Returns a checksum that is equal for all attempts to deploy the last file. */
 function lastSum(state: State, stack: string): string | undefined {
   const [first] = lastTries(state, stack);
   return first && onlyEdits(first) ? `${first.sum}.${first.number}` : first?.sum;
@@ -189,7 +189,7 @@ export function recordRollback(
   if (last) putDeploys(state, stack, deploys.with(-1, { ...last, undone: { ...last.undone, ...undone } }));
 }
 
-/** The file stays if the deploy that was taken back has stored none. */
+/** Brings back the previous compose file, unless the deploy that was rolled back has stored no file. */
 function restoreFormerFile(state: State, stack: string): void {
   const held = read(state, stackFile, stack);
   if (!held?.former || held.sum !== lastSum(state, stack)) return;

@@ -29,7 +29,7 @@ import { updateOutcome } from '../../../views/queries/update-outcome.ts';
 import { applyChange } from '../../change/apply.ts';
 import { addNotes } from '../../notes/findings.ts';
 
-/** A command of `shoal run` goes on. */
+/** Finds the named services. Those of `shoal run` are left out, so their commands keep running. */
 function chosen(state: State, names: readonly string[]): Service[] | Failure {
   const found = names.map((name) => findServices(state, name));
   const services = found.flatMap((one) => (isFailure(one) ? [] : one));
@@ -79,7 +79,7 @@ function setStopped(
   const isStop = stop !== undefined;
   const isChanged = (service: Service): boolean =>
     stop === STOP.removed ? service.spec.Labels?.[STOPPED_LABEL] !== stop : isAtStop(service) !== isStop;
-  // While a host is away, the label is written even if it is so already. That host may have taken the opposite command, which would win.
+  // While a host is away, write the label even if it is unchanged. That host may have accepted the opposite command, which would otherwise win.
   const written = isEverybodyAlive(state) ? services.filter(isChanged) : services;
   const labels = { [STOPPED_LABEL]: stop };
   const applied = applyChange(state, {

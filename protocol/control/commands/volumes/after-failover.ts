@@ -44,7 +44,7 @@ function leftBehind(state: State, failovers: Taken[]): SetAside[] {
   });
 }
 
-/** Words the writes in these set-aside volumes: one span for each failover or undo, the oldest first. */
+/** Describes the writes in these set-aside volumes: one time span for each failover or undo, the oldest first. */
 function writesIn(asides: readonly SetAside[], failovers: readonly Taken[]): string[] {
   const own = failovers.filter(({ aside }) => asides.some(({ name }) => name === aside?.name));
   const spans = [...Map.groupBy(own, ({ stamp }) => stamp).values()].map(lostWritesText);
@@ -55,7 +55,7 @@ export function planKeep(state: State, stack: string): FailoverPlan | Failure {
   const all = failoversOf(state, stack);
   if (all.length === 0) return refuseStack(state, stack, 'has not failed over, so there is nothing to keep');
   const open = all.filter(isOpenFailover);
-  // Whoever keeps a later failover has not decided about the writes that an earlier undo has set aside.
+  // Keeping a later failover decides nothing about the writes that an earlier undo has set aside.
   const undone = all
     .filter(({ isUndo, aside }) => isUndo && aside?.isGone === false)
     .filter(({ volume, stamp }) => stamp !== lastFailover(state, volume));

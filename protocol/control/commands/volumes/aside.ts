@@ -124,7 +124,7 @@ function wayOut(state: State, { of, host }: SetAside): string {
   if (isFencedAgainst(state, of, host) && !seesMajority(state)) return repairOrRemove(state, silent);
   const primary = homeOf(state, of) ?? host;
   if (!isLostHost(state, primary)) return repairOrRemove(state, [primary]);
-  // The fence of a lost primary holds only for its heirs, and a removal does not change that.
+  // The fence of a lost primary holds only for its successors, and removing the host does not change that.
   const advice = failoverAdvice(state, of) ?? '`shoal status` lists your options';
   return `first give ${of} a working primary; ${advice}`;
 }
@@ -150,7 +150,7 @@ function failOverWith(state: State, all: readonly SetAside[]): void {
   closeFailoversOf(state, volumes);
   for (const { name: fromAside, of } of all) {
     const from = hostName(state, homeOf(state, of) ?? host);
-    // Hosts look at the failovers of those volumes that have such a row.
+    // Hosts only examine the failovers of volumes that have a standby row.
     if (!standbyRow(state, of, state.self))
       writeRow(state, 'standby', volumeId(of), state.self, { plan: null, accepts: null, held: null });
     happened(state, {

@@ -53,7 +53,7 @@ function mainVolume(state: State, { volumes }: VolumeSet): string {
 const isPrimaryAway = (state: State, volume: string): boolean =>
   !liveHosts(state).includes(homeOf(state, volume) ?? state.self);
 
-/** Only the primary knows its lease. The other hosts of its side go by the hosts that they reach. */
+/** Only the primary knows whether it has its lease. The other hosts on its side infer that from the hosts that they reach. */
 function isPaused(state: State, volume: string): boolean {
   if (homeOf(state, volume) === state.self) return !hasLease(state, volume);
   const isHeirAway = heirsAtHome(state, volume).some((host) => !liveHosts(state).includes(host));
@@ -92,7 +92,7 @@ function setsInNeed(state: State, sets: VolumeSet[]): VolumeSet[] {
   return failing.length > 0 ? failing : sets;
 }
 
-/** The row of a current standby has only a limit for its age, so the answer of its host counts, as in `shoal volume ls`. */
+/** Returns the span of writes that a failover would lose. The row of a current standby only bounds its age, so its host's answer is preferred, as in `shoal volume ls`. */
 function lossWith(state: State, standby: KnownStandby, takenAt: number | undefined): number {
   if (takenAt === undefined || !standby.isCurrent || standby.isFinal) return standby.lostMs;
   return Math.max(1, ageOf(state, { from: standby.from, takenAt }));

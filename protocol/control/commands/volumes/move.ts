@@ -35,7 +35,7 @@ export interface Move {
   filled: string[];
 }
 
-/** Most hosts whose reasons one error names. */
+/** The maximum number of hosts whose reasons one error lists. */
 const MAX_REASONS = 3;
 
 /** Says what has to be copied from this host, or why the tasks could not run on the other one. */

@@ -39,7 +39,7 @@ export interface DataFindings {
   filled: Record<string, HostId[]>;
   /** hosts that have answered */
   heard: HostId[];
-  /** those of them that can read the backup of a volume, by its name */
+  /** for each volume, the answering hosts that can read its backup */
   able: Record<string, HostId[]>;
   lacks?: State['foundLacks'];
 }
@@ -121,14 +121,14 @@ function homeWithData(state: State, volume: string): HostId | null {
   return home === null || isLostHome(home) ? null : home;
 }
 
-/** A restore that broke off has listed its copy, and with an outer bind mount it has brought the files of the inner ones. */
+/** True if the mesh knows this copy. An interrupted restore has recorded its copy, and the restore of an outer bind mount has also brought the files of the inner ones. */
 const isRecorded = (state: State, volume: string, host: HostId, restored: readonly SavedData[]): boolean =>
   restored
     .map(({ name }) => name)
     .filter((name) => name === volume || (isFolder(name) && isBelow(volume, name)))
     .some((name) => homeOf(state, name) === host || holdersOf(state, name).includes(host));
 
-/** Decides by the data that the mesh has. Null: it has none, so the volume needs a host. */
+/** Decides for a volume whose data the mesh still has. Returns null if there is no such data, so that the volume needs a host. */
 function presentOf(
   state: State,
   volume: string,

@@ -1,4 +1,4 @@
-/** Asks for a backup of volumes that have gone back, so that the newest one by time has their present data (rule G12). */
+/** Requests a backup of volumes that have returned to older data, so that the newest backup has their present data (rule G12). */
 
 import type { State } from '../../../base/state.ts';
 import { whyHeld } from '../../../model/objects/mesh-backup.ts';

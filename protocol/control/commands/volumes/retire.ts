@@ -24,7 +24,7 @@ import {
   volumesOf,
 } from '../../../model/volumes/of-slot.ts';
 
-/** Lists the host's volumes that a service has, but none of its tasks: it is scaled to 0, or to fewer replicas. */
+/** Lists the host's volumes that belong to a service but that no task uses, because the service was scaled down. */
 export const idleVolumesAt = (state: State, host: HostId): string[] =>
   volumesAt(state, host).filter((volume) => {
     const users = usersOf(state, volume);

@@ -73,7 +73,7 @@ export function useVolume(
   if (homeOf(state, volume) !== host) {
     closeFailoversOf(state, [volume]);
     noteAbandoned(state, volume);
-    // A restore knows the moment of its data, and nobody knows that of a copy without a record.
+    // A restore records the age of its data itself, and the age of an unrecorded copy is unknown.
     if (!isImplied && holders(state, volume).includes(host)) noteSwitch(state, volume, host);
   }
   writeHome(state, volume, host, true, { isByOperator: true });

@@ -1,4 +1,4 @@
-/** Says how long a problem must last before it is told, and when it counts as over (rules U5, U6). */
+/** Says how long a problem must last before it is reported, and when it counts as over (rules U5, U6). */
 import type { Problem } from '../../../base/contract/problems.ts';
 import { PROBLEM_KINDS, subjectId } from '../../../base/formats/problem-kinds.ts';
 import type { State } from '../../../base/state.ts';
@@ -10,11 +10,11 @@ import { missingTasks } from '../../../views/problems/late.ts';
 import { serviceReport } from '../../../views/queries/services.ts';
 import type { Incident, Member } from './journal.ts';
 
-/** Time for the effects of a problem to show. Looks come once a second, so this means two looks later. */
+/** Time for the effects of a problem to show. The duty runs once a second, so this is two rounds. */
 export const GATHER_MS = 1_500;
 /** An incident is over after this time without its problems. */
 export const CALM_MS = 20_000;
-/** A problem that returns within this time flaps, and is over only after as long a calm. */
+/** A problem that returns within this time is flapping, and is over only once it has been gone for as long. */
 export const FLAPPING_MS = 15 * 60_000;
 
 const KILLED_AGENT_MS = 4_000;
@@ -28,7 +28,7 @@ export function waitOf(state: State, problem: Problem): Millis {
   return PROBLEM_KINDS[problem.kind].delayS * 1_000;
 }
 
-/** Each return of this problem is the failure of another version, so it is told each time and never counts as flapping. */
+/** Each return of this problem is the failure of another version, so it is reported each time and never counts as flapping. */
 export const isNewEachTime = ({ kind }: Problem): boolean => kind === 'rolled-back';
 
 type About = Pick<Member, 'key' | 'kind' | 'subject'>;
@@ -42,7 +42,7 @@ export function isRemoved(state: State, member: About): boolean {
   );
 }
 
-/** True if only a majority of the hosts may end this problem. Fewer may be cut off together with the failed host, which the others then still miss. */
+/** True if only a majority of the hosts may resolve this problem. A minority may be cut off together with the failed host, which the others then still cannot reach. */
 export const needsMajority = (state: State, incident: Incident | undefined, member: About): boolean =>
   member.kind === 'host-failed' && !incident?.isOfMinority && !isRemoved(state, member);
 

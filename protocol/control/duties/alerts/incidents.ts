@@ -26,17 +26,17 @@ import { isRipe, type Sightings, steadyMs } from './sightings.ts';
 
 /** Effects that show within this time after their cause belong to its incident. */
 const EFFECTS_MS = 30_000;
-/** Problems that would be due within this time are told with one that is due now. */
+/** Problems that would be due within this time are reported together with one that is due now. */
 const TOGETHER_MS = 6_000;
-/** The tasks of a lost host have settled once none is on its way, but no sooner than the first and no later than the second time. */
+/** The shortest and longest wait for the tasks of a lost host to settle. In between, they have settled once none is moving. */
 const SETTLED_MS = [15_000, 300_000] as const;
-/** More incidents than this that begin at once are told as one. */
+/** If more incidents than this begin at once, they are reported as one. */
 const MAX_AT_ONCE = 5;
 /** A message lists this many problems, and counts the rest. */
 const MAX_LISTED = 10;
 const FLAPS = `this problem keeps coming back, so the next message is sent once it has been gone for ${FLAPPING_MS / 60_000} minutes`;
 
-/** One look at the incidents. `journal` is a copy, and is changed in place. */
+/** One pass over the incidents. `journal` is a copy, and is changed in place. */
 interface Look {
   state: State;
   sightings: Sightings;
@@ -108,7 +108,7 @@ const memberOf = ({ state }: Look, problem: Problem, isCause: boolean): Member =
   by: state.self,
 });
 
-/** Adds a problem to an incident. Returns false if the row is full; the problem is then told once others are over. */
+/** Adds a problem to an incident. Returns false if the row is full. The problem is then reported once others are over. */
 function add(look: Look, incident: Incident, problem: Problem, isCause: boolean): boolean {
   const member = memberOf(look, problem, isCause);
   const open = look.journal.incidents.filter((one) => one.endedAt === null && one !== incident);
@@ -121,7 +121,7 @@ function add(look: Look, incident: Incident, problem: Problem, isCause: boolean)
 /** Adds a late effect to the incident of its cause, without a message. */
 function joinsIncident(look: Look, open: Incident[], problem: Problem): boolean {
   const { state, sightings } = look;
-  // Failing tasks may have a fault of their own, so they never join another service's incident in silence.
+  // Failing tasks may have a fault of their own, so they never join another service's incident without a message.
   const onlyWaits = isEffect(problem) || roleOf(problem) === 'update';
   function isCause(member: Member): boolean {
     const cause = member.isCause && problemOf(look, member);
@@ -135,7 +135,7 @@ function joinsIncident(look: Look, open: Incident[], problem: Problem): boolean 
   return incident !== undefined && add(look, incident, problem, false);
 }
 
-/** Tells of an open incident again if its cause has got worse, if the tasks of its lost hosts have settled, or if it is over. */
+/** Reports an open incident again if its cause has got worse, if the tasks of its lost hosts have settled, or if it is over. */
 function followUp(look: Look, incident: Incident): void {
   const { state, sightings } = look;
   // A cause that returns while its effects are still healing is no new incident.
@@ -154,11 +154,11 @@ function followUp(look: Look, incident: Incident): void {
     const isGraver = problem.severity === 'critical' && member.severity !== 'critical';
     const isOther = problem.kind !== member.kind && !isEffect(problem) && problem.kind !== 'host-silent';
     const isAgain = sightings.wasGone.delete(calmKey) && isNewEachTime(problem);
-    // A former primary corrects the span once it has looked at its files. No calm may hide given-up writes.
+    // A former primary corrects the span of lost writes once it has examined its files. That is reported even while the incident flaps.
     const isOtherLoss =
       ['taken-over', 'set-aside'].includes(problem.kind) && line(problem.text) !== member.text;
     if (!isGraver && !isOtherLoss && (incident.isFlapping || !(isOther || isAgain))) continue;
-    // The severity never falls, or each rise would be told again.
+    // The severity never falls, or each rise would be reported again.
     Object.assign(member, memberOf(look, problem, true), !isGraver && { severity: member.severity });
     isWorse = true;
   }
@@ -176,7 +176,7 @@ const tasksOf = (problems: Problem[]): string =>
     12,
   );
 
-/** True once in an incident, if its lost hosts' tasks have settled in another state than was told. */
+/** True at most once in an incident: when its lost hosts' tasks have settled in a different state than was reported. */
 function hasSettled(look: Look, incident: Incident): boolean {
   const { state, sightings } = look;
   const lost = lostIn(presentIn(look, incident));

@@ -29,7 +29,7 @@ const about = {
   command: text(LINE_LENGTH),
 };
 
-/** `isCause`: false for a problem that a cause has brought about; `by`: the host that has told it, which only 0.5 reads */
+/** `isCause` is false for a problem that another one has caused. `by` is the host that has reported it, which only 0.5 reads. */
 const member = object({ ...about, isCause: flag, isOver: flag, by: text(80) });
 export type Member = ReturnType<typeof member>;
 
@@ -37,12 +37,12 @@ const incident = object({
   id: text(40),
   /** the number of its last message */
   number: integer(),
-  /** Unix ms; null: it lasts */
+  /** Unix ms; null while the incident is open */
   endedAt: nullable(moment),
   isFlapping: flag,
-  /** A minority of the hosts has told that hosts are away. */
+  /** The incident says that hosts are away, and was opened by a minority of the hosts. */
   isOfMinority: flag,
-  /** a hash of what was told about the tasks of its lost hosts; empty once they have settled */
+  /** a hash of what was reported about the tasks of its lost hosts; empty once they have settled */
   toldTasks: optional(text(40)),
   members: list(member, 10_000),
 });
@@ -58,7 +58,7 @@ const message = object({
   incident: text(40),
   number: integer(),
   state: oneOf('firing', 'resolved'),
-  /** what visitors get; absent before 0.8 */
+  /** what visitors of the affected domains get; absent before 0.8 */
   outages: optional(list(text(LINE_LENGTH), 100)),
   at: moment,
   from: text(LINE_LENGTH),
@@ -79,10 +79,7 @@ export type Journal = ReturnType<typeof shape>;
 
 export const messageId = ({ incident, number }: Told): string => `${incident}-${number}`;
 
-/**
- * Joins the journals of both sides of a partition (rule U8). The side that was cut off has missed the others, which were well. So
- * its messages about that are dropped, unless they are sent already. The incident stays, and its end goes to those who got them.
- */
+/** Merges the journals of both sides of a partition (rule U8). The minority has reported the other hosts as away, although they were healthy. So those messages are dropped, unless they are sent already. The incident stays, and its end is sent to the targets that got them. */
 function unite(later: Journal, other: Journal): Journal {
   const incidents = new Map<string, Incident>();
   for (const one of [...later.incidents, ...other.incidents])

@@ -16,7 +16,7 @@ export function isRecoveryInDoubt(state: State, incidents: Incident[], told: Tol
   // A message may outlast its incident.
   const incident = incidents.find(({ id }) => id === told.incident);
   if (!told.troubles.some((problem) => needsMajority(state, incident, problem))) return false;
-  // The distance counts in both directions, since the writer's clock may be ahead.
+  // Use the absolute difference, since the writer's clock may be ahead.
   const sinceSpreadMs = Math.abs(state.wall - told.at) - SPREAD_MS;
   const neighbours = neighboursOf(state).observed.filter((host) => liveHosts(state).includes(host));
   const unheard = neighbours.filter(

@@ -1,4 +1,4 @@
-/** Notes since when this host has seen each problem. The host that takes over begins anew, which only delays its messages. */
+/** Tracks since when this host has seen each problem. A host that takes over the duty starts from zero, which only delays its messages. */
 import type { Problem } from '../../../base/contract/problems.ts';
 import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
@@ -22,9 +22,9 @@ export interface Sightings {
   /** the present problems, by key */
   troubles: Map<string, Problem>;
   seen: Map<string, Sighting>;
-  /** since when each told problem has been gone, by incident and key */
+  /** since when each reported problem has been gone, by incident and key */
   calmSince: Map<string, Millis>;
-  /** told problems that have been gone since their last message, by the same keys */
+  /** reported problems that have been gone since their last message, by incident and key */
   wasGone: Set<string>;
   listed: { at: Millis; changes: number; view: number } | null;
 }
@@ -64,7 +64,7 @@ export function observe(state: State, sightings: Sightings): void {
 export const steadyMs = ({ now }: State, { seen }: Sightings, key: string): Millis =>
   now - (seen.get(key)?.steadySince ?? now);
 
-/** True if a present problem has lasted long enough to be told, or will have after `aheadMs`. A muted one never has (rule U9). */
+/** True if a present problem has lasted long enough to be reported, or will have after `aheadMs`. Never true for a muted problem (rule U9). */
 export const isRipe = (state: State, sightings: Sightings, problem: Problem, aheadMs = 0): boolean =>
   problem.mutedUntil === undefined &&
   steadyMs(state, sightings, problem.key) >= GATHER_MS &&

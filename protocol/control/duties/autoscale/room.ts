@@ -11,7 +11,7 @@ import type { Reports } from './use.ts';
 
 const MAX_NAMED_HOSTS = 3;
 
-/** Plays the auctions of the new slots, with the loads that the hosts have just reported. `why` says what the first slot without room lacks. */
+/** Simulates the auctions of the new slots, with the loads that the hosts have just reported. `why` says what the first slot without room lacks. */
 export function roomToGrow(
   state: State,
   service: Service,

@@ -16,7 +16,7 @@ import type { LoadReport } from '../../../reconcile/containers/used-cpu.ts';
 import { isHealthy } from '../../../rows/records/claim.ts';
 import { ageOf } from '../../../views/queries/update.ts';
 
-/** by the hosts that have answered */
+/** The report of each host that has answered. */
 export type Reports = Record<HostId, LoadReport>;
 
 /** The figures show the effect of a new replica once it has served for two measurements. */

@@ -30,9 +30,9 @@ import { roomToGrow } from '../autoscale/room.ts';
 import { hasStarvedReplica, provenUse, type Reports, undoubtedUse } from '../autoscale/use.ts';
 import type { Duty } from '../duty.ts';
 
-/** Agents measure their containers as often. */
+/** Agents measure their containers at the same interval. */
 const EVERY_MS = 15_000;
-/** Nothing is known about a longer time between two rounds. */
+/** After a longer gap between two rounds, the load in between is unknown, so the watches start again. */
 const MAX_GAP_MS = 60_000;
 /** A shorter peak is no problem, even if the service cannot grow. */
 const UNMET_MS = 300_000;
@@ -44,7 +44,7 @@ const WORKING = 0.5;
 
 type Autoscaled = Service & { autoscale: AutoscaleInfo };
 
-/** Since when a service with this count has had a replica to spare, or too few. */
+/** Tracks since when a service with this count has had a replica to spare, or too few replicas. */
 interface Watch {
   count: number;
   calmSince?: Millis | undefined;
@@ -130,7 +130,7 @@ function neededCount(state: State, service: Autoscaled, use: number, reports: Re
   return use > WORKING * cpus * count && hasStarvedReplica(state, service, reports) ? count + 1 : count;
 }
 
-/** Returns the demand that stays unmet. Its entry keeps its words until the use is back at the target, so that it is written once. */
+/** Returns the demand that stays unmet. The entry keeps its text until the CPU use is back at the target, so that it is written only once. */
 function growIfBusy(
   state: State,
   service: Autoscaled,

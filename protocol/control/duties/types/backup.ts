@@ -30,7 +30,7 @@ export interface BackupAction {
   at: number;
   /** only a backup of the schedule deletes old ones (rule G9) */
   isScheduled: boolean;
-  /** only before a release: the checksum of the present one (rule G14) */
+  /** only for a backup before a release: the checksum of the present release (rule G14) */
   release?: string | undefined;
 }
 
@@ -77,7 +77,7 @@ export const backup: Duty<BackupPlan, BackupMemory, BackupAction, BackupResult> 
     const isUrgent = request !== null && (!request.isRenewal || isDue || isBackInUse(state, plan));
     if (!isUrgent && !isDue && memory.begun === null) return { memory };
     if (whyHeld(state, plan.settings.to) !== null || awaitsStacks(state, plan)) return { memory };
-    // Only the trial creates a repository (rule U11).
+    // Wait for the test of the repository, since only that test creates it (rule U11).
     if (trialOf(state, plan).state === 'running') return { memory };
     const at = jobTime(state);
     const begun = readDuty(state.table, BACKUPS, plan)?.tries ?? 0;

@@ -33,7 +33,7 @@ export interface Parcel {
   receipts: Receipt[];
 }
 
-/** the last message of an incident that the target has got */
+/** The last message of an incident that the target has received. */
 const receipt = object({ incident: text(40), number: integer(), isFiring: flag });
 type Receipt = ReturnType<typeof receipt>;
 const shape = object({ receipts: list(receipt, 10_000), sentAt: integer(0, LAST_DATE_MS) });
@@ -114,10 +114,7 @@ const signOfLife = (state: State): AlertMessage => ({
   items: [],
 });
 
-/**
- * Lists the messages that a target has still to get. From before it was added, or its pause has ended, it gets only what is still
- * wrong. It gets the end of an incident only after its beginning, and nothing about its own failures.
- */
+/** Lists the messages that a target has yet to get. Of the messages from before it was added or resumed, it gets only those about problems that still exist. It gets the end of an incident only after its beginning, and nothing about its own failures. */
 function waitingFor(state: State, { id, name, stamp }: Receiver, sent: Sent | null): Told[] {
   const { incidents, messages } = journalOf(state);
   const listensSince = Math.max(pastTime(state, hlcWall(stamp)), pauseEndOf(state, name));
@@ -140,7 +137,7 @@ function waitingFor(state: State, { id, name, stamp }: Receiver, sent: Sent | nu
   });
 }
 
-/** Tells how the sending to a target goes; null if there is no such target. Good calls to a watcher are not recorded. */
+/** Returns the state of delivery to a target, or null if there is no such target. Successful calls to a watcher are not recorded. */
 export function deliveryOf(
   state: State,
   name: string,

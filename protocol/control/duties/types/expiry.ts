@@ -1,4 +1,4 @@
-/** Removes a stack that has expired, deletes the volumes that it has created, and keeps the record of such volumes true (rule A9). */
+/** Removes a stack that has expired, deletes the volumes that it has created, and keeps the record of such volumes up to date (rule A9). */
 
 import { EXTERNAL_LABEL } from '../../../base/formats/labels.ts';
 import { slotService } from '../../../base/slot.ts';
@@ -100,7 +100,7 @@ export const expiry: Duty<
       happened(state, { kind: 'stack.expiring', detail: stack, host: null, cause });
       return { memory: { of: due.at, since: now } };
     }
-    // The notice runs its whole time, even if all hosts were off when it was due.
+    // The notice period always runs in full, even if all hosts were off when the notice was due.
     if (now < Math.max(due.at, memory.since + Math.min(NOTICE_MS, due.forMs)) || !isSettled) return null;
     if (!isThere) return { action: volumes.flatMap((source) => recordedVolumes(state, source)) };
     beginCommand(state);

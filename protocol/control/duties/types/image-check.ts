@@ -32,7 +32,7 @@ interface Tag {
 
 export interface CheckAction {
   query: TagQuery;
-  /** by id: the last change of each service before the check; a later deploy may have found a newer digest */
+  /** the stamp of each service's last change before the check, by id; a later deploy may have found a newer digest */
   read: Record<string, Hlc>;
 }
 
@@ -41,7 +41,7 @@ export interface CheckResult {
   platforms?: string[];
 }
 
-/** A digest that is due brings the next check forward, but not closer to the last one than this. */
+/** When an update to a digest is due, the next check comes early, but at least this long after the last one. */
 const MIN_PAUSE_MS = 10_000;
 
 export const imageCheck: Duty<Tag, LastCheck, CheckAction, CheckResult> = {

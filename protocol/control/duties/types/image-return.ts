@@ -1,7 +1,4 @@
-/**
- * Takes failed automatic updates back (rule I3). This duty calls nothing outside and stores nothing, so it goes on while the checks
- * of a registry pause.
- */
+/** Rolls back failed automatic updates (rule I3). This duty calls nothing outside and stores nothing, so it goes on while the checks of a registry pause. */
 
 import type { Service } from '../../../model/services/read.ts';
 import { mayBeTakenBack, reviewRelease } from '../../commands/services/auto-return.ts';

@@ -1,4 +1,4 @@
-/** Keeps the records of a zone pointed at the hosts that serve (rules E12 to E14). Each action changes what the last one has found, and reads again. */
+/** Keeps the records of a zone pointed at the hosts that serve (rules E12 to E14). Each action applies the changes planned from the last read, and then reads the zone again. */
 
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
@@ -24,7 +24,7 @@ import type { Duty } from '../duty.ts';
 
 /** Pauses between two reads: while a verdict is open, while a host is missing, and at rest. */
 const [OPEN_MS, MISSING_MS, REST_MS] = [2_000, 60_000, 900_000];
-/** A change rests on a read that is at most this old. */
+/** Changes are applied only if the read that they are based on is at most this old. */
 const FRESH_MS = 3_000;
 /** This many hosts try all addresses. The other hosts try only their own. */
 const WITNESSES = 3;
@@ -36,7 +36,7 @@ export interface ZoneAction {
   queries: (readonly [name: string, queries: Query[]])[];
   probes: { host: HostId; addresses: string[] }[];
   leaving: string[];
-  /** the state of the mesh for which the zone is read */
+  /** a fingerprint of the mesh's state at the time of this read */
   news: string;
 }
 
@@ -104,7 +104,7 @@ export const publicDns: Duty<Zone, ZoneMemory, ZoneAction, ZoneResult, Notes> = 
     const before = { ttl: action.zone.ttl, refusal: lastRefusal, names: memory?.names ?? [], addresses };
     const found = new Map(action.queries.map(([name], at) => [name, foundIn(answers[at] ?? [])]));
     const plan = planZone(state, subject, before, found, { reached, silentSince: notes.silentSince });
-    // No proxy runs without a domain, and that silence says nothing.
+    // No proxy runs without a domain, so a host's silence means nothing then.
     if (found.size === 0) notes.silentSince.clear();
     // A change without effect is not repeated at once.
     const isNew = plan.changes.length > 0 && !sameValue(plan.changes, action.changes);

@@ -22,7 +22,7 @@ export interface TrialAction extends Omit<Tried, 'at' | 'error'> {
   mayInit: boolean;
 }
 
-/** A repository that does not open is a result, since a failed action would hold up the other backups with that address. */
+/** A repository that does not open is reported as a result, since a failed action would hold up the other backups with that address. */
 export interface TrialResult {
   error: string | null;
 }
@@ -57,7 +57,7 @@ export const repository: Duty<Subject & { plans: BackupPlan[] }, RepositoryMemor
         const asked = demandOf(state, plan).request?.id ?? null;
         const mayInit = mayCreate(state, plan, hosts);
         const action = { name: plan.name, id, hosts, asked, tries: tried?.tries ?? 0, mayInit };
-        // The first turn keeps the duty here, even if a host joins while this one creates the repository.
+        // Storing a first memory keeps the duty on this host, even if another host joins while the repository is being created.
         return { memory: memory ?? { worked: [], tried: [] }, action };
       }
       return null;

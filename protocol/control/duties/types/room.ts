@@ -14,11 +14,11 @@ import { meshWithTargets } from '../../../views/problems/targets.ts';
 import type { Question } from '../../whatif/trial.ts';
 import type { Duty } from '../duty.ts';
 
-/** The trials wait until services and hosts have not changed for this time. */
+/** The simulations wait until services and hosts have not changed for this time. */
 const QUIET_MS = 15_000;
-/** The pause between two sweeps grows with the mesh, since each host is one trial. */
+/** The pause between two sweeps grows with the mesh, since the loss of each host is simulated. */
 const PAUSE_PER_HOST_MS = 6_000;
-/** Disks fill and tasks move without a change of services or hosts. */
+/** The longest pause between sweeps, since disks fill and tasks move without any change to services or hosts. */
 const MAX_MS = 3_600_000;
 
 /** `marks` change when services or hosts do. */

@@ -44,7 +44,7 @@ interface Notes {
   dueAt: Millis | null;
   /** the sign-in services as they were last tried */
   tried: string;
-  /** the number of members at the last look */
+  /** the number of members when the duty last ran */
   hosts: number;
   failures: Map<string, number>;
 }

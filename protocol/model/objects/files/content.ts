@@ -71,7 +71,7 @@ export function readContent(state: State, id: string): { bytes: Uint8Array; isFo
   return length === bytes.length ? { bytes, isFolder: version.isFolder } : null;
 }
 
-/** False if either content is unknown. */
+/** True if the version has this content. False if either content is unknown. */
 export function hasContent(
   state: State,
   id: string,

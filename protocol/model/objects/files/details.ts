@@ -18,7 +18,7 @@ function readDetails(table: Table, id: string): Details | undefined {
   return readStored(shape, latest(table, 'service', id, FILE_GROUPS.details)?.body.value, '');
 }
 
-/** Only files that Docker's clients have written have a row for this. */
+/** Returns defaults unless a Docker client has written the file: only such files have a row with details. */
 export const detailsOf = (table: Table, id: string): Details =>
   readDetails(table, id) ?? { labels: {}, createdAt: hlcWall(stampedAt(id)) };
 

@@ -33,7 +33,7 @@ function mountedOrigins({ table, services }: State, service: Service): Origin[] 
 export const livePathOf = (state: State, service: Service, id: string): string | undefined =>
   mountedOrigins(state, service).find(({ version, host }) => version === id && host === state.self)?.path;
 
-/** Returns the host that placement prefers for its real paths. */
+/** Returns the host whose project files the service can mount directly. Placement prefers that host. */
 export function hostWithPaths(state: State, service: Service): string | undefined {
   const isUsed = ({ version }: Origin): boolean => usesOf(service.spec).some(({ id }) => id === version);
   return mountedOrigins(state, service).find(isUsed)?.host;

@@ -31,10 +31,7 @@ export function endUnneeded(state: State): void {
   for (const id of ended) removeService(state, id);
 }
 
-/**
- * While all hosts are alive, one host removes all unneeded versions. Otherwise a service on the other side of a partition may use
- * one, so each host removes only those that cannot have got there (rule O3).
- */
+/** Returns the versions that this host may remove. While all hosts are alive, one host removes all unneeded versions. Otherwise a service on the other side of a partition may use one, so each host removes only versions that cannot have reached that side (rule O3). */
 function endableVersions(state: State): Version[] {
   noteAbsence(state);
   if (!knownHosts(state).every((host) => ['alive', 'left'].includes(hostState(state, host))))

@@ -25,7 +25,7 @@ export const documentFormat: Format = {
   },
   write(state, type, name, value, namesakes) {
     fileFormat.write(state, type, name, { bytes: encode(value), isFolder: false }, namesakes);
-    // No rollback needs a document. The one before stays, so that it serves while the rows of the new one arrive.
+    // No rollback needs an old document. Only the previous one stays, so that it serves while the rows of the new one arrive.
     for (const { id } of namesakes.slice(1)) removeService(state, id);
   },
 };

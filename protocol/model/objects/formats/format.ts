@@ -5,13 +5,13 @@ import type { Hlc } from '../../../base/time.ts';
 import type { Row } from '../../../rows/records/row.ts';
 import type { ObjectType } from '../type.ts';
 
-/** An object that this host holds, readable or not. Several may have one name. */
+/** Identifies an object that this host stores, whether it can read the content or not. Several objects may have one name. */
 export interface Held {
   id: string;
   name: string;
   /** when the content was written */
   stamp: Hlc;
-  /** the row that names the object; other content always has another such row */
+  /** the row that names the object; new content always comes with a new such row */
   row: Row;
 }
 
@@ -21,7 +21,7 @@ export interface Format {
   open(state: State, type: ObjectType, held: Held): unknown;
   /** Returns why other hosts would refuse the rows, or null. */
   misfit(state: State, type: ObjectType, name: string, value: unknown): string | null;
-  /** `namesakes`: the objects that have this name now, the one that counts first */
+  /** `namesakes`: the objects that have this name now, beginning with the one in force */
   write(state: State, type: ObjectType, name: string, value: unknown, namesakes: readonly Held[]): void;
   end(state: State, held: Held): void;
 }

@@ -30,7 +30,7 @@ export const objectFormat: Format = {
   write(state, type, name, value, namesakes) {
     // Sealed content gets a new id, and with it a new key: a former reader must not be able to read it.
     const kept = type.sealedFor ? undefined : namesakes[0]?.id;
-    // Only a new id outlives a removal that this host has not heard of. The kept one serves until it arrives.
+    // Only a new id survives a removal that this host has not heard of. The old object stays, and serves until the new one arrives.
     const id = (type.isAlwaysWritten ? undefined : kept) ?? newId(state);
     const bytes = encode(value);
     const key = type.sealedFor && newKey(state, id, bytes);

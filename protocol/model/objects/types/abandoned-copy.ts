@@ -6,7 +6,7 @@ import { moment } from './shapes.ts';
 const shape = object({
   volume: text(200),
   host: text(40),
-  /** the `since` of the copy, which tells it from a later one on that host */
+  /** the `since` of the copy, which distinguishes it from a later one on that host */
   since: moment,
   /** when it was given up */
   at: moment,

@@ -8,11 +8,11 @@ import { DOMAIN_NAMES } from './shapes.ts';
 export const MAX_HEADERS = 30;
 export const MAX_OPEN_PATHS = 50;
 
-/** `hash`: of bcrypt; `headers`: those that a task gets from the answer of the service that is asked */
+/** `hash`: the bcrypt hash of the password; `headers`: the headers that a task gets from the answer of the sign-in service in `ask` */
 const shape = object({
   allow: list(text(50), 200),
   users: list(object({ name: text(64), hash: text(100) }), 50),
-  // `mustRefuse` is missing in rules of 0.4, whose service was allowed to admit strangers.
+  // `mustRefuse` is missing in rules of 0.4, whose sign-in service was allowed to admit strangers.
   ask: nullable(
     object({ service: text(63), port: integer(1, 65_535), path: text(200), mustRefuse: optional(flag) }),
   ),
@@ -28,7 +28,7 @@ export const access: ObjectType<Rule> = {
   names: PLAIN_NAMES,
   equalNames: 'newer',
   sealedFor: hasProxy,
-  // The service that is asked gets a backend.
+  // The sign-in service in `ask` needs a backend.
   wakes: 'services',
   isInBackups: true,
   isAlwaysWritten: true,

@@ -1,4 +1,4 @@
-/** A DNS zone with the key that changes it, and an operator's wish that the zone be read again. */
+/** A DNS zone with the key that changes it, and an operator's request to read the zone again. */
 import { flag, integer, object, oneOf, text } from '../../../base/wire/shape.ts';
 import { type ObjectType, OPERATORS } from '../type.ts';
 import { DOMAIN_NAMES, moment, url } from './shapes.ts';

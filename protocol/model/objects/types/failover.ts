@@ -1,4 +1,4 @@
-/** One failover of a volume, and the writes that it gave up. It stays, so that nothing is told twice (rule F10). */
+/** One failover of a volume, and the writes that it gave up. The object is never removed, so that nothing is reported twice (rule F10). */
 import { flag, integer, nullable, object, optional, text } from '../../../base/wire/shape.ts';
 import { type ObjectType, PLAIN_NAMES } from '../type.ts';
 import { moment } from './shapes.ts';
@@ -10,10 +10,10 @@ const shape = object({
   to: text(300),
   from: text(300),
   fromId: text(40),
-  /** the moment of the standby, and that at which the former primary was lost; null: not known */
+  /** the time of the standby's data, and the time at which the former primary was lost; null: not known */
   since: nullable(moment),
   until: nullable(moment),
-  /** a person has accepted the loss, or also that the former primary's data stays unused */
+  /** whether a person has accepted the lost writes, and whether also that the former primary's data stays unused */
   isLossAccepted: flag,
   isDataAccepted: flag,
   /** the name that `shoal failover` takes, also once the services are removed */

@@ -1,4 +1,4 @@
-/** The invites that hosts have made, and those that operators have removed. No object has the key of an invite. */
+/** The invites that hosts have created, and those that operators have removed. No object has the key of an invite. */
 import { flag, integer, list, object, oneOf, optional, text } from '../../../base/wire/shape.ts';
 import { type ObjectType, PLAIN_NAMES } from '../type.ts';
 

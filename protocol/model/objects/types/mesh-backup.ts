@@ -43,7 +43,7 @@ const hold = object({
 });
 export type Hold = ReturnType<typeof hold>;
 
-/** The restores from other meshes that are not complete (rules U14, D39). */
+/** The unfinished restores from other meshes. Each pauses the backups into its repositories (rules U14, D39). */
 export const backupHold: ObjectType<Hold[]> = {
   ...COMMON,
   type: 'backup-hold',

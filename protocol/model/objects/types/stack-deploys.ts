@@ -21,11 +21,11 @@ const deploy = object({
   caller: nullable(text(300)),
   /** the stamp of its plan, if the client has asked for one before a build or a question */
   plannedAt: optional(integer()),
-  /** equal for deploys that ask for the same containers */
+  /** a checksum that is equal for deploys that ask for the same containers */
   sum: text(40),
   /** true if it has changed a service for which the deploy before had failed; hosts of 0.7 write none */
   isRepair: optional(flag),
-  /** after a rollback of this deploy: the number of the version that it has left, by the id of the service */
+  /** after a rollback of this deploy: for each service id, the number of the version that the rollback has left */
   undone: optional(dictionary(integer())),
   services: list(
     object({
@@ -42,7 +42,7 @@ const deploy = object({
       /** how the service was before the deploy; hosts of 0.5 write none, and it is left out if the row is full */
       earlier: optional(
         object({
-          /** only those that the deploy has changed */
+          /** only the settings that the deploy has changed */
           settings: plain,
           accessRule: optional(text(100_000)),
           /** true if it had rolled back automatically, and so had the settings of the failed deploy */

@@ -10,7 +10,7 @@ const file = {
   deployer: optional(text(64)),
   /** the `sum` of its deploy */
   sum: optional(text(40)),
-  /** a sum of the settings of each of `services` */
+  /** a checksum of the settings of each of `services` */
   sums: optional(list(text(40))),
 };
 

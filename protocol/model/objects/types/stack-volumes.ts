@@ -5,7 +5,7 @@ import { moment } from './shapes.ts';
 
 export const MAX_VOLUMES = 400;
 
-/** `volumes`: as specifications name them; `forMs`: the time that each deploy gives */
+/** `volumes`: as specifications name them; `forMs`: the lifetime that each deploy gives the stack */
 const shape = object({
   volumes: list(text(120), MAX_VOLUMES),
   expiry: nullable(object({ at: moment, forMs: integer(1) })),

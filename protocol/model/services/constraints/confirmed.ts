@@ -1,4 +1,4 @@
-/** Judges a worker by what operators have said of it, since its own record can say anything (rule S3). */
+/** Checks a worker against constraints by what operators have confirmed, since its own record can say anything (rule S3). */
 
 import { CONFIRMED_PREFIX } from '../../../base/formats/labels.ts';
 import type { HostId } from '../../../base/identity.ts';
@@ -14,10 +14,7 @@ import { attributeOf, type Described, type Expression, isMet, parseConstraint } 
 /** Every host has these attributes. An unconfirmed one does not even meet `!=`, or a worker would only change its name. */
 export const ALWAYS_STATED = ['node.hostname', 'node.platform.os', 'node.platform.arch'];
 
-/**
- * Returns the constraints that a worker meets only by its own word. Null: the worker does not meet all constraints, even by
- * its own word.
- */
+/** Returns the constraints that a worker meets only according to its own record. Null: even by that record, the worker does not meet all constraints. */
 export function unconfirmed(state: State, host: HostId, constraints: readonly string[]): Expression[] | null {
   if (constraints.length === 0) return [];
   const stated = describeHost(state, host);

@@ -15,7 +15,7 @@ export function describeHost(state: State, host: HostId): Described {
     host,
     name: hostName(state, host),
     labels: labelsOf(state, host),
-    // A host names its needs at its start, before it knows whether its kernel takes the firewall (rule Q2).
+    // A host lists the needs that it meets at its start, before it knows whether its kernel accepts the firewall rules (rule Q2).
     meets: body?.noOverlay === undefined ? meets : meets.filter((need) => need !== CLONES),
     os: body?.os ?? '',
     arch: body?.arch ?? '',

@@ -18,7 +18,7 @@ export const built: Option<string> = {
 export const isBuilt = ({ TaskTemplate }: ServiceSpec): boolean =>
   TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL] !== undefined;
 
-/** The checksum stays as long as its image does, also if the deployed file is that of `shoal stack config`, which has no `build`. */
+/** Keeps the stored checksum of the build sources while the image stays the same. The deployed file may be that of `shoal stack config`, which has no `build`. */
 export function withHeldSources(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
   const sources = held.Labels?.[SOURCES_LABEL];
   const isSame = held.TaskTemplate.ContainerSpec.Image === given.TaskTemplate.ContainerSpec.Image;

@@ -1,7 +1,7 @@
 import { list, text } from '../../../base/wire/shape.ts';
 import type { Option } from './option.ts';
 
-/** Docker gives these to every container, so adding one only takes back a part of `cap_drop`. */
+/** Docker gives these capabilities to every container, so adding one only undoes a part of `cap_drop`. */
 const BY_DEFAULT =
   /^(?:CAP_)?(?:AUDIT_WRITE|CHOWN|DAC_OVERRIDE|FOWNER|FSETID|KILL|MKNOD|NET_BIND_SERVICE|NET_RAW|SETFCAP|SETGID|SETPCAP|SETUID|SYS_CHROOT)$/i;
 

@@ -3,7 +3,7 @@ import { CLONE_LABEL } from '../../../base/formats/labels.ts';
 import { text } from '../../../base/wire/shape.ts';
 import type { Option } from './option.ts';
 
-/** Need of the tasks of a clone. Only the firewall of the overlay network cuts them off, so hosts without it do not meet it (rule Q2). */
+/** The feature that the tasks of a clone need. Only the firewall of the overlay network isolates them, so hosts without that network lack it (rule Q2). */
 export const CLONES = 'clones';
 
 /** This option adds nothing here: `network/overlay/address.ts` marks the container, together with its address. */

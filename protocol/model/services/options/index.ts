@@ -138,10 +138,10 @@ export const OPTIONS: readonly Option<unknown>[] = [
   workingDir,
 ];
 
-/** The needs of all options (`../needs.ts`). */
+/** The features of shoal that any option may need on a host (`../needs.ts`). */
 export const OPTION_NEEDS = [...new Set(OPTIONS.flatMap(({ needs }) => needs ?? []))];
 
-/** The needs of the options in this task template. */
+/** The features of shoal that the options in this task template need on a host. */
 export function optionNeedsOf(TaskTemplate: TaskTemplate): string[] {
   const spec = stored({ Name: '', TaskTemplate });
   return [

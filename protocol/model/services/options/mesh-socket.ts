@@ -16,10 +16,7 @@ export const meshSocket: Option<'true' | 'read-only'> = {
   needs: 'mesh_socket',
 };
 
-/**
- * The socket only reads (rule A3). `shoal.mesh-socket` repeats the value: agents that do not know this label refuse that one, and so
- * cannot store the service without its need.
- */
+/** Makes the socket read-only (rule A3). The label `shoal.mesh-socket` repeats the value `read-only`. Agents that do not know `shoal.socket` refuse that value, and so cannot store the service without its constraint. */
 export const readOnlySocket: Option<'read-only'> = {
   key: `TaskTemplate.ContainerSpec.Labels.${SOCKET_LABEL}`,
   check: oneOf('read-only'),

@@ -164,7 +164,7 @@ export function driverOf(mount: Mount): VolumePlan['made'] {
   return driver === 'local' && Object.keys(Options).length === 0 ? undefined : { driver, options: Options };
 }
 
-/** The folder of the host that a volume is made of: `type: none, o: bind, device: /srv/data`. */
+/** Returns the folder of the host that a volume binds, as with `type: none, o: bind, device: /srv/data`. */
 export function deviceOf({ driver, options }: VolumePlan['made'] = NO_DRIVER): string | undefined {
   const { o = '', device = '' } = options;
   const isBind = driver === 'local' && o.split(',').some((word) => word === 'bind' || word === 'rbind');
@@ -199,7 +199,7 @@ const pathsNeededBy = (mount: Mount): string[] => {
 
 const NO_DRIVER = { driver: 'local', options: {} };
 
-/** The agent has made a named volume, with its driver and labels, before the container is created. */
+/** Removes the driver and labels from a mount, since the agent creates a named volume with them before the container. */
 const withoutDriver = (mount: Mount): Mount => {
   if (mount.Type !== 'volume' || !mount.VolumeOptions || isAnonymous(mount)) return mount;
   const { VolumeOptions, ...rest } = mount;

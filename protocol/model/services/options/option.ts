@@ -12,13 +12,10 @@ export interface Option<T> {
   check: Check<T>;
   /** returns the part of Docker's container-create body that this value stands for */
   toDocker(value: T): ContainerOptions;
-  /**
-   * Name of the option in the constraint that a service with it is stored with (`../needs.ts`). A new option that hosts of the
-   * previous release would ignore needs one, which keeps its tasks away from them.
-   */
+  /** The name of the feature in the constraint with which a service that has this option is stored (`../needs.ts`). A new option needs one if hosts of the previous release would ignore the option, so that its tasks stay away from them. */
   needs?: string;
   /** host requirements for this value; a host that does not meet them does not bid */
   requirements?(value: T): Requirement[];
-  /** Absent: `host`. `named`: `protocol/control/users/` judges the things that the value names. */
+  /** Absent: `host`. `named`: the reach depends on the things that the value names, which `protocol/control/users/` checks. */
   reach?: Reach | 'named' | { of(value: T): Reach };
 }

@@ -30,7 +30,7 @@ function lastingRecords(zone: Zone, subject: ServiceSubject, relation: Relation)
   });
 }
 
-/** The members of a cluster must find each other, and a client all shards, so these get the tasks of all sites (rule N26). */
+/** Returns the records of tasks, preferably of this site. Cluster members must find each other, and clients all shards, so those get the tasks of all sites (rule N26). */
 function taskRecords(
   zone: Zone,
   subject: ServiceSubject,

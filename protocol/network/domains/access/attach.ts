@@ -41,7 +41,7 @@ function newMisfit(state: State, before: Policy, after: Policy): string | undefi
   return misfitsOf(after).find((misfit) => !old.includes(misfit));
 }
 
-/** Returns the commands, those that open a name last. `value` is the rule as it will be. */
+/** Returns the commands that attach and detach a rule, with the removals last. `value` is the rule as it will be. */
 export function attachingRule(
   state: State,
   change: Attaching,

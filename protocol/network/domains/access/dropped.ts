@@ -8,7 +8,7 @@ import { stackGrants } from '../../../model/objects/types/stack-grants.ts';
 import type { SiteRoute } from '../proxy.ts';
 import { ownRuleOf, protects } from './sites.ts';
 
-/** Each includes its domain. */
+/** Lists the private paths that are granted to stacks, each with its domain in front. */
 export const grantedPrivatePaths = (state: State): string[] =>
   list(state, stackGrants)
     .flatMap(({ value }) => value?.grants ?? [])

@@ -1,4 +1,4 @@
-/** Finds out why the rules of names would not work for a service or the console. */
+/** Finds out why the access rules attached to domains would not work for a service or the console. */
 
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { accessRuleOf } from '../../../base/formats/access.ts';
@@ -57,7 +57,7 @@ export function misfitOf(policy: Policy, accessRule: DomainAccessRule, spec: Ser
   return null;
 }
 
-/** Lists the misfits of everything that is under one domain. */
+/** Lists why the rule of a domain would not work for the services and the console under that domain. */
 export function misfitsUnder(state: State, policy: Policy, accessRule: DomainAccessRule): string[] {
   const ofServices = [...state.services.values()].flatMap(({ name, spec }) => {
     const misfit = misfitOf(policy, accessRule, spec);

@@ -1,4 +1,4 @@
-/** Lists what stands behind an access rule, and which proxies have confirmed that (rule E18). */
+/** Lists the services, domains and console that access rules protect, and which proxies have confirmed that (rule E18). */
 
 import type { AccessRuleInfo } from '../../../base/contract/access.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
@@ -70,7 +70,7 @@ export const guardsOf = (state: State): Guard[] =>
 export const servesConsole = (state: State, host: HostId): boolean =>
   hasProxy(state, host) && isOperator(state, host) && !isTooOld(state, host);
 
-/** Returns how visitors would get round the rule of a service, or null. */
+/** Returns how visitors could bypass the access rule of a service, or null. */
 export function bypassOf(spec: ServiceSpec): string | null {
   return accessRuleOf(spec) ? wayRound(spec, routedPorts(spec)) : null;
 }
@@ -85,7 +85,7 @@ function bypasses({ ofDomain }: Guard, spec: ServiceSpec): boolean {
   return routesUnder(ofDomain.domain, spec).some(({ port }) => wayRound(spec, [port]) !== null);
 }
 
-/** Returns the hosts that still run a container of a former version with a way round the rule. */
+/** Returns the hosts that still run a container of a former version which bypasses the rule. */
 const hostsWithBypass = ({ table }: State, guard: Guard, service: Service): HostId[] =>
   entriesOfService(table, service.id).flatMap(({ row, body }) => {
     const isFormer =

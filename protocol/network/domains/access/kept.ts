@@ -17,7 +17,7 @@ import { writtenRoutes } from '../../../model/services/routes.ts';
 import { consoleOf } from '../routes.ts';
 import { covers, hasDomainRule, routesUnder } from './names.ts';
 
-/** These domains come back with the file, but their access rule is from `shoal domain add`. */
+/** Lists the routes that the compose file defines, but whose access rule was set by `shoal domain add`. */
 export const protectedByHand = ({ spec }: Service): Route[] =>
   accessRuleText(spec) !== undefined && accessOf(spec) === undefined ? writtenRoutes(spec) : [];
 

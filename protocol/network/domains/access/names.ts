@@ -27,7 +27,7 @@ export interface DomainAccessRule extends AccessRule {
 const widthOf = ({ domain }: DomainAccessRule): number =>
   Number(isWildcard(domain)) - 2 * domain.split('.').length;
 
-/** One that cannot be read stands for a rule that is missing. */
+/** Lists the rules attached to domains. An attachment that cannot be read counts as one whose rule is missing. */
 export const domainAccessRules = (state: State): DomainAccessRule[] =>
   list(state, domainRule)
     .map(({ name, stamp, value }) => ({
@@ -41,11 +41,11 @@ export const domainAccessRules = (state: State): DomainAccessRule[] =>
 export const covers = (domain: string, name: string): boolean =>
   domain === name || (isWildcard(domain) && name.endsWith(domain.slice(1)));
 
-/** Also true if `name` is a wildcard that gets the requests for `domain`. */
+/** True if `domain` covers `name`, or `name` is a wildcard that gets the requests for `domain`. */
 export const concerns = (domain: string, name: string): boolean =>
   covers(domain, name) || wildcardOver(domain) === name;
 
-/** Visitors must pass all of these. If one rule is attached twice, the narrower domain says which paths are open. */
+/** Lists the rules that cover a name; visitors must pass all of them. If one rule is attached twice, the narrower domain says which paths are open. */
 export function accessRulesOver(all: readonly DomainAccessRule[], name: string): DomainAccessRule[] {
   const over = all.filter(({ domain }) => covers(domain, name)).sort((a, b) => widthOf(a) - widthOf(b));
   return over.filter((accessRule) => over.find(({ rule }) => rule === accessRule.rule) === accessRule);

@@ -52,7 +52,7 @@ export function openPortNotes(state: State, deployed: ServiceSpec[], others: Ser
   ];
 }
 
-/** Lists the open routes under the domains of users with `--access`. A user of 0.4 has its rule without it being attached to them. */
+/** Lists the open routes under the domains of users with `--access`. For a user created by 0.4, the rule is not attached to those domains. */
 export function openUnderUsers(state: State, spec: ServiceSpec) {
   if (accessRuleText(spec) !== undefined || accessOf(spec) !== undefined) return [];
   const meant = knownUsers(state).flatMap(({ name: user, access: rule, domains }) =>
@@ -69,7 +69,7 @@ export const userRuleNotes = (state: State, spec: ServiceSpec): string[] =>
       `anyone can visit ${routeKey(route)}, since the access rule ${rule} only covers the new names that ${user} deploys: an admin can protect it with \`shoal access set ${rule} --domain '${route.name}'\``,
   );
 
-/** Call this before the change. */
+/** Warns of the rules that this change replaces at its domains. Call this before the change. */
 export const replacedRuleNotes = (state: State, { name, domains = [] }: RuleChange): string[] =>
   domainAccessRules(state)
     .filter(({ domain, rule }) => rule !== name && domains.map(cleanName).includes(domain))

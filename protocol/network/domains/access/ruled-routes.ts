@@ -27,7 +27,7 @@ export const ruledRoutes = (specs: readonly ServiceSpec[]): RuledRoute[] =>
       }),
     );
 
-/** `needed`: for a route without a rule, only this one counts among those of the name. */
+/** True if strangers can visit this path. `needed`: if the route has no rule of its own, only the domain's rule of this name counts. */
 export function isOpenAt(
   state: State,
   route: RuledRoute | undefined,
@@ -40,10 +40,7 @@ export function isOpenAt(
   return !ofName.some((one) => protects(one, path) && (route.lock || !needed || one.rule === needed));
 }
 
-/**
- * Finds the private paths that are cut out of an open service of the same stack, but not under all of its names. That service may
- * have the same pages. A path that it names itself is open on purpose.
- */
+/** Finds private paths that an open service of the same stack still serves under another of its names. That service may have the same pages. A path that it routes explicitly is open on purpose. */
 export function bypassedPaths(state: State, specs: readonly ServiceSpec[]) {
   const all = ruledRoutes(specs);
   return all.flatMap((closed) => {

@@ -1,4 +1,4 @@
-/** Puts the rules of names in front of a proxy's routes (rule E22). */
+/** Adds the access rules of domains to a proxy's routes (rule E22). */
 
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { type AccessRule, accessRuleOf, isWithinOnly } from '../../../base/formats/access.ts';
@@ -45,7 +45,7 @@ export function serviceRuleAt(spec: ServiceSpec, { port }: Route): AccessRule | 
   return { ...lock, only: [...new Set([...lock.only, ...stripped])] };
 }
 
-/** The paths of `only` also count from the route's path. That holds without `strip-path` too, which a deployer or a rollback can drop. */
+/** Returns the route's own rule, with the paths of `only` also taken as relative to the route's path. That holds even without `strip-path`, which a deployer or a rollback can drop. */
 export function ownRuleOf({ path, lock }: Pick<SiteRoute, 'path' | 'lock'>): AccessRule | undefined {
   if (!lock?.only || path === '') return lock;
   return { ...lock, only: lock.only.flatMap((one) => [one, path + one]) };

@@ -6,10 +6,10 @@ import { type Fitness, fitnessByAddress, GONE_MS, publicAddressesOf } from './ho
 import type { AddressMemory } from './zone.ts';
 
 const HOUR_MS = 3_600_000;
-/** The wait of a host that has failed twice within an hour, and the first pause after another side has undone a removal. */
+/** How long a host that has failed twice within an hour stays out of DNS. Also the first pause after the other side of a partition has undone a removal. */
 const PAUSE_MS = 600_000;
 
-/** A host has got the mesh's id from an address. */
+/** The host `by` has reached `address`, which answered with this mesh's id. */
 export interface Reached {
   by: HostId;
   address: string;
@@ -33,7 +33,7 @@ export interface Evidence {
   silentSince: Map<string, Millis>;
 }
 
-/** A host reaches its own address past any firewall, so that counts only if no other host can judge it. Null: nobody reaches any. */
+/** Lists the addresses that answer; null if no host reaches any. A host reaches its own address past any firewall, so that counts only if no other host can judge it. */
 function answering(state: State, reached: readonly Reached[], isSix: boolean): string[] | null {
   const all = reached.filter(({ address }) => address.includes(':') === isSix);
   const byOthers = all.filter(({ by, address }) => !publicAddressesOf(state, by).includes(address));

@@ -21,7 +21,7 @@ export const GONE_MS = 15_000;
 const FITNESS = ['steady', 'fresh', 'doubted', 'broken', 'lost', 'renewing', 'drained'] as const;
 export type Fitness = (typeof FITNESS)[number];
 
-/** A worker's own word does not count, or it could lead visitors anywhere (rule S3). */
+/** Lists the host's addresses for public DNS. A worker's unconfirmed address does not count, or it could lead visitors anywhere (rule S3). */
 export function publicAddressesOf(state: State, host: HostId): string[] {
   const label = confirmedLabels(state, host)[PUBLIC_ADDRESS_LABEL];
   if (label) return addressesIn(label) ?? [];

@@ -1,4 +1,4 @@
-/** DNS records: the questions that tell whose a name is, and how a name server answers them (RFC 4592). */
+/** Public DNS records: the queries that show who owns a name, and how a name server answers them (RFC 4592). */
 import { isWildcard } from '../../../base/formats/route.ts';
 
 export interface Query {
@@ -32,7 +32,7 @@ export interface Found {
 
 const MARK = 'shoal-mesh=';
 
-/** For a wildcard, returns the name below which it stands. */
+/** Removes a leading `*.` from the name. */
 export const baseOf = (name: string): string => name.replace(/^\*\./, '');
 export const isBelow = (name: string, parent: string): boolean => `.${name}`.endsWith(`.${parent}`);
 export const wildcardOver = (name: string): string => name.replace(/^[^.]+/, '*');

@@ -13,7 +13,7 @@ import { isBelow } from './records.ts';
 export const MAX_NAMES = 100;
 export const MAX_ADDRESSES = 64;
 
-/** The memory outlives a change of the key, so `id` is always empty. */
+/** A zone at a DNS provider, as the subject of the duty. Its `id` is always empty, so that the duty's memory outlives a change of the provider's key. */
 export interface Zone extends Subject {
   objectId: string;
   /** null: this host has no key */

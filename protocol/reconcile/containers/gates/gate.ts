@@ -12,7 +12,7 @@ export interface Start {
   service: Service;
   work: Work;
   claim: ClaimEntry | undefined;
-  /** the container to create; only for gates behind `joined`, since it names the joined containers */
+  /** the container to create; only for gates after `joinedContainersGate`, since it names the joined containers */
   plan(): ContainerPlan;
 }
 

@@ -4,10 +4,7 @@ import { whyBlocked, writerOf } from '../../../model/volumes/writers.ts';
 import { containerPlan } from '../plan.ts';
 import type { Gate } from './gate.ts';
 
-/**
- * Keeps a task off volumes that another task of this host is taking over from its old container. Between the two containers the engine
- * lists no writer, and the new one will not ask for any (rule D16).
- */
+/** Keeps a task off volumes that another task of this host is taking over from its old container. Between the two containers the engine lists no writer, and the other task's new container will not check for one (rule D16). */
 export const heir: Gate = (state, { work, plan }) => {
   for (const other of state.local.work.values()) {
     if (!other.inherited?.length || other.slot === work.slot) continue;

@@ -17,7 +17,7 @@ export const oldWriter: Gate = (state, { service, work }) => {
   return busy ? waitFor(`the previous host of ${busy.name} to stop writing`) : 'go';
 };
 
-/** The wait has a limit, since the engine of that host may hang. A move may follow the choice at once. */
+/** True while another host may still write the volume, after an operator's choice or a move that follows it at once. The wait has a limit, since that host's engine may hang. */
 function hasOldWriter(state: State, volume: string): boolean {
   const home = latestHome(state.table, volume);
   if (home?.host !== state.self || !(home.isByOperator || home.movedFrom)) return false;

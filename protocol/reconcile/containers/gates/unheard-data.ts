@@ -20,10 +20,7 @@ export const unheardData: Gate = (state, { service, work }) => {
   return waitFor('an answer from a host that may have its volume');
 };
 
-/**
- * True if no copy is known, but the choice of the home is still on its way, the home has left, or the host that made the choice or got it
- * seems to have failed.
- */
+/** True if no copy is known here, but one may exist: the choice of the home has not arrived yet, the home has left, or the home or the host that chose it seems to have failed. */
 function mayExistUnheard(state: State, volume: string): boolean {
   if (isCreated(state, volume)) return false;
   const choice = latest(state.table, 'volume', volumeId(volume), 'home');

@@ -1,4 +1,4 @@
-/** Shows what is wrong now, and the targets that are told. The console never gets the address of a target. */
+/** Shows the current problems and the targets of alerts. The console never gets the address of a target. */
 import { useState } from 'preact/hooks';
 import type { ListedTarget, TestedTarget } from '../../../../../protocol/base/contract/notify.ts';
 import { call } from '../../connection/index.ts';

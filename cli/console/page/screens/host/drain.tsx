@@ -11,7 +11,7 @@ interface Progress {
   /** steps and remarks so far */
   told: string[];
   now: string[];
-  /** set while a cancel would give up the moves of data */
+  /** set while the data moves can still be cancelled */
   operation?: OperationInfo | undefined;
 }
 

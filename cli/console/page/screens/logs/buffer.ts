@@ -17,7 +17,7 @@ export interface Line {
 
 export interface Kept {
   lines: readonly Line[];
-  /** number of older lines that made room */
+  /** number of older lines that were dropped */
   dropped: number;
 }
 
@@ -26,9 +26,9 @@ interface Position {
   at: string;
   /** the lines with that time */
   texts: string[];
-  /** `at` when the log was opened again: earlier lines are repeated ones */
+  /** the value of `at` when the log was reopened; earlier lines are duplicates */
   resumedAt: string;
-  /** lines with that time which the new read has still to repeat */
+  /** lines with the time `resumedAt` that the new read has not repeated yet */
   awaited: string[];
   /** true until a new read has delivered its first line */
   isReopened: boolean;

@@ -1,4 +1,4 @@
-/** Turns a line of a container's output into text that shows what it is. */
+/** Turns a line of a container's output into plain text, without escape sequences and control characters. */
 
 /** A line is cut after this many characters. The cut also limits the memory of the kept lines. */
 export const MAX_LINE_LENGTH = 4_000;

@@ -56,7 +56,7 @@ export function HostBox({ box, isDense }: { box: Box; isDense: boolean }) {
   );
 }
 
-/** Only the hosts of `npm start` have a plug. They are made to be killed, so the button asks nothing. */
+/** The power button, which only the hosts of `npm start` have. They exist to be killed, so it needs no confirmation. */
 function Plug({ name }: { name: string }) {
   const [error, setError] = useState('');
   const [isBusy, setBusy] = useState(false);

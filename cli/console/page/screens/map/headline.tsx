@@ -50,7 +50,7 @@ interface Said {
 
 const Since = ({ at }: { at: number }) => <span aria-hidden="true"> · {duration(now.value - at)}</span>;
 
-/** Returns why a task does not start; empty if it is on its way. The short pause after every loss is no obstacle. */
+/** Returns why a task does not start, or '' if it is starting. The short pause after a host's loss does not count. */
 const obstacleOf = ({ state, message, obstacle }: TaskInfo): string =>
   TASK_TONES[state] === 'busy' ? '' : (obstacle ?? message ?? '');
 
@@ -141,7 +141,7 @@ const ofOldView = ({ title }: Said): Said => ({
   detail: <>Last known: {title}</>,
 });
 
-/** The story of a loss already tells of its hosts, and of the tasks that wait. */
+/** True if the summary of a loss already covers this problem: it is about one of its hosts or waiting tasks. */
 const isTold = ({ kind, subject }: Problem, { hosts, waiting }: Story): boolean =>
   subject.type === 'host'
     ? hosts.includes(subject.name)
@@ -184,7 +184,7 @@ export function Headline({ mesh }: { mesh: MeshState }) {
   const lines = problemGroups.value.filter((group) => !groups.includes(group)).map(ofGroup);
   if (told) {
     const effects = groups.flatMap((group) => group.effects).filter((effect) => !isTold(effect, told));
-    // A loss that is healed must not stand above a problem of now.
+    // Show a loss that the mesh has recovered from below the current problems.
     const place = told.took && !isAllServed(mesh) ? lines.length : 0;
     lines.splice(place, 0, { ...ofStory(told, mesh), effects, groups });
   }

@@ -124,7 +124,7 @@ export interface Story {
   took: string | null;
 }
 
-/** Tells the latest losses as one, if they overlap in time. Otherwise one host would be called healed while another's tasks wait. */
+/** Summarises the latest losses as one if they overlap in time. Otherwise one loss would show as recovered while another host's tasks still wait. */
 export function storyOf(losses: Loss[]): Story | null {
   const endOf = ({ end }: Loss) => end?.at ?? Number.MAX_SAFE_INTEGER;
   const told: Loss[] = [];

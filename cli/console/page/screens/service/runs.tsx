@@ -1,4 +1,4 @@
-/** The schedule and the last runs of a scheduled job, and the confirmation of a run out of turn. */
+/** The schedule and the last runs of a scheduled job, and the confirmation of a manual run. */
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { JobRun } from '../../../../../protocol/base/contract/jobs.ts';
 import { isFailed, resultText } from '../../../../../protocol/base/words/job-words.ts';

@@ -1,6 +1,6 @@
 /** Opens a stream of the API again after it broke, as when the console changes to another host. */
 
-/** The pause before the next try grows from the first to the second figure while no line arrives. */
+/** The pause before a retry grows from `FIRST_PAUSE_MS` to `MAX_PAUSE_MS` while no line arrives. */
 const FIRST_PAUSE_MS = 500;
 const MAX_PAUSE_MS = 4_000;
 /** A stream that stays open this long counts as working, also without a line. */

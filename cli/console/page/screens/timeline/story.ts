@@ -6,7 +6,7 @@ export const MAX_EVENTS = 5_000;
 export interface Told {
   /** oldest first */
   events: readonly EventInfo[];
-  /** true if older events made room */
+  /** true if older events were dropped */
   isCut: boolean;
   /** names of hosts that did not answer */
   silent: string[];

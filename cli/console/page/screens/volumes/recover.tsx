@@ -27,7 +27,7 @@ function stackOf({ name, usedBy }: VolumeInfo): string {
   return stacks.find((stack) => name.startsWith(`${stack}_`)) ?? stacks[0] ?? name;
 }
 
-/** The problems of the services that wait for the volume name the ways out. */
+/** Shows the fixes from the problems of the services that wait for the volume. */
 function Advice({ volume, onClose }: { volume: VolumeInfo; onClose: () => void }) {
   const waiting = (mesh.value?.troubles ?? []).filter(
     ({ kind, subject }) => kind === 'waits-for-data' && volume.usedBy.includes(subject.name),

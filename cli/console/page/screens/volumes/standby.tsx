@@ -5,7 +5,7 @@ import { duration, now, State, useCall } from '../../parts/index.ts';
 
 const ASK_EVERY_MS = 5_000;
 
-/** Only the hosts know the age of a standby and the last pause, so the state stream lacks them and this asks again and again. */
+/** Polls for the age of each standby and the last pause. Only the hosts know them, so the state stream lacks them. */
 export function useAsked(volumes: readonly VolumeInfo[]): (volume: VolumeInfo) => VolumeInfo {
   const hasStandby = volumes.some(({ standby }) => standby);
   const { data } = useCall('GET /volumes', volumes.length > 0 ? {} : null, [
